@@ -2,6 +2,7 @@
  * Clients of Maelstrom nodes. As in Maelstrom, each has a unique name, sends one request at a time, and is replaced
  * after a timeout. A response is routed by its `dest`, whichever node sent it.
  */
+import { NS_PER_MS } from '../../harness/util/time-units.ts';
 import type { Clock } from './clock.ts';
 import type { Directory } from './directory.ts';
 import type { MaelstromBody, MaelstromMessage } from './messages.ts';
@@ -30,8 +31,6 @@ export interface ClientOptions {
   readonly maxConcurrent: number;
   readonly write: (message: MaelstromMessage) => void;
 }
-
-const NS_PER_MS = 1e6;
 
 /** The client pool of one node process. */
 export class NodeClients {

@@ -3,11 +3,11 @@
 import type { ProgramRunContext } from '../../harness/clusters/sim/program-environment.ts';
 import { InvariantError } from '../../harness/model/errors.ts';
 import { ENDLESS_LOOP_ERROR, runWithWatchdog } from '../../harness/subjects/watchdog/watchdog.ts';
+import { NS_PER_MS } from '../../harness/util/time-units.ts';
 import type { Context } from '../../impl/protocol.ts';
 import type { MemoryDisk } from '../sandbox/memory-disk.ts';
 import type { Machine } from '../sandbox/program.ts';
 
-const NS_PER_MS = 1e6;
 /** Added to each timer: one that fired early because of rounding would be set again forever. */
 export const ROUNDING_MS = 0.001;
 const STDOUT = 1;

@@ -5,6 +5,7 @@
  */
 
 import { storedOffset } from '../../harness/model/recorded/log-offsets.ts';
+import { NS_PER_MS } from '../../harness/util/time-units.ts';
 import type { Observation } from '../../impl/protocol.ts';
 import type { NodeClients } from './clients.ts';
 import type { Clock } from './clock.ts';
@@ -12,7 +13,6 @@ import { kafka, offsetToSend, type PolledMessages, positionAfter } from './kafka
 import type { Positions } from './node-workload.ts';
 import type { SharedNodeContext } from './shared-context.ts';
 
-const NS_PER_MS = 1e6;
 /** Pause after a poll that made no progress. */
 const RETRY_MS = 200;
 /** A poll may depend on a message that was lost just before the heal, so the next one does not wait for its timeout. */

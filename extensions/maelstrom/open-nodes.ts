@@ -1,4 +1,5 @@
 /** Opens a cluster of Maelstrom programs: one process per node, connected by an in-process router. */
+
 import { join } from 'node:path';
 import type { OpenBackend } from '../../harness/clusters/common/backend.ts';
 import { createOpenReal } from '../../harness/clusters/common/open-real.ts';
@@ -6,6 +7,7 @@ import { localBackend } from '../../harness/clusters/local/local.ts';
 import { UsageCgroups } from '../../harness/clusters/usage/usage-cgroups.ts';
 import type { OpenCluster } from '../../harness/model/cluster.ts';
 import { StartError, UnavailableError } from '../../harness/model/errors.ts';
+import { singleQuote } from '../../harness/util/shell-quote.ts';
 import { languageOf } from '../sandbox/languages.ts';
 import { RealClock } from './clock.ts';
 import { NodeMember } from './node-member.ts';
@@ -68,5 +70,5 @@ export function createOpenNodes(
 
 /** Quotes a command as an `exec` line for `sh -c`. */
 function shellLine(command: readonly string[]): string {
-  return `exec ${command.map((arg) => `'${arg.replaceAll("'", `'\\''`)}'`).join(' ')}`;
+  return `exec ${command.map(singleQuote).join(' ')}`;
 }

@@ -2,14 +2,15 @@
  * Reads a node continuously, to observe when each value arrives and to detect a hung node. A single read without a
  * response proves nothing, because it may depend on a lost message, so reads are retried until one succeeds.
  */
+
 import { formatExitReason } from '../../harness/model/recorded/exit-reason.ts';
 import { quoteOutput } from '../../harness/util/mask.ts';
+import { NS_PER_MS } from '../../harness/util/time-units.ts';
 import type { ResponseHandler } from './clients.ts';
 import type { Clock } from './clock.ts';
 import type { MaelstromBody } from './messages.ts';
 import type { NodeRead } from './node-workload.ts';
 
-const NS_PER_MS = 1e6;
 const READ_INTERVAL_MS = 100;
 const RETRY_MS = 1000;
 /** A node counts as hung if no retry of a read succeeds for this long. */

@@ -8,6 +8,7 @@ import { errorLineOf } from '../../harness/clusters/common/member-process.ts';
 import { ProgramExit, type ProgramProtocol } from '../../harness/clusters/sim/program-environment.ts';
 import { stringifyExact } from '../../harness/util/exact-json.ts';
 import { split } from '../../harness/util/rng.ts';
+import { NS_PER_MS } from '../../harness/util/time-units.ts';
 import type { AnyProtocol, Context, Data, ProtocolEvent } from '../../impl/protocol.ts';
 import { MemoryDisk } from '../sandbox/memory-disk.ts';
 import type { SandboxedProgram, StartProgram } from '../sandbox/program.ts';
@@ -20,7 +21,6 @@ import { createServices } from './services.ts';
 import { Session } from './session.ts';
 import { createSharedContext, type SharedNodeContext } from './shared-context.ts';
 
-const NS_PER_MS = 1e6;
 const SECOND_NS = 1e9;
 /** Rust's panic message when it cannot start a thread. */
 const NO_THREADS = /failed to spawn thread/;

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { createOutputDirectory, fileError, readText, writeOutputFiles } from '../app/execution/files.ts';
 import { publishDirectory } from '../app/execution/latest-link.ts';
 import { defaultRunDirectory } from '../app/execution/run-directory.ts';
-import { shellQuote } from '../app/execution/self-command.ts';
 import { SYSTEMS } from '../app/extension-points.ts';
 import { generateSeed } from '../app/options/parse-options.ts';
 import { resolvePlacement } from '../app/options/plan-from-options.ts';
@@ -17,6 +16,7 @@ import { InterruptedError, UnavailableError, UserError } from '../model/errors.t
 import { OVERLOADED } from '../model/recorded/overload.ts';
 import { isConfigCaveat } from '../model/systems/omitted-keys.ts';
 import { FILES, writeAllAtomically } from '../run/store/store.ts';
+import { shellQuote } from '../util/shell-quote.ts';
 import { sample } from './design.ts';
 import { Estimates } from './estimates.ts';
 import { figureOf } from './largest-cluster.ts';

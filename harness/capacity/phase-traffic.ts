@@ -2,6 +2,7 @@
  * Splits a run's traffic, latency and resources into phases. A value without a phase in its name is that of the steady
  * state, and each peak has a known cause.
  */
+
 import { BandwidthLog, BYTE_COUNTS } from '../facts/bandwidth.ts';
 import type { CheckContext } from '../facts/checker.ts';
 import { busiestKey, meanKey, peakKey } from '../facts/metrics/declarations/bandwidth.ts';
@@ -9,9 +10,9 @@ import { LATENCY_METRICS } from '../facts/metrics/declarations/load.ts';
 import { resourcesBetween } from '../facts/metrics/resources.ts';
 import type { HistorySink } from '../model/history.ts';
 import { type Bounds, type Measurements, splitStatistic } from '../model/results/measurements.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 import { PEAK_EVENTS, PHASE_SCOPES, type Phase, RESOURCES, scopedName } from './rows.ts';
 
-const NS_PER_MS = 1e6;
 /** The values of these for the whole run would mix its phases. */
 const MIXED_KEYS = [
   ...LATENCY_METRICS,

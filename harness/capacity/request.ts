@@ -3,13 +3,13 @@
 import { pushPullScale } from '../../impl/primitives/push-pull-scale.ts';
 import type { ClusterName } from '../app/cluster-registry.ts';
 import { formatCommand } from '../app/execution/artifacts.ts';
-import { shellQuote } from '../app/execution/self-command.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
 import type { ScopedExpectation } from '../model/results/expectation.ts';
 import type { Profile, SettingOverride } from '../plan/plan-request.ts';
 import { betweenText, crossRegionFraction, type Region, type RegionLatencies, regionsText } from '../plan/regions.ts';
 import { percent } from '../util/format.ts';
 import { maskSetting } from '../util/mask.ts';
+import { shellQuote } from '../util/shell-quote.ts';
 import { type Load, loadOf, valuesOf } from './load.ts';
 import type { RateAnswer } from './rate-search.ts';
 import type { SystemPhases } from './system-plan.ts';

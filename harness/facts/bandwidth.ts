@@ -2,15 +2,16 @@
  * Each member's traffic in each scope of the bandwidth metrics, and the traffic of bootstrap. Peaks come from single
  * traffic lines, so they do not depend on the length of the run. Memory is a few numbers per member and scope.
  */
+
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import type { InvokeLine, MessageCount, StreamCount, TrafficLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
 import { headerBytes, packetHeaderBytes } from '../model/recorded/packet-headers.ts';
+import { NS_PER_SECOND } from '../util/time-units.ts';
 import { type Intervals, mergeIntervals } from './timeline/intervals.ts';
 import type { Timeline } from './timeline.ts';
 import { channelOf, type TrafficTotal } from './traffic.ts';
 
-const SECOND = 1e9;
 /** The bytes of a longer line may all fall in one of its seconds. Shorter ones are one second plus timer jitter. */
 const LONG_LINE_SECONDS = 1.5;
 /** Lines are classified in batches, because finding the end of bootstrap takes a pass over all views. */
@@ -215,7 +216,7 @@ export class BandwidthLog {
     if (member === undefined) return;
     this.#count('sent', line.sent, line.streamed?.sent);
     this.#count('received', line.received, line.streamed?.received);
-    const seconds = (line.time - line.since) / SECOND;
+    const seconds = (line.time - line.since) / NS_PER_SECOND;
     for (const scope of scopes) this.#scope(scope).add(member, seconds, this.#total);
     this.#total.clear();
     for (const [channel, amounts] of this.#byChannel) {

@@ -1,11 +1,12 @@
 /** Finds false positives and undetected crashes for the summary of a run, whether or not any claim covers them. */
+
 import type { LongestFalsePositive, MembershipAnomalies, UndetectedCrash } from '../model/verdict.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 import type { CheckContext } from './checker.ts';
 import type { DetectorQuality } from './membership/detector-quality.ts';
 import { isRunning, uptimeAt } from './timeline/uptimes.ts';
 import type { Timeline } from './timeline.ts';
 
-const MS = 1e6;
 /** Shorter anomalies are not reported. This also covers the delay with which real clusters switch faults off. */
 const MIN_REPORTED_NS = 1e9;
 
@@ -81,7 +82,7 @@ function longestFalsePositive(channel: string, { accuracy }: DetectorQuality): L
   const { mark, forNs = 0 } = accuracy.longestMarkedDead ?? {};
   if (mark === undefined || forNs < MIN_REPORTED_NS) return undefined;
   const { subject, observer } = mark.period.log;
-  return { channel, subject, observer, forMs: forNs / MS, ...(mark.outcome === 'never' && { lasts: true }) };
+  return { channel, subject, observer, forMs: forNs / NS_PER_MS, ...(mark.outcome === 'never' && { lasts: true }) };
 }
 
 /**
@@ -100,7 +101,7 @@ function longestUndetected(channel: string, { detections, source }: DetectorQual
   return {
     channel,
     member: crash.member,
-    forMs: watchedNs / MS,
+    forMs: watchedNs / NS_PER_MS,
     observers: missedBy.length + detected.length,
     missed: missedBy.length,
     suspecting: missedBy.filter((observer) => suspecting.has(observer)).length,

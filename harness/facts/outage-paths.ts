@@ -2,16 +2,16 @@
  * Decides which evidence counts for the outages of one type of request: its probes, and its operations where the probes
  * do not reach.
  */
+
 import { entryOf, groupBy } from '../../impl/primitives/entries.ts';
 import { type ProbesLine, TIMEOUT_ERROR } from '../model/history.ts';
 import { probesStartMs } from '../model/plan.ts';
 import { isKeyValueWorkload } from '../model/workload.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 import type { CheckContext } from './checker.ts';
 import { OK } from './operations.ts';
 import { type Attribution, type Gap, gapsOf, OutageTally, runningIntervals } from './outages.ts';
 import { RESPONSE_TIMEOUT_NS, type Streak, StreakEncoder } from './streaks.ts';
-
-const MS = 1e6;
 
 /** The evidence on one type of request to one protocol. */
 export interface Evidence {
@@ -29,7 +29,7 @@ export function outagesOf<Cause>(
 ): OutageTally<Cause> {
   const tally = new OutageTally(attribution, context.timeline.stalls);
   const planned = context.plan.probes;
-  const start = planned === undefined ? 0 : probesStartMs(context.plan, planned) * MS;
+  const start = planned === undefined ? 0 : probesStartMs(context.plan, planned) * NS_PER_MS;
   for (const each of evidence) {
     const { channel, probes } = each;
     const { isSparse, keys = 1 } = planned?.channels.find((one) => one.channel === channel) ?? {};

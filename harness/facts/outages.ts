@@ -2,15 +2,15 @@
  * Finds the longest outage in the streaks of paths, with its bounds. The definition is in
  * metrics/declarations/outages.ts.
  */
+
 import { entryOf } from '../../impl/primitives/entries.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { Outage } from '../model/verdict.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 import { RESPONSE_TIMEOUT_NS, type Streak } from './streaks.ts';
 import type { Intervals } from './timeline/intervals.ts';
 import type { Stalls } from './timeline/stalls.ts';
 import type { Timeline } from './timeline.ts';
-
-const MS = 1e6;
 
 /** A time in which a path was watched and had no success, in ns. */
 export interface Gap {
@@ -94,10 +94,15 @@ class LongestOutage {
 
   get outage(): Outage {
     const isBounded = Number.isFinite(this.#high);
-    const boundsMs = [this.#low / MS, isBounded ? this.#high / MS : null] as const;
+    const boundsMs = [this.#low / NS_PER_MS, isBounded ? this.#high / NS_PER_MS : null] as const;
     if (this.#longest === undefined) return { outageMs: 0, boundsMs };
     const { ns, until, lasts } = this.#longest;
-    return { outageMs: (isBounded ? ns : this.#low) / MS, boundsMs, untilMs: until / MS, ...(lasts ? { lasts } : {}) };
+    return {
+      outageMs: (isBounded ? ns : this.#low) / NS_PER_MS,
+      boundsMs,
+      untilMs: until / NS_PER_MS,
+      ...(lasts ? { lasts } : {}),
+    };
   }
 }
 

@@ -2,9 +2,8 @@
  * Tells from the waits of operations whether a queue in their way grows. A queue that gets more than it serves makes
  * each operation wait longer than those before, until it is full, and then turns the excess away. Times are in ns.
  */
+import { NS_PER_MS } from '../util/time-units.ts';
 import type { NumberColumn } from './columns.ts';
-
-const MS = 1e6;
 
 /** When each operation entered and left a queue. `until` is NaN if it failed or was lost. */
 export interface Waits {
@@ -33,12 +32,12 @@ const TREND_TESTS = [
 ];
 /** Waits also rise slowly as state grows or timers drift. The slope is about the fraction of excess load. */
 const MIN_SLOPE = 0.01;
-const MIN_RISE = 200 * MS;
+const MIN_RISE = 200 * NS_PER_MS;
 /** A warm-up levels off, so the second half must keep this fraction of the slope. */
 const MIN_LATE_SLOPE = 1 / 3;
 /** So many of the first operations find the queue nearly empty. */
 const FIRST_WAITS = 5;
-const MIN_CAP = 20 * MS;
+const MIN_CAP = 20 * NS_PER_MS;
 const MIN_CAPPED_WAITS = 12;
 /** A quantile is taken of at most this many evenly spaced waits, which keeps the cost linear. */
 const MAX_SORTED = 200;

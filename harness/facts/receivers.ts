@@ -3,17 +3,18 @@
  * its planned time. One that is down, has left or is permanently isolated at the end of the run is excused from what
  * it did not get. What was sent to a member that was down and restarts is counted apart (`wasDown`).
  */
+
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 import { downAt } from './membership/durations.ts';
 import { type UptimeInterval, upAtEnd } from './timeline/uptimes.ts';
 import type { Timeline } from './timeline.ts';
 
-const MS = 1e6;
 /** A message counts as in flight for this many mean waits. One slow message would stretch a multiple of the longest. */
 const IN_FLIGHT_FACTOR = 3;
 /** Polls can be this far apart, so a member can crash with a message that it has not reported. */
-const MIN_IN_FLIGHT_NS = 500 * MS;
+const MIN_IN_FLIGHT_NS = 500 * NS_PER_MS;
 
 /** Members are indexes into the plan's members. Times are in ns. */
 export class Receivers {
@@ -29,7 +30,7 @@ export class Receivers {
     this.#names = members.map(({ name }) => name);
     this.#uptimes = members.map(({ name }) => timeline.actualUptimes.get(name) ?? []);
     this.#startsAt = Float64Array.from(members, ({ name, startAtMs }) =>
-      faulty.has(name) ? Number.POSITIVE_INFINITY : startAtMs * MS,
+      faulty.has(name) ? Number.POSITIVE_INFINITY : startAtMs * NS_PER_MS,
     );
     this.#sortedStarts = this.#startsAt.toSorted();
   }

@@ -1,11 +1,11 @@
 /** The roles that members reported over time, and when one took over a role. */
+
 import { entryOf } from '../../impl/primitives/entries.ts';
 import type { ObservedRole } from '../../impl/protocol.ts';
 import type { ObserveLine } from '../model/history.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 import { endOf } from './timeline/uptimes.ts';
 import type { Timeline } from './timeline.ts';
-
-const MS = 1e6;
 
 interface RoleTakeover {
   readonly role: string;
@@ -43,7 +43,7 @@ export class RoleChanges {
             .filter((role) => !reports[index - 1]?.roles.includes(role))
             .map((role) => {
               const until = reports.find((later) => later.at > at && !later.roles.includes(role))?.at ?? endOf(uptime);
-              return { member, role, fromMs: at / MS, untilMs: until / MS };
+              return { member, role, fromMs: at / NS_PER_MS, untilMs: until / NS_PER_MS };
             }),
         );
       }),

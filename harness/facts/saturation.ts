@@ -2,17 +2,17 @@
  * How much of the load was carried, whether a backlog grew, and whose limit it was. The rates are defined in
  * metrics/declarations/load.ts. Times are in ns.
  */
+
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { Backlog } from '../model/verdict.ts';
+import { NS_PER_MS, NS_PER_SECOND } from '../util/time-units.ts';
 import type { CheckContext } from './checker.ts';
 import { NumberColumn } from './columns.ts';
 import { OK, type Operations } from './operations.ts';
 import { type Growth, growthOf, quantile, type Waits } from './queue-growth.ts';
 import { type SteadyInterval, steadyIntervals } from './timeline/steady-intervals.ts';
 
-const MS = 1e6;
-const SECOND = 1e9;
 /**
  * A busy driver or controller is as late to read responses as to send requests. So a send delay of this fraction of the
  * rise in latency points to hearsay.
@@ -49,7 +49,7 @@ export function loadOf(context: CheckContext): { rates: Map<string, Rates>; back
       carried += ops.length * (saturated?.share ?? completedShare(stages, ops, Number.POSITIVE_INFINITY));
       found ??= saturated?.found;
     }
-    const offeredPerSecond = ((count - 1) * SECOND) / (end - start);
+    const offeredPerSecond = ((count - 1) * NS_PER_SECOND) / (end - start);
     const own = { offeredPerSecond, carriedPerSecond: offeredPerSecond * (carried / count) };
     rates.set(workload, own);
     if (found !== undefined) backlogs.push({ ...found, workload, ...own });
@@ -120,10 +120,10 @@ function findSaturated(context: CheckContext, stages: Stages, all: Ops, interval
       stage,
       ...(members && { members }),
       ...(faults.length > 0 && { faults }),
-      fromMs: from / MS,
-      untilMs: until / MS,
-      firstMs: growth.first / MS,
-      lastMs: growth.last / MS,
+      fromMs: from / NS_PER_MS,
+      untilMs: until / NS_PER_MS,
+      firstMs: growth.first / NS_PER_MS,
+      lastMs: growth.last / NS_PER_MS,
       ...(growth.isCapped && { isCapped: true as const }),
     };
     // What is under way at the end only because everything takes that long is no backlog.

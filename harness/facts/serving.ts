@@ -2,12 +2,13 @@
  * Whether members could serve clients, as reported by the system itself. This stands in for client impact in a run
  * without clients. Members report periodically, so silence is detected.
  */
+
 import { entryOf } from '../../impl/primitives/entries.ts';
 import type { ObserveLine } from '../model/history.ts';
 import type { Serving, UnavailableInterval } from '../model/verdict.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 import type { Timeline } from './timeline.ts';
 
-const MS = 1e6;
 /** A running member reports about once a second, and counts as silent after this long. */
 const SILENT_NS = 5e9;
 /**
@@ -81,14 +82,14 @@ export class ServingLog {
     for (const [member, { time, unavailableSince, refused: ended, gaps }] of this.#members) {
       const last = unavailableSince === undefined ? [] : [{ from: unavailableSince, until: time }];
       for (const { from, until } of [...ended, ...last])
-        refused.push({ members: [member], fromMs: from / MS, untilMs: until / MS });
+        refused.push({ members: [member], fromMs: from / NS_PER_MS, untilMs: until / NS_PER_MS });
       // Members stop before the history ends.
       const endedAt = timeline.actualUptimes.get(member)?.at(-1)?.until ?? Number.POSITIVE_INFINITY;
       const finalGap = { from: time + LINE_INTERVAL_NS, until: Math.min(endedAt, timeline.lastTime) };
       const silences = [...gaps, ...(finalGap.until - finalGap.from > SILENT_NS ? [finalGap] : [])].filter(
         ({ from, until }) => timeline.ranThroughout(member, from, until),
       );
-      const forMs = silences.reduce((sum, { from, until }) => sum + (until - from) / MS, 0);
+      const forMs = silences.reduce((sum, { from, until }) => sum + (until - from) / NS_PER_MS, 0);
       if (forMs > 0) silent.push({ member, forMs });
     }
     const counts = { answers: this.#responseCount, members: this.#members.size, refusals: this.#refusals };
@@ -102,7 +103,7 @@ export class ServingLog {
     const until = Math.max(...[...this.#members.values()].map(({ time }) => time));
     const last = [...this.#members.values()].filter(({ time }) => until - time < SILENT_NS);
     const from = Math.max(...last.map(({ unavailableSince = Number.POSITIVE_INFINITY }) => unavailableSince));
-    return from < until ? { fromMs: from / MS, forMs: (until - from) / MS } : undefined;
+    return from < until ? { fromMs: from / NS_PER_MS, forMs: (until - from) / NS_PER_MS } : undefined;
   }
 }
 

@@ -2,9 +2,11 @@
  * Creates and removes directories, and knows which are hearsay's. Nothing else removes recursively (biome.json), and
  * this module refuses to do so outside a directory that it has created or adopted.
  */
+
 import { chmodSync, lstatSync, mkdirSync, readdirSync, realpathSync, rmdirSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { InvariantError } from '../model/errors.ts';
+import { singleQuote } from '../util/shell-quote.ts';
 
 /** This thread's directories, by real path. The identity tells one from a later directory of the same name. */
 const own = new Map<string, string>();
@@ -132,7 +134,7 @@ function makeWritable(path: string): void {
  */
 export function removalCommand(directory: string, name: string): string {
   checkOwn(directory);
-  return `rm -rf '${join(directory, basename(name)).replaceAll("'", `'\\''`)}'`;
+  return `rm -rf ${singleQuote(join(directory, basename(name)))}`;
 }
 
 /** Removes a file or a link, which may be missing. Throws for a directory. */

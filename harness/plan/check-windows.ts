@@ -25,8 +25,7 @@ import { conditionsOf, conditionsWithin, plannedKinds } from '../model/claims/co
 import { originOf, targetsOf } from '../model/fault.ts';
 import type { Plan } from '../model/plan.ts';
 import { PLAN_LIMITS } from '../model/plans/plan-limits.ts';
-
-const MS = 1e6;
+import { NS_PER_MS } from '../util/time-units.ts';
 
 /** A property that a fault is meant to test, and that the plan may end too early to decide. */
 export interface ShortWindow {
@@ -93,9 +92,9 @@ function shortMildFaults(context: PlanContext, channel: CheckedChannel): ShortWi
   const fault = plan.faults.find(({ id }) => id === mild?.effect.fault);
   if (fault === undefined || !isClaimedUnder(context, channel, 'accuracy', fault)) return [];
   const exempt = mergeIntervals(
-    severeIntervals(all, scaleMs).map(([from, until]) => [from, until + refutationMs * MS]),
+    severeIntervals(all, scaleMs).map(([from, until]) => [from, until + refutationMs * NS_PER_MS]),
   );
-  const plannedMs = plan.closing.healAtMs - coveredLength(exempt, plan.closing.healAtMs * MS) / MS;
+  const plannedMs = plan.closing.healAtMs - coveredLength(exempt, plan.closing.healAtMs * NS_PER_MS) / NS_PER_MS;
   return plannedMs < refutationMs ? [{ property: 'accuracy', fault, plannedMs, neededMs: refutationMs }] : [];
 }
 

@@ -7,8 +7,8 @@ import { type HistorySink, MEMBER_DOWN, NOTHING_TO_REQUEST, TIMEOUT_ERROR } from
 import type { Plan, PlannedOperation } from '../model/plan.ts';
 import { isApiOperation } from '../model/systems/api.ts';
 import { quoteOutput } from '../util/mask.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 
-const NS_PER_MS = 1e6;
 const RUN_ENDED = 'run ended';
 /** Checkers read these, so they are never masked. */
 const OWN_ERRORS = [MEMBER_DOWN, TIMEOUT_ERROR, NOTHING_TO_REQUEST, RUN_ENDED];

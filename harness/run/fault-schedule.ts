@@ -12,10 +12,9 @@ import type { HistorySink } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
 import { EXTENSION_STEP_MS } from '../model/plans/executed-plan.ts';
 import { outlastsHeal } from '../model/plans/liveness-core.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 import { FaultGates, type GateMembers } from './fault-gates.ts';
 import type { RoleHolders } from './role-holders.ts';
-
-const NS_PER_MS = 1e6;
 
 type Faults = readonly PlannedFault[];
 

@@ -4,14 +4,15 @@
  * from the faults, is large enough to decide. The first round never ends with a violation, so the test keeps its
  * significance level.
  */
+
 import type { CheckContext } from '../facts/checker.ts';
 import { recoveredAt } from '../facts/final-broadcasts.ts';
 import type { CheckedChannel } from '../model/claims/channel-claims.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { ObserveLine } from '../model/history.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 
-const MS = 1e6;
-const FIRST_ROUND = { count: 50, maxNs: 3000 * MS };
+const FIRST_ROUND = { count: 50, maxNs: 3000 * NS_PER_MS };
 /**
  * Enough to tell a residue of 10% from a claimed 1%. Against a claim that allows no miss, the size of the first round
  * will do.
@@ -21,7 +22,7 @@ const SECOND_ROUND_COUNT = 250;
  * A broadcast follows as soon as the previous one has reached everyone, and at the latest at the workload's default
  * rate.
  */
-const [MIN_GAP_NS, MAX_GAP_NS] = [20 * MS, 200 * MS];
+const [MIN_GAP_NS, MAX_GAP_NS] = [20 * NS_PER_MS, 200 * NS_PER_MS];
 /** Consecutive broadcasts from one origin, which show a loss that depends on how many it has sent. */
 const PER_ORIGIN = 5;
 
@@ -76,7 +77,7 @@ export class FinalBroadcaster {
     const { members, closing } = context.plan;
     if (count === 0 || cluster.now() >= endAt) {
       const boundMs = (this.#channel.bounds.deliveryMs ?? closing.deadlineMs) + context.conditions.schedulingMs;
-      this.#wait(cluster.now() + boundMs * MS, () => this.#missing.size === 0, done);
+      this.#wait(cluster.now() + boundMs * NS_PER_MS, () => this.#missing.size === 0, done);
       return;
     }
     const names = members.map(({ name }) => name);

@@ -1,9 +1,11 @@
 /** Everything that a run asks of the members: client operations, API calls, probes, operator steps and the preload. */
+
 import type { Observation, Outcome } from '../../impl/protocol.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import type { Declarations } from '../model/claims/channel-claims.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { ObserveLine } from '../model/history.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 import { AdminOperations } from './admin-operations.ts';
 import { scheduleApiCalls } from './api-calls.ts';
 import { ClientPool } from './clients.ts';
@@ -12,7 +14,7 @@ import type { Coroutine } from './phases/coroutine.ts';
 import { Preloader } from './preloader.ts';
 import { Prober } from './prober.ts';
 import { type AdminContext, ProtocolSteps } from './protocol-steps.ts';
-import { NS_PER_MS, type RunState } from './run-state.ts';
+import type { RunState } from './run-state.ts';
 
 export class Load {
   readonly #run: RunState;

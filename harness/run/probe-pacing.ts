@@ -3,6 +3,7 @@
  * member or on a busy host. Only a path that has stopped responding gets further probes, because a system may drop
  * requests in an outage. Times are in ns.
  */
+import { NS_PER_MS } from '../util/time-units.ts';
 
 /** So many paths take turns with one request in flight. */
 const PATHS_PER_SLOT = 4;
@@ -49,21 +50,20 @@ export function duePaths<Path extends PacedPath>(
   return [...idle.slice(0, Math.max(0, freeSlots)), ...waiting.filter((path) => isAllowed(path) && isOverdue(path))];
 }
 
-const MS = 1e6;
 /** The interval of all other paths. */
-const SPARSE_NS = 2000 * MS;
+const SPARSE_NS = 2000 * NS_PER_MS;
 /**
  * A path is probed in every round for this long after it first fails, so that two chance failures are not taken for an
  * outage.
  */
-const CONFIRM_NS = 300 * MS;
+const CONFIRM_NS = 300 * NS_PER_MS;
 /**
  * A member's first key is probed in every round until a fault has caused an outage. Shorter gaps cannot raise its upper
  * bound then.
  */
-const [OUTAGE_FRACTION, MIN_RELAXED_NS, MAX_RELAXED_NS] = [0.125, 100 * MS, 1000 * MS];
+const [OUTAGE_FRACTION, MIN_RELAXED_NS, MAX_RELAXED_NS] = [0.125, 100 * NS_PER_MS, 1000 * NS_PER_MS];
 /** All paths are probed in the round that is this far ahead of a planned fault. */
-const [MIN_LEAD_NS, MAX_LEAD_NS] = [100 * MS, 200 * MS];
+const [MIN_LEAD_NS, MAX_LEAD_NS] = [100 * NS_PER_MS, 200 * NS_PER_MS];
 
 export interface SampledPath extends PacedPath {
   readonly f: 'read' | 'write';
@@ -88,7 +88,7 @@ export class ProbeDensity {
   #recoveredAt = 0;
 
   constructor(faultsAtMs: readonly number[]) {
-    this.#faultsAt = faultsAtMs.map((ms) => ms * MS).sort((a, b) => b - a);
+    this.#faultsAt = faultsAtMs.map((ms) => ms * NS_PER_MS).sort((a, b) => b - a);
   }
 
   /** Call in each round. */

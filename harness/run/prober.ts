@@ -2,15 +2,16 @@
  * Sends the plan's availability probes, apart from the load, and records their results as streaks. Probes never appear
  * as operations, so no checker and no other metric sees them.
  */
+
 import type { Outcome, Probe } from '../../impl/protocol.ts';
 import { RESPONSE_TIMEOUT_NS, StreakEncoder } from '../facts/streaks.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { HistorySink } from '../model/history.ts';
 import { type Plan, type PlannedProbes, probesStartMs } from '../model/plan.ts';
 import { isMutation } from '../model/workload.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 import { duePaths, isWaiting, ProbeDensity, type SampledPath } from './probe-pacing.ts';
 
-const NS_PER_MS = 1e6;
 /** With this many unanswered probes, a path that is not paced is probed half as often. */
 const BACKLOG = 20;
 /** Concurrent probes of a member's sparse paths. */

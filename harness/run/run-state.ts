@@ -1,15 +1,15 @@
 /** What the parts of the director share: the plan, the phase, the members, the history and the cluster's clock. */
+
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { Stalls } from '../facts/timeline/stalls.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { HistorySink } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 import { ForeignClusters } from './foreign-clusters.ts';
 import { MemberLives } from './member-lifecycle.ts';
 import type { WaitReason } from './phases/wait-conditions.ts';
 import type { QuiescenceDetector } from './quiescence.ts';
-
-export const NS_PER_MS = 1e6;
 
 /** `heal` lasts from the heal to the final read, and `final` from there until the members are stopped. */
 export type RunPhase = 'load' | 'heal' | 'final' | 'done';

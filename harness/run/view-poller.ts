@@ -1,7 +1,9 @@
 /** Polls the members' views in numbered rounds, and records the responses. */
+
 import type { Data } from '../../impl/protocol.ts';
 import { secondsBetweenLines, type ViewLine } from '../model/history.ts';
-import { NS_PER_MS, type RunState } from './run-state.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
+import type { RunState } from './run-state.ts';
 
 export class ViewPoller {
   readonly #run: RunState;

@@ -3,6 +3,7 @@
  * exit status, so a killed member stays down until its planned restart and keeps its files. The shell, and thus the
  * pod, exits with the controller.
  */
+
 import { createWriteStream, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import type { InjectionTarget } from '../../../harness/clusters/agents/injector-client.ts';
@@ -12,6 +13,7 @@ import { agentUsageReader } from '../../../harness/clusters/usage/agent-usage.ts
 import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
 import type { MemberCommand } from '../../../harness/model/system.ts';
 import type { Installation } from '../../../harness/model/systems/system-capabilities.ts';
+import { singleQuote } from '../../../harness/util/shell-quote.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 import type { Kubectl } from './kubectl.ts';
 import { type ManagedPodSpec, startPod } from './managed-pod.ts';
@@ -50,7 +52,7 @@ export class SystemPod {
     const found = await new Promise<string>((resolve) => {
       shell.onLine((line) => parseStatusLine(line) && resolve(parseStatusLine(line)?.[1] ?? ''));
       void shell.ended.then(() => resolve(''));
-      const lookups = programs.map((candidate) => `command -v ${quoted(candidate)}`);
+      const lookups = programs.map((candidate) => `command -v ${singleQuote(candidate)}`);
       shell.write(printStatus('program', `"$(${lookups.join(' || ')})"`));
     });
     if (found !== '') return new SystemPod(name, found, shell);
@@ -166,8 +168,6 @@ function parseStatusLine(line: string): readonly [key: string, text: string] | u
   return prefix === STATUS_PREFIX && key !== undefined ? [key, text.join(' ')] : undefined;
 }
 
-const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
-
 /**
  * Returns a script that writes the member's files and starts its program in a background subshell, which reports the
  * exit.
@@ -178,17 +178,20 @@ function launchScript(program: string, dir: string, command: MemberCommand): str
     ...Object.entries(files).map(([name, text]) => [name, Buffer.from(text)] as const),
     ...Object.entries(copies).map(([name, source]) => [name, readFileSync(source)] as const),
   ];
-  const variables = Object.entries(environment).map(([name, value]) => `${name}=${quoted(value)}`);
+  const variables = Object.entries(environment).map(([name, value]) => `${name}=${singleQuote(value)}`);
   const execProgram = `${printStatus('program', '$$')}; cd "$0" && exec "$@"`;
-  const argv = [dir, program, ...args.map(String)].map(quoted);
+  const argv = [dir, program, ...args.map(String)].map(singleQuote);
   return [
     // Redirect only this group: if the shell closed its own stderr, kubectl would be disconnected.
     '{',
-    ...['', ...directoriesOf({ files, copies })].map((subdirectory) => `mkdir -p ${quoted(`${dir}/${subdirectory}`)}`),
-    ...contents.map(
-      ([name, bytes]) => `base64 -d > ${quoted(`${dir}/${name}`)} <<'END'\n${wrapLines(bytes.toString('base64'))}\nEND`,
+    ...['', ...directoriesOf({ files, copies })].map(
+      (subdirectory) => `mkdir -p ${singleQuote(`${dir}/${subdirectory}`)}`,
     ),
-    `{ ${[...variables, 'sh', '-c', quoted(execProgram), ...argv].join(' ')} < /dev/null; ${printStatus('ended', '$?')}; } &`,
+    ...contents.map(
+      ([name, bytes]) =>
+        `base64 -d > ${singleQuote(`${dir}/${name}`)} <<'END'\n${wrapLines(bytes.toString('base64'))}\nEND`,
+    ),
+    `{ ${[...variables, 'sh', '-c', singleQuote(execProgram), ...argv].join(' ')} < /dev/null; ${printStatus('ended', '$?')}; } &`,
     printStatus('waiting', '$!'),
     '} 2>&1',
   ].join('\n');

@@ -1,7 +1,7 @@
 /** `--attach`: the system under test is already running in the user's containers. */
 
 import { randomBytes } from 'node:crypto';
-import { commandPrefix, shellQuote } from '../../../harness/app/execution/self-command.ts';
+import { commandPrefix } from '../../../harness/app/execution/self-command.ts';
 import { ReportedSettings } from '../../../harness/app/options/attached-settings.ts';
 import { readCredentials } from '../../../harness/app/options/credentials.ts';
 import { aliasesOf } from '../../../harness/app/options/member-aliases.ts';
@@ -14,6 +14,7 @@ import { UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
 import { names, plural } from '../../../harness/util/format.ts';
+import { shellQuote } from '../../../harness/util/shell-quote.ts';
 import { isPacketFault } from '../../../nemesis/linux/unsupported.ts';
 import { withImage } from '../../../reports/system-version.ts';
 import { createOpenSystem } from '../../systems/driver/open-system.ts';

@@ -2,11 +2,12 @@
  * TCP-like connections between simulated members: bytes arrive in order and are retransmitted until they do. A running
  * member accepts a connection immediately, even while paused; one that is down refuses it, unless its host has failed.
  */
+
 import type { ProgramRunContext } from '../../../harness/clusters/sim/program-environment.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 
 export type SocketContext = Pick<ProgramRunContext, 'now' | 'at' | 'pass' | 'failedHosts'>;
 
-const NS_PER_MS = 1e6;
 /** Linux retransmits a SYN after 1, 3, 7, 15 and 31 s. */
 const SYN_RETRY_NS = 1000 * NS_PER_MS;
 const CONNECT_TRIES = 6;

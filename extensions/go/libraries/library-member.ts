@@ -6,6 +6,7 @@
 import { errorLineOf } from '../../../harness/clusters/common/member-process.ts';
 import { OpaqueMessage } from '../../../harness/clusters/sim/opaque-message.ts';
 import { NO_HOLDER, ProgramExit } from '../../../harness/clusters/sim/program-environment.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Context, Data, Observation, ProtocolEvent } from '../../../impl/protocol.ts';
 import { changesSeeds } from '../../../nemesis/registry.ts';
 import { createMachine, type DrivenRun, type MemberMachine, ROUNDING_MS } from '../../maelstrom/drive.ts';
@@ -15,7 +16,6 @@ import { type ConnectionEndpoint, type ConnectionListener, SimSocket, type TcpSe
 import { withoutForeign } from './foreign-entries.ts';
 import { encodeUint, eventFrame, FrameReader, frameOf, KIND, type LibraryFrame } from './frames.ts';
 
-const NS_PER_MS = 1e6;
 /**
  * Start jitter. Real processes never start simultaneously, and libraries rely on that: memberlist's timers tick from
  * its start, so all members would otherwise probe in lockstep.

@@ -1,14 +1,15 @@
 /**
  * `hearsay new protocol --go` and `hearsay new system --go`: the files that run a user's Go package in the simulator.
  */
+
 import { writeFileSync } from 'node:fs';
 import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
-import { shellQuote } from '../../../harness/app/execution/self-command.ts';
 import { paragraphs } from '../../../harness/app/text/terminal-text.ts';
 import type { CliIo } from '../../../harness/cli/common/io.ts';
 import { checkAbsent, writeNewFiles } from '../../../harness/cli/scaffold/write-files.ts';
 import type { GoSource } from '../../../harness/model/system.ts';
 import { isPublished } from '../../../harness/model/systems/go-source.ts';
+import { shellQuote } from '../../../harness/util/shell-quote.ts';
 import { inBuildDirectory } from '../services/build/build-service.ts';
 import { mainPackages, ownPackage, setUpBuild } from '../services/build/compile-service.ts';
 import { resolveGoSource } from '../services/build/go-source.ts';

@@ -11,6 +11,7 @@ import { resolvConf } from '../../../harness/model/plans/resolv-conf.ts';
 import { formatExitReason, parseExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import type { MemberCommand } from '../../../harness/model/system.ts';
 import { parseExact, withPlainNumbers } from '../../../harness/util/exact-json.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Context, Data } from '../../../impl/protocol.ts';
 import { createMachine, type MemberMachine, ROUNDING_MS } from '../../maelstrom/drive.ts';
 import type { DiskFile, DiskHost, MemoryDisk } from '../../sandbox/memory-disk.ts';
@@ -26,7 +27,6 @@ import { stacksOf } from './preemption/stacks.ts';
 import type { ServiceRun } from './service-run.ts';
 import { socketCalls } from './socket-calls.ts';
 
-const NS_PER_MS = 1e6;
 const STDERR = 2;
 const WORKING_DIRECTORY = '/srv';
 const DIRECTORIES = [WORKING_DIRECTORY, '/run', '/var/lib', '/var/log', '/var/run', '/var/tmp'];

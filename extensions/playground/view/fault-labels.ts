@@ -2,6 +2,7 @@
 
 import { formatDuration } from '../../../harness/util/format.ts';
 import { nameList } from '../../../harness/util/member-names.ts';
+import { HOUR_MS } from '../../../harness/util/time-units.ts';
 import { kindOf } from '../../../nemesis/registry.ts';
 import { type PartitionLine, type Position, sidesOf } from '../../../reports/circle/circle.ts';
 import type { PlaybackFault, Recording } from './recording.ts';
@@ -32,8 +33,6 @@ export function sidesText(
 }
 
 const FAULT_TYPES = { cut: 'partition', kill: 'kill', pause: 'pause', lie: 'byzantine', clock: 'clock-skew' } as const;
-
-const HOUR_MS = 3_600_000;
 
 /** Formats a clock offset, such as `1 h back`. */
 export function clockText(errorMs: number): string {

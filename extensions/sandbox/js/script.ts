@@ -3,6 +3,7 @@
  * nothing is pending when `run` returns. This isolates time and randomness but not memory: it is not a security
  * boundary.
  */
+
 import * as assert from 'node:assert';
 import * as buffer from 'node:buffer';
 import { createHash } from 'node:crypto';
@@ -11,11 +12,11 @@ import { StringDecoder } from 'node:string_decoder';
 import * as util from 'node:util';
 import { type Context, createContext, Script as Source } from 'node:vm';
 import { excerpt } from '../../../harness/model/errors.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Machine, SandboxedProgram } from '../program.ts';
 import { scriptFiles } from './files.ts';
 import PRELUDE from './prelude.cjs?raw' with { type: 'text' };
 
-const NS_PER_MS = 1e6;
 /** Each clock read advances the clock by this much; otherwise a busy-waiting program would never see time pass. */
 const CLOCK_READ_NS = 50;
 const STDERR = 2;

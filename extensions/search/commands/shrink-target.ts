@@ -3,7 +3,6 @@
 import { dirname, join } from 'node:path';
 import { buildFlagsFor, formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import { readText } from '../../../harness/app/execution/files.ts';
-import { shellQuote } from '../../../harness/app/execution/self-command.ts';
 import { checkUpgradeTarget, withUpgrade } from '../../../harness/app/options/plan-upgrade.ts';
 import { readPlanOrRun } from '../../../harness/app/options/read-plan-argument.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
@@ -15,6 +14,7 @@ import { UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { ScopedExpectation } from '../../../harness/model/results/expectation.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import { shellQuote } from '../../../harness/util/shell-quote.ts';
 import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import { withGoBuilds } from '../../go/subject/go-builds.ts';
 import { nodes } from '../../maelstrom/declaration.ts';

@@ -1,7 +1,6 @@
 /** Formats the progress and results of a simulated search. */
 
 import { buildFlagsFor, formatCommand } from '../../../harness/app/execution/artifacts.ts';
-import { shellQuote } from '../../../harness/app/execution/self-command.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { caveatLines, declaredCaveats } from '../../../harness/app/text/caveat-lines.ts';
 import {
@@ -16,6 +15,7 @@ import { noViolationText } from '../../../harness/model/results/expectation.ts';
 import { EXIT } from '../../../harness/model/verdict.ts';
 import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
 import { formatNumber, plural } from '../../../harness/util/format.ts';
+import { shellQuote } from '../../../harness/util/shell-quote.ts';
 import { addTo } from '../../../impl/primitives/entries.ts';
 import { hostFailure } from '../../../nemesis/host-failure.ts';
 import { joinSections, table } from '../../../reports/terminal/layout.ts';

@@ -1,8 +1,8 @@
 /** The benchmark's HTML page: the trade-off chart, the headline results, then a section per scenario. */
 
 import { sep } from 'node:path';
-import { shellQuote } from '../../../harness/app/execution/self-command.ts';
 import { capitalize, plural } from '../../../harness/util/format.ts';
+import { shellQuote } from '../../../harness/util/shell-quote.ts';
 import type { ChartRenderer } from '../../../reports/chart.ts';
 import { ChartRegistry } from '../../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../../reports/document.ts';

@@ -6,10 +6,8 @@ import { readMetric } from '../../../harness/model/results/measurements.ts';
 import { lostWithReplicas } from '../../../harness/model/results/verdict-display.ts';
 import type { Outage, RunVerdict } from '../../../harness/model/verdict.ts';
 import { type SummarizedRun, summarize } from '../../../harness/slo/summary.ts';
+import { NS_PER_MS, NS_PER_SECOND } from '../../../harness/util/time-units.ts';
 import { isMaintenance } from '../../../nemesis/registry.ts';
-
-const MS = 1e6;
-const SECOND = 1e9;
 
 export const FIGURES = {
   falsePositives: 'false_positives',
@@ -71,7 +69,10 @@ export function rolloutOf({ plan, timeline }: CheckContext): { ms: number; isFin
   const up = upAtEnd(timeline);
   const isFinished =
     plan.skipped === undefined && readyAt.length >= restarts.length && restarts.every((name) => up.has(name));
-  return { ms: (isFinished ? Math.max(...readyAt) / MS : plan.closing.healAtMs) - first.from / MS, isFinished };
+  return {
+    ms: (isFinished ? Math.max(...readyAt) / NS_PER_MS : plan.closing.healAtMs) - first.from / NS_PER_MS,
+    isFinished,
+  };
 }
 
 /**
@@ -97,8 +98,8 @@ function membershipFigures({ facts }: CheckContext): Figures {
     [FIGURES.markedDead]: markedDead,
     [FIGURES.viewEntries]: entries,
     [FIGURES.aliveEntries]: alive,
-    [FIGURES.lastAliveMs]: lastAliveNs / MS,
-    [FIGURES.watchedMs]: watchedNs / MS,
+    [FIGURES.lastAliveMs]: lastAliveNs / NS_PER_MS,
+    [FIGURES.watchedMs]: watchedNs / NS_PER_MS,
   };
 }
 
@@ -121,5 +122,7 @@ function idleBandwidth(
 ): number | undefined {
   const whole = readMetric(verdict, FIGURES.idle)?.value;
   if (whole === undefined || warmupSeconds === undefined) return whole;
-  return traffic.wireRate(traffic.bucketsWithin(warmupSeconds * SECOND, (idleSeconds ?? seconds) * SECOND));
+  return traffic.wireRate(
+    traffic.bucketsWithin(warmupSeconds * NS_PER_SECOND, (idleSeconds ?? seconds) * NS_PER_SECOND),
+  );
 }

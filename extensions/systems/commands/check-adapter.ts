@@ -3,7 +3,6 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
-import { shellQuote } from '../../../harness/app/execution/self-command.ts';
 import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
 import { paragraphs, resultLine } from '../../../harness/app/text/terminal-text.ts';
 import type { CliIo } from '../../../harness/cli/common/io.ts';
@@ -29,6 +28,7 @@ import { EXIT, type PropertyResult } from '../../../harness/model/verdict.ts';
 import { FILES } from '../../../harness/run/store/store.ts';
 import { AdapterSupport, type Support } from '../../../harness/subjects/adapter/adapter-support.ts';
 import { plural } from '../../../harness/util/format.ts';
+import { shellQuote } from '../../../harness/util/shell-quote.ts';
 import { addTo } from '../../../impl/primitives/entries.ts';
 import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import { controlRuns } from '../controls/control-plans.ts';

@@ -1,9 +1,11 @@
 /**
  * Finds a system's configuration in a Kubernetes manifest: what its container gets, or else the entries of a ConfigMap.
  */
+
 import { basename } from 'node:path';
 import { UserError } from '../../../harness/model/errors.ts';
 import { NOT_FOUND, type ServerFiles } from '../../../harness/model/systems/command-line.ts';
+import { singleQuote } from '../../../harness/util/shell-quote.ts';
 import { chooseEntries, type EntrySearch, entryName, hasSettings } from './choose-manifest-entries.ts';
 import { isScript, parseManifest } from './manifest-entries.ts';
 import { invocationsInManifest, type ManifestEntry } from './server-flags/kubernetes.ts';
@@ -84,7 +86,7 @@ function startsInEntry(entry: ManifestEntry, search: EntrySearch, files: ServerF
   const { key, text } = entry;
   if (server === undefined || !(isScript(entry) || (takesFlags && /--\w/.test(text)))) return [];
   // The name of a variable shows whose flags these are.
-  const source = /^[A-Z_]+$/.test(key) && text.startsWith('--') ? `${key}='${text.replaceAll("'", "'\\''")}'` : text;
+  const source = /^[A-Z_]+$/.test(key) && text.startsWith('--') ? `${key}=${singleQuote(text)}` : text;
   const starts = invocationsInFile(key, source, server, files).map((start) => ({ ...start, name: entryName(entry) }));
   return sourcesOfStarts(starts, path, search);
 }

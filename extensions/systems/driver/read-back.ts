@@ -2,9 +2,9 @@
  * Schedules the reads that look for acknowledged writes at each member, within a rate for the whole cluster. Times are
  * in ns.
  */
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { type Replica, type Write, WriteTracker } from './write-tracker.ts';
 
-const MS = 1e6;
 const TICK_MS = 5;
 const MAX_TICK_MS = 100;
 /**
@@ -64,7 +64,7 @@ export class ReadBack {
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(readsPerSecond: number, now: () => number, fromMs = 0) {
-    this.#from = fromMs * MS;
+    this.#from = fromMs * NS_PER_MS;
     this.#readsPerSecond = readsPerSecond;
     this.#now = now;
   }
@@ -109,8 +109,8 @@ export class ReadBack {
     const now = this.#now();
     const waiting = [...this.tracker.pending].filter(({ member }) => this.#running.has(member));
     if (waiting.length === 0) return;
-    const pauseMs = Math.min(MAX_TICK_MS, Math.max(TICK_MS, (4 * (now - dueAt)) / MS));
-    this.#timer = setTimeout(() => this.#tick(now + pauseMs * MS), pauseMs);
+    const pauseMs = Math.min(MAX_TICK_MS, Math.max(TICK_MS, (4 * (now - dueAt)) / NS_PER_MS));
+    this.#timer = setTimeout(() => this.#tick(now + pauseMs * NS_PER_MS), pauseMs);
     const due = waiting
       .map((replica) => ({ replica, urgency: this.#urgency(replica, now) }))
       .filter(({ urgency }) => urgency >= 1);
@@ -120,13 +120,13 @@ export class ReadBack {
       const { member, key } = replica;
       const process = this.#running.get(member);
       if (process === undefined || process.inFlight.has(key) || process.inFlight.size >= MAX_IN_FLIGHT) continue;
-      const isOld = now - (replica.awaited.at(-1)?.write.invokedAt ?? 0) > OLD_MS * MS;
+      const isOld = now - (replica.awaited.at(-1)?.write.invokedAt ?? 0) > OLD_MS * NS_PER_MS;
       if (isOld && oldReadsLeft-- <= 0) continue;
       if (!this.#reads.take(now, this.#readsPerSecond, this.#readsPerSecond / 10)) return;
       this.#askedAt.set(replica, now);
       process.inFlight.add(key);
       const missing = replica.awaited.filter(
-        ({ found, write }) => found !== true && now - write.invokedAt > OLD_MS * MS,
+        ({ found, write }) => found !== true && now - write.invokedAt > OLD_MS * NS_PER_MS,
       );
       void process.reader.read(key).then(() => {
         process.inFlight.delete(key);
@@ -144,9 +144,11 @@ export class ReadBack {
     const askedAt = this.#askedAt.get(replica) ?? -Infinity;
     if (newest === undefined || askedAt <= newest.write.invokedAt) return Number.MAX_VALUE;
     if (askedAt < this.#caughtUpAt && newest.found !== true) return Number.MAX_VALUE;
-    const ageMs = (askedAt - newest.write.invokedAt) / MS;
+    const ageMs = (askedAt - newest.write.invokedAt) / NS_PER_MS;
     const isMissing = replica.awaited.some(({ found }) => found === false);
     const isPromising = isMissing || ageMs < OLD_MS;
-    return (now - askedAt) / MS / (isPromising ? Math.min(1000, intervalMsAt(ageMs)) : BACKOFF * intervalMsAt(ageMs));
+    return (
+      (now - askedAt) / NS_PER_MS / (isPromising ? Math.min(1000, intervalMsAt(ageMs)) : BACKOFF * intervalMsAt(ageMs))
+    );
   }
 }

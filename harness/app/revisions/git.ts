@@ -1,9 +1,11 @@
 /** Runs git in a repository that was found once, whatever hearsay's own environment says. */
+
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { type Environment, environmentFor } from '../../host/environment.ts';
 import { UnavailableError } from '../../model/errors.ts';
+import { singleQuote } from '../../util/shell-quote.ts';
 import { isInside } from './trees.ts';
 
 export interface GitPlace {
@@ -50,7 +52,7 @@ function trusting(owner: number, directory: string): Environment {
   const gitDir = join(directory, '.git');
   if (!existsSync(gitDir)) return dirname(directory) === directory ? {} : trusting(owner, dirname(directory));
   if (owner === process.getuid?.() || [directory, gitDir].some((path) => statSync(path).uid !== owner)) return {};
-  const setting = `'safe.directory=${directory.replaceAll("'", "'\\''")}'`;
+  const setting = singleQuote(`safe.directory=${directory}`);
   return { GIT_CONFIG_PARAMETERS: `${process.env.GIT_CONFIG_PARAMETERS ?? ''} ${setting}`.trim() };
 }
 

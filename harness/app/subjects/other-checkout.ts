@@ -1,10 +1,11 @@
 /** Resolves a command's relative paths in another checkout, as if the command ran there. */
+
 import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import { UserError } from '../../model/errors.ts';
+import { shellQuote } from '../../util/shell-quote.ts';
 import { PROGRAM_SOURCES } from '../declaration-points.ts';
 import { isDirectory } from '../execution/files.ts';
-import { shellQuote } from '../execution/self-command.ts';
 import { splitParts } from '../options/parse-upgrade.ts';
 import type { RunRequest } from '../options/run-request.ts';
 import { builtinSystems } from './builtin-systems.ts';

@@ -3,10 +3,10 @@
 import type { Command } from '@commander-js/extra-typings';
 import { parseCluster } from '../../app/cluster-registry.ts';
 import { formatCommand } from '../../app/execution/artifacts.ts';
-import { shellQuote } from '../../app/execution/self-command.ts';
 import { parseMemberCount } from '../../app/options/parse-options.ts';
 import { MEASURED_RUNS } from '../../gates/suite/proposal/measure.ts';
 import { MIN_RUNS } from '../../gates/suite/proposal/propose-slos.ts';
+import { shellQuote } from '../../util/shell-quote.ts';
 import { choiceFlag, integerFlag, once, textFlag } from '../common/flags.ts';
 import { addCommand, type CommandHelp } from '../common/help.ts';
 import type { CliIo, Finish } from '../common/io.ts';

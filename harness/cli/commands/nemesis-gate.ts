@@ -1,6 +1,6 @@
 /** `nemesis --against`: runs two builds side by side, and prints their comparison. */
+
 import { publishDirectory } from '../../app/execution/latest-link.ts';
-import { shellQuote } from '../../app/execution/self-command.ts';
 import { readSlo } from '../../app/options/read-slo.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { type GateSide, gateDirectories, runGate } from '../../gates/multi-run/gate.ts';
@@ -8,6 +8,7 @@ import { type GateFlags, planGate } from '../../gates/multi-run/plan-gate.ts';
 import { inResumableDirectory } from '../../gates/runner/resumable-directory.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { plural } from '../../util/format.ts';
+import { shellQuote } from '../../util/shell-quote.ts';
 import type { CliIo } from '../common/io.ts';
 import { describeRun } from '../common/run-and-show.ts';
 import { showProgress } from '../common/run-many.ts';

@@ -2,7 +2,6 @@
 
 import type { Command } from '@commander-js/extra-typings';
 import { publishDirectory } from '../../app/execution/latest-link.ts';
-import { shellQuote } from '../../app/execution/self-command.ts';
 import { parseRuns, parseSeed } from '../../app/options/parse-options.ts';
 import { withBuilds } from '../../gates/suite/builds.ts';
 import { combineSuite, inputsOf } from '../../gates/suite/combine.ts';
@@ -15,6 +14,7 @@ import { UserError, unknownName } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
 import { findName } from '../../util/find-name.ts';
+import { shellQuote } from '../../util/shell-quote.ts';
 import { integerFlag, once, textFlag } from '../common/flags.ts';
 import { addCommand, type CommandHelp, EXIT_CODES } from '../common/help.ts';
 import { type CliIo, checkOneFormat, type Finish } from '../common/io.ts';

@@ -2,8 +2,9 @@
  * Runs a command as root with the caller's variables, which it reads from its standard input. sudo-rs ignores `-E`, and
  * sudo writes the values of `--preserve-env=NAMES` to the system log.
  */
-import { shellQuote } from '../../app/execution/self-command.ts';
+
 import type { Environment } from '../../host/environment.ts';
+import { shellQuote } from '../../util/shell-quote.ts';
 
 /** The command follows these words. */
 export const SUDO_WITH_VARIABLES: readonly string[] = [

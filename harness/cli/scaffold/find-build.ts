@@ -1,8 +1,9 @@
 /** Finds the command that builds the project in the current directory, and what it builds. */
+
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { readText } from '../../app/execution/files.ts';
-import { shellQuote } from '../../app/execution/self-command.ts';
+import { shellQuote } from '../../util/shell-quote.ts';
 import { reactorFlags, siblingBuilds } from './find-build-siblings.ts';
 import { packageManager } from './package-manager.ts';
 import { directoryWith, explicitPath, manifestIn } from './project.ts';

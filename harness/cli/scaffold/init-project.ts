@@ -1,8 +1,8 @@
 /** The steps of `init`: scaffold, build, choose scenarios, measure, and write. */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatCommand } from '../../app/execution/artifacts.ts';
-import { shellQuote } from '../../app/execution/self-command.ts';
 import { paragraphs } from '../../app/text/terminal-text.ts';
 import { unfinishedDirectory } from '../../gates/runner/resumable-directory.ts';
 import { withBuilds } from '../../gates/suite/builds.ts';
@@ -27,6 +27,7 @@ import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { expectationLabel } from '../../model/results/expectation.ts';
 import { FILES } from '../../run/store/store.ts';
 import { mask } from '../../util/mask.ts';
+import { shellQuote } from '../../util/shell-quote.ts';
 import type { CliIo } from '../common/io.ts';
 import { suiteProgress } from '../common/suite-progress.ts';
 import { chooseInitSubject } from './init-subject.ts';

@@ -1,11 +1,13 @@
 /** What `init` needs to know about the project in the current directory. */
+
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { execa } from 'execa';
 import { readText } from '../../app/execution/files.ts';
-import { packagePath, shellQuote } from '../../app/execution/self-command.ts';
+import { packagePath } from '../../app/execution/self-command.ts';
 import { tryGit } from '../../app/revisions/git.ts';
 import { environmentFor } from '../../host/environment.ts';
+import { shellQuote } from '../../util/shell-quote.ts';
 import type { NewFile } from './write-files.ts';
 
 interface Manifest {

@@ -1,11 +1,13 @@
 /** The GitHub workflow that `init` writes. */
+
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { stringify } from 'yaml';
-import { installedPrefix, portablePath, shellQuote } from '../../app/execution/self-command.ts';
+import { installedPrefix, portablePath } from '../../app/execution/self-command.ts';
 import { isAdapter } from '../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
+import { shellQuote } from '../../util/shell-quote.ts';
 import { SUDO_WITH_VARIABLES } from '../common/sudo.ts';
 import { commandNeeds } from './command-needs.ts';
 import { packageManager } from './package-manager.ts';

@@ -2,6 +2,7 @@
  * Carries datagrams and streams between simulated members: their links, latency, faults and traffic counts, and
  * optionally the codec.
  */
+
 import type { MemberChannel } from '../../../impl/member/member.ts';
 import {
   decodeFrame,
@@ -16,6 +17,7 @@ import type { MessageTransit, Version } from '../../model/nemesis.ts';
 import { BaseLatency } from '../../shaping/base-latency.ts';
 import { type Link, LinkShaper, newLink } from '../../shaping/shaper.ts';
 import { hash32, randomAt, streamKeyOf } from '../../util/rng.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { MessageSizes } from './message-sizes.ts';
 import { isConnectionSegment, KernelPacket, OpaqueMessage } from './opaque-message.ts';
 import { NO_HOLDER } from './program-environment.ts';
@@ -23,13 +25,12 @@ import type { SimAddresses } from './sim-addresses.ts';
 import type { SimContext, SimLink, SimMember, SimPacket } from './sim-member.ts';
 import { SparseLinks } from './sparse-links.ts';
 
-const MS = 1e6;
 /** Attempts of a stream transfer, and the initial retry delay, which doubles each time. */
 const STREAM_TRIES = 6;
-const STREAM_RETRY_NS = 200 * MS;
+const STREAM_RETRY_NS = 200 * NS_PER_MS;
 /** Across a partition, TCP sends a SYN immediately and after 1, 3 and 7 s. Then memberlist, for example, gives up. */
 const CONNECT_TRIES = 4;
-const CONNECT_RETRY_NS = 1000 * MS;
+const CONNECT_RETRY_NS = 1000 * NS_PER_MS;
 
 export interface TransportOptions {
   /** Passes every message through the codec, as on a real network. Slower, and must not change the history. */
@@ -103,8 +104,8 @@ export class SimTransport {
     this.#tap = options.tap;
     this.#clusterId = hash32(plan.seed, 'cluster');
     this.#sharesClusterId = options.sharesClusterId === true;
-    this.#latencyNs = Math.round(plan.network.latencyMs * MS);
-    this.#jitterNs = Math.round(plan.network.jitterMs * MS);
+    this.#latencyNs = Math.round(plan.network.latencyMs * NS_PER_MS);
+    this.#jitterNs = Math.round(plan.network.jitterMs * NS_PER_MS);
     this.#baseLatency = new BaseLatency(plan.seed, plan.network.links, plan.hasFormed !== true);
     this.#sparseLinks = plan.hasFormed === true ? new SparseLinks(hosts.size) : undefined;
   }

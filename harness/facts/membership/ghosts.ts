@@ -2,16 +2,16 @@
  * Which entries of departed members and old incarnations remain in views, and by when each must be gone. Times are in
  * ns.
  */
+
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { DepartedEntry } from '../../../impl/protocol.ts';
 import { drainMs, operatorStepOf } from '../../../nemesis/registry.ts';
 import { type CheckedChannel, MAX_RETENTION_MS } from '../../model/claims/channel-claims.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
 import { endOf, upAtEnd, uptimeAt } from '../timeline/uptimes.ts';
 import type { Ghost } from './entries.ts';
 import type { EntryHistory } from './entry-history.ts';
-
-const MS = 1e6;
 
 export interface RetainedGhost extends Ghost, DepartedEntry {
   /** How long the system keeps such an entry. Infinity if forever, or if it does not say. */
@@ -99,7 +99,7 @@ function lastStepOn({ id, subject = '' }: Ghost, entries: EntryHistory, { plan, 
  */
 export function quietSince({ plan, timeline, conditions }: CheckContext): number {
   const drainedMs = plan.faults.reduce((max, fault) => Math.max(max, drainMs(fault)), 0);
-  let since = (timeline.healedAt ?? Infinity) + drainedMs * MS;
+  let since = (timeline.healedAt ?? Infinity) + drainedMs * NS_PER_MS;
   for (const uptimes of timeline.uptimes.values()) {
     const last = uptimes.at(-1);
     if (last === undefined) continue;
@@ -107,7 +107,7 @@ export function quietSince({ plan, timeline, conditions }: CheckContext): number
     const hasExited = endOf(last) < Infinity && last.until <= (timeline.finalAt ?? Infinity);
     since = Math.max(since, last.from, hasExited ? last.until : 0);
   }
-  return since + conditions.schedulingMs * MS;
+  return since + conditions.schedulingMs * NS_PER_MS;
 }
 
 /** Whether a view has a ghost that the protocol guarantees to remove, and still has time to. */
@@ -115,7 +115,7 @@ export function isGhostPending(context: CheckContext, channel: CheckedChannel, t
   const claim = channel.claims.find(({ property }) => property === 'ghosts');
   if (claim === undefined || claim.strength === 'none' || !tracksGhosts(context, channel)) return false;
   if (claim.beyond?.(channel.plan.settings, context.conditions) !== undefined) return false;
-  const elapsedMs = (time - quietSince(context)) / MS;
+  const elapsedMs = (time - quietSince(context)) / NS_PER_MS;
   for (const { boundMs } of ghostsAt(context, channel, time))
     if (elapsedMs <= boundMs && boundMs < Infinity) return true;
   return false;

@@ -1,5 +1,7 @@
 /** Measures the traffic between members, and bootstrap. */
+
 import { isMutation } from '../../model/workload.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { type BandwidthLog, BYTE_COUNTS, type ScopeTraffic } from '../bandwidth.ts';
 import type { CheckContext } from '../checker.ts';
 import { finalWindows } from '../idle/traffic-level.ts';
@@ -7,8 +9,6 @@ import { channelOf } from '../traffic.ts';
 import { ADAPTATION_METRICS } from './declarations/adaptation.ts';
 import { busiestKey, MIN_IDLE_SECONDS, meanKey, peakKey, RATE_KEYS, SETTLED_KEY } from './declarations/bandwidth.ts';
 import { elapsed, type MetricSink } from './sink.ts';
-
-const MS = 1e6;
 
 export function measureBandwidth(sink: MetricSink, context: CheckContext): void {
   const { bandwidth, traffic } = context.facts;
@@ -49,7 +49,8 @@ export function phasesNotDue(
     for (const phase of ['idle', 'load']) if (!sampled.has(phase)) reasons.set(phase, 'faults were active throughout');
   }
   if (firstDataOperationAt === Number.POSITIVE_INFINITY) reasons.set('load', 'no client read or wrote data');
-  else if (firstDataOperationAt < MIN_IDLE_SECONDS * 1000 * MS) reasons.set('idle', 'clients read or wrote data');
+  else if (firstDataOperationAt < MIN_IDLE_SECONDS * 1000 * NS_PER_MS)
+    reasons.set('idle', 'clients read or wrote data');
   return reasons;
 }
 
@@ -83,7 +84,7 @@ function measureBootstrap(sink: MetricSink, context: CheckContext, log: Bandwidt
   }
   if (facts.peers?.isKnown !== true) return;
   const { formedAt } = facts.peers;
-  const ms = elapsed(sink, 0, formedAt ?? timeline.lastTime) / MS;
+  const ms = elapsed(sink, 0, formedAt ?? timeline.lastTime) / NS_PER_MS;
   sink.set('forming_ms', ms, [ms, formedAt === undefined ? null : ms]);
   if (plan.channels.some(({ system }) => system === true)) {
     sink.notDue('forming_bytes_per_member', 'a real system starts before its traffic is counted');

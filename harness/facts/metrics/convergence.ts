@@ -1,13 +1,14 @@
 /** Convergence after the end of each fault and of the load. declarations/convergence.ts has the definition. */
+
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { isPartitionFault, isPermanent, processOf } from '../../../nemesis/registry.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
 import { convergenceTimeOf } from '../convergence-times.ts';
 import { mergeIntervals } from '../timeline/intervals.ts';
 import { elapsed, type MetricSink } from './sink.ts';
 
-const MS = 1e6;
 const METRIC = 'convergence_ms';
 const AFTER_LOAD = 'after:load';
 
@@ -52,7 +53,12 @@ export function measureConvergence(sink: MetricSink, context: CheckContext): voi
       // Time after the next blocking fault began may be the plan's, and not the protocol's.
       const low = Math.min(earliest, latest === Infinity ? watchedUntil : blockedAt);
       const scopes = entryOf(scopeLists, scope, () => [channel.name, scope]);
-      sink.recordBetween(METRIC, scopes, Math.max(0, elapsed(sink, start, low)) / MS, (latest - start) / MS);
+      sink.recordBetween(
+        METRIC,
+        scopes,
+        Math.max(0, elapsed(sink, start, low)) / NS_PER_MS,
+        (latest - start) / NS_PER_MS,
+      );
       if (scope !== AFTER_LOAD) continue;
       const { equalAt, unequal } = facts.convergenceOf(channel.name);
       if (latest === Infinity || (equalAt === undefined && unequal !== undefined)) unconverged++;

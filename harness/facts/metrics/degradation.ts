@@ -1,13 +1,13 @@
 /** Measures which client operations a fault made fail or slowed down. */
+
 import { entryOf } from '../../../impl/primitives/entries.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
 import { OK, OPEN, type Operations } from '../operations.ts';
 import type { Timeline } from '../timeline.ts';
 import { Distribution } from './distribution.ts';
 import type { MetricSink } from './sink.ts';
 import { failedInStall } from './stalled-counts.ts';
-
-const MS = 1e6;
 
 /**
  * Some operations exceed any percentile of the baseline by chance. So a slow one must take this many times as long,
@@ -58,7 +58,7 @@ export function measureDegradation(sink: MetricSink, context: CheckContext): voi
       tallies.all++;
       if (condition === 'normal') continue;
       const fault = faults.find(({ kind, from, until }) => kind === type && from <= invokedAt && invokedAt <= until);
-      const periodMs = (invokedAt - (fault?.from ?? invokedAt)) / MS;
+      const periodMs = (invokedAt - (fault?.from ?? invokedAt)) / NS_PER_MS;
       add(tallies.atMost, periodMs, invokedAt);
       if (condition === 'degraded') add(tallies.atLeast, periodMs, invokedAt);
     }
@@ -91,7 +91,7 @@ function classifier(sink: MetricSink, context: CheckContext): (op: number) => Co
     }
     const [low, high] = baselines[operations.kind.get(op)] ?? [0, 0];
     if (serviceMs(operations, op) <= SLOW_FACTOR * low + allowanceMs) return 'normal';
-    const unstalledMs = timeline.stalls.shorten(operations.invokedAt.get(op), operations.endedAt.get(op)) / MS;
+    const unstalledMs = timeline.stalls.shorten(operations.invokedAt.get(op), operations.endedAt.get(op)) / NS_PER_MS;
     return unstalledMs > SLOW_FACTOR * high + allowanceMs ? 'degraded' : 'undecided';
   };
 }
@@ -116,5 +116,5 @@ function baselinesOf(operations: Operations, { faults }: Timeline): Baseline[] {
 }
 
 function serviceMs({ endedAt, invokedAt }: Operations, op: number): number {
-  return (endedAt.get(op) - invokedAt.get(op)) / MS;
+  return (endedAt.get(op) - invokedAt.get(op)) / NS_PER_MS;
 }

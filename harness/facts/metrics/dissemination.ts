@@ -1,10 +1,10 @@
 /** Measures how long writes and broadcasts took to reach their receivers, and how many never did. */
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
 import { type Propagated, rankOf } from '../propagation.ts';
 import { WRITE_SHARES } from '../write-propagation.ts';
 import type { MetricSink } from './sink.ts';
 
-const MS = 1e6;
 const NEVER = Number.POSITIVE_INFINITY;
 
 export const WRITE_METRICS = [...WRITE_SHARES.map(({ metric }) => metric), 'write_all_ms'];
@@ -25,7 +25,7 @@ export function measureDissemination(sink: MetricSink, context: CheckContext): v
   }
 }
 
-const toMs = (ns: number): number => ns / MS;
+const toMs = (ns: number): number => ns / NS_PER_MS;
 
 /** Returns a function that converts a time after the operation to ms, as it counts for this sink. */
 function msAfter(

@@ -1,9 +1,9 @@
 /** Measures the offered and the carried rate, and how late requests were sent. */
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
 import type { Rates } from '../saturation.ts';
 import type { MetricSink } from './sink.ts';
 
-const MS = 1e6;
 const NO_SCOPES: readonly string[] = [];
 
 /** `rates` are by workload. */
@@ -31,5 +31,5 @@ export function measureLoad(
   const { size, kind, plannedAt, invokedAt } = facts.operations;
   for (let op = 0; op < size; op++)
     if (kind.get(op) >= 0)
-      sink.record('send_delay_ms', NO_SCOPES, Math.max(0, invokedAt.get(op) - plannedAt.get(op)) / MS);
+      sink.record('send_delay_ms', NO_SCOPES, Math.max(0, invokedAt.get(op) - plannedAt.get(op)) / NS_PER_MS);
 }

@@ -1,4 +1,5 @@
 /** Measures failure detection, rejoin, refutation, false positives and partition recovery. */
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
 import { healedPartitions } from '../membership/accuracy.ts';
 import { DetectorQuality } from '../membership/detector-quality.ts';
@@ -7,7 +8,6 @@ import type { Timeline } from '../timeline.ts';
 import { MEMBERSHIP_METRICS } from './declarations/membership.ts';
 import type { MetricSink } from './sink.ts';
 
-const MS = 1e6;
 const HOUR = 3.6e12;
 
 export function measureMembership(sink: MetricSink, { facts, timeline }: CheckContext): void {
@@ -33,25 +33,26 @@ export function measureMembership(sink: MetricSink, { facts, timeline }: CheckCo
 
 function recordSamples(sink: MetricSink, scopes: readonly string[], detector: DetectorQuality): void {
   const recordNever = (metric: string, ns: number, count = 1): void =>
-    sink.recordBetween(metric, scopes, ns / MS, Number.POSITIVE_INFINITY, count);
+    sink.recordBetween(metric, scopes, ns / NS_PER_MS, Number.POSITIVE_INFINITY, count);
   const recordAll = (metric: string, { completed, never }: Durations): void => {
-    for (const ns of completed) sink.record(metric, scopes, ns / MS);
+    for (const ns of completed) sink.record(metric, scopes, ns / NS_PER_MS);
     for (const ns of never) recordNever(metric, ns);
   };
   for (const { detected, missedBy, watchedNs } of detector.detections) {
-    for (const ns of detected) sink.record('detection_ms', scopes, ns / MS);
+    for (const ns of detected) sink.record('detection_ms', scopes, ns / NS_PER_MS);
     if (missedBy.length > 0) recordNever('detection_ms', watchedNs, missedBy.length);
-    if (detected.length > 0) sink.record('first_detection_ms', scopes, detected.reduce((a, b) => Math.min(a, b)) / MS);
+    if (detected.length > 0)
+      sink.record('first_detection_ms', scopes, detected.reduce((a, b) => Math.min(a, b)) / NS_PER_MS);
     else if (missedBy.length > 0) recordNever('first_detection_ms', watchedNs);
   }
   const { detected, missed } = detector.partitionDetections;
-  for (const ns of detected) sink.record('partition_detection_ms', scopes, ns / MS);
+  for (const ns of detected) sink.record('partition_detection_ms', scopes, ns / NS_PER_MS);
   for (const [ns, count] of missed) recordNever('partition_detection_ms', ns, count);
   recordAll('return_ms', detector.rejoins);
   recordAll('refutation_ms', detector.accuracy.refutations);
   for (const { after, watchedNs } of detector.recoveries) {
     if (after === undefined) recordNever('merge_ms', watchedNs);
-    else sink.record('merge_ms', scopes, after / MS);
+    else sink.record('merge_ms', scopes, after / NS_PER_MS);
   }
 }
 
@@ -95,7 +96,7 @@ function setUndetected(sink: MetricSink, prefix: string, detectors: readonly Det
   const crashes = detectors.flatMap(({ detections }) => detections);
   if (crashes.every(({ detected, missedBy }) => detected.length + missedBy.length === 0)) return;
   const missed = crashes.filter(({ missedBy }) => missedBy.length > 0);
-  const longestMs = maxOf(missed.map(({ watchedNs }) => watchedNs)) / MS;
+  const longestMs = maxOf(missed.map(({ watchedNs }) => watchedNs)) / NS_PER_MS;
   const isOngoing = missed.some(({ hasRestarted }) => !hasRestarted);
   sink.set(`${prefix}unnoticed_death_ms`, longestMs, isOngoing ? [longestMs, null] : undefined);
 }

@@ -1,13 +1,13 @@
 /** Measures the outcomes and latency of client operations. */
+
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
 import { impactOf } from '../clients.ts';
 import { INFO, OPEN, type OperationKind } from '../operations.ts';
 import { measureDegradation } from './degradation.ts';
 import { elapsed, type MetricSink } from './sink.ts';
-
-const MS = 1e6;
 
 const COMPLETIONS = ['ok', 'fail', 'info'] as const;
 
@@ -38,7 +38,7 @@ export function measureRunning(
     counts[impact]++;
     const from = operations.invokedAt.get(op) - (sink.sending?.delayOf(op) ?? 0);
     const scopes = (sink.sending ?? operations).scopes(op, -1);
-    const ms = elapsed(sink, from, operations.endedAt.get(op)) / MS;
+    const ms = elapsed(sink, from, operations.endedAt.get(op)) / NS_PER_MS;
     if (impact === 'ok') sink.record('operation_ms', scopes, ms);
     else if (impact === 'failed' && outcome === INFO)
       sink.recordBetween('operation_ms', scopes, ms, Number.POSITIVE_INFINITY);

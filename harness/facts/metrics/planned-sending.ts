@@ -2,14 +2,14 @@
  * Counts latencies from the planned sending. A client that waits for a slow response sends its next requests once the
  * service is fast again, so their own latencies hide the wait (coordinated omission).
  */
+
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Lag } from '../../model/results/lag.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
 import { TIMER_RESOLUTION_MS } from './declarations/load.ts';
 import type { Sending } from './sink.ts';
-
-const MS = 1e6;
 
 export class PlannedSending implements Sending {
   readonly #context: CheckContext;
@@ -22,7 +22,7 @@ export class PlannedSending implements Sending {
   delayOf(op: number): number {
     const { invokedAt, plannedAt } = this.#context.facts.operations;
     const delay = invokedAt.get(op) - plannedAt.get(op);
-    return delay > TIMER_RESOLUTION_MS * MS ? delay : 0;
+    return delay > TIMER_RESOLUTION_MS * NS_PER_MS ? delay : 0;
   }
 
   /** A request that was planned during a fault may have been sent only after it. */
@@ -45,7 +45,7 @@ export class PlannedSending implements Sending {
       const middle = planned + delay / 2;
       const block = blocks[countBefore(blocks.length, (index) => (blocks[index]?.until ?? 0) < middle)];
       const stalled = timeline.stalls.lost(planned, planned + delay);
-      if (block !== undefined && block.since <= middle && block.ms * MS > stalled)
+      if (block !== undefined && block.since <= middle && block.ms * NS_PER_MS > stalled)
         return { by: 'adapter', ...(block.call !== undefined && { call: block.call }) };
       return { by: 2 * stalled >= delay ? 'host' : 'hearsay' };
     };

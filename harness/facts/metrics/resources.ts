@@ -2,8 +2,10 @@
  * Measures CPU, memory, open files and disk space. A leak may be in one member, so all but the mean CPU are those of
  * the worst process. No two processes are compared, so the drop at a restart counts for nothing.
  */
+
 import { addTo, groupBy } from '../../../impl/primitives/entries.ts';
 import { names } from '../../util/format.ts';
+import { NS_PER_SECOND } from '../../util/time-units.ts';
 import type { BandwidthLog } from '../bandwidth.ts';
 import type { CheckContext } from '../checker.ts';
 import type { Timeline } from '../timeline.ts';
@@ -18,8 +20,6 @@ import {
   MIN_SAMPLES,
 } from './declarations/resources.ts';
 import type { MetricSink } from './sink.ts';
-
-const SECOND = 1e9;
 
 const highest = (values: readonly number[]): number => values.reduce((a, b) => Math.max(a, b), 0);
 
@@ -122,7 +122,8 @@ function steadyRate(points: readonly UsagePoint[]): number {
     const index = Math.round((thirds * (points.length - 1)) / 3);
     return { ...lowestOf(points.slice(index)), time: (points[index] as UsagePoint).time };
   };
-  const slope = (from: UsagePoint, to: UsagePoint): number => (SECOND * (to.low - from.low)) / (to.time - from.time);
+  const slope = (from: UsagePoint, to: UsagePoint): number =>
+    (NS_PER_SECOND * (to.low - from.low)) / (to.time - from.time);
   return Math.min(slope(floorAt(1), floorAt(2)), slope(floorAt(2), floorAt(3)));
 }
 
@@ -146,7 +147,7 @@ function measureGrowth(
   const durationOf = (points: readonly UsagePoint[]): number => (points.at(-1)?.time ?? 0) - (points[0]?.time ?? 0);
   const all = processes.map((process) => whileRunning(process, timeline, loadEnd));
   const rates = longLived(all, durationOf)
-    .filter((points) => points.length >= MIN_SAMPLES && durationOf(points) >= MIN_GROWTH_SECONDS * SECOND)
+    .filter((points) => points.length >= MIN_SAMPLES && durationOf(points) >= MIN_GROWTH_SECONDS * NS_PER_SECOND)
     .map(steadyRate);
   if (rates.length > 0) sink.set(name, highest(rates));
   else sink.notDue(name, `no process was sampled for ${MIN_GROWTH_SECONDS} s of the load; increase --time`);
@@ -167,7 +168,7 @@ function measureRetention(
     if (before.length < samplesBefore || after.length < MIN_SAMPLES) return [];
     const lowest = lowestOf(after.slice(-retained.lastSamples));
     // Stored data, a steady leak and the rest of the warm-up would have added this without any fault.
-    const seconds = (lowest.time - (before.at(-1) as UsagePoint).time) / SECOND;
+    const seconds = (lowest.time - (before.at(-1) as UsagePoint).time) / NS_PER_SECOND;
     const growth = seconds * Math.max(steadyRate(before), steadyRate(after));
     return lowest.low - highest(before.map(({ high }) => high)) - growth;
   });

@@ -1,12 +1,12 @@
 /** What counts and rates could have been without the stalls of the host. Times are measured again, in recorder.ts. */
+
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import type { Measurements } from '../../model/results/measurements.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
 import { type ClientImpact, impactOf } from '../clients.ts';
 import { FAIL, INFO } from '../operations.ts';
 import { metricSpec } from './catalogue.ts';
-
-const MS = 1e6;
 
 /** What was still wrong when the run had to end. */
 const UNFINISHED = [
@@ -114,7 +114,7 @@ function missedDeliveries({ plan, facts, channels, timeline }: CheckContext): Fa
     [...(facts.broadcasts.get(name)?.propagation?.outcomes() ?? [])].flatMap(({ op, missed }) => {
       if (missed.length === 0) return [];
       const from = facts.operations.invokedAt.get(op);
-      const isExplained = timeline.stalls.explainEvent(from, from + deliveryMs * MS) !== undefined;
+      const isExplained = timeline.stalls.explainEvent(from, from + deliveryMs * NS_PER_MS) !== undefined;
       return { scopes: [name], isExplained, weight: missed.length };
     }),
   );
@@ -123,13 +123,13 @@ function missedDeliveries({ plan, facts, channels, timeline }: CheckContext): Fa
 function hasStalledEnd({ plan, timeline: { stalls, healedAt = 0, lastTime } }: CheckContext): boolean {
   const { deadlineMs } = plan.closing;
   // A run that ended before its deadline did not lack the time that short stalls took.
-  if (lastTime - healedAt < deadlineMs * MS) return stalls.explainEvent(healedAt, lastTime) !== undefined;
+  if (lastTime - healedAt < deadlineMs * NS_PER_MS) return stalls.explainEvent(healedAt, lastTime) !== undefined;
   return stalls.explainState(healedAt, lastTime, deadlineMs) !== undefined;
 }
 
 /** A departure lasts from the request until the process has exited and the others have had the time to notice. */
 function hasStalledDeparture({ channels, timeline: { actualUptimes, stalls } }: CheckContext): boolean {
-  const noticeNs = Math.max(0, ...channels.map(({ bounds }) => bounds.detectionMs ?? 0)) * MS;
+  const noticeNs = Math.max(0, ...channels.map(({ bounds }) => bounds.detectionMs ?? 0)) * NS_PER_MS;
   return [...actualUptimes.values()]
     .flat()
     .some(({ leftAt, until }) => leftAt !== undefined && stalls.explainEvent(leftAt, until + noticeNs) !== undefined);

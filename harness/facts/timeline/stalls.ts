@@ -5,17 +5,18 @@
  * A short stall only takes time away. A long one is like a pause fault: members may mark each other dead, and requests
  * may time out, so it also costs the time to recover. Gossip spreads the effect, so it does not matter who stalled.
  */
+
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { LatenessLine, TrafficLine } from '../../model/history.ts';
 import { OVERLOADED } from '../../model/recorded/overload.ts';
 import { formatDuration, listed, names, seconds } from '../../util/format.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { BlockingLog } from './blocking.ts';
 import { type Intervals, mergeIntervals } from './intervals.ts';
 import { type Aftermath, type Stall, StallIndex } from './stall-index.ts';
 
 export type { Stall };
 
-const MS = 1e6;
 /** A process that loses this much in one line of the history, which is about a second, has stalled. */
 export const MIN_STALL_MS = 100;
 /** One of a program's many threads often waits harmlessly: 13% of the time for five Cassandra members on two cores. */
@@ -37,7 +38,8 @@ const DRIVER = 'the driver';
 export function stallsIn(line: TrafficLine | LatenessLine, hasDriver = false): Stall[] {
   const { since, time: until } = line;
   // A wait is reported when it ends, so a long one began before the line did.
-  const startOf = (lostMs: number): number => (lostMs * MS > until - since ? Math.max(0, since - lostMs * MS) : since);
+  const startOf = (lostMs: number): number =>
+    lostMs * NS_PER_MS > until - since ? Math.max(0, since - lostMs * NS_PER_MS) : since;
   const stall = (who: string, lostMs = 0, minMs = MIN_STALL_MS): Stall[] =>
     lostMs < minMs ? [] : [{ who, from: startOf(lostMs), until, lostMs }];
   if (line.type === 'traffic') {
@@ -50,12 +52,12 @@ export function stallsIn(line: TrafficLine | LatenessLine, hasDriver = false): S
   if (member !== undefined) return [{ who: member, from: since, until, lostMs: lateMs, isStop: true }];
   if (stepMs === undefined) return stall(CONTROLLER, lateMs);
   // A timeout on a clock that was set back is late until the clock has caught up.
-  const step = { who: CONTROLLER, from: since, until: until + Math.max(0, -stepMs) * MS, lostMs: 0, stepMs };
+  const step = { who: CONTROLLER, from: since, until: until + Math.max(0, -stepMs) * NS_PER_MS, lostMs: 0, stepMs };
   return [...stall(CONTROLLER, lateMs), step];
 }
 
 const isLong = ({ lostMs, stepMs }: Stall, longMs = LONG_STALL_MS): boolean => lostMs >= longMs || stepMs !== undefined;
-const aftermathOf = ({ lostMs }: Stall): number => Math.max(MIN_AFTERMATH_MS, lostMs) * MS;
+const aftermathOf = ({ lostMs }: Stall): number => Math.max(MIN_AFTERMATH_MS, lostMs) * NS_PER_MS;
 
 export class Stalls {
   /** It explains only a delay, and by no more than its length. */
@@ -115,7 +117,7 @@ export class Stalls {
   postponement(from: number, now: number): number {
     if (now <= from) return 0;
     const stalled = this.isEmpty ? 0 : now - from - this.usable(from, now);
-    return Math.min(MAX_POSTPONEMENT_MS * MS, now - from, stalled + this.blocking.lost(from, now));
+    return Math.min(MAX_POSTPONEMENT_MS * NS_PER_MS, now - from, stalled + this.blocking.lost(from, now));
   }
 
   /**
@@ -140,7 +142,7 @@ export class Stalls {
   /** For something that was pending throughout the interval, and so missed its bound. */
   explainDelay(from: number, until: number, boundMs: number): string | undefined {
     const stalls = this.#all.during(from, until);
-    const excess = this.usable(from, until) - boundMs * MS;
+    const excess = this.usable(from, until) - boundMs * NS_PER_MS;
     if (stalls.length > 0 && excess <= 0) return describe(stalls);
     return excess <= this.blocking.lost(from, until) ? this.blocking.explain(from, until) : undefined;
   }
@@ -154,7 +156,7 @@ export class Stalls {
 
   /** For something that was wrong at `until`, but perhaps not all the time since its bound began at `from`. */
   explainState(from: number, until: number, boundMs: number): string | undefined {
-    return describe(this.#long.during(until - boundMs * MS, until)) ?? this.explainDelay(from, until, boundMs);
+    return describe(this.#long.during(until - boundMs * NS_PER_MS, until)) ?? this.explainDelay(from, until, boundMs);
   }
 
   /** For a suspicion, which even a short stall can cause. */
@@ -175,7 +177,7 @@ export class Stalls {
       if (haltFrom > start) elapsed += this.#lessLost(start, haltFrom);
       furthest = Math.max(furthest, elapsed);
       const steppedMs = this.#long.during(haltFrom, haltUntil).reduce((sum, one) => sum + Math.abs(one.stepMs ?? 0), 0);
-      const cost = (1 + RECOVERY_FACTOR) * (this.lost(haltFrom, haltUntil) + steppedMs * MS);
+      const cost = (1 + RECOVERY_FACTOR) * (this.lost(haltFrom, haltUntil) + steppedMs * NS_PER_MS);
       elapsed = Math.max(0, elapsed - Math.max(0, cost - (haltUntil - haltFrom)));
       start = haltUntil;
     }

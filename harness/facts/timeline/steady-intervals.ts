@@ -1,13 +1,14 @@
 /** The parts of the load in which a backlog can be told from the effects of faults. */
+
 import { effectOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { linksOf } from '../../model/fault.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
 
-const MS = 1e6;
 /** In less time, a burst looks like a trend. */
-const MIN_LENGTH = 3000 * MS;
+const MIN_LENGTH = 3000 * NS_PER_MS;
 /** Real clusters switch a fault by messages to the processes. */
-const SWITCH_TIME = 200 * MS;
+const SWITCH_TIME = 200 * NS_PER_MS;
 /** Heavier loss holds messages back, as senders back off. */
 const MAX_LOSS_RATE = 0.1;
 

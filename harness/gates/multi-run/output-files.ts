@@ -1,4 +1,5 @@
 /** The files written beside the runs of `nemesis --runs`: a combined HTML report and a CSV of events. */
+
 import { appendFileSync, existsSync, readdirSync, readFileSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadCharts } from '../../../reports/chart.ts';
@@ -8,9 +9,9 @@ import { asDiskFull } from '../../model/disk-full.ts';
 import { FILES, MARKERS, writeAtomically } from '../../run/store/store.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { csvLine } from '../../util/csv.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { type RunsPage, runsPage } from './page.ts';
 
-const NS_PER_MS = 1e6;
 const COLUMNS = ['run', 'seed', 'kind', 'channel', 'member', 'time_ms', 'duration_ms'];
 
 /** Writes the CSV header. Each run is appended when it ends, so that no run stays in memory. */

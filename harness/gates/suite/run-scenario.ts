@@ -1,15 +1,16 @@
 /** Runs one scenario into its directory, as a series or as a paired gate. */
+
 import { join } from 'node:path';
 import { repeatCommand } from '../../app/execution/artifacts.ts';
 import type { RunTarget } from '../../app/execution/run-once.ts';
 import { storeSummary } from '../../app/execution/run-summary.ts';
-import { shellQuote } from '../../app/execution/self-command.ts';
 import { makeDirectories } from '../../host/directories.ts';
 import { restoredAfter } from '../../library/restored.ts';
 import { InterruptedError } from '../../model/errors.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { FILES } from '../../run/store/store.ts';
 import { plural } from '../../util/format.ts';
+import { shellQuote } from '../../util/shell-quote.ts';
 import { gateDirectories, runGate } from '../multi-run/gate.ts';
 import { storeBaseline } from '../multi-run/output-files.ts';
 import { runSeries, type SeriesExperiment, seriesArm } from '../multi-run/repeat-series.ts';

@@ -3,12 +3,12 @@
  * and how long a graceful stop or an extended crash takes. The history records them, and analysis uses a plan that has
  * them as if they had been planned.
  */
+
 import { addedBy, isGraceful, type PlannedFault } from '../../../nemesis/registry.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { HistoryLine } from '../history.ts';
 import type { Plan } from '../plan.ts';
 import { retargetFault } from './role-targets.ts';
-
-const NS_PER_MS = 1e6;
 
 /** Whether the fault's window may differ from the planned one. */
 export const hasOpenTimes = (fault: PlannedFault): boolean => isStep(fault) || fault.extendMs !== undefined;

@@ -2,11 +2,10 @@
  * Rejects requests whose plan would exceed PLAN_LIMITS. Where possible, callers check a count before they build
  * anything.
  */
+import { HOUR_MS } from '../../util/time-units.ts';
 import { UserError } from '../errors.ts';
 import { type FaultBase, linksOf, targetsOf } from '../fault.ts';
 import { PLAN_LIMITS } from './plan-limits.ts';
-
-const HOUR_MS = 3_600_000;
 
 interface PlanSize {
   readonly members: readonly unknown[];

@@ -7,8 +7,6 @@ import type { FreedAddresses } from '../freed-addresses.ts';
 import type { ProcessTracker } from '../process-tracker.ts';
 import type { Roster } from './member.ts';
 
-export const NS_PER_MS = 1e6;
-
 /** The part of Cluster that controls processes. */
 export type ProcessControl = Pick<
   Cluster,

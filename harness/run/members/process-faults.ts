@@ -2,11 +2,13 @@
  * What each process fault does to a member, and how faults overlap. A member kept down by several faults restarts when
  * the last one ends, in the most destructive restart mode among them.
  */
+
 import { failsFiles, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
 import { LEAVE_MS } from '../../model/cluster.ts';
 import { targetsOf } from '../../model/fault.ts';
 import type { ProcessEnd } from '../../model/nemesis.ts';
-import { type LifecycleContext, NS_PER_MS } from './context.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
+import type { LifecycleContext } from './context.ts';
 import type { Member, RestartMode } from './member.ts';
 import type { ProcessEffects } from './process-effects.ts';
 import type { Supervisor } from './supervisor.ts';

@@ -1,9 +1,11 @@
 /** The phases between the heal and the end of the final read: polling until there is no reason to wait, and reading. */
+
 import type { FinalReads } from '../../facts/stored-keys.ts';
 import { responseBoundMs } from '../../model/claims/channel-claims.ts';
 import { plannedStoredKeys, readBudgetMs } from '../../model/plans/stored-keys.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { Load } from '../load.ts';
-import { NS_PER_MS, type RunState } from '../run-state.ts';
+import type { RunState } from '../run-state.ts';
 import type { ViewPoller } from '../view-poller.ts';
 import type { Coroutine } from './coroutine.ts';
 import { decideWait, isPastDeadline, isResponseOverdue, type WaitState } from './wait-conditions.ts';

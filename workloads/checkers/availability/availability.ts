@@ -7,10 +7,10 @@ import type { Violations } from '../../../harness/facts/violations.ts';
 import { linksOf, targetsOf } from '../../../harness/model/fault.ts';
 import { formatClientError } from '../../../harness/model/recorded/client-error.ts';
 import { formatTimestamp, names } from '../../../harness/util/format.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { formByTime } from '../common/forms.ts';
 import { type ClientOperation, linesOf } from '../maelstrom/client-operation.ts';
 
-const MS = 1e6;
 /** Time allowed for a node to drain its backlog after a fault, ms. */
 const RECOVERY_MS = 5000;
 
@@ -30,8 +30,8 @@ export function findUnexecuted(
     nodeFaults.some(
       (fault) =>
         targetsOf(fault).includes(invoked.member) &&
-        fault.atMs * MS <= (ended?.time ?? 0) &&
-        invoked.time <= (fault.untilMs + RECOVERY_MS) * MS,
+        fault.atMs * NS_PER_MS <= (ended?.time ?? 0) &&
+        invoked.time <= (fault.untilMs + RECOVERY_MS) * NS_PER_MS,
     );
   const operationById = new Map(operations.map((operation) => [operation.invoked.op, operation]));
   let checked = 0;
@@ -59,9 +59,9 @@ export function explainFailure(
   { timeline, plan }: Pick<CheckContext, 'timeline' | 'plan'>,
   { invoked, ended }: ClientOperation,
 ): string | undefined {
-  const [from, until] = [invoked.time, ended?.time ?? invoked.time + plan.operationTimeoutMs * MS];
+  const [from, until] = [invoked.time, ended?.time ?? invoked.time + plan.operationTimeoutMs * NS_PER_MS];
   // A blocked driver can make a request time out, but cannot make a member refuse it.
-  const mayBeBlocked = ended?.type !== 'fail' && until - from >= LONG_LAG_MS * MS;
+  const mayBeBlocked = ended?.type !== 'fail' && until - from >= LONG_LAG_MS * NS_PER_MS;
   const blocking = mayBeBlocked ? timeline.stalls.blocking.explain(from, until, LONG_LAG_MS) : undefined;
   return timeline.stalls.explainEvent(from, until) ?? blocking;
 }

@@ -15,6 +15,7 @@ import { targetsOf } from '../../../harness/model/fault.ts';
 import type { HistoryLine, ObserveLine } from '../../../harness/model/history.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { operatorStepOf } from '../../../nemesis/registry.ts';
 import { BoundClock, wideningOf } from '../common/bound-clock.ts';
@@ -24,8 +25,6 @@ import { formByMember } from '../common/forms.ts';
 import { connectivityOf, falsePositiveScaleMs, observedImpairments, withoutWallClocks } from '../common/mild-faults.ts';
 import { FaultEpisodes } from '../common/time-bounds.ts';
 import { describeWallClockErrors } from '../common/wall-clock-errors.ts';
-
-const MS = 1e6;
 
 type RoleOwnerLine = Extract<ObserveLine, { kind: 'owner' }>;
 
@@ -181,7 +180,8 @@ function checkNeedlessFailover(
   const operatorActions = context.plan.faults.filter((fault) => operatorStepOf(fault) !== undefined);
   const wasPromoted = (owner: string, from: number, until: number): boolean =>
     operatorActions.some(
-      (action) => targetsOf(action).includes(owner) && action.atMs * MS <= until && action.untilMs * MS >= from,
+      (action) =>
+        targetsOf(action).includes(owner) && action.atMs * NS_PER_MS <= until && action.untilMs * NS_PER_MS >= from,
     );
   // A member that is down still counts towards a quorum.
   const membersAt = (time: number): string[] =>

@@ -11,6 +11,7 @@ import { groupByForm } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import { formatDuration, formatTimestamp, listed, names, plural } from '../../../harness/util/format.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Form } from '../../../impl/properties/catalogue.ts';
 import { explainWrongState } from '../common/bound-clock.ts';
 import { claimOf, conclude, faultFreeSince, type ResolvedClaim, whyIncomplete } from '../common/claims.ts';
@@ -20,7 +21,6 @@ import { lastErrors } from '../common/forms.ts';
 import { FaultEpisodes } from '../common/time-bounds.ts';
 
 const PROPERTY = 'final-availability';
-const MS = 1e6;
 /** A shorter outage at the end may be a single failed request, so it is not a violation. */
 const MIN_OUTAGE_NS = 1e9;
 
@@ -110,7 +110,7 @@ export function recoveryTimes(context: CheckContext, channel: CheckedChannel): {
   const lastEpisode = new FaultEpisodes(context, channel).boundsAt(finalAt);
   return {
     boundMs: Math.max(recoveryMs(channel), recoveryMs({ ...channel, bounds: lastEpisode })),
-    quietMs: Math.max(0, finalAt - faultFreeSince(context)) / MS,
+    quietMs: Math.max(0, finalAt - faultFreeSince(context)) / NS_PER_MS,
   };
 }
 
@@ -120,7 +120,9 @@ export function whyOutageIsAllowed(context: CheckContext, channel: CheckedChanne
   if (exemptions === undefined) return whyMembersAreLost(context);
   const { finalAt = 0 } = context.timeline;
   const { boundMs } = recoveryTimes(context, channel);
-  return exemptions.ofAny.some(([, until]) => until + boundMs * MS > finalAt) ? exemptions.describe() : undefined;
+  return exemptions.ofAny.some(([, until]) => until + boundMs * NS_PER_MS > finalAt)
+    ? exemptions.describe()
+    : undefined;
 }
 
 /** The fault model of a system that declares none: it must recover if all members are back with their state. */

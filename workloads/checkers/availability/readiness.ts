@@ -13,12 +13,11 @@ import { targetsOf } from '../../../harness/model/fault.ts';
 import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, plural } from '../../../harness/util/format.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { addedBy, isPermanent } from '../../../nemesis/registry.ts';
 import { explainWrongState } from '../common/bound-clock.ts';
 import { claimOf, concludeInModel, faultFreeSince, whyIncomplete } from '../common/claims.ts';
 import { recoveryTimes, whyOutageIsAllowed } from './final-availability.ts';
-
-const MS = 1e6;
 
 export function createReadinessChecker(context: CheckContext): Checker {
   const memberships = context.channels.filter(({ role }) => role === 'membership');
@@ -56,7 +55,9 @@ function checkReadiness(context: CheckContext, channel: CheckedChannel): readonl
       .filter(({ isDeployed }) => isDeployed === true)
       .map((uptime) => ({ ...uptime, member, isLast: uptime === uptimes.at(-1) })),
   );
-  const readyMs = deployed.flatMap(({ from, readyAt }) => (readyAt === undefined ? [] : [(readyAt - from) / MS]));
+  const readyMs = deployed.flatMap(({ from, readyAt }) =>
+    readyAt === undefined ? [] : [(readyAt - from) / NS_PER_MS],
+  );
   const correct = context.facts.correctAtEnd(channel.name);
   // The only member that runs has nobody to join.
   const allUnready = deployed
@@ -75,7 +76,7 @@ function checkReadiness(context: CheckContext, channel: CheckedChannel): readonl
     // A member has nobody to join if all others are exempt.
     const unready = allUnready.filter(({ member }) => inModel.includes(member) && inModel.length > 1);
     const since = Math.max(faultFreeSince(context), exemptions.endFor(unready.map(({ member }) => member)));
-    const waitedMs = (timeline.lastTime - since) / MS;
+    const waitedMs = (timeline.lastTime - since) / NS_PER_MS;
     const [first] = unready;
     const neverReady = unready.filter(({ readyAt }) => readyAt === undefined);
     const isDueToOutage = hasOutage && neverReady.length === 0;

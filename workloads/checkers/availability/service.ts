@@ -13,6 +13,7 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import { formatClientError } from '../../../harness/model/recorded/client-error.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { combinedLossRate } from '../../../impl/primitives/effects.ts';
 import { addTo } from '../../../impl/primitives/entries.ts';
 import { claimOf, concludeInModel, type Findings, operationsPlanned, whyIncomplete } from '../common/claims.ts';
@@ -29,7 +30,6 @@ import { chernoffBound } from '../common/tail-bound.ts';
 import { FaultEpisodes } from '../common/time-bounds.ts';
 import { describeWallClockErrors } from '../common/wall-clock-errors.ts';
 
-const MS = 1e6;
 /**
  * Operations that write new data. Deletes are excluded: one may fail because its member has not received the data yet.
  */
@@ -69,10 +69,10 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
   for (const uptimes of timeline.actualUptimes.values()) {
     for (const [boot, { from, until, leftAt, isMaintenance }] of uptimes.entries()) {
       if (isMaintenance) for (const time of [leftAt, until, uptimes[boot + 1]?.from]) maintenance.add(time);
-      if (Number.isFinite(until)) crashes.push([until, until + marginMs * MS]);
+      if (Number.isFinite(until)) crashes.push([until, until + marginMs * NS_PER_MS]);
       // The first boot is not an event: the run starts only when all members are ready.
       const eventTimes = boot === 0 ? [leftAt] : [from, leftAt];
-      for (const time of eventTimes) if (time !== undefined) otherEvents.push([time, time + marginMs * MS]);
+      for (const time of eventTimes) if (time !== undefined) otherEvents.push([time, time + marginMs * NS_PER_MS]);
     }
   }
   const events = mergeIntervals([...crashes, ...otherEvents]);
@@ -82,8 +82,8 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
   // The bound after a restart or a heal may be longer than the one after a crash.
   const backInServiceMsAt = (time: number): number => episodes.boundsAt(time).backInServiceMs ?? serviceMsAt(time);
   const recovering = mergeIntervals([
-    ...crashes.map(([from, until]) => [from, until + serviceMsAt(until) * MS] as const),
-    ...otherEvents.map(([from, until]) => [from, until + backInServiceMsAt(until) * MS] as const),
+    ...crashes.map(([from, until]) => [from, until + serviceMsAt(until) * NS_PER_MS] as const),
+    ...otherEvents.map(([from, until]) => [from, until + backInServiceMsAt(until) * NS_PER_MS] as const),
   ]);
   const firstAt = Math.min(events[0]?.[0] ?? 0, ...faults.map(({ from }) => from));
   let boundMs = channel.bounds.serviceMs ?? 0;
@@ -96,8 +96,8 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
     const lastEnd = (intervals: Intervals): number => intervals.findLast(([, end]) => end <= at)?.[1] ?? 0;
     const since = lastEnd(events);
     return (
-      timeline.stalls.explainEvent(at - backInServiceMsAt(at) * MS, at) ??
-      timeline.stalls.explainDelay(since, at, (lastEnd(recovering) - since) / MS)
+      timeline.stalls.explainEvent(at - backInServiceMsAt(at) * NS_PER_MS, at) ??
+      timeline.stalls.explainDelay(since, at, (lastEnd(recovering) - since) / NS_PER_MS)
     );
   };
   const addFailure = (op: number): void => {
@@ -107,7 +107,7 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
       [...timeline.uptimes.keys()].some((member) => isDown(member, at)) ? 'member-down' : formByTime(context, at),
       () =>
         `At ${formatTimestamp(at)} a client could not write through ${operations.memberOf(op)}: ${formatClientError(operations.errorOf(op))}. ` +
-        `${describeLastEvent(events, at)}${describeWallClockErrors(plan, at - serviceMsAt(at) * MS, until)}`,
+        `${describeLastEvent(events, at)}${describeWallClockErrors(plan, at - serviceMsAt(at) * NS_PER_MS, until)}`,
       () => [],
       undefined,
       stallOf(op),
@@ -129,7 +129,7 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
     // A permanently isolated member counts as crashed.
     if (!timeline.upThroughout(operations.memberOf(op), at, until)) continue;
     const isExempt = (...members: string[]): boolean =>
-      exemptions.covers(members, at - backInServiceMsAt(at) * MS, until);
+      exemptions.covers(members, at - backInServiceMsAt(at) * NS_PER_MS, until);
     if (exemptions.list.length > 0 && isExempt(operations.memberOf(op)) && !isExempt()) continue;
     const overlaps = ([from, end]: Intervals[number]): boolean => from < until && at < end;
     const isStalled = stalled.some(overlaps);
@@ -146,7 +146,7 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
     }
     checked++;
     // Retransmissions outlast the loss.
-    const recent = faults.filter(({ from, until: end }) => overlaps([from, end + backInServiceMsAt(end) * MS]));
+    const recent = faults.filter(({ from, until: end }) => overlaps([from, end + backInServiceMsAt(end) * NS_PER_MS]));
     const lossRate = combinedLossRate(recent.map(({ effect }) => effect));
     if (lossRate > 0) {
       underLoss.writes++;

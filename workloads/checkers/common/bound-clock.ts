@@ -6,6 +6,7 @@
 
 import type { Stalls } from '../../../harness/facts/timeline/stalls.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { attemptsNeeded, combinedDelayMs, combinedLossRate } from '../../../impl/primitives/effects.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { PropertyName } from '../../../impl/properties/catalogue.ts';
@@ -14,7 +15,6 @@ import type { Exemptions } from './exemptions.ts';
 import { type Impairment, type Intervals, mergeIntervals } from './fault-free-intervals.ts';
 import { isMild, spansOf } from './mild-faults.ts';
 
-const MS = 1e6;
 /** The messages of an indirect probe, all of which must arrive. */
 const PROBE_MESSAGES = 4;
 /** The consecutive messages that are allowed for where a bound does not depend on latency. */
@@ -76,7 +76,7 @@ export class BoundClock {
     let start = from;
     for (const { 0: restartFrom, 1: restartUntil } of this.#restarts) {
       if (restartUntil <= start) continue;
-      if (start + boundMs * MS <= restartFrom && this.#expiry(start, boundMs) <= restartFrom) break;
+      if (start + boundMs * NS_PER_MS <= restartFrom && this.#expiry(start, boundMs) <= restartFrom) break;
       start = restartUntil;
     }
     return { start, deadline: this.#expiry(start, boundMs) };
@@ -88,7 +88,7 @@ export class BoundClock {
     for (let window = this.windowFrom(from, boundMs); window.deadline <= until; ) {
       const { start, deadline } = window;
       const [end = Infinity, next = Infinity] = this.#restarts.find(([restartFrom]) => restartFrom >= deadline) ?? [];
-      stall = stalls.explainDelay(start, Math.min(until, end), (deadline - start) / MS);
+      stall = stalls.explainDelay(start, Math.min(until, end), (deadline - start) / NS_PER_MS);
       if (stall === undefined || next === Infinity) break;
       window = this.windowFrom(next, boundMs);
     }
@@ -96,7 +96,7 @@ export class BoundClock {
   }
 
   #expiry(start: number, boundMs: number): number {
-    let deadline = start + boundMs * MS;
+    let deadline = start + boundMs * NS_PER_MS;
     for (const { from, until, factor } of this.#widened) {
       if (until <= start) continue;
       if (from >= deadline) break;
@@ -117,7 +117,7 @@ export function explainWrongState(
   { since, wrongSince, until }: { readonly since: number; readonly wrongSince: number; readonly until: number },
   boundMs: number,
 ): string | undefined {
-  const hasLasted = stalls.usable(Math.max(since, wrongSince), until) > boundMs * MS;
+  const hasLasted = stalls.usable(Math.max(since, wrongSince), until) > boundMs * NS_PER_MS;
   return hasLasted ? undefined : stalls.explainState(since, until, boundMs);
 }
 

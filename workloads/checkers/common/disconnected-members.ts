@@ -1,4 +1,5 @@
 /** Exempts the members that no protocol could have connected to the cluster. */
+
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { endOf, upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import type { Timeline } from '../../../harness/facts/timeline.ts';
@@ -6,11 +7,11 @@ import type { ViewHistory } from '../../../harness/facts/views.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { hasExactTimes } from '../../../harness/model/claims/conditions.ts';
 import { names } from '../../../harness/util/format.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
 import { findDisconnected, topologyOf } from '../../node-topology.ts';
 import { seedsLeavingTogether, strandedMembers } from './joining.ts';
 
-const MS = 1e6;
 /** On real clusters, a member becomes reachable at most this much later than planned. */
 const REAL_JOIN_MARGIN_MS = 1500;
 
@@ -77,7 +78,7 @@ export function acquaintedGroups(timeline: Timeline, views: ViewHistory | undefi
 
 function lastLifeStartMs({ timeline }: CheckContext, member: string): number {
   const uptimes = timeline.uptimes.get(member) ?? [];
-  return (uptimes.find(({ life }) => life === uptimes.at(-1)?.life)?.from ?? 0) / MS;
+  return (uptimes.find(({ life }) => life === uptimes.at(-1)?.life)?.from ?? 0) / NS_PER_MS;
 }
 
 /**
@@ -111,5 +112,5 @@ export function topologyExemptions(context: CheckContext, channel: CheckedChanne
   if (stranded === undefined) return [];
   const downAt = stayDown.flatMap((name) => timeline.uptimes.get(name)?.slice(-1).map(endOf) ?? []);
   const why = `every neighbour through which ${stranded} can reach the cluster is gone`;
-  return [{ why, fromMs: Math.min(timeline.lastTime, ...downAt) / MS }];
+  return [{ why, fromMs: Math.min(timeline.lastTime, ...downAt) / NS_PER_MS }];
 }

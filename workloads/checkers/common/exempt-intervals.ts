@@ -11,12 +11,11 @@ import { conditionsWithin } from '../../../harness/model/claims/conditions.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
 import { observedEffect } from '../../../harness/model/recorded/effects.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { definitionOf } from '../../../impl/properties/catalogue.ts';
 import type { Absence, Claim, Conditions, Exemption } from '../../../impl/protocol.ts';
 import { drainMs, endsProcesses, isPermanent, losesState, type PlannedFault } from '../../../nemesis/registry.ts';
 import { timingMarginMs } from './fault-free-intervals.ts';
-
-const MS = 1e6;
 
 /** When a fault was active, ms. */
 export interface ActiveWindow {
@@ -81,7 +80,7 @@ export function exemptIntervals(context: CheckContext, channel: CheckedChannel, 
       livesLost: lostState,
       stayDown,
       ...(active.length < started.length ? { isLater: true } : {}),
-      newRoles: roleChanges?.within(from * MS, (until + recoveryMs(channel)) * MS),
+      newRoles: roleChanges?.within(from * NS_PER_MS, (until + recoveryMs(channel)) * NS_PER_MS),
     };
     const whyNow = whyOutside(current) ?? (recovers ? undefined : whyOutside(conditionsUnder(started)));
     if (whyNow === undefined) continue;
@@ -99,7 +98,7 @@ function withRoles(absences: readonly Absence[], { members }: PlanWithoutOps, ro
   return absences.flatMap((absence) => {
     if (absence.role !== undefined) return [absence];
     return absence.places.map((index) => {
-      const role = roleChanges.roleOf(members[index]?.name ?? '', absence.atMs * MS);
+      const role = roleChanges.roleOf(members[index]?.name ?? '', absence.atMs * NS_PER_MS);
       return { ...absence, places: [index], ...(role === undefined ? {} : { role }) };
     });
   });
@@ -113,11 +112,12 @@ export function activeWindows({ plan, timeline, cluster }: CheckContext): readon
 
 function activeWindowOf(fault: PlannedFault, timeline: Timeline, marginMs: number): ActiveWindow {
   const window = timeline.faults.find(({ id }) => id === fault.id);
-  const from = window === undefined ? fault.atMs : window.from / MS;
+  const from = window === undefined ? fault.atMs : window.from / NS_PER_MS;
   if (isPermanent(fault)) return { fault, from: from - marginMs, until: Number.POSITIVE_INFINITY };
-  const end = window === undefined ? fault.untilMs : window.until / MS;
+  const end = window === undefined ? fault.untilMs : window.until / NS_PER_MS;
   // A kill lasts until its members are up again, which can be long after the fault's end.
-  const restartMs = endsProcesses(fault) && window !== undefined ? restartedAt(timeline, fault, window.from) / MS : end;
+  const restartMs =
+    endsProcesses(fault) && window !== undefined ? restartedAt(timeline, fault, window.from) / NS_PER_MS : end;
   return { fault, from: from - marginMs, until: Math.max(end, restartMs) + drainMs(fault) + marginMs };
 }
 

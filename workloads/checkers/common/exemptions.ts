@@ -1,15 +1,18 @@
 /** The members and intervals of a run to which a claim does not apply. */
+
 import { type Intervals, mergeIntervals } from '../../../harness/facts/timeline/intervals.ts';
 import { names, seconds } from '../../../harness/util/format.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { entryOf, groupBy } from '../../../impl/primitives/entries.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
 
-const MS = 1e6;
 /** How many reasons a result cites, and how many intervals for each. */
 const MAX_CITED = 3;
 
 const intervalsOf = (list: readonly Exemption[]): Intervals =>
-  mergeIntervals(list.map(({ fromMs, untilMs = Infinity }) => [Math.round(fromMs * MS), Math.round(untilMs * MS)]));
+  mergeIntervals(
+    list.map(({ fromMs, untilMs = Infinity }) => [Math.round(fromMs * NS_PER_MS), Math.round(untilMs * NS_PER_MS)]),
+  );
 
 export class Exemptions {
   readonly list: readonly Exemption[];
@@ -67,7 +70,9 @@ export const isWholeRun = ({ members, fromMs, untilMs = Infinity }: Exemption): 
 /** Returns one phrase for each interval in which some members are exempt. */
 function describeScopes(list: readonly Exemption[]): string[] {
   return intervalsOf(list).map(([from, until]) => {
-    const within = list.filter(({ fromMs, untilMs = Infinity }) => fromMs * MS < until && untilMs * MS > from);
+    const within = list.filter(
+      ({ fromMs, untilMs = Infinity }) => fromMs * NS_PER_MS < until && untilMs * NS_PER_MS > from,
+    );
     const who = within.some(({ members }) => members === undefined)
       ? 'all members'
       : names([...new Set(within.flatMap(({ members = [] }) => members))]);

@@ -10,6 +10,7 @@ import { hasExactTimes, plannedAbsences } from '../../../harness/model/claims/co
 import { linksOf, targetsOf } from '../../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
 import { coreIsolatedSince, outlastsHeal } from '../../../harness/model/plans/liveness-core.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { PlannedEffect } from '../../../impl/protocol.ts';
 import { isFounding } from '../../../nemesis/discovery.ts';
 import {
@@ -21,8 +22,6 @@ import {
 } from '../../../nemesis/registry.ts';
 
 export { type Intervals, mergeIntervals };
-
-const MS = 1e6;
 
 /**
  * Returns the uncertainty of a fault's start and end times. On real clusters, faults are switched by messages to the
@@ -78,8 +77,8 @@ export function impairments(plan: PlanWithoutOps, timeline: Timeline, marginMs: 
     const until = outlastsHeal(plan, fault) ? Math.min(coreIsolatedAt, window.until) : window.until;
     if (until <= window.from) continue;
     found.push({
-      from: window.from - marginMs * MS,
-      until: until + (marginMs + drainMs(fault)) * MS,
+      from: window.from - marginMs * NS_PER_MS,
+      until: until + (marginMs + drainMs(fault)) * NS_PER_MS,
       effect: effectOf(fault),
     });
   }
@@ -95,8 +94,8 @@ export function plannedImpairments(plan: PlanWithoutOps, marginMs: number, excep
     const untilMs = Math.min(fault.untilMs, outlastsHeal(plan, fault) ? coreIsolatedMs : plan.closing.healAtMs);
     if (untilMs <= fault.atMs) continue;
     found.push({
-      from: (fault.atMs - marginMs) * MS,
-      until: (untilMs + marginMs + drainMs(fault)) * MS,
+      from: (fault.atMs - marginMs) * NS_PER_MS,
+      until: (untilMs + marginMs + drainMs(fault)) * NS_PER_MS,
       effect: effectOf(fault),
     });
   }

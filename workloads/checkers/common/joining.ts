@@ -1,12 +1,12 @@
 /** Determines from the plan alone whether members that lose their state can rejoin through a seed. */
+
 import { SEEDS } from '../../../harness/model/claims/conditions.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Conditions } from '../../../impl/protocol.ts';
 import { endsProcesses, isGraceful, isPermanent, losesState } from '../../../nemesis/registry.ts';
 import { firstGapStart, type Intervals, mergeIntervals, plannedDisturbances } from './fault-free-intervals.ts';
-
-const MS = 1e6;
 
 function seedsOf(plan: PlanWithoutOps, member: string): string[] {
   return plan.members
@@ -62,11 +62,11 @@ function hadTimeToJoin(plan: PlanWithoutOps, member: string, joinMs: number, mar
       ...killsOf(seed).flatMap((fault) => (losesState(fault) ? [fault.atMs] : [])),
     );
     const down: Intervals = [...killsOf(member), ...killsOf(seed)].map(({ atMs, untilMs }) => [
-      (atMs - marginMs) * MS,
-      (untilMs + marginMs) * MS,
+      (atMs - marginMs) * NS_PER_MS,
+      (untilMs + marginMs) * NS_PER_MS,
     ]);
     const blocked = mergeIntervals([...disturbed, ...down]);
-    return firstGapStart(blocked, restartMs * MS, lostMs * MS, joinMs * MS) !== undefined;
+    return firstGapStart(blocked, restartMs * NS_PER_MS, lostMs * NS_PER_MS, joinMs * NS_PER_MS) !== undefined;
   });
 }
 

@@ -1,4 +1,5 @@
 /** Shows a claim what occurred in the run, and collects the exemptions that it derives from that. */
+
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { ghostsAt } from '../../../harness/facts/membership/ghosts.ts';
 import { FAIL, OK, OPEN } from '../../../harness/facts/operations.ts';
@@ -9,6 +10,7 @@ import { PRELOAD_VALUE_BYTES } from '../../../harness/model/plans/preload.ts';
 import { observedEffect } from '../../../harness/model/recorded/effects.ts';
 import { truncate } from '../../../harness/util/format.ts';
 import { mask } from '../../../harness/util/mask.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type {
   Claim,
   Exemption,
@@ -20,8 +22,6 @@ import type {
 import { effectOf } from '../../../nemesis/registry.ts';
 import { acquaintedGroups } from './disconnected-members.ts';
 import { activeWindows, withObservedEffects } from './exempt-intervals.ts';
-
-const MS = 1e6;
 
 /** Returns a claim's `exemptions`. Call it after the last line. */
 export function observedExemptions(context: CheckContext, channel: CheckedChannel, claim: Claim): readonly Exemption[] {
@@ -49,8 +49,8 @@ function evidenceOf(context: CheckContext, channel: CheckedChannel): RunEvidence
   const { timeline, facts } = context;
   const views = facts.views.get(channel.name) ?? [...facts.views.values()][0];
   return {
-    endMs: timeline.lastTime / MS,
-    finalAtMs: (timeline.finalAt ?? timeline.lastTime) / MS,
+    endMs: timeline.lastTime / NS_PER_MS,
+    finalAtMs: (timeline.finalAt ?? timeline.lastTime) / NS_PER_MS,
     preloadBytes: (context.plan.preload?.keys ?? 0) * PRELOAD_VALUE_BYTES,
     writes: () => writesOf(context, channel),
     owners: () => facts.ownership.reports(),
@@ -83,9 +83,9 @@ function suspicionsOf({ timeline }: CheckContext, views: ViewHistory | undefined
     return {
       observer,
       subject,
-      fromMs: first.time / MS,
-      deadAtMs: dead && dead.time / MS,
-      untilMs: (end?.time ?? Math.min(observerEnd, timeline.lastTime)) / MS,
+      fromMs: first.time / NS_PER_MS,
+      deadAtMs: dead && dead.time / NS_PER_MS,
+      untilMs: (end?.time ?? Math.min(observerEnd, timeline.lastTime)) / NS_PER_MS,
       status: (log.entries.at(end === undefined ? -1 : log.entries.indexOf(end) - 1) ?? first).status,
       wasUp: uptimeAt(timeline, subject, (dead ?? first).time)?.life === (dead ?? first).life,
     };
@@ -98,12 +98,12 @@ function processesOf({ timeline }: CheckContext, views: ViewHistory | undefined)
     uptimes.map((uptime, index) => ({
       member,
       life: uptime.life,
-      fromMs: uptime.from / MS,
-      untilMs: endOf(uptime) / MS,
-      leftAtMs: uptime.leftAt === undefined ? undefined : uptime.leftAt / MS,
+      fromMs: uptime.from / NS_PER_MS,
+      untilMs: endOf(uptime) / NS_PER_MS,
+      leftAtMs: uptime.leftAt === undefined ? undefined : uptime.leftAt / NS_PER_MS,
       renewedAtMs: (views?.of(member, member, index)?.entries ?? [])
         .filter(({ incarnation }, at, entries) => incarnation > (entries[at - 1]?.incarnation ?? Infinity))
-        .map(({ time }) => time / MS),
+        .map(({ time }) => time / NS_PER_MS),
     })),
   );
   return processes.sort((a, b) => a.fromMs - b.fromMs);
@@ -123,8 +123,8 @@ function writesOf({ facts, timeline, plan }: CheckContext, channel: CheckedChann
       member: operations.memberOf(op),
       key,
       isDelete: operations.kinds[operations.kind.get(op)]?.f === 'delete',
-      fromMs: operations.invokedAt.get(op) / MS,
-      untilMs: (outcome === OPEN ? timeline.lastTime : operations.endedAt.get(op)) / MS,
+      fromMs: operations.invokedAt.get(op) / NS_PER_MS,
+      untilMs: (outcome === OPEN ? timeline.lastTime : operations.endedAt.get(op)) / NS_PER_MS,
       outcome: outcome === OK ? 'ok' : outcome === FAIL ? 'fail' : 'info',
       error: operations.errorOf(op) || undefined,
     });

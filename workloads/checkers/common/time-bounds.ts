@@ -2,15 +2,15 @@
  * Computes time bounds per fault episode, from the faults that are active or were active last. One severe episode
  * therefore does not lengthen the bounds for the rest of the run.
  */
+
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { conditionsWithin } from '../../../harness/model/claims/conditions.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Bounds } from '../../../impl/protocol.ts';
 import { kindOf } from '../../../nemesis/registry.ts';
 import { activeWindows } from './exempt-intervals.ts';
 import { mergeIntervals } from './fault-free-intervals.ts';
-
-const MS = 1e6;
 
 /** An interval (ns) of overlapping faults, and the time bounds that apply under them. */
 interface FaultEpisode {
@@ -39,7 +39,7 @@ export class FaultEpisodes {
         ...conditionsWithin(conditions, { ...plan, faults }),
         ...(index > 0 ? { isLater: true as const } : {}),
       };
-      return { from: from * MS, until: until * MS, bounds: boundsUnder?.(episodeConditions) ?? bounds };
+      return { from: from * NS_PER_MS, until: until * NS_PER_MS, bounds: boundsUnder?.(episodeConditions) ?? bounds };
     });
   }
 
@@ -56,8 +56,8 @@ export class FaultEpisodes {
    */
   earliestCause(time: number, boundMsOf: (bounds: Bounds) => number): number {
     const open = this.#episodes.filter(
-      ({ from, until, bounds }) => from <= time && until + boundMsOf(bounds) * MS > time,
+      ({ from, until, bounds }) => from <= time && until + boundMsOf(bounds) * NS_PER_MS > time,
     );
-    return Math.min(time - boundMsOf(this.boundsAt(time)) * MS, ...open.map(({ from }) => from));
+    return Math.min(time - boundMsOf(this.boundsAt(time)) * NS_PER_MS, ...open.map(({ from }) => from));
   }
 }

@@ -1,11 +1,11 @@
 /** Describes the wrong wall clocks that may explain a missed time bound, for witnesses. */
+
 import type { Crash } from '../../../harness/facts/timeline/uptimes.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
 import { formatDuration, names } from '../../../harness/util/format.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { effectOf, kindOf } from '../../../nemesis/registry.ts';
-
-const MS = 1e6;
 
 /**
  * Returns a sentence to append to a witness, naming the members with wrong wall clocks in [from, until] (ns). Empty if
@@ -13,7 +13,10 @@ const MS = 1e6;
  */
 export function describeWallClockErrors({ faults, members }: PlanWithoutOps, from: number, until: number): string {
   const wrong = faults.filter(
-    (fault) => kindOf(fault).clock?.wallErrorMs !== undefined && fault.atMs * MS < until && fault.untilMs * MS > from,
+    (fault) =>
+      kindOf(fault).clock?.wallErrorMs !== undefined &&
+      fault.atMs * NS_PER_MS < until &&
+      fault.untilMs * NS_PER_MS > from,
   );
   if (wrong.length === 0) return '';
   const maxMs = Math.max(...wrong.map((fault) => effectOf(fault).wallErrorMs ?? 0));
@@ -28,8 +31,8 @@ export function describeWallClockErrors({ faults, members }: PlanWithoutOps, fro
  */
 export function describeClockSetBack({ faults }: PlanWithoutOps, { member, at }: Crash): string {
   const stepsMs = faults.flatMap((fault) => {
-    const aheadMs = kindOf(fault).clock?.wallErrorMs?.(fault, (fault.untilMs - fault.atMs) * MS) ?? 0;
-    const sinceMs = at / MS - fault.untilMs;
+    const aheadMs = kindOf(fault).clock?.wallErrorMs?.(fault, (fault.untilMs - fault.atMs) * NS_PER_MS) ?? 0;
+    const sinceMs = at / NS_PER_MS - fault.untilMs;
     return targetsOf(fault).includes(member) && sinceMs >= 0 && sinceMs < aheadMs ? [aheadMs] : [];
   });
   if (stepsMs.length === 0) return '';

@@ -15,6 +15,7 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import type { FormResult, PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import { isMutation } from '../../../harness/model/workload.ts';
 import { formatDuration, names, seconds, sentence } from '../../../harness/util/format.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { explainWrongState } from '../common/bound-clock.ts';
 import {
@@ -32,8 +33,6 @@ import type { Exemptions } from '../common/exemptions.ts';
 import { type Divergence, Divergences } from './divergences.ts';
 import { type ExpectedView, expectedViewOf, firstViewError, formsOfFinalViews, type ViewError } from './final-views.ts';
 import { unequalWitness } from './view-difference.ts';
-
-const MS = 1e6;
 
 export function createConvergenceChecker(context: CheckContext): Checker {
   const channels = context.channels.filter((channel) => channel.converges);
@@ -250,23 +249,23 @@ class ViewComparison {
   }
 
   #isOverdue(time: number): boolean {
-    return time - this.#since > (this.#boundMs ?? Infinity) * MS;
+    return time - this.#since > (this.#boundMs ?? Infinity) * NS_PER_MS;
   }
 
   #sinceHealMs(time: number): number {
-    return Math.max(0, time - (this.#context.timeline.healedAt ?? 0)) / MS;
+    return Math.max(0, time - (this.#context.timeline.healedAt ?? 0)) / NS_PER_MS;
   }
 
   #describe(one: Divergence, when = ''): string {
     const { from, until } = one;
     const what = this.#isData(one) ? 'data' : 'views';
     if (from === this.#since) return `${what} still differed ${when}${this.#after(until)}`;
-    return `${what} had agreed, but differed ${when}for ${formatDuration((until - from) / MS)} from ${seconds(from)} on`;
+    return `${what} had agreed, but differed ${when}for ${formatDuration((until - from) / NS_PER_MS)} from ${seconds(from)} on`;
   }
 
   #after(time: number): string {
     return this.#since < (this.#context.timeline.healedAt ?? 0) && this.#isOverdue(time)
-      ? `${formatDuration((time - this.#since) / MS)} after the last fault or write`
+      ? `${formatDuration((time - this.#since) / NS_PER_MS)} after the last fault or write`
       : `${formatDuration(this.#sinceHealMs(time))} after the heal`;
   }
 
@@ -306,6 +305,6 @@ function describeConvergence(context: CheckContext, channel: CheckedChannel, con
   if (channel.role !== 'membership') return `equal ${formatDuration(convergenceMs)} after the heal`;
   const merges = context.facts.detectors.get(channel.name)?.recoveries ?? [];
   const slowest = merges.reduce((max, { after = 0 }) => Math.max(max, after), 0);
-  const merged = slowest === 0 ? '' : `, partition recovery max ${formatDuration(slowest / MS)}`;
+  const merged = slowest === 0 ? '' : `, partition recovery max ${formatDuration(slowest / NS_PER_MS)}`;
   return `equal and correct at the end${merged}`;
 }

@@ -2,19 +2,20 @@
  * Finds the periods in which views differed. Views that had agreed get the bound anew when they diverge, unless they
  * keep doing so. Equal membership views count as agreement only while they are right. Times are in ns.
  */
+
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { type Polls, pollStatusOf, type ViewConvergence } from '../../../harness/facts/polls.ts';
 import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
 import { wrongViewIntervals } from '../../../harness/facts/view-errors.ts';
 import { statusLineOf } from '../../../harness/facts/views.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import type { ExpectedView } from './final-views.ts';
 import { unequalWitness } from './view-difference.ts';
 
-const MS = 1e6;
 const MIN_FLAPS = 3;
 /** Each takes up to two of a witness's ten lines. */
 const MAX_CITED_FLAPS = 5;
@@ -58,7 +59,8 @@ export class Divergences {
     this.#context = context;
     this.#channel = channel;
     this.#scope = scope;
-    this.#hasLateDivergence = !scope.expected.hasExemptEntries && this.#differsAfter(scope.since + scope.boundMs * MS);
+    this.#hasLateDivergence =
+      !scope.expected.hasExemptEntries && this.#differsAfter(scope.since + scope.boundMs * NS_PER_MS);
     this.#polled = scope.expected.hasExemptEntries ? [] : this.#findPolled();
   }
 
@@ -108,7 +110,7 @@ export class Divergences {
   }
 
   #isOverdue({ from, until }: Pick<Divergence, 'from' | 'until'>): boolean {
-    return until - from > this.#scope.boundMs * MS;
+    return until - from > this.#scope.boundMs * NS_PER_MS;
   }
 
   #differsAfter(dueAt: number): boolean {
@@ -134,7 +136,7 @@ export class Divergences {
 
   #findPolled(): Divergence[] {
     const { polls, expected, since } = this.#scope;
-    const marginNs = this.#context.conditions.schedulingMs * MS;
+    const marginNs = this.#context.conditions.schedulingMs * NS_PER_MS;
     const wrongSince = (from: number, until?: number) =>
       this.#hasLateDivergence ? this.wrongSince(from, until) : undefined;
     // `Polls` appends the member's name to a digest that hid a difference. Equal digests are then no agreement.
@@ -179,7 +181,7 @@ export class Divergences {
     let series = { from: since, until: since, flaps: [] as Divergence[] };
     const all = [series];
     for (const one of divergences) {
-      if (one.from - series.until > boundMs * MS) {
+      if (one.from - series.until > boundMs * NS_PER_MS) {
         series = { from: one.from, until: one.until, flaps: [] };
         all.push(series);
       }

@@ -1,12 +1,11 @@
 /** Decides which operations on unversioned keys a claim's exemptions cover. All times are in ns. */
 
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { addTo } from '../../../impl/primitives/entries.ts';
 import type { ResolvedClaim } from '../common/claims.ts';
 import { recoveryMs } from '../common/exempt-intervals.ts';
 import { Exemptions } from '../common/exemptions.ts';
-
-const MS = 1e6;
 
 /**
  * Extends each exemption by the channel's recovery bound, unless it names its writes. Results then cite all that was
@@ -35,9 +34,9 @@ export class DataExemptions {
   constructor({ list }: Exemptions) {
     for (const { fromMs, untilMs = Infinity, writes } of list) {
       addTo(this.#byKey, writes?.key, {
-        since: Math.round((writes?.sinceMs ?? -Infinity) * MS),
-        from: Math.round(fromMs * MS),
-        until: Math.round(untilMs * MS),
+        since: Math.round((writes?.sinceMs ?? -Infinity) * NS_PER_MS),
+        from: Math.round(fromMs * NS_PER_MS),
+        until: Math.round(untilMs * NS_PER_MS),
       });
     }
   }

@@ -12,14 +12,13 @@ import { statusLineOf, type ViewEntry, type ViewHistory } from '../../../harness
 import { Violations } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { claimOf, concludeInModel, type Findings, whyIncomplete } from '../common/claims.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import { coveredLength, downtimes, type Intervals, mergeIntervals } from '../common/fault-free-intervals.ts';
 import { formByMember } from '../common/forms.ts';
 import { falsePositiveScaleMs, isMild, observedImpairments, severeIntervals } from '../common/mild-faults.ts';
-
-const MS = 1e6;
 
 export function createAccuracyChecker(context: CheckContext): Checker {
   return {
@@ -46,7 +45,7 @@ function checkAccuracy(
     const missing = `${channel.plan.protocol} claims accuracy, but declares no refutation bound`;
     return { checked: 0, violations: 0, missing, validReason: '', invalidReason: '' };
   }
-  const graceNs = refutationMs * MS;
+  const graceNs = refutationMs * NS_PER_MS;
   const scaleMs = falsePositiveScaleMs(channel, refutationMs);
   const faults = observedImpairments(context);
   const faultIntervals = severeIntervals(faults, scaleMs);
@@ -76,8 +75,8 @@ function checkAccuracy(
   const stalledNs = [0, ...disturbed.map(([, end]) => end)]
     .map((from, index) => timeline.stalls.lost(from, Math.min(until, disturbed[index]?.[0] ?? until)))
     .reduce((sum, ns) => sum + ns);
-  const faultFreeMs = (until - coveredLength(disturbed, until) - stalledNs) / MS;
-  const andStalls = stalledNs > 0 ? `, less ${formatDuration(stalledNs / MS)} of stalls` : '';
+  const faultFreeMs = (until - coveredLength(disturbed, until) - stalledNs) / NS_PER_MS;
+  const andStalls = stalledNs > 0 ? `, less ${formatDuration(stalledNs / NS_PER_MS)} of stalls` : '';
   // A false positive needs a full suspicion timeout, so a shorter fault-free period proves nothing.
   const isLongEnough = faultFreeMs >= refutationMs;
   const incomplete = whyIncomplete(context);

@@ -17,6 +17,7 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import type { ObserveLine } from '../../../harness/model/history.ts';
 import type { FormResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, plural, seconds } from '../../../harness/util/format.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Form } from '../../../impl/properties/catalogue.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { type BoundClock, type BoundWindow, clocksOf, type Widening, wideningOf } from '../common/bound-clock.ts';
@@ -27,7 +28,6 @@ import { observedImpairments, withoutWallClocks } from '../common/mild-faults.ts
 import { describeClockSetBack, describeWallClockErrors } from '../common/wall-clock-errors.ts';
 import { whyNoDetectionRequired } from './planned-detection.ts';
 
-const MS = 1e6;
 /** A run in which a member is down for this fraction of the load phase is mainly a test of detection. */
 const LONG_OUTAGE_FRACTION = 1 / 3;
 
@@ -153,8 +153,8 @@ function checkDetection(context: CheckContext, channel: CheckedChannel, input: D
   const { detected, undetected } = views.detectionResults();
   // Covers all crashes, checked or not, to match the detection metric.
   const measured = context.facts.detectors.get(channel.name)?.detections.flatMap((each) => each.detected) ?? [];
-  const slowestMs = maxOf(measured) / MS;
-  const longestMs = undetected.reduce((max, { forNs }) => Math.max(max, forNs / MS), 0);
+  const slowestMs = maxOf(measured) / NS_PER_MS;
+  const longestMs = undetected.reduce((max, { forNs }) => Math.max(max, forNs / NS_PER_MS), 0);
   const noneChecked = checked === 0;
   // A detector that detects nothing must not pass just because its configured bound is longer than a long outage.
   const isLong = longestMs >= plan.closing.healAtMs * LONG_OUTAGE_FRACTION;
@@ -213,7 +213,7 @@ function observerClocks(
   const ofPaused = clocksOf(all, widening, exemptions);
   if (pauses.length === 0) return (observer) => ofPaused(observer, crash.member);
   const resumptions = all.map((one) =>
-    pauses.includes(one) ? { ...one, from: one.until - 2 * timingMarginMs(context) * MS - 1 } : one,
+    pauses.includes(one) ? { ...one, from: one.until - 2 * timingMarginMs(context) * NS_PER_MS - 1 } : one,
   );
   const ofOthers = clocksOf(resumptions, widening, exemptions);
   return (observer) => (paused.has(observer) ? ofPaused : ofOthers)(observer, crash.member);
@@ -225,7 +225,7 @@ function observerClocks(
  */
 function whyRestartedTooSoon(cluster: string, crashes: readonly Crash[], boundMs: number): string | undefined {
   if (cluster !== 'kubernetes' || crashes.length === 0) return undefined;
-  const longestMs = crashes.reduce((max, { at, until }) => Math.max(max, (until - at) / MS), 0);
+  const longestMs = crashes.reduce((max, { at, until }) => Math.max(max, (until - at) / NS_PER_MS), 0);
   if (longestMs >= boundMs) return undefined;
   return `the detection bound is ${formatDuration(boundMs)}, and Kubernetes restarted every member within ${formatDuration(longestMs)}`;
 }

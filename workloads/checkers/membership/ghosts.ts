@@ -19,6 +19,7 @@ import {
   plural,
   truncate,
 } from '../../../harness/util/format.ts';
+import { HOUR_MS, NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Form } from '../../../impl/properties/catalogue.ts';
 import { isPermanent, nemesisOf } from '../../../nemesis/registry.ts';
 import {
@@ -34,8 +35,6 @@ import type { Exemptions } from '../common/exemptions.ts';
 import { NO_EXEMPTIONS } from '../common/exemptions.ts';
 
 const PROPERTY = 'ghosts';
-const MS = 1e6;
-const HOUR_MS = 3_600_000;
 const WITNESS_LINES = 10;
 
 export function createGhostsChecker(context: CheckContext): Checker {
@@ -93,7 +92,7 @@ function findOverdue(
   const involved = [...observers.keys(), ...new Set(ghosts.flatMap(({ subject }) => subject ?? []))];
   const responses = facts.polls.get(channel.name)?.last;
   const silent = [...observers].filter(([name, life]) => responses?.get(name)?.life !== life).map(([name]) => name);
-  const elapsedMs = Math.max(0, time - Math.max(quietSince(context), exemptions.endFor(involved))) / MS;
+  const elapsedMs = Math.max(0, time - Math.max(quietSince(context), exemptions.endFor(involved))) / NS_PER_MS;
   // The last report of a member that no longer responds may be out of date.
   const overdue = ghosts.filter(({ boundMs, observer }) => elapsedMs > boundMs && !silent.includes(observer));
   const [first] = overdue;
@@ -110,7 +109,7 @@ function findOverdue(
       overdue,
       (ghost) => formOf(context, ghost, running),
       (one, group) => witnessOf(one, group, time),
-      ({ boundMs }) => timeline.stalls.explainDelay(time - elapsedMs * MS, time, boundMs),
+      ({ boundMs }) => timeline.stalls.explainDelay(time - elapsedMs * NS_PER_MS, time, boundMs),
     ),
     missing: whySilent,
     inapplicable: observers.size === 0 ? 'no correct member was up at the end' : inapplicable,

@@ -1,4 +1,5 @@
 /** Decides from the plan alone whether members stay down for long enough that a late detection would show. */
+
 import type { PlanContext } from '../../../harness/facts/checker.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { hasExactTimes } from '../../../harness/model/claims/conditions.ts';
@@ -6,6 +7,7 @@ import { targetsOf } from '../../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
 import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
 import { formatDuration } from '../../../harness/util/format.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { isDiscovery } from '../../../nemesis/discovery.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import {
@@ -20,7 +22,6 @@ import { BoundClock, wideningOf } from '../common/bound-clock.ts';
 import { plannedImpairments, timingMarginMs } from '../common/fault-free-intervals.ts';
 import { withoutWallClocks } from '../common/mild-faults.ts';
 
-const MS = 1e6;
 /** On real clusters, a planned downtime must exceed the bound by this much to be long enough in the actual run. */
 export const REAL_PLAN_MARGIN_MS = 1500;
 
@@ -36,7 +37,7 @@ export function detectionDueMs(
 ): number {
   const others = withoutWallClocks(plannedImpairments(context.plan, timingMarginMs(context), target));
   const clock = new BoundClock(others, wideningOf(context.conditions, channel, 'detection', 'detectionMs'));
-  return clock.windowFrom(fault.atMs * MS, neededMs(context, channel)).deadline / MS;
+  return clock.windowFrom(fault.atMs * NS_PER_MS, neededMs(context, channel)).deadline / NS_PER_MS;
 }
 
 const neededMs = (context: PlanContext, { bounds }: CheckedChannel): number =>

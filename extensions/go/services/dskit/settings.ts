@@ -2,6 +2,7 @@
  * The settings of dskit's ring, each a flag of dskit. The quick profile runs up to five times faster; memberlist's
  * probes have no flag.
  */
+import { HOUR_MS } from '../../../../harness/util/time-units.ts';
 import { type Setting, type SettingsSpec, settingsOf } from '../../../../impl/protocol.ts';
 
 export type DskitSettings = {
@@ -23,8 +24,6 @@ export type DskitSettings = {
   readonly compression: boolean;
   readonly label: boolean;
 };
-
-const HOUR_MS = 3_600_000;
 
 const FLAGS: Readonly<Record<keyof DskitSettings, string>> = {
   heartbeatMs: '-ingester.heartbeat-period',

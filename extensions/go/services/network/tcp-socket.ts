@@ -2,22 +2,21 @@
  * One end of a simulated TCP connection, with Linux's default timers (tcp(7)). It outlives its process, as in a kernel.
  */
 
+import { NS_PER_MS, NS_PER_SECOND } from '../../../../harness/util/time-units.ts';
 import { ByteQueue } from '../../../sandbox/byte-queue.ts';
 import { Cubic, SlowStart } from './congestion-control.ts';
 import { type Endpoint, ERRNO, ignoreChange, type PacketPort, type Socket } from './socket.ts';
 import { type Acknowledgement, type DataSegment, RECEIVE_BUFFER_BYTES, TcpSender } from './tcp-sender.ts';
 
-const MS = 1e6;
-const SECOND = 1e9;
 /** Payload of a segment on Ethernet, and on loopback. */
 const [ETHERNET_SEGMENT_BYTES, LOCAL_SEGMENT_BYTES] = [1448, 65_483];
-const [MIN_RTO_NS, MAX_RTO_NS] = [200 * MS, 120 * SECOND];
+const [MIN_RTO_NS, MAX_RTO_NS] = [200 * NS_PER_MS, 120 * NS_PER_SECOND];
 /** tcp_syn_retries, tcp_synack_retries and tcp_retries2. */
 const RETRIES = { connecting: 6, accepting: 5, open: 15, dead: 0 };
 /** tcp_syn_linear_timeouts: these retransmissions of a SYN come before the backoff, and are additional. */
 const LINEAR_SYN_RETRIES = 4;
 /** A gap counts as a loss after two round trips and this time, so that mere reordering causes no retransmission. */
-const REORDER_NS = 2 * MS;
+const REORDER_NS = 2 * NS_PER_MS;
 const NO_BYTES = new Uint8Array();
 
 type Segment =
@@ -218,7 +217,7 @@ export class TcpSocket implements Socket {
   #handshake(): void {
     if (this.#state === 'accepting') this.#send('syn-ack');
     else this.#host.send(this.local.ip, this.peer.ip, 'tcp', NO_BYTES, (host) => this.#synArrives(host));
-    this.#setTimer(SECOND * 2 ** Math.max(0, this.#retries - this.#linearRetries), false);
+    this.#setTimer(NS_PER_SECOND * 2 ** Math.max(0, this.#retries - this.#linearRetries), false);
   }
 
   get #linearRetries(): number {
@@ -351,7 +350,7 @@ export class TcpSocket implements Socket {
    * Call after a change of `keepAlive`. The first check comes early, so that no timer keeps a closed socket in memory
    * for hours.
    */
-  restartKeepAlive(delayNs = Math.min(this.keepAlive.idle, 15) * SECOND): void {
+  restartKeepAlive(delayNs = Math.min(this.keepAlive.idle, 15) * NS_PER_SECOND): void {
     const timer = ++this.#keepAliveTimer;
     if (!this.keepAlive.isOn || !this.#isLossy) return;
     this.#host.after(delayNs, () => timer === this.#keepAliveTimer && this.#onKeepAlive());
@@ -360,11 +359,13 @@ export class TcpSocket implements Socket {
   #onKeepAlive(): void {
     if (this.#state !== 'open' || this.#isClosed) return;
     const { idle, interval, count } = this.keepAlive;
-    const remainingNs = this.#sender.isIdle ? this.#lastHeardAt + idle * SECOND - this.#host.now() : idle * SECOND;
-    if (remainingNs > 0) this.restartKeepAlive(Math.min(remainingNs, idle * SECOND));
+    const remainingNs = this.#sender.isIdle
+      ? this.#lastHeardAt + idle * NS_PER_SECOND - this.#host.now()
+      : idle * NS_PER_SECOND;
+    if (remainingNs > 0) this.restartKeepAlive(Math.min(remainingNs, idle * NS_PER_SECOND));
     else if (this.#unansweredProbes++ < count) {
       this.#send('probe');
-      this.restartKeepAlive(interval * SECOND);
+      this.restartKeepAlive(interval * NS_PER_SECOND);
     } else {
       this.#transmit({ kind: 'reset' });
       this.#die(ERRNO.ETIMEDOUT);

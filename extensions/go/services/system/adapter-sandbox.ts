@@ -3,6 +3,7 @@
  * VM context whose microtask queue is drained after each event. This isolates time and randomness but not memory: it is
  * not a security boundary.
  */
+
 import { createHash } from 'node:crypto';
 import { format } from 'node:util';
 import { createContext, Script } from 'node:vm';
@@ -11,6 +12,7 @@ import type { Cluster } from '../../../../harness/model/cluster.ts';
 import type { UserError } from '../../../../harness/model/errors.ts';
 import { StalledError } from '../../../../harness/subjects/watchdog/watchdog.ts';
 import { split } from '../../../../harness/util/rng.ts';
+import { NS_PER_MS } from '../../../../harness/util/time-units.ts';
 import PRELUDE from '../../../sandbox/js/prelude.cjs?raw' with { type: 'text' };
 import { adapterProblemOf, toUserError } from '../../../systems/adapter-errors.ts';
 import type { PreloadCommand, PreloadResponse } from '../../../systems/driver/preload.ts';
@@ -20,7 +22,6 @@ import type { AdapterScripts, ModuleFunction } from './adapter-scripts.ts';
 import type { Guest, GuestHost, StartGuest } from './guest/contract.ts';
 import { type Dial, HttpClient } from './http-client.ts';
 
-const NS_PER_MS = 1e6;
 /**
  * A simulated server takes no time. A real request takes at least this long, and systems rely on it: with timestamps in
  * ms, two writes that follow each other more closely would tie.

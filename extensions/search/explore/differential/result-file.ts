@@ -2,11 +2,11 @@
 
 import { join } from 'node:path';
 import { formatCommand } from '../../../../harness/app/execution/artifacts.ts';
-import { shellQuote } from '../../../../harness/app/execution/self-command.ts';
 import { builtinProtocols } from '../../../../harness/app/protocol-registry.ts';
 import { planText } from '../../../../harness/model/plan.ts';
 import { withMaskedSettings } from '../../../../harness/model/plans/masked-settings.ts';
 import { buildFlags } from '../../../../harness/subjects/protocol-sources.ts';
+import { shellQuote } from '../../../../harness/util/shell-quote.ts';
 import { DEFAULT_MIN_CHANGE } from '../../differential/differential-search.ts';
 import type { Example, Finding, Sides } from '../../differential/pair.ts';
 import type { DifferentialResult } from '../../differential/result.ts';

@@ -6,7 +6,6 @@
 import { join } from 'node:path';
 import { SYSTEMS_CLUSTER } from '../../../../harness/app/cluster-registry.ts';
 import { formatCommand } from '../../../../harness/app/execution/artifacts.ts';
-import { shellQuote } from '../../../../harness/app/execution/self-command.ts';
 import { parseUpgrade } from '../../../../harness/app/options/parse-upgrade.ts';
 import { wrapped } from '../../../../harness/app/text/terminal-text.ts';
 import { backendSupport } from '../../../../harness/clusters/capabilities.ts';
@@ -15,6 +14,7 @@ import type { ScopedExpectation } from '../../../../harness/model/results/expect
 import { obstaclesOf } from '../../../../harness/model/support/obstacles.ts';
 import { writeAtomically } from '../../../../harness/run/store/store.ts';
 import { plural } from '../../../../harness/util/format.ts';
+import { shellQuote } from '../../../../harness/util/shell-quote.ts';
 import { knownFailuresOf, similarFailureLines } from '../../../systems/known-failures/match-known-failure.ts';
 import { needsNewBuild } from '../../differential/mixed-versions.ts';
 import type { SearchedSystem } from '../../generate/trial-space.ts';

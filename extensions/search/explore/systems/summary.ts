@@ -1,7 +1,6 @@
 /** Formats the results of a search on a real system. */
 
 import { formatCommand } from '../../../../harness/app/execution/artifacts.ts';
-import { shellQuote } from '../../../../harness/app/execution/self-command.ts';
 import type { SystemSubject } from '../../../../harness/app/subjects/subject.ts';
 import {
   expectationLines,
@@ -15,6 +14,7 @@ import { exitCodeFor } from '../../../../harness/model/results/exit-code.ts';
 import { noViolationText } from '../../../../harness/model/results/expectation.ts';
 import type { Profile } from '../../../../harness/plan/plan-request.ts';
 import { formatDuration, plural } from '../../../../harness/util/format.ts';
+import { shellQuote } from '../../../../harness/util/shell-quote.ts';
 import { operator } from '../../../../nemesis/operator.ts';
 import { describePlan } from '../../../../reports/space-time/diagram.ts';
 import { joinSections, table } from '../../../../reports/terminal/layout.ts';

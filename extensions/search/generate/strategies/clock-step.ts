@@ -2,12 +2,12 @@
  * Wall clocks step far ahead or back and are corrected, and membership changes before or after the correction.
  * Timestamps from the one period then meet those from the other.
  */
+import { HOUR_MS } from '../../../../harness/util/time-units.ts';
 import { pickOne } from '../pick.ts';
 import { serviceWeight } from '../target.ts';
 import { CHANGES } from './member-faults.ts';
 import { sequenceStrategy, stepAfter } from './sequence.ts';
 
-const HOUR_MS = 3_600_000;
 const ALL_CLOCKS_P = 0.3;
 /** Claims that rely on clocks are checked only after the correction. */
 const AFTER_CORRECTION_P = 0.7;

@@ -8,12 +8,12 @@ import type { ClusterEvents } from '../../../../harness/model/cluster.ts';
 import type { TrafficLine } from '../../../../harness/model/history.ts';
 import type { Plan } from '../../../../harness/model/plan.ts';
 import { split } from '../../../../harness/util/rng.ts';
+import { NS_PER_MS } from '../../../../harness/util/time-units.ts';
 import { consul } from '../../../../impl/consul/consul.ts';
 import type { ConsulGossipSettings } from '../../../../impl/consul/settings.ts';
 import type { AnyProtocol, Data } from '../../../../impl/protocol.ts';
 import type { SlowFault } from '../../../../nemesis/slow.ts';
 
-const NS_PER_MS = 1e6;
 const PROTOCOL = 'consul';
 /** Data centre latency. */
 const NETWORK = { latencyMs: 0.5, jitterMs: 0.5 };

@@ -1,4 +1,5 @@
 /** The settings of the Alertmanager adapter. */
+import { HOUR_MS } from '../../../../harness/util/time-units.ts';
 import type { SettingsSpec } from '../../../../impl/protocol.ts';
 import type { TlsVerification } from './alertmanager-tls.ts';
 
@@ -19,7 +20,6 @@ export type AlertmanagerSettings = {
   readonly stableNames?: boolean;
 };
 
-const HOUR_MS = 3_600_000;
 export const YEAR_MS = 365 * 24 * HOUR_MS;
 export const ALERT_GC_INTERVAL_MS = HOUR_MS / 2;
 export const TCP_TIMEOUT_MS = 10_000;

@@ -2,13 +2,12 @@
  * Reaches an engine through the `ssh` program, as the docker CLI does (`cli/connhelper`), so that the user's aliases,
  * keys and known hosts apply.
  */
+
 import { spawn } from 'node:child_process';
 import { Agent } from 'node:http';
 import { Duplex } from 'node:stream';
 import { environmentFor } from '../../../host/environment.ts';
-
-/** For the remote shell. */
-const quoted = (word: string): string => `'${word.replaceAll("'", `'"'"'`)}'`;
+import { singleQuote } from '../../../util/shell-quote.ts';
 
 function argumentsOf({ username, port, hostname, pathname }: URL): string[] {
   return [
@@ -16,7 +15,7 @@ function argumentsOf({ username, port, hostname, pathname }: URL): string[] {
     ...(port === '' ? [] : ['-p', port]),
     // Each request has its own connection, so a prompt would come hundreds of times.
     ...['-o', 'BatchMode=yes', '-o', 'ConnectTimeout=30', '-T', '--', hostname.replace(/^\[|\]$/g, ''), 'docker'],
-    ...(pathname.length > 1 ? [quoted(`--host=unix://${decodeURIComponent(pathname)}`)] : []),
+    ...(pathname.length > 1 ? [singleQuote(`--host=unix://${decodeURIComponent(pathname)}`)] : []),
     ...['system', 'dial-stdio'],
   ];
 }

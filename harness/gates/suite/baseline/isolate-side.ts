@@ -3,13 +3,13 @@
 import { existsSync } from 'node:fs';
 import { basename, delimiter, dirname, join, relative, resolve } from 'node:path';
 import { isProgramSource } from '../../../app/declaration-points.ts';
-import { shellQuote } from '../../../app/execution/self-command.ts';
 import { copyPart, filesWrittenSince } from '../../../app/revisions/keep-build.ts';
 import { oldMemberVariables } from '../../../app/revisions/old-environment.ts';
 import { realPathOf } from '../../../app/revisions/paths.ts';
 import { inOldTree, isInside } from '../../../app/revisions/trees.ts';
 import { UserError } from '../../../model/errors.ts';
 import { isIdentified } from '../../../model/recorded/build.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import type { Scenario } from '../suite.ts';
 import { type LocatedSide, locateSide } from './locate-side.ts';
 import { checkExecutable, type OldCheckout } from './run-old-build.ts';

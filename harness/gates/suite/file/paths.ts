@@ -1,10 +1,11 @@
 /** Paths in hearsay.yaml are relative to the file, and those of the library to the current directory. */
+
 import { existsSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
-import { shellQuote } from '../../../app/execution/self-command.ts';
 import { isProtocolFile } from '../../../app/load-custom-protocols.ts';
 import { isSetting } from '../../../app/options/parse-upgrade.ts';
 import { builtinSystems } from '../../../app/subjects/builtin-systems.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import type { Options } from './options.ts';
 
 const isExplicit = (path: string): boolean => /^\.\.?(\/|$)/.test(path);
