@@ -29,7 +29,12 @@ async function bundle(name: string, list?: string) {
   mkdirSync(cwd);
   const { metafile } = await build({
     stdin: { contents: ENTRY, resolveDir: root },
-    ...{ absWorkingDir: root, bundle: true, format: 'esm', platform: 'node', packages: 'external', metafile: true },
+    absWorkingDir: root,
+    bundle: true,
+    format: 'esm',
+    platform: 'node',
+    packages: 'external',
+    metafile: true,
     outfile: join(cwd, 'cli.mjs'),
     plugins: [
       {

@@ -36,7 +36,13 @@ function totalsOf({ regions }: CapacityRequest, estimates: Estimates, members: n
     const mean = estimates.valueAt(members, source);
     if (mean === undefined) return [];
     return Object.entries(senders).map(([name, count]) => ({
-      ...{ members, scope: '', unit: 'bytes/s', runs: 0, expected: null, basis: mean.basis, source },
+      members,
+      scope: '',
+      unit: 'bytes/s',
+      runs: 0,
+      expected: null,
+      basis: mean.basis,
+      source,
       figure: source.replace('_member_second', `_second_${name}`),
       median: count * mean.value,
       min: count * mean.between[0],

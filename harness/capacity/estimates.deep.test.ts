@@ -209,14 +209,16 @@ describe('the largest cluster', () => {
 
 describe('the results', () => {
   const request: CapacityRequest = {
-    ...{
-      seeds: ['s-1', 's-2', 's-3'],
-      members: [6, 12, 18, 24, 48],
-      asked: [100],
-      protocols: ['rumor'],
-      overrides: [],
-    },
-    ...{ profile: 'default', loss: 0, timeMs: undefined, workloads: undefined, ratePerSecond: undefined },
+    seeds: ['s-1', 's-2', 's-3'],
+    members: [6, 12, 18, 24, 48],
+    asked: [100],
+    protocols: ['rumor'],
+    overrides: [],
+    profile: 'default',
+    loss: 0,
+    timeMs: undefined,
+    workloads: undefined,
+    ratePerSecond: undefined,
   };
   const csvLines = (estimates: Estimates) => capacityCsv(studyOf(request, estimates), [100]).split('\n');
 

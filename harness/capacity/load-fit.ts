@@ -76,7 +76,9 @@ const costShapes = (kind: keyof typeof RATE_POWERS, costs: readonly BySize[]): S
         costs.map(([bytePrior, byte]) => ({
           prior: idlePrior * bytePrior * (message === byte ? 1 : 0.1 * messagePrior),
           terms: (n: number, rate: number, bytes: number) => [
-            ...[1, idle(n), message(n) * rate ** power],
+            1,
+            idle(n),
+            message(n) * rate ** power,
             byte(n) * (rate * bytes) ** (kind === 'memory' ? power : 1),
           ],
         })),

@@ -99,8 +99,16 @@ test('after a backlog, proposes runs of the size that was asked for, and keeps t
   const backlog = { ...BACKLOG, limit: 'service', carriedPerSecond: 75 } as const;
   const { estimates } = await measure(relay, ({ ratePerSecond = 0 }) => (ratePerSecond > 75 ? { backlog } : {}));
   const request: CapacityRequest = {
-    ...{ ...ASKED, seeds: ['s-1'], members: [3, 6, 9, 12], asked: [], protocols: ['rumor'], overrides: [] },
-    ...{ profile: 'default', loss: 0, timeMs: undefined, workloads: undefined },
+    ...ASKED,
+    seeds: ['s-1'],
+    members: [3, 6, 9, 12],
+    asked: [],
+    protocols: ['rumor'],
+    overrides: [],
+    profile: 'default',
+    loss: 0,
+    timeMs: undefined,
+    workloads: undefined,
   };
   const commandAt = (members: number) =>
     nextStepOf({ ...studyOf(request, estimates), out: 'sizing' }, [{ declined: 'a backlog grew' }], members)?.command;

@@ -185,7 +185,10 @@ async function measure(
   const perMemberMs = runs.overhead?.perMemberMs ?? subject.startMs ?? 1000;
   const plannedMs = target.cluster === 'sim' ? 0 : crashAt(largest.members).plan.closing.healAtMs;
   return {
-    ...{ rate, rateRuns, out, request: { ...request, system } },
+    rate,
+    rateRuns,
+    out,
+    request: { ...request, system },
     byLoad: design.loads.map((load) => new Estimates(capacity, () => subject.only.syncIntervalScale, load, model)),
     // A run that was set aside for its warm-up still has its verdict.
     runs: [...runs.measured.values()].filter((run) => run.spec.kind === 'crash' || sampled.runs.includes(run)),

@@ -66,7 +66,10 @@ export function measureStored(
   return {
     ...run,
     ...stored,
-    ...{ seed, phases, metrics, plan: { members, channels, workloads } },
+    seed,
+    phases,
+    metrics,
+    plan: { members, channels, workloads },
     verdict: combineVerdicts(run.properties),
     // Each member of a deployment has its own host, so waiting for each other distorts the answer too.
     isOverloaded: lackedCpu(run) || undefined,

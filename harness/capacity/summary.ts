@@ -152,7 +152,9 @@ export function summarizeCapacity(study: Study, answer?: SloAnswer): CapacitySum
   ];
   const isFitted = request.system !== undefined || answer !== undefined || sizes.some((size) => !estimates.isRun(size));
   return {
-    ...{ members, sizes, validity },
+    members,
+    sizes,
+    validity,
     setup: describeCapacity(request),
     basis: estimates.isRun(members) ? estimates.basisAt(members) : 'extrapolated',
     answer: table,

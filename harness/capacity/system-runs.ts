@@ -120,7 +120,8 @@ export class SystemRuns {
     for (const spec of specs) {
       const identify = () => identifyBuild(subject, this.planOf(spec).plan);
       arms.push({
-        ...{ spec, target },
+        spec,
+        target,
         build: (await entryOf(this.#builds, this.#directoryOf(spec, 1), identify)).digest,
         planOf: (run) => this.planOf(spec, run).plan,
         directoryOf: (run) => this.#directoryOf(spec, run),
@@ -135,7 +136,10 @@ export class SystemRuns {
     };
     const isLoaded = dataWorkloads(setup.options.workload).length > 0;
     const ended = await runExperiment({
-      ...{ arms, runs, signal, onError },
+      arms,
+      runs,
+      signal,
+      onError,
       // Clusters under load would add to each other's latency.
       parallel: parallel ?? (isLoaded ? 1 : undefined),
       log: progress,

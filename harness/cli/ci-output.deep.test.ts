@@ -20,7 +20,12 @@ const REASON = `${'::error::a-long-word '.repeat(12)}##[error]a ##vso[task.compl
 
 test.each(['--verbose', '--markdown', '--json'])('test %s quotes a reason and a build command', (flag) => {
   const file = {
-    ...{ protocol: 'swim', cluster: 'sim', members: 3, runs: 1, seed: 1, time: '3s' },
+    protocol: 'swim',
+    cluster: 'sim',
+    members: 3,
+    runs: 1,
+    seed: 1,
+    time: '3s',
     build: ": '\n::error::build'",
     scenarios: { a: { expect: { convergence: REASON } } },
   };

@@ -12,7 +12,10 @@ const [START_MS, END_MS] = [1000, 12_000];
 
 export const BACKLOG: Backlog = {
   ...({ limit: 'service', stage: 'propagation', workload: 'broadcast', fromMs: 1000, untilMs: 12_000 } as const),
-  ...{ firstMs: 90, lastMs: 2700, offeredPerSecond: 100, carriedPerSecond: 75 },
+  firstMs: 90,
+  lastMs: 2700,
+  offeredPerSecond: 100,
+  carriedPerSecond: 75,
 };
 
 /** Returns how long a member takes for what arrives at this time. Infinity stands for a refusal or a loss. */

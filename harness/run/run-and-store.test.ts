@@ -254,8 +254,17 @@ describe('a verdict', () => {
   const measured = { metrics: { redundancy: 2 }, amounts: {}, metricBounds: {}, notDue: { merge_ms: 'no partition' } };
   const analysis: Analysis = { properties: [valid], ...measured };
   const required = {
-    ...{ format: VERDICT_FORMAT, version: VERDICT_VERSION, hearsay: HEARSAY_VERSION, verdict: 'valid' },
-    ...{ seed: 's', cluster: 'sim', runDir: null, historyHash: 'abc', properties: [valid], slos: [], ...measured },
+    format: VERDICT_FORMAT,
+    version: VERDICT_VERSION,
+    hearsay: HEARSAY_VERSION,
+    verdict: 'valid',
+    seed: 's',
+    cluster: 'sim',
+    runDir: null,
+    historyHash: 'abc',
+    properties: [valid],
+    slos: [],
+    ...measured,
   };
 
   it('omits what the analysis does not have', () => {

@@ -15,8 +15,16 @@ const MEMBERS = ['n1', 'n2', 'n3'];
 const SPAN = { since: 1000 * MS, time: 3000 * MS };
 const STALL: HistoryLine = { type: 'lateness', ...SPAN, lateMs: 1900 };
 const BLOCKED: HistoryLine = {
-  ...{ type: 'traffic', member: 'n1', life: 1, ...SPAN, sent: {}, received: {}, dropped: {} },
-  ...{ wallAheadMs: 0, monotonicMs: 2000, lateMs: 0 },
+  type: 'traffic',
+  member: 'n1',
+  life: 1,
+  ...SPAN,
+  sent: {},
+  received: {},
+  dropped: {},
+  wallAheadMs: 0,
+  monotonicMs: 2000,
+  lateMs: 0,
   blocked: { since: SPAN.since, until: SPAN.time, ms: 2000, lagMs: 1900, call: 'view' },
 };
 

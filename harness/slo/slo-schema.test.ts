@@ -58,8 +58,22 @@ test('slo.yaml names the schema and satisfies it', () => {
 
 test('the schema and the parser agree on good and bad files', () => {
   const thresholds = [
-    ...['<1', '>= 1.5e2', '< 2s', '< 5 %', '< 3 kB', '< 3 kB/s', '< 6/min', '< 1/day', '= 1', '<', '5', '< 1 week'],
-    ...['< 1 in 9 of 10 runs', '< 1 IN 90 % of the runs', '< 1 over all runs', '< 1 in most runs'],
+    '<1',
+    '>= 1.5e2',
+    '< 2s',
+    '< 5 %',
+    '< 3 kB',
+    '< 3 kB/s',
+    '< 6/min',
+    '< 1/day',
+    '= 1',
+    '<',
+    '5',
+    '< 1 week',
+    '< 1 in 9 of 10 runs',
+    '< 1 IN 90 % of the runs',
+    '< 1 over all runs',
+    '< 1 in most runs',
   ];
   const files = [...METRICS, UNKNOWN_RUNS].flatMap(({ name, shape, scopes }) => {
     const key = shape === 'number' ? name : `${name}.p99`;

@@ -118,7 +118,9 @@ test('what stands beside a password stays readable, and a parameter stays in set
     DB_SECRET: '{"host":"db-1.local","port":5432,"region":"us-east-1","tls":true,"app_user":"Hn3-cd8!sQ"}',
     ENV_SECRET: 'DB_HOST=db-2.local\n----\n',
     APP_CONFIG: '{"cluster":"Shop-eu1"}',
-    ...{ TOKEN_BUCKET: '10,100', TOKEN_REFRESH: '5000ms', PASSWORD_HASH: 'sha256' },
+    TOKEN_BUCKET: '10,100',
+    TOKEN_REFRESH: '5000ms',
+    PASSWORD_HASH: 'sha256',
   });
   const harmless = 'db-1.local:5432 db-2.local us-east-1 true ---- Shop-eu1';
   expect(quoteOutput(`${harmless} Hn3-cd8!sQ`)).toBe(`${harmless} [masked:DB_SECRET]`);

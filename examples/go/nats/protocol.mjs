@@ -6,8 +6,15 @@ export default {
   go: { package: 'github.com/nats-io/nats-server/v2@v2.15.3', glue: './glue.go' },
   command: ({ name, others }) => ({
     args: [
-      ...['--name', name, '--jetstream', '--store_dir', 'data'],
-      ...['--cluster_name', 'test', '--cluster', 'nats://0.0.0.0:6222'],
+      '--name',
+      name,
+      '--jetstream',
+      '--store_dir',
+      'data',
+      '--cluster_name',
+      'test',
+      '--cluster',
+      'nats://0.0.0.0:6222',
       `--routes=${others.map((other) => `nats://${other.name}:6222`)}`,
     ],
   }),

@@ -86,7 +86,11 @@ export async function runBenchmark(benchmark: BenchmarkRuns): Promise<StopReason
   for (const group of groups.filter((each) => each.arms.length > 0)) {
     const ended = await runExperiment({
       ...group,
-      ...{ runs, lastStartMs, measure, observer, log },
+      runs,
+      lastStartMs,
+      measure,
+      observer,
+      log,
       order: spreadOrder,
       records: RECORDS,
       // Systems are compared by their times.

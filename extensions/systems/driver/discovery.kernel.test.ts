@@ -14,8 +14,18 @@ it.skipIf(skipReason !== undefined)(
     const hostResolver = readFileSync('/etc/resolv.conf', 'utf8');
     try {
       const { lines, verdictOf } = await runs.run(
-        ...['--system', 'serf', '--members', '3', '--time', '8s', '--discovery', 'failing,for=6s'],
-        ...['--set', 'serf.profile=local', '--set', 'serf.retryIntervalMs=1000'],
+        '--system',
+        'serf',
+        '--members',
+        '3',
+        '--time',
+        '8s',
+        '--discovery',
+        'failing,for=6s',
+        '--set',
+        'serf.profile=local',
+        '--set',
+        'serf.retryIntervalMs=1000',
       );
       expect(['fault-effect', 'convergence'].map(verdictOf)).toEqual(['valid', 'valid']);
       const firstStatus = lines.find((line) => line.type === 'observe' && line.kind === 'status');

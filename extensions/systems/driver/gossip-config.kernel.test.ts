@@ -32,8 +32,20 @@ for (const { system, program, config, confirmed } of CASES) {
         const file = join(runs.root, 'config');
         writeFileSync(file, config);
         const { verdict, verdictOf } = await runs.run(
-          ...['--system', system, '--config', file, '--members', '3', '--workload', 'membership'],
-          ...['--foreign-member', 'n3', '--profile', 'quick', '--time', '10s'],
+          '--system',
+          system,
+          '--config',
+          file,
+          '--members',
+          '3',
+          '--workload',
+          'membership',
+          '--foreign-member',
+          'n3',
+          '--profile',
+          'quick',
+          '--time',
+          '10s',
         );
         expect(verdictOf('cluster-isolation')).toBe('valid');
         expect(verdict.configReadBack).toMatchObject({ equal: confirmed, differences: [] });

@@ -46,7 +46,13 @@ function createStore({ lagMs = 0, ackMs = 0, isCompared = true, healAtMs = 0, re
     const numbers = async () =>
       [...own.values()].map(({ value }) => value).filter((value) => typeof value === 'number');
     return new MemberData({
-      ...{ member: `n${index}`, client: { numbers }, written, keyPrefix: 'run-', checks, now, operate },
+      member: `n${index}`,
+      client: { numbers },
+      written,
+      keyPrefix: 'run-',
+      checks,
+      now,
+      operate,
       observe(line) {
         if (line.kind === 'read-back')
           arrivals.set(`${line.operation} ${index}`, [(line.after ?? 0) / 1e6, line.found ? Date.now() : Infinity]);

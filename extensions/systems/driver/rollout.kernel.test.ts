@@ -12,8 +12,18 @@ it.skipIf(skipReason !== undefined)(
     const runs = await SystemTestRunner.create();
     try {
       const { lines, verdictOf } = await runs.run(
-        ...['--system', 'redis', '--profile', 'quick', '--workload', 'membership', '--time', '30s'],
-        ...['--rollout', 'n6,n5', '--upgrade-to', 'nodeTimeoutMs=4000'],
+        '--system',
+        'redis',
+        '--profile',
+        'quick',
+        '--workload',
+        'membership',
+        '--time',
+        '30s',
+        '--rollout',
+        'n6,n5',
+        '--upgrade-to',
+        'nodeTimeoutMs=4000',
       );
       const all = lines.filter((line) => line.type === 'member');
       const events = all.slice(all.findIndex(({ event }) => event === 'terminate')).slice(0, 8);

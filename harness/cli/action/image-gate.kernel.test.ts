@@ -56,9 +56,17 @@ describe.skipIf(whyNot !== undefined && skipLoudly('the action with an image', w
       commit(cwd, sourcesWith(2000, 1));
       commit(cwd, sourcesWith(timeoutMs, 2));
       const env = {
-        ...{ GITHUB_ACTION_PATH: ROOT, GITHUB_RUN_ID: String(Date.now()), GITHUB_RUN_ATTEMPT: '1', RUNNER_TEMP: root },
-        ...{ GITHUB_OUTPUT: join(root, 'output'), GITHUB_STEP_SUMMARY: summary, DOCKER_HOST: server.host },
-        ...{ BUILD, OUT: out, RUNS: '10', BASELINE: 'HEAD^1' },
+        GITHUB_ACTION_PATH: ROOT,
+        GITHUB_RUN_ID: String(Date.now()),
+        GITHUB_RUN_ATTEMPT: '1',
+        RUNNER_TEMP: root,
+        GITHUB_OUTPUT: join(root, 'output'),
+        GITHUB_STEP_SUMMARY: summary,
+        DOCKER_HOST: server.host,
+        BUILD,
+        OUT: out,
+        RUNS: '10',
+        BASELINE: 'HEAD^1',
         // On a busy host, equal builds may stay undecided for 30 pairs.
         ARGS: '--system redis --image app --members 3 --set redis.nodeTimeoutMs=3000 --kill one --time 15s --parallel 2 --max-runs 10',
       };

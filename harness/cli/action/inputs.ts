@@ -31,8 +31,17 @@ export function checkName(name = ''): string {
  * with the base.
  */
 const KEY_VARIABLES = [
-  ...['GITHUB_SHA', 'GITHUB_WORKFLOW_REF', 'GITHUB_JOB', 'MATRIX'],
-  ...['NAME', 'ARGS', 'BUILD', 'SLO', 'RUNS', 'BASELINE', 'SUDO'],
+  'GITHUB_SHA',
+  'GITHUB_WORKFLOW_REF',
+  'GITHUB_JOB',
+  'MATRIX',
+  'NAME',
+  'ARGS',
+  'BUILD',
+  'SLO',
+  'RUNS',
+  'BASELINE',
+  'SUDO',
 ];
 
 /** The prefix under which a gate's runs are cached. `commits` are those of both sides. */

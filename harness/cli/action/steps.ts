@@ -112,7 +112,8 @@ function suiteArgs({ SUITE, BUILD, SLO, RUNS, BASELINE, ALLOW_REGRESSION }: Envi
   for (const [name, value] of Object.entries({ build: BUILD, slo: SLO }))
     if (value?.trim()) throw new UserError(`the input ${name} needs the input args`, value, `move it into ${file}`);
   return [
-    ...['--file', file],
+    '--file',
+    file,
     ...(RUNS ? ['--runs', RUNS] : []),
     ...(BASELINE ? ['--against', BASELINE] : []),
     ...(BASELINE && ALLOW_REGRESSION === 'true' ? ['--allow-regression'] : []),

@@ -33,7 +33,10 @@ export async function runGateAndShow(
     log(`${plural(runs, 'run')} of each build; the first: ${describeRun(plan, cluster)}`);
     let total = runs;
     const sides = await runGate({
-      ...{ runs, maxRuns, parallel, log },
+      runs,
+      maxRuns,
+      parallel,
+      log,
       before,
       after: { target: { ...target, slo }, planOf },
       output: directory,

@@ -61,7 +61,9 @@ async function openPullRequest(change: Record<string, string>) {
   git(origin, 'checkout', base);
   git(origin, 'merge', '--no-ff', '--no-edit', 'request');
   const request = (...labels: string[]): Trigger => ({
-    ...{ event_name: 'pull_request', sha: git(origin, 'rev-parse', 'HEAD'), base_ref: 'main' },
+    event_name: 'pull_request',
+    sha: git(origin, 'rev-parse', 'HEAD'),
+    base_ref: 'main',
     event: { pull_request: { head: { sha: head }, labels: labels.map((name) => ({ name })) } },
   });
   const start = (trigger: Trigger, workflow = text, variables = {}): WorkflowRun =>
@@ -171,7 +173,9 @@ test('a merge queue that rebases compares with its base, and follows the label',
   const { start, head, fork } = await openPullRequest(HARMFUL);
   const queued = (number: number) =>
     start({
-      ...{ event_name: 'merge_group', sha: head, event: { merge_group: { base_sha: fork } } },
+      event_name: 'merge_group',
+      sha: head,
+      event: { merge_group: { base_sha: fork } },
       ref: `refs/heads/gh-readonly-queue/main/pr-${number}-${fork}`,
     }).attempt();
   expect((await queued(8)).exitCode).toBe(3);

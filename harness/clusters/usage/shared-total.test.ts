@@ -4,8 +4,15 @@ import { MEMORY } from './memory.ts';
 import { SharedTotal } from './shared-total.ts';
 
 const holder = (pid: number, bytes: number, isFork = false): Holder => ({
-  ...{ pid, id: `${pid}`, parent: 1, isFork, pageFaults: 0, openFiles: 3 },
-  ...{ residentBytes: bytes, anonymousBytes: bytes, shmemBytes: 0 },
+  pid,
+  id: `${pid}`,
+  parent: 1,
+  isFork,
+  pageFaults: 0,
+  openFiles: 3,
+  residentBytes: bytes,
+  anonymousBytes: bytes,
+  shmemBytes: 0,
 });
 
 /** Every scan finds 130 bytes, of which each process has 30 to itself. */

@@ -11,8 +11,12 @@ const MB = 1e6;
 const GROWTH = 'memory_growth_bytes_per_second';
 
 const n1 = (event: MemberLine['event'], second: number, boot = 1): HistoryLine => ({
-  ...{ type: 'member', member: 'n1', life: 1 },
-  ...{ event, boot, time: second * SECOND },
+  type: 'member',
+  member: 'n1',
+  life: 1,
+  event,
+  boot,
+  time: second * SECOND,
 });
 const loss = (from: number, until: number): HistoryLine[] => [
   { type: 'fault', fault: 'f', kind: 'loss', event: 'start', time: from * SECOND },

@@ -82,7 +82,9 @@ function regressionFindings({ rows }: ComparedRuns, areAccepted = false): Findin
       status: areAccepted ? 'allowed' : 'missed',
       text: `${areAccepted ? 'accepted ' : ''}regression: ${row.figure.doc} from ${medianText(row, 0)} to ${medianText(row, 1)}`,
       brief: areAccepted ? undefined : [row.figure.doc, describeChange(row)],
-      ...{ evidence: [], effects: [], runs: [] },
+      evidence: [],
+      effects: [],
+      runs: [],
     }));
 }
 

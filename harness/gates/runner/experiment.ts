@@ -130,7 +130,11 @@ class Runner<A extends Arm, Result> {
     for (let runs: number | undefined = this.#experiment.runs; runs !== undefined; runs = moreRuns?.()) {
       const reused = await this.#readStored(done + 1, runs);
       const ended = await runSchedule<A, Measured<A, Result>>({
-        ...{ arms, deadlineMs, onRound, onError, log },
+        arms,
+        deadlineMs,
+        onRound,
+        onError,
+        log,
         rounds: order(range(done + 1, runs)),
         signal: this.#signal,
         host: this.#host,

@@ -38,7 +38,10 @@ export async function inputsOf({ path }: Suite, { against, ...flags }: Flags): P
 
 const optionalText = z.string().optional();
 const PART = z.object({
-  ...{ seed: optionalText, revision: optionalText, against: optionalText, notCompared: optionalText },
+  seed: optionalText,
+  revision: optionalText,
+  against: optionalText,
+  notCompared: optionalText,
   untestedChanges: z.array(z.string()).optional(),
   inputs: z.record(z.string(), z.unknown()),
   scenarios: z.array(z.object({ name: z.string(), exitCode: z.int(), reason: z.string(), report: optionalText })),

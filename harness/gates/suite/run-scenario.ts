@@ -71,7 +71,11 @@ async function runAgainst(
 ): Promise<SeriesSummary> {
   let total = runs;
   const sides = await runGate({
-    ...{ ...context, expect, runs, maxRuns, comparisons: scenariosInFile },
+    ...context,
+    expect,
+    runs,
+    maxRuns,
+    comparisons: scenariosInFile,
     before: { ...before, scenario: name },
     after: { ...after, scenario: name },
     output: { path: context.dir, discard: () => undefined },

@@ -63,7 +63,12 @@ export async function runSweep(
     throw error;
   }
   await runSeries({
-    ...{ arms, runs, parallel, output, executor, log },
+    arms,
+    runs,
+    parallel,
+    output,
+    executor,
+    log,
     onRun(_, run, arm) {
       if (arm === arms.at(-1)) log(`run ${run} of ${runs}`);
     },

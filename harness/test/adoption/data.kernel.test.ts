@@ -13,7 +13,12 @@ async function expectExit(expected: number, adapter: string, workloads: string, 
     async () => {
       const { code, output, verdict } = await nemesis(
         adapter,
-        ...['--workload', workloads, '--set', `service.flaw=${flaw}`, '--time', '7s'],
+        '--workload',
+        workloads,
+        '--set',
+        `service.flaw=${flaw}`,
+        '--time',
+        '7s',
         ...flags,
       );
       return { ...verdict(), code, output };

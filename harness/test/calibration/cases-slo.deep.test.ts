@@ -30,7 +30,11 @@ async function nemesis(flags: readonly string[]) {
 const reference =
   (name: string) =>
   (settings: Record<string, number>, ...flags: string[]): string[] => [
-    ...['--nodes', '5', '--protocol', pathOf(`${name}.mjs`), ...flags],
+    '--nodes',
+    '5',
+    '--protocol',
+    pathOf(`${name}.mjs`),
+    ...flags,
     ...Object.entries(settings).map(([key, value]) => `--set=${name}.${key}=${value}`),
   ];
 const detector = reference('exact-detector');

@@ -143,7 +143,10 @@ const PHRASES: readonly (readonly [pattern: string, ...names: string[]])[] = [
   [String.raw`\(([\w.]+)\): measured (${VALUE})[^,]*, threshold (< ${VALUE})`, '', '$ value', '$ threshold'],
   [
     String.raw`\(([\w.]+)\): (< ${VALUE}) was met in (\d+ of \d+) runs?; required: (all|\d+ of \d+)`,
-    ...['', '$ threshold', '$ met in', '$ required'],
+    '',
+    '$ threshold',
+    '$ met in',
+    '$ required',
   ],
   [String.raw`\(([\w.]+)\): [^:]*was met in [^:]*: [^:]*worst run: measured (${VALUE})`, '', '$ value'],
   [String.raw`([\w.]+) (< ${VALUE}) in (\d+ of \d+) runs?[,)]`, '', '$ threshold', '$ met in'],

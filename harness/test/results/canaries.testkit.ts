@@ -24,9 +24,14 @@ export function canaryProject({ task, onTestFinished }: Pick<TestContext, 'task'
   const url = (): string => `postgres://app:${word()}@db/main`;
   const settings = { authToken: token(), password: word(), store: url() };
   const env = {
-    ...{ GOSSIP_KEY: token(), DB_PASSWORD: word(), DATABASE_URL: url(), HEARSAY_PASSWORD: token() },
-    ...{ DB_CREDENTIALS: `admin\r\n${word()}!7`, APP_SECRETS: JSON.stringify({ user: 'admin', password: word() }) },
-    ...{ LICENCE_FILE: join(dir, 'licence'), TMPDIR: join(dir, 'tmp') },
+    GOSSIP_KEY: token(),
+    DB_PASSWORD: word(),
+    DATABASE_URL: url(),
+    HEARSAY_PASSWORD: token(),
+    DB_CREDENTIALS: `admin\r\n${word()}!7`,
+    APP_SECRETS: JSON.stringify({ user: 'admin', password: word() }),
+    LICENCE_FILE: join(dir, 'licence'),
+    TMPDIR: join(dir, 'tmp'),
   };
   mkdirSync(env.TMPDIR);
   mkdirSync(join(dir, 'runs'));

@@ -38,7 +38,11 @@ function simulate(body: string, { imports = '', seed = 's' } = {}) {
   };
   const [printed, reports] = [[] as string[], [] as object[]];
   const sandbox = new AdapterSandbox({
-    ...{ system: 'toy', scripts: compileAdapter(path), seed, clock, dial },
+    system: 'toy',
+    scripts: compileAdapter(path),
+    seed,
+    clock,
+    dial,
     onReport: (report) => reports.push(report),
     print: (text) => text.startsWith('cannot read') || printed.push(text.trimEnd()),
   });

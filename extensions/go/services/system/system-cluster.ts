@@ -85,7 +85,11 @@ export class SystemCluster implements Cluster {
     this.#options = options;
     this.#processes = new SystemProcesses(system, programs);
     const events: ClusterEvents = {
-      ...{ up: ignore, reply: ignore, observe: ignore, view: ignore, failed: ignore },
+      up: ignore,
+      reply: ignore,
+      observe: ignore,
+      view: ignore,
+      failed: ignore,
       down: (member, _life, _time, expected, reason) => this.#onExit(member, expected, reason),
       paused: (member) => options.events.paused(member, this.now()),
       traffic: (line) => this.#onTraffic(line),

@@ -48,7 +48,15 @@ export class SystemProcesses {
     this.#programs = programs;
     const { name, summary, source, role, settings, converges, bounds } = system;
     const protocol: AnyProtocol = {
-      ...{ name, summary, source, role, settings, converges, bounds, workloads: [], claims: [] },
+      name,
+      summary,
+      source,
+      role,
+      settings,
+      converges,
+      bounds,
+      workloads: [],
+      claims: [],
       hasAddresses: true,
       init: () => undefined,
       handle(process: ServiceProcess, event: ProtocolEvent<unknown>) {

@@ -46,9 +46,16 @@ export default {
 
   command: ({ name, others, isForeign, settings }) => ({
     args: [
-      ...['-name', name, '-cluster', isForeign ? 'theirs' : 'ours'],
-      ...['-peers', others.map(({ address }) => address).join(' ')],
-      ...['-down-after', `${settings.downAfterMs}ms`, '-bug', settings.bug],
+      '-name',
+      name,
+      '-cluster',
+      isForeign ? 'theirs' : 'ours',
+      '-peers',
+      others.map(({ address }) => address).join(' '),
+      '-down-after',
+      `${settings.downAfterMs}ms`,
+      '-bug',
+      settings.bug,
     ],
   }),
 

@@ -33,7 +33,12 @@ function exemptionOf(system: AnySystem, property: string, plan: Plan): string | 
 }
 
 const memberOf = (system: AnySystem, fields: Partial<Member>, settings = {}): Member => ({
-  ...{ name: 'n1', place: 0, address: '198.18.1.1', others: [], isBack: false, ...fields },
+  name: 'n1',
+  place: 0,
+  address: '198.18.1.1',
+  others: [],
+  isBack: false,
+  ...fields,
   settings: { ...settingsOf<object>(system.settings, 'default'), ...settings },
 });
 

@@ -69,7 +69,12 @@ async function importsOf(path: string): Promise<string[]> {
   const absWorkingDir = dirname(path);
   const scan = (packages: 'bundle' | 'external') =>
     build({
-      ...{ entryPoints: [path], absWorkingDir, packages, external: ['hearsay'], bundle: true, write: false },
+      entryPoints: [path],
+      absWorkingDir,
+      packages,
+      external: ['hearsay'],
+      bundle: true,
+      write: false,
       loader: { '.node': 'empty', '.wasm': 'empty' },
       metafile: true,
       format: 'esm',

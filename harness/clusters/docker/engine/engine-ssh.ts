@@ -14,9 +14,17 @@ function argumentsOf({ username, port, hostname, pathname }: URL): string[] {
     ...(username === '' ? [] : ['-l', decodeURIComponent(username)]),
     ...(port === '' ? [] : ['-p', port]),
     // Each request has its own connection, so a prompt would come hundreds of times.
-    ...['-o', 'BatchMode=yes', '-o', 'ConnectTimeout=30', '-T', '--', hostname.replace(/^\[|\]$/g, ''), 'docker'],
+    '-o',
+    'BatchMode=yes',
+    '-o',
+    'ConnectTimeout=30',
+    '-T',
+    '--',
+    hostname.replace(/^\[|\]$/g, ''),
+    'docker',
     ...(pathname.length > 1 ? [singleQuote(`--host=unix://${decodeURIComponent(pathname)}`)] : []),
-    ...['system', 'dial-stdio'],
+    'system',
+    'dial-stdio',
   ];
 }
 

@@ -47,7 +47,13 @@ export function suiteJson(
   { rows }: SuiteSummary,
 ) {
   const scenarios = rows.map(({ name, word, report, series, outcome: { result, changes, caveats } }) => ({
-    ...{ name, result: word, exitCode: result.exitCode, reason: result.reason, report, caveats, changes },
+    name,
+    result: word,
+    exitCode: result.exitCode,
+    reason: result.reason,
+    report,
+    caveats,
+    changes,
     verdicts: series?.model.verdicts,
     discardedRuns: series?.model.discardedRuns || undefined,
     slos: series?.runs.summary.slos ?? [],
