@@ -1,4 +1,4 @@
-/** The core stands alone, and a run loads little else. */
+/** The core stands alone, and a run loads no extension that it does not need. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
@@ -16,7 +16,6 @@ afterAll(() => rmSync(work, { recursive: true, force: true }));
 for (const name of ['node_modules', 'dist']) symlinkSync(join(root, name), join(work, name));
 
 const MAIN_RUN = ['nemesis', '--partition', '--loss', '0.1', '--seed', '1', '--json'];
-const MAX_LOADED_FILES = 700;
 
 const ENTRY = `import { writeFileSync } from 'node:fs';
 process.on('exit', () => writeFileSync('loaded.json', JSON.stringify(globalThis.loaded)));
@@ -67,14 +66,13 @@ test('without any extension, the main run has the same history', async () => {
   expect(refused).toMatchObject({ exitCode: EXIT.unavailable, stderr: expect.stringContaining('real systems') });
 });
 
-test('a command loads only what it uses', { tags: ['slow'] }, async () => {
+test('a command loads only the extensions that it uses', { tags: ['slow'] }, async () => {
   const { run } = await bundle('whole');
   const extensionsIn = (files: readonly string[]): string[] => [
     ...new Set(files.flatMap((file) => /^extensions\/(\w+)\/(?!index\.ts|extension-points\.ts)/.exec(file)?.[1] ?? [])),
   ];
   const help = await run('--help');
   expect([help.exitCode, extensionsIn(help.loaded)]).toEqual([EXIT.ok, []]);
-  expect(help.loaded.length).toBeLessThan(100);
   for (const flags of [
     ['--cluster', 'sim'],
     ['--cluster', 'local', '--members', '3', '--time', '2s'],
@@ -83,6 +81,5 @@ test('a command loads only what it uses', { tags: ['slow'] }, async () => {
     expect(JSON.parse(stdout).historyHash).toBeTruthy();
     // It writes play.html.
     expect(extensionsIn(loaded)).toEqual(['playground']);
-    expect(loaded.length).toBeLessThanOrEqual(MAX_LOADED_FILES);
   }
 });

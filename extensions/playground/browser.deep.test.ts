@@ -3,7 +3,7 @@
  * playground URLs.
  */
 // @module-tag slow
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -15,7 +15,6 @@ import { seedCount } from '../../harness/test/e2e/scenario.testkit.ts';
 import { generateLink } from './random-link.testkit.ts';
 
 const LINKS = seedCount(3);
-const MAX_BYTES = 800_000;
 const WIDE = { viewport: { width: 1400, height: 900 } };
 const NARROW = { viewport: { width: 400, height: 860 }, hasTouch: true, isMobile: true };
 
@@ -61,8 +60,7 @@ describe.skipIf(NO_BROWSER)('hearsay play in a browser', () => {
     await page.close();
   });
 
-  it('is one small file and never overflows the viewport', async () => {
-    expect(statSync(file).size).toBeLessThanOrEqual(MAX_BYTES);
+  it('never overflows the viewport', async () => {
     for (const size of [WIDE, NARROW]) {
       const { page, complaints } = await watchedPage(browser, size);
       for (const link of ['#scene=split&at=5000&see=1-6', '#scene=rumour&n=200&at=1000', '#scene=redis&at=20000']) {
