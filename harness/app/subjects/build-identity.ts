@@ -13,12 +13,10 @@ import { GO_SERVICES } from '../extension-points.ts';
 import { inOldTree, treesAround } from '../revisions/trees.ts';
 import { subjectOf } from './choose-subject.ts';
 import type { BuildInput } from './identity/build-inputs.ts';
+import { dependenciesOf, formatOf } from './identity/dependencies.ts';
 import { digestOfFiles, sha256 } from './identity/digest.ts';
 import { revisionAt } from './identity/revision.ts';
 import type { Subject } from './subject.ts';
-
-/** Only users' programs need it. */
-const loadDependencies = () => import('./identity/dependencies.ts');
 
 export interface LocatedPart extends BuildPart {
   /** Undefined if the part is no file or directory of this machine. */
@@ -79,7 +77,7 @@ async function firstRevision(parts: readonly LocatedPart[]) {
     if (path !== undefined && trees !== undefined && inOldTree(path, trees) !== path) continue;
     const revision = path === undefined ? undefined : await revisionAt(path);
     if (path !== undefined && revision !== undefined)
-      return { revision, isInterpreted: files !== undefined && (await loadDependencies()).formatOf(path) !== 'native' };
+      return { revision, isInterpreted: files !== undefined && formatOf(path) !== 'native' };
   }
   return { revision: undefined, isInterpreted: false };
 }
@@ -101,7 +99,6 @@ async function identifyPart(input: Exclude<BuildInput, { type: 'configuration' }
       return GO_SERVICES.one.identify(input.source);
     case 'path': {
       const { kind, path } = input;
-      const { dependenciesOf } = await loadDependencies();
       try {
         const files = kind === 'package' ? PROGRAM_SOURCES.one.filesOf(path) : await dependenciesOf(path);
         return { kind, name: basename(path), digest: await digestOfFiles(files), path, files };
