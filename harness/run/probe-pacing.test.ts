@@ -4,7 +4,8 @@ import type { Cluster } from '../model/cluster.ts';
 import type { ProbesLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
 import { MS } from './fakes.testkit.ts';
-import { duePaths, type PacedPath, ProbeDensity, type SampledPath } from './probe-pacing.ts';
+import { ProbeDensity, type SampledPath } from './probe-density.ts';
+import { duePaths, type PacedPath } from './probe-pacing.ts';
 import { Prober } from './prober.ts';
 
 beforeEach(() => void vi.useFakeTimers({ now: 0 }));

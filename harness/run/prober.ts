@@ -10,7 +10,8 @@ import type { HistorySink } from '../model/history.ts';
 import { type Plan, type PlannedProbes, probesStartMs } from '../model/plan.ts';
 import { isMutation } from '../model/workload.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
-import { duePaths, isWaiting, ProbeDensity, type SampledPath } from './probe-pacing.ts';
+import { ProbeDensity, type SampledPath } from './probe-density.ts';
+import { duePaths, isWaiting } from './probe-pacing.ts';
 
 /** With this many unanswered probes, a path that is not paced is probed half as often. */
 const BACKLOG = 20;
