@@ -11,14 +11,15 @@ function countedAs(fields: Partial<TestOutcome>, runsSlowTests: boolean): string
 
 test.each<[Partial<TestOutcome>, string, string]>([
   [{ state: 'passed' }, 'passed', 'passed'],
-  [{ state: 'failed', tags: ['host', 'slow'], message: OVERLOADED }, 'failures', 'failures'],
+  [{ state: 'failed', tags: ['host', 'slow'], selector: 'a' }, 'failures', 'failures'],
   [{ state: 'pending' }, 'failures', 'failures'],
   [{}, 'failures', 'failures'],
   [{ message: 'no chromium' }, 'failures', 'failures'],
   [{ tags: ['slow'] }, 'deferred', 'failures'],
   [{ tags: ['host'] }, 'skips', 'skips'],
   [{ tags: ['slow', 'host'] }, 'deferred', 'skips'],
-  [{ message: `${OVERLOADED} in every attempt` }, 'skips', 'skips'],
+  [{ message: OVERLOADED }, 'failures', 'failures'],
+  [{ tags: ['host'], selector: 'a' }, 'repeats', 'repeats'],
 ])('%j counts among %s, and with --all among %s', (fields, ordinary, all) => {
   expect([countedAs(fields, false), countedAs(fields, true)]).toEqual([[ordinary], [all]]);
 });

@@ -1,5 +1,4 @@
 /** What `.ci/run` makes of a suite's results: which tests count as failed, and what it prints of them. */
-import { OVERLOADED } from '../../harness/model/recorded/overload.ts';
 
 export interface TestOutcome {
   /** The file and the test's full name. */
@@ -8,6 +7,8 @@ export interface TestOutcome {
   readonly tags: readonly string[];
   /** The error, or the reason that the test gave when it skipped itself. */
   readonly message: string | undefined;
+  /** If it skipped for an overloaded host: its file, a tab, and the pattern that selects it. */
+  readonly selector?: string | undefined;
 }
 
 export interface SuiteOutcome {
@@ -16,19 +17,22 @@ export interface SuiteOutcome {
   readonly deferred: number;
   readonly failures: readonly string[];
   readonly skips: readonly string[];
+  /** The selectors of the tests that must be repeated alone. */
+  readonly repeats: readonly string[];
 }
 
 const UNEXCUSED = 'skipped; have .ci/install provide what it needs, or tag it `host` if nothing can';
 
-/** A skip is a failure, unless no installation could have prevented it. */
+/** A skip is a failure, unless the test is repeated or no installation could have prevented it. */
 export function outcomeOf(tests: readonly TestOutcome[], runsSlowTests: boolean): SuiteOutcome {
-  const outcome = { passed: 0, deferred: 0, failures: [] as string[], skips: [] as string[] };
-  for (const { title, state, tags, message } of tests) {
+  const outcome = { passed: 0, deferred: 0, failures: [] as string[], skips: [] as string[], repeats: [] as string[] };
+  for (const { title, state, tags, message, selector } of tests) {
     const line = message === undefined ? title : `${title}: ${message.split('\n')[0]}`;
     if (state === 'passed') outcome.passed++;
     else if (state !== 'skipped') outcome.failures.push(line);
+    else if (selector !== undefined) outcome.repeats.push(selector);
     else if (tags.includes('slow') && !runsSlowTests) outcome.deferred++;
-    else if (tags.includes('host') || message?.includes(OVERLOADED)) outcome.skips.push(line);
+    else if (tags.includes('host')) outcome.skips.push(line);
     else outcome.failures.push(`${line} (${UNEXCUSED})`);
   }
   return outcome;

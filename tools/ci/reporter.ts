@@ -1,19 +1,28 @@
 /**
  * The vitest reporter of `.ci/run`. It prints the slowest files, and appends to the files in HEARSAY_CI_RESULTS: one
- * line for each test to `passed`, `deferred`, `skipped` or `failed`.
+ * line for each test to `passed`, `deferred`, `skipped`, `repeats` or `failed`.
  */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Reporter, TestCase, TestModule, Vitest } from 'vitest/node';
+import type { Reporter, TestCase, TestModule, TestSuite, Vitest } from 'vitest/node';
 import { outcomeOf, type TestOutcome } from './outcomes.ts';
 
 const SLOWEST_FILES = 15;
 
+/** Returns the name that `--testNamePattern` is matched against. */
+const nameOf = ({ parent, name }: TestCase | TestSuite): string =>
+  parent.type === 'module' ? name : `${nameOf(parent)} ${name}`;
+
 function testsOf(file: TestModule): TestOutcome[] {
-  const tests = [...file.children.allTests()].map((test): TestOutcome => {
+  const pattern = file.project.globalConfig.testNamePattern;
+  const selected = [...file.children.allTests()].filter((test) => pattern?.test(nameOf(test)) ?? true);
+  const tests = selected.map((test): TestOutcome => {
     const result = test.result();
     const message = result.state === 'skipped' ? result.note : result.errors?.[0]?.message;
-    return { title: `${file.relativeModuleId}: ${test.fullName}`, state: result.state, tags: test.tags, message };
+    const escaped = nameOf(test).replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+    const selector = test.meta().isSkippedForOverload && `${file.relativeModuleId}\t^${escaped}$`;
+    const title = `${file.relativeModuleId}: ${test.fullName}`;
+    return { title, state: result.state, tags: test.tags, message, selector };
   });
   // An error in an import or a hook belongs to no test.
   const errors = [file, ...file.children.allSuites()].flatMap((suite) => suite.errors());
@@ -43,12 +52,14 @@ export default class CiReporter implements Reporter {
 
   onTestRunEnd(files: readonly TestModule[], unhandled: readonly { readonly message: string }[]): void {
     const tests = [...files.flatMap(testsOf), ...unhandled.map(({ message }) => failure('unhandled error', message))];
-    const { passed, deferred, failures, skips } = outcomeOf(tests, this.#runsSlowTests);
+    if (tests.length === 0) tests.push(failure('the suite', 'no test was selected'));
+    const { passed, deferred, failures, skips, repeats } = outcomeOf(tests, this.#runsSlowTests);
     const append = (name: string, lines: readonly string[]): void =>
       appendFileSync(join(process.env.HEARSAY_CI_RESULTS ?? '', name), lines.map((line) => `${line}\n`).join(''));
     append('passed', Array(passed).fill(''));
     append('deferred', Array(deferred).fill(''));
     append('skipped', skips);
+    append('repeats', repeats);
     append('failed', failures);
     if (failures.length > 0) process.exitCode = 1;
 

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ROOT, until } from '../../../harness/clusters/common/context.testkit.ts';
 import { netnsSkipReason, TestMachine } from '../../../harness/clusters/netns/requirements.testkit.ts';
 import { hasProgram } from '../../../harness/clusters/requirements.ts';
-import { OVERLOADED } from '../../../harness/model/recorded/overload.ts';
+import { watchHostLoad } from '../../../harness/test/e2e/host-load.testkit.ts';
 import type { SearchRecord } from '../systems/search-record.ts';
 
 const skipReason = !hasProgram(process.env, 'serf')
@@ -67,7 +67,8 @@ describe.skipIf(skipReason !== undefined)('a search against a real system', { ti
     }
   });
 
-  it('reuses the members if the previous plan left the cluster healthy', async ({ skip }) => {
+  it('reuses the members if the previous plan left the cluster healthy', async (context) => {
+    const skipIfOverloaded = watchHostLoad(context);
     const out = join(root, 'kept');
     const { child, ended, output } = start(out, '--faults', 'none', '--time', '2s', '--for', '10m', '--worlds', '1');
     // A plan that met an overloaded host is discarded with its cluster, so wait for two in a row that held.
@@ -75,7 +76,8 @@ describe.skipIf(skipReason !== undefined)('a search against a real system', { ti
     const heldTwice = (): boolean => recordIn(out).held - (afterPlans.at(-3)?.held ?? Infinity) === 2;
     try {
       while (!heldTwice()) {
-        skip(recordIn(out).void >= MAX_DISCARDED, OVERLOADED);
+        skipIfOverloaded(recordIn(out).void >= MAX_DISCARDED);
+        expect(recordIn(out).void, output()).toBeLessThan(MAX_DISCARDED);
         await until(() => recordIn(out).runs >= afterPlans.length, 'a plan has ended', 120_000);
         const { held } = recordIn(out);
         const members = (await machine.survivors()).filter((program) => /^\d+ serf agent/.test(program));

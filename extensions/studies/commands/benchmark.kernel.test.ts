@@ -9,6 +9,7 @@ import { ROOT } from '../../../harness/clusters/common/context.testkit.ts';
 import { netnsSkipReason } from '../../../harness/clusters/netns/requirements.testkit.ts';
 import { hasProgram } from '../../../harness/clusters/requirements.ts';
 import { OVERLOADED } from '../../../harness/model/recorded/overload.ts';
+import { watchHostLoad } from '../../../harness/test/e2e/host-load.testkit.ts';
 
 const skipReason = !hasProgram(process.env, 'serf')
   ? 'apt-get install serf'
@@ -21,7 +22,8 @@ const IDLE = { question: 'Idle?', members: 3, seconds: 3, clients: false, shows:
 it.skipIf(skipReason !== undefined)(
   'refuses the runs of a binary that has changed',
   { timeout: 400_000 },
-  async ({ skip }) => {
+  async (context) => {
+    const skipIfOverloaded = watchHostLoad(context);
     const cwd = mkdtempSync(join(tmpdir(), 'hearsay-builds-'));
     onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
     const install = (name: string, script: string) =>
@@ -37,7 +39,7 @@ it.skipIf(skipReason !== undefined)(
     const refused = { exitCode: 64, stdout: '', stderr: expect.stringMatching(/another build.*out\/next\//) };
 
     const first = await benchmark();
-    skip(first.exitCode === 2 && first.stderr.includes(OVERLOADED), OVERLOADED);
+    skipIfOverloaded(first.exitCode === 2 && first.stderr.includes(OVERLOADED));
     expect(first.exitCode, first.stderr).toBe(0);
     install('next', 'exit 1');
     expect(await benchmark()).toMatchObject(refused);

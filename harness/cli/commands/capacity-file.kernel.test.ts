@@ -13,6 +13,7 @@ import { ROOT } from '../../clusters/common/context.testkit.ts';
 import { skipLoudly, startPrivateEngine, whyNoPrivateEngine } from '../../clusters/docker/engine.testkit.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
 import { OVERLOADED } from '../../model/recorded/overload.ts';
+import { watchHostLoad } from '../../test/e2e/host-load.testkit.ts';
 
 const missing = ['docker', 'go'].find((program) => !hasProgram(process.env, program));
 const whyNot = missing === undefined ? whyNoPrivateEngine() : `no ${missing}`;
@@ -20,7 +21,8 @@ const whyNot = missing === undefined ? whyNoPrivateEngine() : `no ${missing}`;
 it.skipIf(whyNot !== undefined && skipLoudly('capacity from a file', whyNot)).for([
   ['simulated', 'cluster: sim'],
   ['measured', 'image: service\nbuild: CGO_ENABLED=0 go build -o service . && docker build -t service .'],
-])('gives %s values for a service', { timeout: 600_000 }, async ([basis, lines], { skip }) => {
+])('gives %s values for a service', { timeout: 600_000 }, async ([basis, lines], context) => {
+  const skipIfOverloaded = watchHostLoad(context);
   const cwd = mkdtempSync(join(tmpdir(), 'hearsay-capacity-'));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
   const engine = basis === 'measured' ? await startPrivateEngine('capacity') : undefined;
@@ -35,7 +37,7 @@ it.skipIf(whyNot !== undefined && skipLoudly('capacity from a file', whyNot)).fo
   const args = [join(ROOT, 'dist/cli.js'), 'capacity', '--file', 'project', '--json'];
   const env = engine === undefined ? {} : { DOCKER_HOST: engine.host };
   const { exitCode, stdout, stderr } = await execa(process.execPath, args, { cwd, env, reject: false });
-  skip(exitCode !== 0 && stderr.includes(OVERLOADED), OVERLOADED);
+  skipIfOverloaded(exitCode !== 0 && stderr.includes(OVERLOADED));
   expect(exitCode, stderr).toBe(0);
   const answers: CapacityEstimate[] = JSON.parse(stdout).answers;
   for (const metric of ['wire_bytes_per_member_second', 'detection_ms.max']) {

@@ -10,13 +10,15 @@ import { ROOT } from '../../clusters/common/context.testkit.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
 import { OVERLOADED } from '../../model/recorded/overload.ts';
+import { watchHostLoad } from '../../test/e2e/host-load.testkit.ts';
 
 const skipReason = !hasProgram(process.env, 'redis-server')
   ? 'apt-get install redis-server'
   : (await netnsSkipReason('root')) && (await netnsSkipReason('rootless'));
 if (skipReason !== undefined) console.error(`SKIPPED: the capacity of real Redis: ${skipReason}`);
 
-it.skipIf(skipReason !== undefined)('measures real clusters, and resumes', { timeout: 400_000 }, async ({ skip }) => {
+it.skipIf(skipReason !== undefined)('measures real clusters, and resumes', { timeout: 400_000 }, async (context) => {
+  const skipIfOverloaded = watchHostLoad(context);
   const cwd = mkdtempSync(join(tmpdir(), 'hearsay-capacity-'));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
   writeFileSync(join(cwd, 'redis.conf'), 'cluster-node-timeout 2000\nloadmodule /absent/search.so\n');
@@ -28,7 +30,7 @@ it.skipIf(skipReason !== undefined)('measures real clusters, and resumes', { tim
     });
 
   const first = await capacity();
-  skip(first.exitCode !== 0 && first.stderr.includes(OVERLOADED), OVERLOADED);
+  skipIfOverloaded(first.exitCode !== 0 && first.stderr.includes(OVERLOADED));
   expect(first.exitCode, first.stderr).toBe(0);
   const rows: CapacityRow[] = JSON.parse(first.stdout).rows;
   const at = (members: number, figure: string, scope = ''): number =>

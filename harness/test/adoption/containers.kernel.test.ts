@@ -9,6 +9,7 @@ import { engineAt } from '../../clusters/docker/engine/engine.ts';
 import { skipLoudly, startTestEngine, type TestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { ensureImage } from '../../clusters/docker/image/image.ts';
 import { OVERLOADED } from '../../model/recorded/overload.ts';
+import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 import { fixture, hearsay } from './adoption.testkit.ts';
 
 const SUBNET = '198.18.94';
@@ -71,20 +72,22 @@ describe.skipIf(skipLoudly('a service in containers'))('a service in containers'
     ]);
   });
 
-  it.concurrent('doctor passes an honest adapter, and lists what it supports', { timeout: 900_000 }, async ({
-    skip,
-  }) => {
+  it.concurrent('doctor passes an honest adapter, and lists what it supports', {
+    timeout: 900_000,
+  }, async (context) => {
+    const skipIfOverloaded = watchHostLoad(context);
     const { code, output } = await hearsay('doctor', ...inImage());
-    skip(code === 2 && output.includes(OVERLOADED), OVERLOADED);
+    skipIfOverloaded(code === 2 && output.includes(OVERLOADED));
     expect(code, output).toBe(0);
     expect(output.match(/^ok +\w+ show a partition/gm), output).toHaveLength(3);
     expect(output).toContain('add retentionMs for: ghosts');
   });
 
-  it('capacity measures dissemination under a load', async ({ skip }) => {
+  it('capacity measures dissemination under a load', async (context) => {
+    const skipIfOverloaded = watchHostLoad(context);
     const flags = '--workload register,broadcast --rate 4/s --members 3 --runs 1 --time 3s --seed 1 --json'.split(' ');
     const { code, output } = await hearsay('capacity', ...inImage(), ...flags, '--out', join(directory, 'capacity'));
-    skip(code !== 0 && output.includes(OVERLOADED), OVERLOADED);
+    skipIfOverloaded(code !== 0 && output.includes(OVERLOADED));
     expect(code, output).toBe(0);
     const rows: CapacityRow[] = jsonIn(output).rows;
     for (const name of ['write_all_ms.p50', 'broadcast_all_ms.p50'])

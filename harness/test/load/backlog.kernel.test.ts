@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, it } from 'vitest';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { OVERLOADED } from '../../model/recorded/overload.ts';
 import { EXIT, type RunVerdict } from '../../model/verdict.ts';
+import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-backlog-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -30,18 +30,22 @@ async function runAt(rate: string): Promise<RunVerdict> {
 }
 
 describe.skipIf(await whySystemCannotRun('node', 'install Node.js')).concurrent('a relay', () => {
-  it('above its limit has a backlog, carries its limit, and meets no SLO on latency', async ({ expect, skip }) => {
+  it('above its limit has a backlog, carries its limit, and meets no SLO on latency', async (context) => {
+    const { expect } = context;
+    const skipIfOverloaded = watchHostLoad(context);
     const { verdict, exitCode, backlog, metrics, stalledMs } = await runAt('100/s');
-    skip(stalledMs !== undefined || backlog?.limit === 'host', OVERLOADED);
+    skipIfOverloaded(stalledMs !== undefined || backlog?.limit === 'host');
     expect(backlog).toMatchObject({ limit: 'service', stage: 'propagation', workload: 'broadcast' });
     expect(metrics.offered_per_second).toBeCloseTo(100, 0);
     expect(Math.abs(Number(metrics.carried_per_second) / 75 - 1)).toBeLessThan(0.05);
     expect([verdict, exitCode]).toEqual(['valid', EXIT.unknown]);
   });
 
-  it('below its limit carries what is offered', async ({ expect, skip }) => {
+  it('below its limit carries what is offered', async (context) => {
+    const { expect } = context;
+    const skipIfOverloaded = watchHostLoad(context);
     const { exitCode, backlog, metrics, stalledMs } = await runAt('60/s');
-    skip(stalledMs !== undefined, OVERLOADED);
+    skipIfOverloaded(stalledMs !== undefined);
     expect([exitCode, backlog, metrics.carried_share]).toEqual([EXIT.ok, undefined, 1]);
     expect(metrics.carried_per_second).toBeCloseTo(60, 0);
   });

@@ -10,6 +10,7 @@ import { callCli } from '../../cli/call-cli.testkit.ts';
 import { skipLoudly, startTestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
 import { OVERLOADED } from '../../model/recorded/overload.ts';
+import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-capacity-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -26,11 +27,12 @@ describe.skipIf(await whySystemCannotRun('node', 'install Node.js'))(
   'capacity of a relay',
   { timeout: 900_000 },
   () => {
-    it('predicts a size and a load that it did not run, and keeps the crash out of the latency', async ({ skip }) => {
+    it('predicts a size and a load that it did not run, and keeps the crash out of the latency', async (context) => {
+      const skipIfOverloaded = watchHostLoad(context);
       const { json, stderr } = await capacity(
         '--members 6,12 --fit 3,4,5,6 --rate 15,40/s --message-size 1,3kB --time 6s',
       );
-      skip(stderr.includes(OVERLOADED) || stderr.includes('this machine ran only'), OVERLOADED);
+      skipIfOverloaded(stderr.includes(OVERLOADED) || stderr.includes('this machine ran only'));
       const at = (members: number, figure: string) =>
         json.answers.filter((each) => each.members === members && each.figure === figure);
       const [light] = at(12, 'bytes_per_member_second');
@@ -43,11 +45,13 @@ describe.skipIf(await whySystemCannotRun('node', 'install Node.js'))(
       expect(json.rows.some(({ scope, figure }) => scope === 'after:kill' && figure === 'cpu_cores')).toBe(true);
     });
 
-    it('finds a rate just below its limit of 75/s', async ({ skip }) => {
+    it('finds a rate just below its limit of 75/s', async (context) => {
+      const skipIfOverloaded = watchHostLoad(context);
       const { json, stderr, out } = await capacity(
         '--members 3 --set relay.paceMs=20 --find rate --rate 50/s --time 8s',
       );
-      skip(json.rateSearch?.isLowerBound === true, OVERLOADED);
+      skipIfOverloaded(json.rateSearch?.isLowerBound === true);
+      expect(json.rateSearch?.isLowerBound, stderr).not.toBe(true);
       expect(json.highestRatePerSecond, stderr).toBeLessThan(75);
       expect(json.highestRatePerSecond).toBeGreaterThan(0.85 * 75);
       expect(readFileSync(join(out, 'capacity.html'), 'utf8')).toContain('Bandwidth by rate');

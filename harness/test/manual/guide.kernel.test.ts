@@ -15,6 +15,7 @@ import { ensureImage } from '../../clusters/docker/image/image.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
 import { OVERLOADED } from '../../model/recorded/overload.ts';
 import { EXIT } from '../../model/verdict.ts';
+import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 import { guidePage, readerProject } from './reader.testkit.ts';
 
 const guide = ['your-service', 'gate-a-release', 'plan-capacity', 'inject-faults'].map(guidePage).join('');
@@ -27,11 +28,12 @@ function command(text: string): string {
 }
 
 /** Creates a project with the guide's chat server and its adapter. */
-async function chatProject({ skip }: TestContext, variables?: Readonly<Record<string, string>>) {
+async function chatProject(context: TestContext, variables?: Readonly<Record<string, string>>) {
   const { cwd, run } = await readerProject(variables);
   async function pass(line: string): Promise<string> {
+    const skipIfOverloaded = watchHostLoad(context);
     const { all, stdout, exitCode } = await run(line);
-    skip(exitCode === EXIT.unknown && all.includes(OVERLOADED), OVERLOADED);
+    skipIfOverloaded(exitCode === EXIT.unknown && all.includes(OVERLOADED));
     expect(exitCode, `${line}\n${all}`).toBe(EXIT.ok);
     return stdout;
   }

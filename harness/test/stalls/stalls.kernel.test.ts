@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, it } from 'vitest';
 import { chartlessCli } from '../../cli/chartless-cli.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { OVERLOADED } from '../../model/recorded/overload.ts';
 import { EXIT } from '../../model/verdict.ts';
+import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 import { propertyOf, seedCount } from '../e2e/scenario.testkit.ts';
 import { StallDraws } from './draws.testkit.ts';
 import { type StalledRunOptions, stalledRun } from './stalled-run.testkit.ts';
@@ -29,10 +29,12 @@ function write(name: string, text: string): string {
 }
 
 describe.skipIf(whyNot).concurrent('stalls', () => {
-  it('a member that stalls just before the heal has not differed since the start', async ({ expect, skip }) => {
+  it('a member that stalls just before the heal has not differed since the start', async (context) => {
+    const { expect } = context;
+    const skipIfOverloaded = watchHostLoad(context);
     const stalls = [{ atMs: 14_200, forMs: 800, member: 0.9 }];
     const { verdict, output } = await run(['--protocol', 'swim', '--members', '3', '--time', '15s'], { stalls });
-    skip(verdict?.overrun !== undefined && (verdict.stalledMs ?? 0) > 3000, OVERLOADED);
+    skipIfOverloaded(verdict?.overrun !== undefined && (verdict.stalledMs ?? 0) > 3000);
     expect(propertyOf(verdict?.properties ?? [], 'convergence').verdict, output).toBe('valid');
   });
 
@@ -52,10 +54,12 @@ describe.skipIf(whyNot).concurrent('stalls', () => {
       expect(text).toMatch(/stalled\s+for/);
   });
 
-  it('a stall that explains nothing leaves a slow detector invalid', async ({ expect, skip }) => {
+  it('a stall that explains nothing leaves a slow detector invalid', async (context) => {
+    const { expect } = context;
+    const skipIfOverloaded = watchHostLoad(context);
     const options = { stalls: [{ atMs: 300, forMs: 2000 }], env: { DEAD_MS: '60000' } };
     const { code, verdict, output } = await run([...HEARTBEAT, '--kill', 'n2', '--time', '20s'], options);
-    skip(code === EXIT.unknown && (verdict?.stalledMs ?? 0) > 6000, OVERLOADED);
+    skipIfOverloaded(code === EXIT.unknown && (verdict?.stalledMs ?? 0) > 6000);
     expect(code, output).toBe(EXIT.invalid);
   });
 
@@ -77,16 +81,14 @@ describe.skipIf(whyNot).concurrent('stalls', () => {
     expect(output).toMatch(/wall\s+clock\s+jumped\s+forward/);
   });
 
-  it.for(['block', 'spin'])(
-    'a member is blamed if it is slow by its own fault: %s',
-    SLOW,
-    async (FLAW, { expect, skip }) => {
-      const { verdict, output } = await run([...HEARTBEAT, '--kill', 'n2', '--time', '15s'], { env: { FLAW } });
-      const detection = propertyOf(verdict?.properties ?? [], 'detection');
-      skip(detection.verdict === 'unknown' && verdict?.stalledMs !== undefined, OVERLOADED);
-      expect(detection.verdict, output).toBe('invalid');
-    },
-  );
+  it.for(['block', 'spin'])('a member is blamed if it is slow by its own fault: %s', SLOW, async (FLAW, context) => {
+    const { expect } = context;
+    const skipIfOverloaded = watchHostLoad(context);
+    const { verdict, output } = await run([...HEARTBEAT, '--kill', 'n2', '--time', '15s'], { env: { FLAW } });
+    const detection = propertyOf(verdict?.properties ?? [], 'detection');
+    skipIfOverloaded(detection.verdict === 'unknown' && verdict?.stalledMs !== undefined);
+    expect(detection.verdict, output).toBe('invalid');
+  });
 });
 
 describe.skipIf(whyNot).concurrent('random stalls', () => {
