@@ -44,8 +44,8 @@ function readStored(out: string | undefined): { seed?: string; version1?: System
   const seed = readText(join(out, SEED_FILE), 'the seed of the stored runs').trim();
   if (existsSync(join(out, VERSION_FILE))) return { seed };
   const plans = sizeDirectories(out).map((directory) => join(directory, 'run-1', FILES.plan));
-  const hasKill = plans.some((file) => existsSync(file) && readText(file, "the run's plan").includes('"kill-1"'));
-  return { seed, version1: hasKill ? 'kill' : 'host-failure' };
+  const file = plans.find(existsSync);
+  return { seed, version1: { planText: file && readText(file, "the run's plan") } };
 }
 
 /** Checks the options before the first run. Rejects with a UserError. */

@@ -37,8 +37,8 @@ export interface SystemSetup {
   readonly options: Pick<PlanOptions, 'profile' | 'set' | 'workload' | 'time' | 'faults'>;
   /** An SLO needs the propagation of writes, even if the system's writes are not read back by default. */
   readonly timesWrites?: boolean | undefined;
-  /** Set to resume a directory of version 1, whose runs have fixed times and this kind of crash. */
-  readonly version1?: 'host-failure' | 'kill' | undefined;
+  /** Set to resume a directory of version 1, whose runs have fixed times. It has the text of a stored plan, if any. */
+  readonly version1?: { readonly planText: string | undefined } | undefined;
 }
 
 export interface RunSpec extends Point {
@@ -145,11 +145,23 @@ export function systemPlan(setup: SystemSetup, spec: RunSpec, seed: string, run:
   plan = withDeadline(hasCrash ? withCrash(plan, atMs, backMs) : plan, [subject.only]);
   const events = hasCrash ? ({ crash: [atMs, backMs], restart: [backMs, endMs] } as const) : {};
   return {
-    plan: version1 === 'kill' ? withKillInstead(plan) : plan,
+    plan: version1?.planText ? asStored(plan, version1.planText, setup) : plan,
     phases,
     windows: { steady: [fromMs, untilMs], ...events },
     latencyWindows: { steady: [fromMs, timedUntilMs], ...events },
   };
+}
+
+/** Leaves out what the release of a stored plan did not have, unless the user has set it. */
+function asStored(plan: Plan, planText: string, { subject }: SystemSetup): Plan {
+  const has = (name: string): boolean => planText.includes(`"${name}"`);
+  const isKept = ([key, value]: [string, unknown]) => has(key) || value !== subject.only.settings[key]?.default;
+  const channels = plan.channels.map((channel) => ({
+    ...channel,
+    settings: Object.fromEntries(Object.entries(channel.settings).filter(isKept)),
+  }));
+  const older = { ...plan, channels, tracksProcesses: has('tracksProcesses') || undefined };
+  return has('kill-1') ? withKillInstead(older) : older;
 }
 
 /** The oldest stored runs have a kill, and read no data back. */
