@@ -24,6 +24,12 @@ test.each([
   expect(await planned()).not.toContain(digest);
 });
 
+test('a directory of version 1 keeps the default backend, whichever hearsay.yaml names', async () => {
+  enterProject({ 'capacity-seed.txt': 'x' });
+  const { target } = await prepare('serf', { file: 'hearsay.yaml', cluster: 'local', out: '.' });
+  expect(target.cluster).toBe('netns');
+});
+
 test('neither reads of views nor read-backs add to the load whose cost is measured', async () => {
   const { setup } = await prepare('redis', { workload: ['register'], profile: 'quick' });
   const spec = { members: 3, ratePerSecond: 50, kind: 'crash' } as const;

@@ -53,7 +53,8 @@ test('merges a benchmark, and measures its runs again', async () => {
 test('compares the sides of a gate, also by a metric that was redefined', async () => {
   enterCopyOf('648f2bc/gate');
   expect(resumedSeed('stored')).toBe('kept');
-  const { stdout } = await callCli('compare', 'stored/before', 'stored/after', '--json');
+  const { stdout, stderr } = await callCli('compare', 'stored/before', 'stored/after', '--json');
+  expect(stderr).toContain('computing its metrics again');
   const figure = expect.objectContaining({ name: 'detection_ms.p50' });
   expect(JSON.parse(stdout).rows).toContainEqual(
     expect.objectContaining({ figure, before: expect.any(Number), after: expect.any(Number) }),

@@ -14,22 +14,19 @@ const program: CommandUnknownOpts = createProgram({ stdout: silent, stderr: sile
 /** `line` has a command and a flag, as in `nemesis --kill [targets]`. */
 function isAccepted(line: string): boolean {
   const [name = '', released = '', placeholder] = line.split(' ');
-  // The flags of a run need --baseline in `compare`.
-  return [[], ['--baseline', 'old']].some((others) => {
-    const words = resolveAliases([name, released, ...(placeholder ? ['1'] : []), ...others], program);
-    const command = words.reduce(
-      (parent, word) => parent.commands.find((each) => each.name() === word) ?? parent,
-      program,
-    );
-    const implied = resolveAliases([name], program);
-    const [flag, value = '-'] = words.filter(
-      (word, index) => index > 0 && (word === released || !implied.includes(word)),
-    );
-    const option = command.options.find(({ long }) => long === flag);
-    if (option === undefined) return false;
-    if (placeholder?.startsWith('[')) return option.optional;
-    return option.optional || option.required !== value.startsWith('-');
-  });
+  const words = resolveAliases([name, released, ...(placeholder ? ['1'] : [])], program);
+  const command = words.reduce(
+    (parent, word) => parent.commands.find((each) => each.name() === word) ?? parent,
+    program,
+  );
+  const implied = resolveAliases([name], program);
+  const [flag, value = '-'] = words.filter(
+    (word, index) => index > 0 && (word === released || !implied.includes(word)),
+  );
+  const option = command.options.find(({ long }) => long === flag);
+  if (option === undefined) return false;
+  if (placeholder?.startsWith('[')) return option.optional;
+  return option.optional || option.required !== value.startsWith('-');
 }
 
 test.each(fixtures(/flags\.txt$/))('accepts each flag of %s, with a value if it took one', (file) => {

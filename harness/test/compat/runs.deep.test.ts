@@ -1,5 +1,5 @@
 /** The runs and plans that earlier releases stored keep their meaning. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import * as z from 'zod';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
@@ -57,6 +57,22 @@ test.each(RUNS.filter((run) => headerOf(run).cluster === 'sim'))(
     expect(JSON.parse(stdout).historyHash).toBe(REPLAYS[run] ?? fixtureJson(`${run}/verdict.json`).historyHash);
   },
 );
+
+test('check names a stored report only once it has the current metrics', async () => {
+  enterCopyOf('f8a873a/run-sim');
+  writeFileSync('stored/report.html', '');
+  expect((await callCli('check', 'stored')).stdout).not.toContain('report.html');
+  await callCli('report', 'stored');
+  expect((await callCli('check', 'stored')).stdout).toContain('report.html');
+});
+
+test('a regenerated report has the leading name of --node', async () => {
+  enterCopyOf('f8a873a/run-node');
+  const repeatCommand = 'hearsay nemesis --plan old/plan.json --cluster local --node ./mine';
+  writeFileSync('stored/report.json', JSON.stringify({ repeatCommand }));
+  await callCli('report', 'stored');
+  expect(JSON.parse(readFileSync('stored/report.json', 'utf8')).repeatCommand).toContain(' --program ./mine');
+});
 
 test.each(fixtures(/\/plans\/.+/))('%s is read without a change', async (plan) => {
   const adapter = fixturePath(plan.replace(/plans\/(.*)\.json/, 'own/$1.mjs'));

@@ -20,14 +20,20 @@ class Pair {
   readonly addresses = new SimAddresses(['a', 'b']);
   readonly faultEffects = new Effects();
   readonly failedHosts = new Set<string>();
-  readonly network = new SimNetwork(this, {
-    followsLinux: true,
-    resolve: (name) => (name === 'late' ? { addresses: ['10.0.0.2'], delayMs: 500, fault: 'f' } : { addresses: [] }),
-  });
-  readonly a = this.network.hostOf('a');
-  readonly b = this.network.hostOf('b');
+  readonly network;
+  readonly a;
+  readonly b;
   readonly #queue = new EventQueue<() => void>();
   #now = 0;
+
+  constructor(followsLinux = true) {
+    this.network = new SimNetwork(this, {
+      followsLinux,
+      resolve: (name) => (name === 'late' ? { addresses: ['10.0.0.2'], delayMs: 500, fault: 'f' } : { addresses: [] }),
+    });
+    this.a = this.network.hostOf('a');
+    this.b = this.network.hostOf('b');
+  }
 
   now(): number {
     return this.#now;
@@ -134,8 +140,11 @@ describe('TCP', () => {
     expect(listener.accept()).toBeUndefined();
   });
 
-  it('repeats a SYN after 1, 2, 3, 4, 5 and 7 s', () => {
-    const pair = new Pair();
+  it.each([
+    [[0, 1, 2, 3, 4, 5, 7], true],
+    [[0, 1, 3, 7], false],
+  ])('sends a SYN at %j s if followsLinux is %s', (expected, followsLinux) => {
+    const pair = new Pair(followsLinux);
     const seconds: number[] = [];
     pair.delays = () => {
       seconds.push(pair.now() / 1e9);
@@ -143,7 +152,7 @@ describe('TCP', () => {
     };
     pair.dial();
     pair.wait(10_000);
-    expect(seconds).toEqual([0, 1, 2, 3, 4, 5, 7]);
+    expect(seconds).toEqual(expected);
   });
 
   it('takes 3 to 6 s for a megabyte at 2% loss and a round trip of 40 ms, where Linux takes about 5', () => {
@@ -154,6 +163,15 @@ describe('TCP', () => {
     transfer(pair, client, server, Buffer.alloc(5e6), () => 64 * KIB);
     expect(pair.now() / 5e9).toBeGreaterThan(3);
     expect(pair.now() / 5e9).toBeLessThan(6);
+  });
+
+  it('keeps the simulated time of a lossy transfer in a plan without followsLinux', () => {
+    const random = split('loss', 'tcp');
+    const pair = new Pair(false);
+    const [client, server] = pair.connected();
+    pair.delays = () => (random.next() < 0.02 ? [] : [20]);
+    transfer(pair, client, server, Buffer.alloc(1e6), () => 64 * KIB);
+    expect(pair.now() / MS).toBe(2030);
   });
 
   it('blocks a writer whose peer does not read, for as long as it takes, even if the window update is lost', () => {
