@@ -6,7 +6,7 @@ export interface InstallationCapability<Settings> {
   readonly otherPrograms?: readonly string[] | undefined;
   /** Tells the user how to get the program. */
   readonly install?: string;
-  /** The flag that makes the program print its version and exit, such as `--version`. Results record that version. */
+  /** The flag that makes the program print its version and exit, such as "--version". Results record that version. */
   readonly versionFlag?: string | undefined;
   /**
    * Overrides `program`, `command`, `versionFlag` or `workloads` under `--image`. An empty `program` runs the image's

@@ -40,7 +40,7 @@ export interface CommandLine {
   readonly extensions?: readonly string[];
   /**
    * Turns `{ args, variables, files }` into the `texts` for `readConfig`, and what it `left` out. Returns undefined if
-   * the arguments start no server, as with `--version`.
+   * the arguments start no server, as with "--version".
    */
   translate(start: ServerStart): NativeConfig | undefined;
   /** Joins texts that must be read as one. If omitted, each is read alone. */
