@@ -15,9 +15,12 @@ import { joinCgroup, pidsIn, UsageCgroups } from './usage-cgroups.ts';
 /** Longer than a listing of /proc is shared. */
 const LISTING_MS = 150;
 const HELD_BYTES = 50e6;
-/** Perl subroutines: use 0.3 s of CPU time, hold memory, fork three workers, and say that a step is done. */
+/**
+ * Perl subroutines: use 0.3 s of CPU time, that of a given subroutine included; hold memory; fork three workers; and
+ * say that a step is done.
+ */
 const PRELUDE = `$| = 1; use POSIX;
-sub burn { my $end = (times)[0] + (times)[1] + 0.3; 1 while (times)[0] + (times)[1] < $end }
+sub burn { my $end = (times)[0] + (times)[1] + 0.3; $_->() for @_; 1 while (times)[0] + (times)[1] < $end }
 sub hold { vec($held, ${HELD_BYTES}, 8) = 1 }
 sub workers {
   pipe my $r, my $w; push @waits, $w;
@@ -86,7 +89,10 @@ describe.runIf(process.platform === 'linux')('a process tree', () => {
     ['a daemon by its network namespace', 'setsid', ['unshare', '--user', '--map-root-user', '--net']],
   ] as const)('finds %s', async ([, setup, prefix], { skip }) => {
     if (prefix.length > 0 && (await netnsSkipReason('rootless'))) skip();
-    const { next, read } = start(`if (!fork) { fork and exit; ${setup}; hold; burn; step; exit } wait; sleep`, prefix);
+    const { next, read } = start(
+      `if (!fork) { fork and exit; ${setup}; burn sub { hold }; step; exit } wait; sleep`,
+      prefix,
+    );
     const before = await next();
     expectMs((await next()).cpuMs - before.cpuMs, 300);
     expect((await read()).memoryBytes).toBeGreaterThan(HELD_BYTES);
