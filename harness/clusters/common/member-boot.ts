@@ -115,6 +115,7 @@ export class Boot {
   checkStopped(isLast = false): void {
     const { pid } = this.process;
     if (pid === undefined || !this.running || this.#paused || this.exitReason !== undefined) return;
+    if (this.#run.setup.deployment.isBeingCopied?.(this.#slot.name)) return;
     this.#stops ??= new StopMonitor(pid);
     const time = this.#run.clock.now();
     const since = this.#stops.check(time, isLast);
