@@ -7,6 +7,11 @@ export interface GuaranteesCapability<Settings> extends Declared<Settings, 'clai
    * state. Omit it if the adapter declares `claims`.
    */
   readonly isLinearizable?: true | undefined;
+  /**
+   * How many of `n` members may be Byzantine while all claims hold for the others, such as
+   * `(n) => Math.floor((n - 1) / 3)`. Defaults to 0.
+   */
+  readonly maxByzantine?: number | ((n: number, settings: Settings) => number) | undefined;
   /** Switches off checks of data, each with a reason: `{ convergence: 'each member is a separate cache' }`. */
   readonly skipDataChecks?: SkippedDataChecks | ((settings: Settings) => SkippedDataChecks) | undefined;
   /** A regular expression for the log line of a deliberate shutdown, as by a split brain resolver. That is no crash. */

@@ -29,6 +29,15 @@ export function toleratedMembers(
   return Math.max(0, ...counts);
 }
 
+/** Returns how many Byzantine members a real system tolerates. Its adapter gives one number for all claims. */
+export function maxByzantineOf(
+  { tolerates = [] }: Pick<ConfiguredProtocol['protocol'], 'tolerates'>,
+  settings: unknown,
+  n: number,
+): number {
+  return tolerates.find(({ behaviours }) => behaviours === 'all')?.byzantineMembers(settings, n) ?? 0;
+}
+
 export function claimedProperties({ protocol }: ConfiguredProtocol): PropertyName[] {
   return protocol.claims.filter(({ strength }) => strength !== 'none').map(({ property }) => property);
 }

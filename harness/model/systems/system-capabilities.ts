@@ -6,7 +6,15 @@
 import type { AnySystem, Capabilities, SkippedDataChecks } from '../system.ts';
 
 export const CAPABILITY_FIELDS = {
-  guarantees: ['isLinearizable', 'skipDataChecks', 'endsOnPurpose', 'claims', 'converges', 'retentionMs'],
+  guarantees: [
+    'isLinearizable',
+    'maxByzantine',
+    'skipDataChecks',
+    'endsOnPurpose',
+    'claims',
+    'converges',
+    'retentionMs',
+  ],
   clientLoad: [
     'hasLocalReads',
     'usualWorkloads',

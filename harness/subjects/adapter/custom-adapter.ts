@@ -11,6 +11,7 @@ import { AdapterSupport } from './adapter-support.ts';
 import { withBroadcastDefaults } from './broadcast-defaults.ts';
 import { checkSkippedDataChecks, lacksPhantomClaim, phantomClaimOf } from './data-claims.ts';
 import { flattenAdapter, withOverrides } from './flat-adapter.ts';
+import { toleranceOf } from './max-byzantine.ts';
 
 const DETECTION_MS = 30_000;
 const CONVERGENCE_MS = 60_000;
@@ -118,7 +119,10 @@ export function completeAdapter(exported: unknown, path: string): AnySystem {
     source: path,
     install: `install ${program}`,
   };
-  const missing = Object.entries({ ...DEFAULTS, ...derived }).filter(([field]) => !(field in adapter));
+  const missing: [string, unknown][] = Object.entries({ ...DEFAULTS, ...derived }).filter(
+    ([field]) => !(field in adapter),
+  );
+  if (adapter.maxByzantine !== undefined) missing.push(['tolerates', [toleranceOf(adapter)]]);
   checkSkippedDataChecks(adapter, path);
   if (lacksPhantomClaim(adapter)) missing.push(['claims', [...adapter.claims, phantomClaimOf(adapter)]]);
   const system = withBroadcastDefaults(
