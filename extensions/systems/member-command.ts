@@ -13,12 +13,12 @@ import { adapterProblemOf, toUserError } from './adapter-errors.ts';
 
 /**
  * Calls the `command` of an adapter, or of a protocol that is a Go service. Throws a UserError if it fails or returns
- * something invalid.
+ * something invalid. The result has its `initialFiles` among its `files`, if they are due.
  */
 export function commandOf(
   system: Pick<AnySystem, 'name' | 'command'>,
   member: Member,
-  owner: 'adapter' | 'protocol' = 'adapter',
+  owner: 'adapter' | 'dependency' | 'protocol' = 'adapter',
 ): MemberCommand {
   let command: MemberCommand;
   try {
@@ -32,12 +32,15 @@ export function commandOf(
   checkKeys(system.name, 'command()', command, owner === 'protocol' ? 'refuse' : 'warn');
   addSecrets(command.environment ?? {});
   addSecretArguments(command.args);
-  return command;
+  const { args, files, initialFiles, copies, environment } = command;
+  if (initialFiles === undefined) return command;
+  return { args, files: { ...(!member.isBack && initialFiles), ...files }, copies, environment };
 }
 
 function commandProblem(command: unknown): [what: string, given: string | undefined, hint: string] | undefined {
   if (command instanceof Promise) return ['returns a Promise', undefined, 'make it synchronous'];
-  const { args, files = {}, copies = {} } = (command ?? {}) as Partial<MemberCommand>;
+  const { args, files: rewritten, initialFiles, copies = {} } = (command ?? {}) as Partial<MemberCommand>;
+  const files = { ...initialFiles, ...rewritten };
   if (!Array.isArray(args) || !args.every((arg) => ['string', 'number', 'boolean'].includes(typeof arg))) {
     const given = JSON.stringify(args) ?? 'nothing';
     return ['must return an array of strings as args', given, "for example, args: ['--flag', 'value']"];
@@ -45,6 +48,9 @@ function commandProblem(command: unknown): [what: string, given: string | undefi
   const invalidFile = Object.entries(files).find(([, text]) => typeof text !== 'string' && !isUint8Array(text));
   if (invalidFile !== undefined)
     return ['returns a file whose content is not a string', invalidFile[0], 'use JSON.stringify(...)'];
+  const twice = Object.keys({ ...rewritten, ...copies }).find((name) => Object.hasOwn(initialFiles ?? {}, name));
+  if (twice !== undefined)
+    return ['overwrites one of its initialFiles at each start', twice, 'name the file only once'];
   const missing = Object.values(copies)
     .map(String)
     .find((path) => !(existsSync(path) && statSync(path).isFile()));

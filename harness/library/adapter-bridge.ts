@@ -48,7 +48,7 @@ export function exportAdapter(adapter: AnySystem): ExportedAdapter {
 
   const { port1, port2 } = new MessageChannel();
   const ready = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-  port1.on('message', ({ path, args }: BridgeRequest) => {
+  port1.on('message', async ({ path, args }: BridgeRequest) => {
     try {
       const { holder, key } = locate(adapter, path);
       const value: unknown = Reflect.apply(
@@ -56,7 +56,7 @@ export function exportAdapter(adapter: AnySystem): ExportedAdapter {
         holder,
         mapEvidence(path, args, (item) => (Array.isArray(item) ? () => item : item)),
       );
-      port1.postMessage({ value } satisfies BridgeResponse);
+      port1.postMessage({ value: path[0] === 'prepareCluster' ? await value : value } satisfies BridgeResponse);
     } catch (error) {
       port1.postMessage({ error: serializeError(error) } satisfies BridgeResponse);
     }

@@ -18,6 +18,7 @@ export type { MemberCommand } from './adapter/core.ts';
 export type { SkippedDataChecks } from './adapter/guarantees.ts';
 export type * from './adapter/member.ts';
 export type * from './adapter/member-client.ts';
+export type { Dependency, DependencyHost, NewCluster } from './adapter/preparation.ts';
 export type { FilePatch, GoSource, Patches } from './adapter/simulation.ts';
 
 /**

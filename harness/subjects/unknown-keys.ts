@@ -9,7 +9,10 @@ import type { MemberCommand } from '../model/system.ts';
 import { didYouMean } from '../util/did-you-mean.ts';
 
 const KEYS = {
-  'command()': { args: true, environment: true, files: true, copies: true } satisfies Record<keyof MemberCommand, true>,
+  'command()': { args: true, environment: true, files: true, initialFiles: true, copies: true } satisfies Record<
+    keyof MemberCommand,
+    true
+  >,
   'bounds()': {
     convergenceMs: true,
     detectionMs: true,

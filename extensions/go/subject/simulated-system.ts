@@ -4,13 +4,12 @@ import { sameBuildError } from '../../../harness/app/subjects/new-build.ts';
 import { settingsText } from '../../../harness/app/subjects/settings-text.ts';
 import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
 import type { OpenCluster } from '../../../harness/model/cluster.ts';
-import { UserError } from '../../../harness/model/errors.ts';
+import { invariant, UserError } from '../../../harness/model/errors.ts';
 import type { AnySystem, GoSource } from '../../../harness/model/system.ts';
 import { isPublished, type SystemBuilds } from '../../../harness/model/systems/go-source.ts';
 import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import { buildFlags, type OtherBuilds } from '../../../harness/subjects/protocol-sources.ts';
 import { UPGRADE_ARROW } from '../../../reports/system-version.ts';
-import { withoutSource } from '../../systems/subject/real-system.ts';
 import { resolveGoSource } from '../services/build/go-source.ts';
 import { buildNameOf, otherSource } from '../services/build/other-source.ts';
 
@@ -23,7 +22,7 @@ export function simulatedSystem(
   { binary, upgradeTo }: OtherBuilds = {},
 ): SystemSubject {
   const { only: system } = real;
-  const declared = declaredSource(system, spec);
+  const declared = declaredSource(real, spec);
   const go = binary === undefined ? declared : otherSource(declared, binary, '--binary', ANY_PROGRAM);
   const newGo = upgradeTo === undefined ? undefined : otherSource(go, upgradeTo, '--upgrade-to', ANY_PROGRAM);
   const names = { binary: binary && buildNameOf(go), upgradeTo: newGo && buildNameOf(newGo) };
@@ -65,9 +64,9 @@ async function openerOf(system: AnySystem, builds: SystemBuilds): Promise<OpenCl
 }
 
 /** Returns the adapter's `go`, with absolute paths. */
-function declaredSource({ name, go }: SystemWith<'simulation'>, spec: string): GoSource {
-  if (go === undefined)
-    throw new UserError(withoutSource(name, spec), '--cluster sim', 'use --cluster netns or docker');
+function declaredSource({ only: { go }, simulation: { whyNot } }: SystemSubject, spec: string): GoSource {
+  if (whyNot !== undefined) throw new UserError(whyNot, '--cluster sim', 'use --cluster netns or docker');
+  invariant(go !== undefined, 'a system without a Go source cannot be simulated');
   return resolveGoSource(go, spec);
 }
 

@@ -212,7 +212,11 @@ process.stdin.on('data', (chunk: string) => {
   for (const line of splitter.push(chunk)) {
     const command = JSON.parse(line) as DriverCommand | ClusterCommand;
     for (const member of membersIn(command))
-      addSecrets({ ...Object(member.settings), HEARSAY_PASSWORD: member.password });
+      addSecrets({
+        ...Object(member.settings),
+        HEARSAY_PASSWORD: member.password,
+        prepared: JSON.stringify(member.prepared),
+      });
     if ('proxySocket' in command) listenTcpProxy(command.proxySocket);
     else if ('settingsOf' in command) void reportSettings(command.settingsOf);
     else if ('dataDirectoriesOf' in command) void reportDataDirectories(command.dataDirectoriesOf);

@@ -3,6 +3,7 @@
  * alive.
  */
 
+import type { ClusterFlags } from '../../../harness/app/cluster-registry.ts';
 import type { Backend, NewBuild, OpenBackend } from '../../../harness/clusters/common/backend.ts';
 import { createOpenReal } from '../../../harness/clusters/common/open-real.ts';
 import { netnsBackend } from '../../../harness/clusters/netns/netns.ts';
@@ -11,16 +12,18 @@ import { programPath } from '../../../harness/host/program-path.ts';
 import type { OpenCluster } from '../../../harness/model/cluster.ts';
 import { StartError, UnavailableError } from '../../../harness/model/errors.ts';
 import type { Access, AnySystem } from '../../../harness/model/system.ts';
+import { samplePreparation } from '../../../harness/model/systems/sample-member.ts';
 import { installationOf, startupOf } from '../../../harness/model/systems/system-capabilities.ts';
 import { isDiscovery } from '../../../nemesis/discovery.ts';
 import { localShell, type RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { operatorStepOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
 import { commandOf } from '../member-command.ts';
+import { type Prepared, prepareClusters } from '../prepare-cluster.ts';
 import { checkSystemPlan, startFailure } from './check-system-plan.ts';
 import { SystemLauncher } from './system-programs.ts';
 import { formTimeoutMs } from './timeouts.ts';
 
-export interface SystemOptions {
+export interface SystemOptions extends Pick<ClusterFlags, 'onPrepared'> {
   /** Whether members run the program from an image. Otherwise it must be installed on this machine. */
   readonly hasImages?: boolean;
   readonly newBuild?: NewBuild | undefined;
@@ -40,37 +43,46 @@ export function createOpenSystem(
   system: AnySystem,
   systemArg: string,
   openBackend: OpenBackend = netnsBackend(),
-  { hasImages = false, attached, newBuild }: SystemOptions = {},
+  { hasImages = false, attached, newBuild, onPrepared }: SystemOptions = {},
 ): OpenCluster {
-  const open = createOpenReal(openBackend, {
-    startDeadlineMs: formTimeoutMs(system),
-    // By default members start one at a time, so that each can join the earlier ones.
-    startConcurrency: startupOf(system).startsTogether && attached === undefined ? Number.POSITIVE_INFINITY : 1,
-    system: { ...installationOf(system), newBuild, command: (member) => commandOf(system, member) },
-    async createLauncher(backend, { plan, directory }) {
-      checkInjectable(plan.faults, backend);
-      const driver = (await backend.startDriver?.(systemArg)) ?? startLocalDriver(systemArg);
-      const stateDirectory = backend.stateDirectory ?? directory;
-      const launcher = new SystemLauncher({
-        plan,
-        system,
-        backend,
-        directory: stateDirectory,
-        driver,
+  const openWith = (prepared: Prepared) =>
+    createOpenReal(openBackend, {
+      startDeadlineMs: formTimeoutMs(system),
+      // By default members start one at a time, so that each can join the earlier ones.
+      startConcurrency: startupOf(system).startsTogether && attached === undefined ? Number.POSITIVE_INFINITY : 1,
+      system: {
+        ...installationOf(system),
         newBuild,
-        access: attached?.access,
-      });
-      await launcher.serveNames();
-      return launcher;
-    },
-  });
+        command: (member) =>
+          commandOf(system, { ...member, ...samplePreparation(system, member.address), prepared: prepared.own }),
+      },
+      async createLauncher(backend, { plan, directory }) {
+        checkInjectable(plan.faults, backend);
+        const driver = (await backend.startDriver?.(systemArg)) ?? startLocalDriver(systemArg);
+        const stateDirectory = backend.stateDirectory ?? directory;
+        const launcher = new SystemLauncher({
+          plan,
+          system,
+          backend,
+          directory: stateDirectory,
+          driver,
+          newBuild,
+          prepared,
+          access: attached?.access,
+        });
+        await launcher.serveNames();
+        return launcher;
+      },
+    });
   return async (options) => {
     checkSystemPlan(options.plan, system);
     if (!hasImages && attached === undefined && !hasProgram(process.env, system.program)) {
       throw new UnavailableError(`the program ${system.program} is not installed`, undefined, system.install);
     }
+    const prepared = attached === undefined ? await prepareClusters(system, options.plan) : {};
+    onPrepared?.(prepared.own);
     try {
-      return await open(options);
+      return await openWith(prepared)(options);
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
       if (attached !== undefined) {

@@ -23,6 +23,7 @@ import type { AddedMember } from '../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { commandOf } from '../member-command.ts';
+import type { Prepared } from '../prepare-cluster.ts';
 import type { DriverCommand } from './run-driver.ts';
 import { SystemSeeds } from './system-seeds.ts';
 
@@ -48,6 +49,7 @@ export class SystemMembers {
   readonly #system: SystemWith<'core' | 'formation' | 'administration'>;
   readonly #addresses: Addresses;
   readonly #access: Access | undefined;
+  readonly #prepared: Prepared;
   readonly #startSteps: StartSteps;
   readonly #added: readonly AddedMember[];
   /** The members that did not exist at the latest launch. */
@@ -60,11 +62,13 @@ export class SystemMembers {
     system: SystemWith<'core' | 'formation' | 'administration'>,
     addresses: Addresses,
     access?: Access,
+    prepared: Prepared = {},
   ) {
     this.#plan = plan;
     this.#system = system;
     this.#addresses = addresses;
     this.#access = access;
+    this.#prepared = prepared;
     this.#added = addedMembers(plan);
     this.#absent = new Set(this.#added.map(({ name }) => name));
     this.#startSteps = new StartSteps(system);
@@ -123,6 +127,7 @@ export class SystemMembers {
       return {
         ...toAdapterMember(alone, name, settings, access),
         config: config?.lines,
+        prepared: this.#prepared.foreign?.get(name),
         isBack: false,
         isForeign: true,
       };
@@ -133,6 +138,7 @@ export class SystemMembers {
       ...member,
       others: member.others.filter((other) => !this.#absent.has(other.name)),
       config: config?.lines,
+      prepared: this.#prepared.own,
       ...(options && { options }),
       isBack: isRestart,
       ...(added && { isAdded: true, replaces: added.replaces }),

@@ -21,6 +21,7 @@ import { type GracefulStop, gracefulStopOf } from '../../../harness/model/system
 import { names } from '../../../harness/util/format.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { toUserError } from '../adapter-errors.ts';
+import type { Prepared } from '../prepare-cluster.ts';
 import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts';
 import { accessHintOf } from './describe-error.ts';
 import type { StopResponse } from './driver.ts';
@@ -50,6 +51,7 @@ interface SystemLauncherContext {
   /** Credentials for members that hearsay did not start. */
   readonly access?: Access | undefined;
   readonly newBuild?: NewBuild | undefined;
+  readonly prepared?: Prepared | undefined;
 }
 
 interface BootListener extends Pick<MemberEvents, 'report' | 'lost'> {
@@ -78,7 +80,7 @@ export class SystemLauncher implements Launcher {
   constructor(context: SystemLauncherContext) {
     this.#context = context;
     this.#driver = context.driver;
-    this.#members = new SystemMembers(context.plan, context.system, context.backend, context.access);
+    this.#members = new SystemMembers(context.plan, context.system, context.backend, context.access, context.prepared);
     onReport(this.#driver, (message: DriverMessage) => {
       if ('boot' in message) return this.#onBootReport(message);
       if ('stopped' in message) return this.#exited.get(message.stopped)?.done();

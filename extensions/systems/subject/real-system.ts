@@ -25,7 +25,11 @@ import { type Environment, environmentFor } from '../../../harness/host/environm
 import { MAX_RETENTION_MS, retentionOf } from '../../../harness/model/claims/channel-claims.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
-import { type Installation, installationOf } from '../../../harness/model/systems/system-capabilities.ts';
+import {
+  type Installation,
+  installationOf,
+  needsPreparation,
+} from '../../../harness/model/systems/system-capabilities.ts';
 import { withOverrides } from '../../../harness/subjects/adapter/flat-adapter.ts';
 import { mask } from '../../../harness/util/mask.ts';
 import type { Claim } from '../../../impl/protocol.ts';
@@ -60,8 +64,8 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
       throw new UserError('an adapter given as an object cannot run in the simulator', undefined, ADAPTER_FILE_HINT);
     const otherBuilds = { binary, upgradeTo: options.upgrade?.build };
     const real = managedSystem(adapter, systemSpec, flags);
-    // Without a source it is refused later, together with the obstacles of its plan.
-    return adapter.go === undefined ? real : GO_SERVICES.one.simulate(real, systemSpec, otherBuilds);
+    // It is refused later, together with the obstacles of its plan.
+    return real.simulation.whyNot !== undefined ? real : GO_SERVICES.one.simulate(real, systemSpec, otherBuilds);
   }
   if (image !== undefined && attach === undefined) adapter = withOverrides(adapter, { ...adapter.inImage });
   if (binary !== undefined) {
@@ -144,7 +148,7 @@ export function managedSystem(
     clusters: clustersFor(kind, defaultCluster),
     simulation: {
       isSimulated: false,
-      whyNot: system.go === undefined ? withoutSource(system.name, systemSpec) : undefined,
+      whyNot: whyNotSimulated(system, systemSpec),
       counterpart: image === undefined ? () => GO_SERVICES.one.simulate(subject, systemSpec) : undefined,
     },
     flags,
@@ -174,8 +178,14 @@ export function managedSystem(
       const { createOpenSystem } = await import('../driver/open-system.ts');
       const { loadBackend } = clusterOf(cluster);
       if (loadBackend === undefined) throw new RangeError(`no real system runs on ${cluster}`);
-      const backend = await loadBackend({ ...flags, image, idOf: location?.idOf });
-      return createOpenSystem(system, systemSpec, backend, { hasImages: runsKind(cluster, 'image'), newBuild });
+      // Its keys and its dependencies end with the run.
+      const reusable = needsPreparation(system) ? undefined : flags.reusable;
+      const backend = await loadBackend({ ...flags, reusable, image, idOf: location?.idOf });
+      return createOpenSystem(system, systemSpec, backend, {
+        hasImages: runsKind(cluster, 'image'),
+        newBuild,
+        onPrepared: flags.onPrepared,
+      });
     },
   };
   return subject;
@@ -266,8 +276,12 @@ function withoutFaultModel({ beyond: _, except: __, exemptions: ___, ...claim }:
   return claim;
 }
 
-/** Says that the simulator cannot run a system, and what it could run instead. */
-export function withoutSource(name: string, spec: string): string {
+/** Says why the simulator cannot run a system, and what it could run instead. Returns undefined if it can. */
+function whyNotSimulated(system: AnySystem, spec: string): string | undefined {
+  const { name, go, prepareCluster } = system;
+  if (needsPreparation(system))
+    return `the simulator cannot run ${name}, because its adapter has ${prepareCluster ? 'prepareCluster' : 'dependsOn'}`;
+  if (go !== undefined) return undefined;
   const what = `${name} has no Go source for the simulator`;
   if (!systems.has(spec)) return `${what} until you add go: './DIRECTORY' or go: 'IMPORT/PATH@VERSION' to its adapter`;
   const library = `${name}-library`;

@@ -8,6 +8,7 @@ import type { FormationCapability } from './formation.ts';
 import type { GuaranteesCapability } from './guarantees.ts';
 import type { InstallationCapability } from './installation.ts';
 import type { LifecycleCapability } from './lifecycle.ts';
+import type { PreparationCapability } from './preparation.ts';
 import type { ReportingCapability } from './reporting.ts';
 import type { SimulationCapability } from './simulation.ts';
 
@@ -16,6 +17,7 @@ export interface Capabilities<Settings> {
   readonly guarantees: GuaranteesCapability<Settings>;
   readonly clientLoad: ClientLoadCapability<Settings>;
   readonly lifecycle: LifecycleCapability<Settings>;
+  readonly preparation: PreparationCapability<Settings>;
   readonly formation: FormationCapability<Settings>;
   readonly administration: AdministrationCapability<Settings>;
   readonly installation: InstallationCapability<Settings>;
@@ -31,6 +33,7 @@ export interface Capabilities<Settings> {
 export type CapabilityFields<Settings> = GuaranteesCapability<Settings> &
   ClientLoadCapability<Settings> &
   LifecycleCapability<Settings> &
+  PreparationCapability<Settings> &
   FormationCapability<Settings> &
   AdministrationCapability<Settings> &
   InstallationCapability<Settings> &

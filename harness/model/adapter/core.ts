@@ -31,6 +31,8 @@ export interface MemberCommand {
   readonly args: readonly string[];
   /** File contents to write before each start, keyed by path in the working directory, such as `data/settings.json`. */
   readonly files?: { readonly [name: string]: string } | undefined;
+  /** Like `files`, but written only into an empty directory, so that a restart keeps the member's changes to them. */
+  readonly initialFiles?: { readonly [name: string]: string } | undefined;
   /** Paths of local files to copy before each start, keyed by destination in the working directory. */
   readonly copies?: { readonly [name: string]: string } | undefined;
   /** Additional environment variables. */

@@ -57,6 +57,11 @@ export interface Member<Settings = unknown> extends Access {
    */
   readonly seedName?: string | undefined;
   readonly settings: Settings;
+  /** What `prepareCluster` returned for the member's cluster. Undefined for a member that hearsay did not start. */
+  // biome-ignore lint/suspicious/noExplicitAny: its type stays inside each adapter
+  readonly prepared?: any;
+  /** The IPv4 address of each server in `dependsOn`, by name. Undefined for a member that hearsay did not start. */
+  readonly dependencies?: { readonly [name: string]: string } | undefined;
   /** The options of the adapter's `api` that do not have their usual value. */
   readonly options?: { readonly [name: string]: Data } | undefined;
   /** The `lines` that `readConfig` imported, for use in `command`. Undefined if the run has no configuration file. */

@@ -25,6 +25,7 @@ export const CAPABILITY_FIELDS = {
     'messageLimit',
   ],
   lifecycle: ['startMs', 'startsTogether', 'stopSignal', 'leaveSignal', 'leaveMs', 'restartMs', 'cannotLeave'],
+  preparation: ['prepareCluster', 'dependsOn'],
   formation: ['form', 'join', 'reunite', 'discovery', 'bindsNameToAddress', 'hasFixedMembers'],
   administration: ['operatorSteps', 'memberRoles'],
   installation: ['otherPrograms', 'install', 'versionFlag', 'inImage', 'dataFolders'],
@@ -79,6 +80,11 @@ export function installationOf(system: SystemWith<'installation'> & Pick<AnySyst
   const programs = [program, ...(otherPrograms ?? [])];
   return { name, program, programs, install, dataFolders: dataFolders ?? [], versionFlag };
 }
+
+export const dependencyNamesOf = ({ dependsOn = {} }: SystemWith<'preparation'>): string[] => Object.keys(dependsOn);
+
+export const needsPreparation = (system: SystemWith<'preparation'>): boolean =>
+  system.prepareCluster !== undefined || dependencyNamesOf(system).length > 0;
 
 export function startupOf({ startMs = 0, startsTogether }: SystemWith<'lifecycle'>) {
   return { startMs, startsTogether: startsTogether === true } as const;

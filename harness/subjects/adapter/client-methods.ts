@@ -1,5 +1,8 @@
 /** Finds out which optional methods an adapter's clients have, without a cluster. */
+
 import { settingsOf } from '../../../impl/protocol.ts';
+import { BROADCAST_WORKLOADS } from '../../model/claims/broadcast-claims.ts';
+import { samplePreparation } from '../../model/systems/sample-member.ts';
 import type { SystemWith } from '../../model/systems/system-capabilities.ts';
 
 const METHODS = ['view', 'operate', 'numbers', 'deliveries', 'onDelivery', 'leave'] as const;
@@ -16,16 +19,22 @@ export type ClientMethod = (typeof METHODS)[number];
  * Creating a client is safe, because clients connect lazily. If that fails, nothing counts as missing, and the run
  * reports the error.
  */
-export function clientMethodsOf(system: SystemWith<'core' | 'configuration'>): ReadonlySet<ClientMethod> {
+export function clientMethodsOf(
+  system: SystemWith<'core' | 'configuration' | 'preparation'>,
+): ReadonlySet<ClientMethod> {
   try {
     const settings = settingsOf(system.settings ?? {}, 'default');
-    const client = system.connect({ name: 'n1', place: 0, address: UNREACHABLE, others: [], settings, isBack: false });
+    const member = { name: 'n1', place: 0, address: UNREACHABLE, others: [], settings, isBack: false };
+    const client = system.connect({ ...member, ...samplePreparation(system, UNREACHABLE) });
     const methods = new Set(METHODS.filter((name) => typeof client[name] === 'function'));
     // A client that never connected may fail to close.
     (async () => client.close())().catch(() => undefined);
     return methods;
   } catch {
-    return new Set(METHODS);
+    // A correct client may reject the placeholder, as when it parses a key. Then only the workloads tell of a view.
+    const hasView =
+      system.prepareCluster === undefined || !system.workloads.every((name) => BROADCAST_WORKLOADS.includes(name));
+    return new Set(METHODS.filter((name) => hasView || name !== 'view'));
   }
 }
 

@@ -9,6 +9,7 @@ import type { AnySystem } from '../../model/system.ts';
 import { isDataWorkload } from '../../model/systems/system-data.ts';
 import { AdapterSupport } from './adapter-support.ts';
 import { withBroadcastDefaults } from './broadcast-defaults.ts';
+import { checkPreparation } from './check-preparation.ts';
 import { checkSkippedDataChecks, lacksPhantomClaim, phantomClaimOf } from './data-claims.ts';
 import { flattenAdapter, withOverrides } from './flat-adapter.ts';
 import { toleranceOf } from './max-byzantine.ts';
@@ -124,6 +125,7 @@ export function completeAdapter(exported: unknown, path: string): AnySystem {
   );
   if (adapter.maxByzantine !== undefined) missing.push(['tolerates', [toleranceOf(adapter)]]);
   checkSkippedDataChecks(adapter, path);
+  checkPreparation(adapter, path);
   if (lacksPhantomClaim(adapter)) missing.push(['claims', [...adapter.claims, phantomClaimOf(adapter)]]);
   const system = withBroadcastDefaults(
     missing.length === 0 ? adapter : withOverrides(adapter, Object.fromEntries(missing)),

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { code, expectGenerated, list, wrapped } from './generated.testkit.ts';
 
 /** The types whose fields are listed below a field that has or returns them. Others have their own sections. */
-const NESTED = /^(SkippedDataChecks|Probing|ConfigTaken|CommandLine|Endpoint|Directive|Words|ListedEntry)$/;
+const NESTED = /^(SkippedDataChecks|Probing|ConfigTaken|CommandLine|Endpoint|Directive|Words|ListedEntry|Dependency)$/;
 
 const options = { lib: ['lib.es5.d.ts'], types: [], strict: true };
 const program = ts.createProgram(['harness/model/system.ts'], options);

@@ -11,7 +11,7 @@ import type { Plan } from '../../../model/plan.ts';
 import type { Upgradable } from '../../../model/plans/upgrade.ts';
 import type { BuildPart } from '../../../model/recorded/build.ts';
 import type { GoSource, MemberCommand } from '../../../model/system.ts';
-import { sampleMember } from '../../../model/systems/sample-member.ts';
+import { sampleMember, samplePreparation } from '../../../model/systems/sample-member.ts';
 import type { Installation, SystemWith } from '../../../model/systems/system-capabilities.ts';
 import { mask } from '../../../util/mask.ts';
 import { isProgramSource } from '../../declaration-points.ts';
@@ -113,16 +113,22 @@ export const adapterInputs = (spec: string): BuildInput[] =>
  * Returns the first member's command and the files that it names. An isolated member sees only the files that it
  * copies.
  */
-export function commandInputs(system: SystemWith<'core'>, plan: Plan, { isIsolated = false } = {}): BuildInput[] {
+export function commandInputs(
+  system: SystemWith<'core' | 'preparation'>,
+  plan: Plan,
+  { isIsolated = false } = {},
+): BuildInput[] {
   try {
+    const member = sampleMember(plan, system.name);
     const {
       args,
       files = {},
+      initialFiles = {},
       copies = {},
       environment = {},
-    }: MemberCommand = system.command(sampleMember(plan, system.name));
+    }: MemberCommand = system.command({ ...member, ...samplePreparation(system, member.address) });
     const { PATH: _, HOME: __, ...variables } = environment;
-    const texts = [args, ...[variables, files, copies].flatMap(Object.entries)].flat().map(String);
+    const texts = [args, ...[variables, files, initialFiles, copies].flatMap(Object.entries)].flat().map(String);
     return namedInputs(texts, (word) => Object.values(copies).includes(word) || (!isIsolated && isAbsolute(word)));
   } catch {
     // The run reports what is wrong with the command.

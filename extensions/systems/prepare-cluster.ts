@@ -1,0 +1,70 @@
+/** Calls an adapter's `prepareCluster` for the clusters of a plan. What it returns is only ever kept in memory. */
+import { withTimeout } from '../../harness/clusters/common/timeout.ts';
+import { Scratch } from '../../harness/host/scratch.ts';
+import type { Plan } from '../../harness/model/plan.ts';
+import { addedMembers } from '../../harness/model/plans/added-members.ts';
+import { foreignNamesOf } from '../../harness/model/plans/foreign-members.ts';
+import type { NewCluster } from '../../harness/model/system.ts';
+import type { SystemWith } from '../../harness/model/systems/system-capabilities.ts';
+import { addSecrets } from '../../harness/util/mask.ts';
+import { adapterProblemOf, toUserError } from './adapter-errors.ts';
+
+const TIMEOUT_MS = 120_000;
+const TIMED_OUT = Symbol('timed out');
+
+export interface Prepared {
+  readonly own?: unknown;
+  /** By foreign member, each of which is a cluster of its own. */
+  readonly foreign?: ReadonlyMap<string, unknown>;
+}
+
+type Preparing = SystemWith<'preparation'> & Pick<NewCluster, 'program'>;
+
+/** Rejects with a UserError. */
+export async function prepareClusters(system: Preparing, plan: Plan): Promise<Prepared> {
+  if (system.prepareCluster === undefined) return {};
+  const { settings, config } = plan.channels.find(({ protocol }) => protocol === system.name) ?? {};
+  const shared = { settings, config: config?.lines, program: system.program };
+  const added = new Set(addedMembers(plan).map(({ name }) => name));
+  const members = plan.members.map(({ name }, place) => ({
+    name,
+    place,
+    ...(added.has(name) && { isAdded: true as const }),
+  }));
+  const own = await prepare(system, { ...shared, members });
+  const foreign = new Map<string, unknown>();
+  for (const name of foreignNamesOf(plan))
+    foreign.set(name, await prepare(system, { ...shared, members: [{ name, place: 0 }], isForeign: true }));
+  return { own, foreign };
+}
+
+async function prepare(system: Preparing, cluster: Omit<NewCluster, 'directory'>): Promise<unknown> {
+  const scratch = new Scratch();
+  const call = async () => system.prepareCluster?.({ ...cluster, directory: scratch.path });
+  const result = await withTimeout(call(), TIMEOUT_MS, TIMED_OUT)
+    .catch((error) => Promise.reject(toUserError(system.name, adapterProblemOf('prepareCluster()', error))))
+    .finally(() => scratch.remove());
+  const refusal = (what: string, hint: string, given?: string) =>
+    toUserError(system.name, { what: `the adapter's prepareCluster() ${what}`, hint }, given);
+  if (result === TIMED_OUT)
+    throw refusal(`did not finish within ${TIMEOUT_MS / 1000} s`, 'do slow work before the run');
+  const [path] = notJsonIn(result, 'prepared', []);
+  if (path !== undefined)
+    throw refusal('returns a value that is not JSON data', "convert it, as with toString('base64')", path);
+  const json = JSON.stringify(result);
+  if (json?.includes(scratch.path))
+    throw refusal('returns a path in its directory, which is removed', "return the file's content");
+  addSecrets({ prepared: json });
+  // A copy, because an adapter may fill the same object for the next cluster.
+  return json && JSON.parse(json);
+}
+
+/** Returns the paths of the values that would not reach the driver as they are. */
+function notJsonIn(value: unknown, path: string, ancestors: readonly unknown[]): string[] {
+  if (value === null || ['undefined', 'string', 'boolean'].includes(typeof value) || Number.isFinite(value)) return [];
+  const isPlain = Array.isArray(value) || Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null;
+  if (!isPlain || ancestors.includes(value)) return [path];
+  return Object.entries(value as object).flatMap(([key, item]) =>
+    notJsonIn(item, `${path}.${key}`, [...ancestors, value]),
+  );
+}
