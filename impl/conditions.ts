@@ -243,7 +243,7 @@ export interface RunEvidence {
  *   failover, service, and a map's lost-writes.
  * - The times at which no member is exempt: linearizability, log, estimate, and a system's lost-writes and stale-reads.
  * - Violations outside the exemption, although the property cannot pass: survival, needless-failover,
- *   join-before-serving, membership-legality, broadcast-safety, and a map's version-order and stale-reads.
+ *   join-before-serving, membership-legality, broadcast-safety, total-order, and a map's version-order and stale-reads.
  * - Nothing: all others.
  */
 export interface Exemption {

@@ -18,6 +18,7 @@ import { createServiceChecker } from './checkers/availability/service.ts';
 import { createBroadcastSafetyChecker } from './checkers/broadcast/broadcast-safety.ts';
 import { createConsensusChecker } from './checkers/broadcast/consensus.ts';
 import { createDeliveryChecker } from './checkers/broadcast/delivery.ts';
+import { createTotalOrderChecker } from './checkers/broadcast/total-order.ts';
 import { createConvergenceChecker } from './checkers/convergence/convergence.ts';
 import { createLinearizabilityChecker } from './checkers/data/linearizability.ts';
 import { createRegisterChecker } from './checkers/data/register.ts';
@@ -101,6 +102,7 @@ export const checkers: readonly RegisteredChecker[] = [
   checker(createReinstatementChecker, ['reinstatement']),
   checker(createMembershipLegalityChecker, ['membership-legality']),
   checker(createClusterIsolationChecker, ['cluster-isolation']),
+  checker(createTotalOrderChecker, ['total-order']),
   checker(createBroadcastSafetyChecker, ['broadcast-safety']),
   checker(createAggregateChecker, ['mass-conservation', 'estimate'], { name: 'aggregate', watch: watchEpochs }),
   checker(createConsensusChecker, ['consensus-safety', 'consensus-termination'], { name: 'consensus' }),

@@ -61,6 +61,22 @@ export const BROADCAST = {
     countsUndelivered: true,
     isMain: true,
   },
+  'total-order': {
+    doc: 'correct members deliver broadcasts in one order, without gaps; a process may begin and end anywhere in it',
+    held: 'correct members delivered in the same order',
+    violated: 'members did not deliver broadcasts in one order',
+    forms: {
+      reordered: 'two members delivered the same broadcasts in different orders',
+      forked: 'two members delivered different broadcasts at the same position',
+      skipped: 'a process left out a broadcast, and delivered a later one',
+    },
+    workloads: ['broadcast', 'reliable-broadcast'],
+    adapterNeeds: ['broadcast', 'reliable-broadcast'],
+    testedBy: ['any', 'byzantine'],
+    checks: 'deliveries',
+    isIndependentOfPeers: true,
+    harm: 'anomaly',
+  },
   'consensus-safety': {
     doc: 'all members decide the same value for an instance, only once, and only a value that was proposed',
     violated: 'consensus safety was violated',

@@ -1,0 +1,80 @@
+import { describe, expect, it } from 'vitest';
+import { claim, TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
+import { Sequence, START, withReferences } from './sequences.ts';
+import { createTotalOrderChecker } from './total-order.ts';
+
+/** Each word is what one member delivers. `|` is a restart. A digit is a broadcast of that member. */
+function check(logs: string, options: Partial<TestOptions> = {}) {
+  const words = logs.split(' ');
+  const test = new TestHistory({
+    members: words.map((_, i) => `n${i + 1}`),
+    channels: [{ name: 'b', role: 'dissemination', claims: [claim('total-order')], hasAdapterDeliveries: true }],
+    ...options,
+  }).planned(0, 'n1', 'broadcast', 'b', 'broadcast', 'a');
+  words.forEach((word, i) => {
+    const member = `n${i + 1}`;
+    [...word].forEach((value, step) => {
+      const atMs = 100 * (step + 1);
+      const id = { origin: /\d/.test(value) ? `n${value}` : 'n0', originLife: 1, sequence: value.charCodeAt(0) };
+      if (value === '|') test.member(member, atMs, 'crash').up(member, atMs + 1, 1, step + 2);
+      else test.observe(atMs, member, 'b', { kind: 'deliver', ...id, value });
+    });
+  });
+  return test.phase(10_000, 'heal').phase(12_000, 'final').end(12_100).property(createTotalOrderChecker, 'total-order');
+}
+
+describe('total-order', () => {
+  it.each([
+    ['equal sequences', 'abcd abcd abcd', 8],
+    ['a member that lags, and one that joins late', 'abcd ab cd', 4],
+    ['a restart with a replay', 'abcd ab|abcd', 6],
+    ['a replay of more than the member had', 'abcd cd|ab', 4],
+    ['a restart that resumes', 'abcd ab|cd', 4],
+    ['a gap at a restart, beside a member that lags', 'abcde ab|de abc', 7],
+    ['a duplicate', 'abc abac', 3],
+    ['members that leave out their own broadcasts', 'a23b a13b a12b', 6],
+  ])('passes %s', (_, logs, judged) => {
+    expect(check(logs)).toMatchObject({ verdict: 'valid', judged });
+  });
+
+  it.each([
+    ['a swap', 'abcd acbd', ['reordered']],
+    ['a swap of the only two', 'ab ba', ['reordered']],
+    ['a swap in a member that lags', 'abcdef acb', ['reordered']],
+    ['a swap in a member that joins late', 'abcde dce', ['reordered']],
+    ['a swap that only two of four can see', 'a2bcd a1bcd a12b a21b', ['reordered']],
+    ['a fork', 'abcd abcd abxy', ['forked']],
+    ['a fork that ends', 'abcd abxd', ['forked']],
+    ['a fork without a common prefix', 'ab xy', ['forked']],
+    ['a fork at a restart', 'abcd ab|xy', ['forked']],
+    ['a fork beyond the longest sequences', 'abcd abcd abcd dx dy', ['forked']],
+    ['different beginnings', 'abz xz', ['forked']],
+    ['a gap', 'abcd abd', ['skipped']],
+    ['each of several forms', 'abcdefgh acdfegx', ['skipped', 'reordered', 'forked']],
+  ])('finds %s', (_, logs, forms) => {
+    const result = check(logs);
+    expect(result.verdict).toBe('invalid');
+    expect(result.forms?.map(({ form }) => form)).toEqual(forms);
+  });
+
+  it('shows both sequences where they diverge', () => {
+    expect(check('abcdefg abcxy').witness?.summary).toMatchInlineSnapshot();
+  });
+
+  it('ignores Byzantine members', () => {
+    expect(check('abc abc cba', { conditions: { byzantine: ['n3'] } }).verdict).toBe('valid');
+  });
+
+  it.each(['a a', 'abc ', 'abc|abc a'])('is unknown if no order can be compared: %s', (logs) => {
+    expect(check(logs).verdict).toBe('unknown');
+  });
+
+  it('compares each sequence with a number of others that does not grow with the cluster', () => {
+    const sequences = Array.from({ length: 300 }, (_, i) => {
+      const sequence = new Sequence(`n${i}`, START);
+      for (let broadcast = 0; broadcast < 100 + i; broadcast++) sequence.add(broadcast, 0);
+      return sequence;
+    });
+    expect(Math.max(...[...withReferences(sequences)].map(([, { size }]) => size))).toBe(3);
+  });
+});

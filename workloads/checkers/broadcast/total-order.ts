@@ -1,0 +1,158 @@
+/**
+ * Checks `total-order`: what each process of a correct member delivers is a contiguous part of one common order. That
+ * includes processes that crash later. Duplicates, and what a member lacks before or after such a part, are left to
+ * `broadcast-safety`.
+ */
+
+import type { Deliver } from '../../../harness/facts/broadcasts.ts';
+import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
+import { StringInterner } from '../../../harness/facts/columns.ts';
+import { Violations } from '../../../harness/facts/violations.ts';
+import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import type { HistoryLine } from '../../../harness/model/history.ts';
+import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import { plural } from '../../../harness/util/format.ts';
+import { entryOf } from '../../../impl/primitives/entries.ts';
+import type { Data } from '../../../impl/protocol.ts';
+import { claimOf, conclude, declaredClaim, whyIncomplete, whyNotPlanned } from '../common/claims.ts';
+import { withError } from '../common/rejections.ts';
+import { compare, type Divergence, Sequence, START, withReferences } from './sequences.ts';
+
+export function createTotalOrderChecker(context: CheckContext): Checker {
+  const checkers = context.channels
+    .filter((channel) => declaredClaim(channel, 'total-order') !== undefined)
+    .map((channel) => new OrderChecker(context, channel));
+  return {
+    lineKinds: checkers.length === 0 ? [] : ['member', 'deliver'],
+    line(line) {
+      for (const checker of checkers) checker.line(line);
+    },
+    end: () => checkers.flatMap((checker) => checker.check()),
+  };
+}
+
+const FORM_TEXT = {
+  reordered: 'delivered broadcasts in different orders',
+  forked: 'delivered different broadcasts at the same position',
+  skipped: 'diverged where one skipped a broadcast',
+} as const;
+
+/** How many deliveries a witness shows before the divergence, and from it on. */
+const [SHOWN_BEFORE, SHOWN_FROM] = [2, 3];
+
+class OrderChecker {
+  readonly #context: CheckContext;
+  readonly #channel: CheckedChannel;
+  readonly #numbers = new StringInterner();
+  readonly #broadcasts: Pick<Deliver, 'origin' | 'originLife' | 'sequence' | 'value'>[] = [];
+  /** By member, in time order. */
+  readonly #sequences = new Map<string, Sequence[]>();
+  /** The members whose next delivery continues their last sequence. */
+  readonly #continuing = new Set<string>();
+  /** Whether each origin has delivered any broadcast of its own. */
+  readonly #deliversOwn = new Map<string, boolean>();
+
+  constructor(context: CheckContext, channel: CheckedChannel) {
+    this.#context = context;
+    this.#channel = channel;
+  }
+
+  line(line: HistoryLine): void {
+    if (line.type === 'member' && line.event === 'up') this.#continuing.delete(line.member);
+    if (line.type !== 'observe' || line.channel !== this.#channel.name) return;
+    if (line.kind !== 'deliver' || this.#context.conditions.byzantine.includes(line.member)) return;
+    const { member, origin, originLife, sequence, value, time } = line;
+    const broadcast = this.#numbers.number(`${origin} ${originLife} ${sequence}`);
+    this.#broadcasts[broadcast] ??= { origin, originLife, sequence, value };
+    if (!this.#deliversOwn.get(origin)) this.#deliversOwn.set(origin, origin === member);
+    const own = entryOf(this.#sequences, member, () => []);
+    if (!this.#continuing.has(member)) own.push(new Sequence(member, own.at(-1)?.broadcasts.at(-1) ?? START));
+    this.#continuing.add(member);
+    own.at(-1)?.add(broadcast, time);
+  }
+
+  check(): PropertyResult[] {
+    const [context, { name }] = [this.#context, this.#channel];
+    const claimed = claimOf(context, this.#channel, 'total-order');
+    if (claimed === undefined) return [];
+    const violations = new Violations();
+    const compared = new Set<string>();
+    let checked = 0;
+    for (const [sequence, references] of withReferences([...this.#sequences.values()].flat())) {
+      let mostCommon = 0;
+      for (const reference of references) {
+        const [a, b] = [this.#dueAt(sequence.member, reference), this.#dueAt(reference.member, sequence)];
+        const { common, divergences } = compare(a, b);
+        for (const divergence of common > 0 ? divergences : this.#disjointFork(a, b))
+          this.#report(violations, a, b, divergence);
+        if (common < 2 || a.member === b.member) continue;
+        mostCommon = Math.max(mostCommon, common);
+        compared.add(a.member).add(b.member);
+      }
+      checked += mostCommon;
+    }
+    const evidence = `${plural(checked, 'delivery', 'deliveries')} compared`;
+    const unordered = 'no two correct members delivered the same two broadcasts';
+    const findings = {
+      checked: Math.max(checked, violations.count),
+      ...violations.findings,
+      inapplicable: whyNotPlanned('broadcasts', context, name),
+      missing: checked === 0 ? withError(unordered, context, name, 'broadcast') : whyIncomplete(context),
+      validReason: `${compared.size} correct members delivered broadcasts in the same order (${evidence})`,
+      invalidReason: `the sequences of correct members diverged (${evidence})`,
+    };
+    return [conclude(claimed, findings)];
+  }
+
+  /** Returns the part of a sequence that a member has to deliver too. A real system need not echo broadcasts. */
+  #dueAt(member: string, sequence: Sequence): Sequence {
+    if (!this.#channel.hasAdapterDeliveries || this.#deliversOwn.get(member) !== false) return sequence;
+    return sequence.filter((broadcast) => this.#broadcasts[broadcast]?.origin !== member);
+  }
+
+  /**
+   * Finds a fork at the very beginning of a process. Sequences with nothing in common may also be an earlier and a later
+   * part of one order, so both must last until the end of the run, and no member may have delivered from both.
+   */
+  #disjointFork(a: Sequence, b: Sequence): Divergence[] {
+    const { uptimes, finalAt = Infinity } = this.#context.timeline;
+    const lasts = ({ member, times }: Sequence): boolean => {
+      const last = uptimes.get(member)?.at(-1);
+      return last !== undefined && last.from <= (times[0] ?? -1) && (last.leftAt ?? last.until) >= finalAt;
+    };
+    if (whyIncomplete(this.#context) !== undefined || a.member === b.member || !lasts(a) || !lasts(b)) return [];
+    const [i, j] = [(a.positions.get(b.after) ?? -1) + 1, (b.positions.get(a.after) ?? -1) + 1];
+    const next = [a.broadcasts[i], b.broadcasts[j]].filter((broadcast) => broadcast !== undefined);
+    const hasBoth = (own: readonly Sequence[]): boolean =>
+      next.every((broadcast) => own.some(({ positions }) => positions.has(broadcast)));
+    return [...this.#sequences.values()].some(hasBoth) ? [] : [{ form: 'forked', positions: [i, j] }];
+  }
+
+  #report(violations: Violations, a: Sequence, b: Sequence, { form, positions: [i, j] }: Divergence): void {
+    const time = Math.max(a.times[i] ?? 0, b.times[j] ?? 0);
+    const [first, second] = [this.#excerpt(a, i), this.#excerpt(b, j)];
+    violations.addAt(
+      form,
+      { members: [a.member, b.member], time },
+      () => `${a.member} and ${b.member} ${FORM_TEXT[form]}. ${first.text}; ${second.text}.`,
+      () => [...first.lines, ...second.lines],
+      time,
+    );
+  }
+
+  #excerpt({ member, broadcasts, times }: Sequence, position: number): { text: string; lines: Data[] } {
+    const from = Math.max(0, position - SHOWN_BEFORE);
+    const lines = broadcasts.slice(from, position + SHOWN_FROM).map((broadcast, i) => ({
+      type: 'observe',
+      kind: 'deliver',
+      time: times[from + i] as number,
+      member,
+      ...this.#broadcasts[broadcast],
+    }));
+    const values = lines.map(({ value }) => JSON.stringify(value));
+    return {
+      text: `${member}: ${values.map((text, i) => (from + i === position ? `[${text}]` : text)).join(' ')}`,
+      lines,
+    };
+  }
+}
