@@ -2,6 +2,7 @@
 import { capitalize, plural, sentence } from '../../harness/util/format.ts';
 import { markdownCodeBlock } from '../../harness/util/markdown.ts';
 import { firstScreen } from '../summary/findings.ts';
+import { propertyHighlights } from '../summary/highlights.ts';
 import type { Finding, RunSummary, RunsSummary, SloRow } from '../summary/model.ts';
 import { sloMark } from '../summary/slos.ts';
 import * as tables from '../summary/tables.ts';
@@ -20,10 +21,19 @@ export function runMarkdown(summary: RunSummary): string {
   const held = `${counts.valid} of ${plural(counts.applicable, 'property holds', 'properties hold')}`;
   return documentOf(summary.result, [
     setupLine(summary, [faultTypes, held]),
+    propertyLine(summary),
     findingList(summary.findings),
     sloTable(summary.slos),
     ...closingBlocks(summary, 'Latency'),
   ]);
+}
+
+function propertyLine({ first }: RunSummary): string {
+  const parts = propertyHighlights(first.properties).map(
+    ({ status = 'unchecked', title, value, detail }) =>
+      `${emojiOf(status)} ${reasonText(`${title} ${value} ${status === 'unchecked' ? `(${detail})` : detail}`)}`,
+  );
+  return parts.join(' · ');
 }
 
 /** `comparison` is Markdown that compares the runs with a baseline. */

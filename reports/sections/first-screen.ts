@@ -28,7 +28,7 @@ export function runHeader(model: ReportModel): Markup {
   return resultHeader(
     result,
     [...facts, `exit code ${result.exitCode}`],
-    [...propertyHighlights(summary.properties), ...highlightsOf(summary), errorRateHighlight(verdict)],
+    [...propertyHighlights(summary.first.properties), ...highlightsOf(summary), errorRateHighlight(verdict)],
     findingsAndNotes(summary.findings, notes),
   );
 }
@@ -71,7 +71,7 @@ function bandwidthPanel(model: ReportModel, charts: ChartRegistry): Markup {
   return html`<section id="bandwidth" class="beside"><div><h2>Bandwidth</h2>${bandwidthTable(rows, colourOf)}<p class="note">Payload, unless on the wire. Mean: over the load. Peak: any member's busiest second.</p></div>${chart && charts.compactFigure(chart, legend, 'Areas: the mean sent per member, by protocol.')}</section>`;
 }
 
-function propertiesPanel({ properties }: RunSummary): Markup {
+function propertiesPanel({ first: { properties } }: RunSummary): Markup {
   const rows = propertyGroups(properties).map(
     ({ status, label, names }) =>
       html`<tr><th scope="row" class="when">${mark(status)} ${label}</th><td>${names.join(', ')}</td></tr>`,

@@ -5,14 +5,13 @@ import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import type { Measurements } from '../../harness/model/results/measurements.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { plural } from '../../harness/util/format.ts';
-import { propertiesWhere } from '../../impl/properties/catalogue.ts';
 import { metricOf } from './latency.ts';
+import { isMainProperty, MAIN_PROPERTIES } from './main-properties.ts';
 import type { Highlight, LatencyRow, PropertyRow, RunSummary } from './model.ts';
 import { worstFirst } from './properties.ts';
 import { isRecovery, longestTime } from './recovery.ts';
 import { readValue } from './values.ts';
 
-const MAIN_PROPERTIES = propertiesWhere(({ isMain }) => isMain);
 const WORDS = {
   valid: 'passed',
   invalid: 'violated',
@@ -21,17 +20,18 @@ const WORDS = {
   unchecked: 'not checked',
 };
 
-/** Three properties: those that fail the run, then the main ones, then others. Each has its worst status. */
+/**
+ * The main properties among the rows of a first screen, after the first other one that fails the run. Each has its worst
+ * status.
+ */
 export function propertyHighlights(properties: readonly PropertyRow[]): Highlight[] {
   const rows = worstFirst(properties);
-  const names = new Set([
-    ...rows.flatMap(({ name, status }) => (status === 'invalid' || status === 'unknown' ? name : [])),
-    ...MAIN_PROPERTIES.filter((main) => rows.some(({ name }) => name === main)),
-    ...rows.map(({ name }) => name),
-  ]);
-  return [...names].slice(0, MAIN_PROPERTIES.length).map((title) => {
+  const failed = rows.find(
+    ({ name, status }) => !isMainProperty(name) && (status === 'invalid' || status === 'unknown'),
+  );
+  return [...(failed === undefined ? [] : [failed.name]), ...MAIN_PROPERTIES].map((title) => {
     const own = rows.filter(({ name }) => name === title);
-    const { status, isPartlyChecked } = own[0] as PropertyRow;
+    const { status, isPartlyChecked, reason } = own[0] as PropertyRow;
     const protocols = own.flatMap((row) =>
       row.status === status && row.protocol !== MAELSTROM_PROTOCOL ? (row.protocol ?? []) : [],
     );
@@ -39,7 +39,7 @@ export function propertyHighlights(properties: readonly PropertyRow[]): Highligh
       title,
       status,
       value: isPartlyChecked ? 'partly checked' : WORDS[status],
-      detail: `in ${[...new Set(protocols)].join(', ') || 'this run'}`,
+      detail: status === 'unchecked' ? reason : `in ${[...new Set(protocols)].join(', ') || 'this run'}`,
     };
   });
 }

@@ -204,6 +204,8 @@ export interface Highlight {
 export interface FirstScreen {
   /** Undefined for built-in protocols, whose build is hearsay's. */
   readonly build: string | undefined;
+  /** Those of the verdict, and the main properties that it lacks. */
+  readonly properties: readonly PropertyRow[];
   readonly recovery: readonly Highlight[];
   readonly latency: readonly LatencyRow[];
   /** Only those that change what the reader should believe or do. */

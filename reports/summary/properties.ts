@@ -12,6 +12,7 @@ import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts'
 import { addTo } from '../../impl/primitives/entries.ts';
 import { definitionOf, isPropertyName, type PropertyName, propertiesWhere } from '../../impl/properties/catalogue.ts';
 import { whyDetectionUnchecked } from './guarantees.ts';
+import { isMainProperty } from './main-properties.ts';
 import type { PropertyCounts, PropertyRow, PropertyStatus } from './model.ts';
 import { outOfModelOf } from './out-of-scope.ts';
 
@@ -71,7 +72,7 @@ export function createExplainer(): (name: string) => string {
   return (name) => (isPropertyName(name) && left.delete(name) ? `${name} (${definitionOf(name).held})` : name);
 }
 
-/** Longer reasons for not checking a property are left to the full list. */
+/** Longer reasons for not checking a property are left to the full list, unless it is a main one. */
 const MAX_INLINE_REASON = 30;
 
 /**
@@ -86,8 +87,9 @@ export function propertyGroups(properties: readonly PropertyRow[]) {
       (a, b) => Number(!a.protocol) - Number(!b.protocol),
     )) {
       const why = isUnclaimed ? 'not guaranteed' : reason;
+      const isShown = why && (why.length <= MAX_INLINE_REASON || isMainProperty(name));
       if (status !== 'unchecked') addTo(byLabel, protocol === MAELSTROM_PROTOCOL ? 'program' : protocol, name);
-      else addTo(byLabel, 'not checked', why && why.length <= MAX_INLINE_REASON ? `${name} (${why})` : name);
+      else addTo(byLabel, 'not checked', isShown ? `${name} (${why})` : name);
     }
     return [...byLabel].map(([label, names]) => ({ status, label, names: [...new Set(names)] }));
   });

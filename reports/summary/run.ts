@@ -7,6 +7,7 @@ import { bandwidthRows } from './bandwidth.ts';
 import { describeBuild } from './build.ts';
 import { findingsOfRun } from './findings.ts';
 import { latencyRows } from './latency.ts';
+import { withMainProperties } from './main-properties.ts';
 import type { NextStep, Result, RunSummary } from './model.ts';
 import { notes, notesOf, outagesOf } from './notes.ts';
 import { propertyCounts, propertyRows } from './properties.ts';
@@ -33,6 +34,7 @@ export function summarizeRun(plan: PlanWithoutOps, verdict: RunVerdict, context:
   const caveat = notes('setup', context.caveat);
   return {
     first: {
+      properties: withMainProperties(properties, plan),
       ...firstTimes(plan, latency, outagesOf(verdict)),
       build: context.build?.parts.every(({ kind }) => kind === 'hearsay') ? undefined : build,
       notes: [...notesOf(verdict, plan, true), ...caveat],

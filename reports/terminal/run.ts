@@ -40,7 +40,7 @@ export function runText(summary: RunSummary, terminal: Terminal, remarks: readon
   return joinSections([
     setupLines(terminal.isVerbose ? setup : { ...setup, build: first.build }, terminal),
     faultLines(summary.faults, terminal),
-    propertyLines(summary.properties, terminal),
+    propertyLines(first.properties, terminal),
     ...measurements,
     terminal.isVerbose || slos.length > 0 ? sloLines(slos, terminal) : [],
     ...findingSections(findings, terminal),
@@ -90,7 +90,6 @@ function faultLines(faults: readonly FaultRow[], terminal: Terminal): string[] {
 }
 
 function propertyLines(properties: readonly PropertyRow[], terminal: Terminal): string[] {
-  if (properties.length === 0) return [];
   const heading = terminal.paint('bold', 'Properties');
   if (terminal.isVerbose) return [heading, ...worstFirst(properties).flatMap((row) => reasonLines(row, terminal))];
   const groups = propertyGroups(properties);
