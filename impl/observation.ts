@@ -144,6 +144,16 @@ export type Observation =
       /** Set if a poll found the delivery, which then occurred up to this long before. */
       readonly withinMs?: number | undefined;
     }
+  /** A restarted process replayed a delivery, or a rewritten list has it again. Only `total-order` reads this. */
+  | {
+      readonly kind: 'redeliver';
+      readonly origin: string;
+      readonly originLife: number;
+      readonly sequence: number;
+      readonly value: Data;
+    }
+  /** The member rewrote its list of deliveries, so the next one does not follow the last. */
+  | { readonly kind: 'relist' }
   /**
    * In the final read of the workload `kafka`, a poll of the log `key` from the offset `from` returned these messages.
    */

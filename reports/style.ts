@@ -22,11 +22,12 @@ const OVERVIEW_STYLE = `.bar{display:flex;align-items:baseline;gap:24px;font-siz
 .bar+.headline{padding-top:6px}
 .result{display:flex;align-items:baseline;gap:12px;font-size:20px;line-height:1.3}.result .word{flex:none;font-size:20px;padding:2px 10px}.result+.setting{margin:4px 0;max-width:none;font-size:13px}
 .tiles{display:grid;grid-template-columns:repeat(3,minmax(0,1fr));gap:10px;margin:8px 0;font-size:12px;line-height:1.35;color:var(--soft)}
+.tiles:where(:has(>:nth-child(7):last-child)){grid-template-columns:repeat(4,minmax(0,1fr))}
 .tiles:where(:has(>:nth-child(4):last-child)){grid-template-columns:1.5fr 1fr 1fr 1fr}
 .tiles div{padding:6px 12px;border:1px solid var(--line);border-radius:6px}.tiles dd{margin:0}.tiles b{display:block;font-size:20px;color:var(--ink)}
 .findings{list-style:none;margin:8px 0;padding:0;font-size:14px;line-height:1.4}.findings>li{margin:4px 0;padding:5px 12px;border-left:3px solid var(--line);background:var(--panel)}
 .findings>.invalid,.findings>.missed{border-color:var(--bad)}.findings>.unknown{border-color:var(--doubt)}.witness{margin:2px 0 0 1.3em;max-width:none}
-.witness code{overflow-wrap:anywhere}.more>summary{font-size:13px;cursor:pointer}
+.witness code{white-space:pre-wrap;overflow-wrap:anywhere}.more>summary{font-size:13px;cursor:pointer}
 .notes{margin:6px 0;padding-left:18px;font-size:13px;line-height:1.4}
 .mark{display:inline-block;width:1em;font-weight:700}.mark.valid,.mark.met{color:var(--good)}.mark.invalid,.mark.missed,.slo.missed b{color:var(--bad)}.mark.unknown{color:var(--doubt)}
 td code,th code,td small,th small{font-size:11.5px;font-weight:400;color:var(--soft)}td small,th small{display:block}.wraps{overflow-wrap:anywhere}

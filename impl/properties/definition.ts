@@ -76,11 +76,11 @@ interface Reporting {
   readonly harm?: 'lost-data' | 'corrupt-data' | 'anomaly';
   /**
    * A violation is shown as a symptom of these: any member that is down or hung, such a member if the violation names
-   * it, or views that stay apart.
+   * it, views that stay apart, or sequences of deliveries that diverge.
    */
-  readonly followsFrom?: readonly ('any-failed-member' | 'named-failed-member' | 'split')[];
+  readonly followsFrom?: readonly ('any-failed-member' | 'named-failed-member' | 'split' | 'fork')[];
   /** Its reason already counts the data that did not reach all members. */
   readonly countsUndelivered?: true;
-  /** The first screen of a report shows it. */
+  /** The first screen of a run shows it for every subject, with the reason if it was not checked. */
   readonly isMain?: true;
 }

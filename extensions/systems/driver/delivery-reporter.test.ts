@@ -9,10 +9,10 @@ import { warmUp } from './warm-up.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-function reporterOf(published: PublishedValues, methods: Partial<MemberClient>, life = 1) {
+function reporterOf(published: PublishedValues, methods: Partial<MemberClient>, life = 1, isOrdered = false) {
   const client = { view: async () => ({}), close() {}, ...methods };
   const onAdapterProblem = vi.fn();
-  const reporter = new DeliveryReporter({ member: 'n2', life, client, published, onAdapterProblem });
+  const reporter = new DeliveryReporter({ member: 'n2', life, client, published, isOrdered, onAdapterProblem });
   const seen: Observation[] = [];
   return {
     reporter,
@@ -120,4 +120,44 @@ it('fails the warm-up if a member accepts nothing', async () => {
   const member = { publishUnchecked: () => Promise.reject(new Error('no peers')), hasDelivered: () => false };
   const done = advanceUntilSettled(warmUp(new Map([['n1', member]]), '', 3000));
   await expect(done).rejects.toThrow('n1 accepts no broadcast (no peers)');
+});
+
+/** Each word is one poll of a process. In the result, a replayed value is in upper case, and `/` marks a rewrite. */
+async function reportedOrder(...processes: readonly string[]): Promise<string> {
+  const published = new PublishedValues('', false);
+  for (const value of 'abcdx') published.add('n1', 1, value);
+  const all: Observation[] = [];
+  for (const polls of processes.map((words) => words.split(' '))) {
+    const { reporter, seen, start } = reporterOf(
+      published,
+      { deliveries: async () => [...(polls.shift() ?? '')] },
+      1,
+      true,
+    );
+    await reporter.open();
+    start();
+    await vi.advanceTimersByTimeAsync(5000);
+    reporter.close();
+    all.push(...seen);
+  }
+  return all
+    .map((one) => (one.kind === 'deliver' ? one.value : one.kind === 'redeliver' ? `${one.value}`.toUpperCase() : '/'))
+    .join('');
+}
+
+it.each([
+  ['grows', ['a ab ab abcd'], 'abcd'],
+  ['is truncated, and grows again', ['abc a abcd'], 'abcd'],
+  ['is compacted', ['abc bcd'], 'abcd'],
+  ['has a duplicate', ['ab abac'], 'abac'],
+  ['is replayed after a restart', ['ab', 'b bac'], 'abBAc'],
+  ['has its end replaced', ['ab ax axc'], 'ab/Axc'],
+  ['is reordered', ['abc acb acb'], 'abc/ACB'],
+  ['is filled in from the start', ['cd abcd'], 'cd/abCD'],
+])('reports the order of a list that %s', async (_, processes, expected) => {
+  expect(await reportedOrder(...processes)).toBe(expected);
+});
+
+it('stops repeating a list that changes with every poll', async () => {
+  expect(await reportedOrder(`${'ab ba '.repeat(20)}cabd`)).toMatch(/^ab(\/BA\/AB){5}\/+c\/d\/$/);
 });

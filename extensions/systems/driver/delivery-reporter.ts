@@ -8,6 +8,7 @@ import type { AnyClient } from '../../../harness/model/system.ts';
 import { toData } from '../../../harness/subjects/adapter/adapter-rpc-client.ts';
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
+import { ListedOrder } from './listed-order.ts';
 import type { PublishedValues } from './published-values.ts';
 import { setStallAwareTimeout } from './timeouts.ts';
 
@@ -22,6 +23,8 @@ export interface DeliveryReporterOptions {
   readonly client: AnyClient;
   readonly published: PublishedValues;
   readonly pollEveryMs?: number | undefined;
+  /** The system claims `total-order`, so the order of what a member replays or rewrites is reported too. */
+  readonly isOrdered?: boolean | undefined;
   readonly onAdapterProblem: (problem: AdapterProblem) => void;
 }
 
@@ -33,12 +36,24 @@ export interface DeliveryRecorder {
 
 const nowMs = (): number => Number(process.hrtime.bigint()) / 1e6;
 
+interface Delivered {
+  readonly value: Data;
+  /** Its canonical JSON. */
+  readonly json: string;
+}
+
+function deliveredOf(given: Data): Delivered {
+  const value = toData(given);
+  return { value, json: canonicalJson(value) };
+}
+
 export class DeliveryReporter {
   /** Whether the client holds a subscription, which closing it would end. */
   isSubscribed = false;
   readonly #options: DeliveryReporterOptions;
   /** How often this process has delivered each value, by its canonical JSON. */
   #counts = new Map<string, number>();
+  readonly #order = new ListedOrder();
   /** Deliveries that came before the member was up. */
   readonly #early: ((recorder: DeliveryRecorder) => void)[] = [];
   #recorder: DeliveryRecorder | undefined;
@@ -56,7 +71,7 @@ export class DeliveryReporter {
     const { client } = this.#options;
     if (this.isSubscribed || this.#isPolling || this.#isClosed) return;
     if (client.onDelivery !== undefined) {
-      await client.onDelivery((value) => this.#count(toData(value)));
+      await client.onDelivery((value) => this.#count(deliveredOf(value), this.#options.isOrdered === true));
       this.isSubscribed = true;
     } else if (client.deliveries !== undefined) {
       await this.#poll();
@@ -68,7 +83,7 @@ export class DeliveryReporter {
   /** Call when the member is up. */
   start(recorder: DeliveryRecorder): void {
     this.#recorder = recorder;
-    for (const report of this.#early.splice(0)) report(recorder);
+    for (const report of this.#early.splice(0)) this.#report(report);
   }
 
   close(): void {
@@ -127,29 +142,51 @@ export class DeliveryReporter {
       onAdapterProblem({ what, hint: 'return all values that the member has delivered, or throw' });
       throw new Error(what);
     }
-    this.#counts = new Map();
-    for (const value of values) this.#count(toData(value), this.#polledAtMs);
+    this.#countList(values.map(deliveredOf));
     this.#polledAtMs = sentAtMs;
   }
 
-  /** A restarted member may list or replay what it had before, so only a repeat within one process is a duplicate. */
-  #count(value: Data, notBeforeMs?: number): void {
+  #countList(list: readonly Delivered[]): void {
+    const { published, isOrdered } = this.#options;
+    const broadcasts = () => list.flatMap(({ value, json }) => (published.identify(value, json) ? json : []));
+    const order = isOrdered ? this.#order.update([...new Set(broadcasts())]) : undefined;
+    const relist = () => this.#report((recorder) => recorder.observe(recorder.now(), { kind: 'relist' }));
+    if (order !== undefined && order.change !== 'extended') relist();
+    const before = this.#counts;
+    this.#counts = new Map();
+    for (const delivered of list) {
+      this.#count(delivered, order?.added.has(delivered.json) === true, this.#polledAtMs);
+      // The values between the new ones are not reported, which must not look like a gap.
+      if (order?.change === 'unstable' && !before.has(delivered.json)) relist();
+    }
+  }
+
+  /**
+   * A restarted member may list or replay what it had before, so only a repeat within one process is a duplicate. With
+   * `needsPosition`, such a replay is reported as well.
+   */
+  #count({ value, json }: Delivered, needsPosition: boolean, notBeforeMs?: number): void {
     const { member, life, published } = this.#options;
-    const json = canonicalJson(value);
     const count = (this.#counts.get(json) ?? 0) + 1;
     this.#counts.set(json, count);
     const broadcast = published.identify(value, json);
     if (broadcast === undefined) return;
-    const report = (recorder: DeliveryRecorder): void => {
+    this.#report((recorder) => {
       const reported = published.reportedBy(member, life);
-      if (this.#isClosed || count <= (reported.get(json) ?? 0)) return;
+      if (count <= (reported.get(json) ?? 0)) {
+        if (needsPosition) recorder.observe(recorder.now(), { kind: 'redeliver', ...broadcast });
+        return;
+      }
       reported.set(json, count);
       // In this order, a stall between the two clock readings widens the bounds instead of shifting them.
       const time = recorder.now();
       const bound = notBeforeMs !== undefined && { withinMs: Math.ceil(nowMs() - notBeforeMs) };
       recorder.observe(time, { kind: 'deliver', ...broadcast, ...bound });
-    };
+    });
+  }
+
+  #report(report: (recorder: DeliveryRecorder) => void): void {
     if (this.#recorder === undefined) this.#early.push(report);
-    else report(this.#recorder);
+    else if (!this.#isClosed) report(this.#recorder);
   }
 }

@@ -45,6 +45,8 @@ export interface DriverCommand {
   readonly isColdStart?: boolean | undefined;
   /** With `member`: the plan has broadcasts, so deliveries are reported. */
   readonly hasBroadcasts?: boolean | undefined;
+  /** With `hasBroadcasts`: the system claims `total-order`. */
+  readonly isOrdered?: boolean | undefined;
   /** With `member`: the size of broadcast and written values. */
   readonly messageBytes?: number | undefined;
   readonly command?: ControllerCommand | undefined;
@@ -244,7 +246,7 @@ export class RunDriver {
   }
 
   #register(member: Member, command: DriverCommand): void {
-    const { boot, absent, life = 0, viewEveryMs, hasBroadcasts, messageBytes } = command;
+    const { boot, absent, life = 0, viewEveryMs, hasBroadcasts, isOrdered, messageBytes } = command;
     const { send, existing, isCustomAdapter } = this.#options;
     const { name, address, ifRefused } = member;
     const { members, foreign } = this.lists;
@@ -260,7 +262,7 @@ export class RunDriver {
     const isAttached = existing?.isAttached === true;
     const onAdapterProblem = (adapterProblem: AdapterProblem): void => send({ boot, adapterProblem });
     if (hasBroadcasts === true && member.isForeign !== true) {
-      const shared = { published: this.#published, pollEveryMs: viewEveryMs, onAdapterProblem };
+      const shared = { published: this.#published, pollEveryMs: viewEveryMs, isOrdered, onAdapterProblem };
       this.#deliveries.set(name, new DeliveryReporter({ member: name, life, client, ...shared }));
     }
     const proxy = new MemberProxy({

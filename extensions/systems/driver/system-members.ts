@@ -6,7 +6,7 @@
 import type { Backend } from '../../../harness/clusters/common/backend.ts';
 import type { Launch } from '../../../harness/clusters/common/deployment.ts';
 import { errorLineOf } from '../../../harness/clusters/common/member-process.ts';
-import { BROADCAST_WORKLOADS } from '../../../harness/model/claims/broadcast-claims.ts';
+import { BROADCAST_WORKLOADS, claimsTotalOrder } from '../../../harness/model/claims/broadcast-claims.ts';
 import { SEEDS } from '../../../harness/model/claims/conditions.ts';
 import type { Version } from '../../../harness/model/nemesis.ts';
 import type { Plan, PlannedChannel } from '../../../harness/model/plan.ts';
@@ -46,7 +46,7 @@ export interface MemberStart {
 export class SystemMembers {
   readonly seeds: SystemSeeds;
   readonly #plan: Plan;
-  readonly #system: SystemWith<'core' | 'formation' | 'administration'>;
+  readonly #system: SystemWith<'core' | 'formation' | 'administration' | 'guarantees'>;
   readonly #addresses: Addresses;
   readonly #access: Access | undefined;
   readonly #prepared: Prepared;
@@ -59,7 +59,7 @@ export class SystemMembers {
 
   constructor(
     plan: Plan,
-    system: SystemWith<'core' | 'formation' | 'administration'>,
+    system: SystemWith<'core' | 'formation' | 'administration' | 'guarantees'>,
     addresses: Addresses,
     access?: Access,
     prepared: Prepared = {},
@@ -92,6 +92,7 @@ export class SystemMembers {
       viewEveryMs: this.#plan.viewEveryMs,
       data: this.#plan.systemData && { ...this.#plan.systemData, healAtMs: this.#plan.closing.healAtMs },
       ...(this.#plan.workloads.some((load) => BROADCAST_WORKLOADS.includes(load.name)) && { hasBroadcasts: true }),
+      ...(claimsTotalOrder(this.#system) && { isOrdered: true }),
       messageBytes: this.#channelOf(name)?.messageBytes,
       isColdStart: this.#plan.faults.some(hitsColdStart),
     });

@@ -12,6 +12,11 @@ export interface GuaranteesCapability<Settings> extends Declared<Settings, 'clai
    * `(n) => Math.floor((n - 1) / 3)`. Defaults to 0.
    */
   readonly maxByzantine?: number | ((n: number, settings: Settings) => number) | undefined;
+  /**
+   * What the workload `broadcast` guarantees, even under faults. `reliable` claims `broadcast-safety`, and
+   * `total-order` also claims the property of that name. The adapter keeps its other claims, or the default ones.
+   */
+  readonly broadcast?: 'reliable' | 'total-order' | undefined;
   /** Switches off checks of data, each with a reason: `{ convergence: 'each member is a separate cache' }`. */
   readonly skipDataChecks?: SkippedDataChecks | ((settings: Settings) => SkippedDataChecks) | undefined;
   /** A regular expression for the log line of a deliberate shutdown, as by a split brain resolver. That is no crash. */

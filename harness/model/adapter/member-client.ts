@@ -88,8 +88,8 @@ export interface MemberClient<Result = MemberView> extends MemberReader<Result> 
    */
   readonly holdsAllData?: true;
   /**
-   * Returns all values that this process has delivered so far, duplicates included (workload `broadcast`). It is
-   * polled.
+   * Returns all values that this process has delivered so far, oldest first and duplicates included (workload
+   * `broadcast`). It is polled.
    */
   deliveries?(): Promise<readonly Data[]>;
   /**

@@ -3,6 +3,7 @@ import { definitionOf } from '../../../impl/properties/catalogue.ts';
 import { formatNumber, formatTimestamp, listed } from '../../util/format.ts';
 import type { ProcessLine } from '../history.ts';
 import type { PropertyResult, Witness } from '../verdict.ts';
+import { sequenceRows } from './sequence-excerpt.ts';
 import { describeViolation } from './verdict-display.ts';
 
 /** Lost or wrong data; members that do not recover; missed SLOs and regressions; missing evidence; the rest. */
@@ -40,12 +41,20 @@ export function explainingViolation(
   const isReported = verdict === 'invalid' || verdict === 'unknown' || isExcused(result);
   if (!isReported) return undefined;
   const violated = all.filter((other) => other !== result && other.verdict === 'invalid');
+  const { followsFrom = [] } = definitionOf(name);
+  const fork = violated.find(
+    (cause) =>
+      cause.name === 'total-order' &&
+      cause.channel === result.channel &&
+      (hasForm(cause, 'forked') || hasForm(cause, 'skipped')),
+  );
+  const hasWrongDelivery = ['duplicate', 'altered', 'unwritten'].some((form) => hasForm(result, form));
+  if (fork !== undefined && followsFrom.includes('fork') && !hasWrongDelivery) return fork;
   if (harmOf(result) === 'data') {
     const isUnreplicated = (cause: PropertyResult): boolean =>
       cause.name === 'lost-writes' && cause.channel === result.channel && hasForm(cause, 'unreplicated');
     return name === 'convergence' ? violated.find(isUnreplicated) : undefined;
   }
-  const { followsFrom = [] } = definitionOf(name);
   const words = new Set(`${reason} ${witness?.summary}`.split(/[^\w-]+/));
   const failure = violated.find(
     (cause) =>
@@ -90,7 +99,7 @@ export const describePorts = (ports: readonly number[]): string =>
     ? 'accepts no TCP connections from other hosts'
     : `listens on TCP ${ports.length === 1 ? 'port' : 'ports'} ${listed(ports.map(String))}`;
 
-/** Returns a witness as text: its summary, the adapter's errors, and the ports and the log of the process. */
+/** Returns a witness as text: its summary and sequences, the adapter's errors, and the ports and the log of the process. */
 export function evidenceOf(witness: Witness | undefined): string[] {
   const diagnostics = linesOf(witness).flatMap((line) => {
     if (line?.type !== 'process') return [];
@@ -113,5 +122,7 @@ export function evidenceOf(witness: Witness | undefined): string[] {
       ...log.map((text) => `| ${text}`),
     ];
   });
-  return witness === undefined ? [] : [witness.summary, ...diagnostics];
+  return witness === undefined
+    ? []
+    : [witness.summary, ...sequenceRows(witness).map((row) => `| ${row}`), ...diagnostics];
 }

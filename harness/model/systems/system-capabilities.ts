@@ -8,6 +8,7 @@ import type { AnySystem, Capabilities, SkippedDataChecks } from '../system.ts';
 export const CAPABILITY_FIELDS = {
   guarantees: [
     'isLinearizable',
+    'broadcast',
     'maxByzantine',
     'skipDataChecks',
     'endsOnPurpose',

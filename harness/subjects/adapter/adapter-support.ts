@@ -19,6 +19,7 @@ import type { FallbackClaim } from '../../model/claims/channel-claims.ts';
 import type { SystemWith } from '../../model/systems/system-capabilities.ts';
 import { listed } from '../../util/format.ts';
 import { type ClientMethod, clientMethodsOf, reportsDeliveries } from './client-methods.ts';
+import { broadcastDeclarationOf } from './declared-broadcast.ts';
 
 export interface Support<Name = string> {
   readonly name: Name;
@@ -103,7 +104,7 @@ export class AdapterSupport {
     return [...new Set([...propertiesWhere(({ isSuggested }) => isSuggested), ...claimed])]
       .flatMap((name) => this.claim(name) ?? [])
       .map(({ name, missing }) => {
-        const declaration = name === 'ghosts' ? 'retentionMs' : 'an entry in claims';
+        const declaration = name === 'ghosts' ? 'retentionMs' : (broadcastDeclarationOf(name) ?? 'an entry in claims');
         return { name, missing: missing ?? (claimed.includes(name) ? undefined : declaration) };
       });
   }

@@ -11,6 +11,7 @@ import { AdapterSupport } from './adapter-support.ts';
 import { withBroadcastDefaults } from './broadcast-defaults.ts';
 import { checkPreparation } from './check-preparation.ts';
 import { checkSkippedDataChecks, lacksPhantomClaim, phantomClaimOf } from './data-claims.ts';
+import { withDeclaredBroadcast } from './declared-broadcast.ts';
 import { flattenAdapter, withOverrides } from './flat-adapter.ts';
 import { toleranceOf } from './max-byzantine.ts';
 
@@ -127,9 +128,8 @@ export function completeAdapter(exported: unknown, path: string): AnySystem {
   checkSkippedDataChecks(adapter, path);
   checkPreparation(adapter, path);
   if (lacksPhantomClaim(adapter)) missing.push(['claims', [...adapter.claims, phantomClaimOf(adapter)]]);
-  const system = withBroadcastDefaults(
-    missing.length === 0 ? adapter : withOverrides(adapter, Object.fromEntries(missing)),
-  );
+  const filled = missing.length === 0 ? adapter : withOverrides(adapter, Object.fromEntries(missing));
+  const system = withDeclaredBroadcast(withBroadcastDefaults(filled));
   const { claimCaveats } = new AdapterSupport(system);
   if (claimCaveats.length === 0) return system;
   const caveat = [system.caveat ?? [], claimCaveats].flat().join('; ');

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { claim, TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
+import { evidenceOf } from '../../../harness/model/results/harm.ts';
 import { Sequence, START, withReferences } from './sequences.ts';
 import { createTotalOrderChecker } from './total-order.ts';
 
-/** Each word is what one member delivers. `|` is a restart. A digit is a broadcast of that member. */
+/** Each word is what one member delivers. `|` is a restart, and `/` a rewrite. A digit is a broadcast of that member. */
 function check(logs: string, options: Partial<TestOptions> = {}) {
   const words = logs.split(' ');
   const test = new TestHistory({
@@ -17,7 +18,13 @@ function check(logs: string, options: Partial<TestOptions> = {}) {
       const atMs = 100 * (step + 1);
       const id = { origin: /\d/.test(value) ? `n${value}` : 'n0', originLife: 1, sequence: value.charCodeAt(0) };
       if (value === '|') test.member(member, atMs, 'crash').up(member, atMs + 1, 1, step + 2);
-      else test.observe(atMs, member, 'b', { kind: 'deliver', ...id, value });
+      else if (value === '/') test.observe(atMs, member, 'b', { kind: 'relist' });
+      else
+        test.observe(atMs, member, 'b', {
+          kind: /[|/]/.test(word) && word.indexOf(value) < step ? 'redeliver' : 'deliver',
+          ...id,
+          value,
+        });
     });
   });
   return test.phase(10_000, 'heal').phase(12_000, 'final').end(12_100).property(createTotalOrderChecker, 'total-order');
@@ -49,6 +56,8 @@ describe('total-order', () => {
     ['a fork at a restart', 'abcd ab|xy', ['forked']],
     ['a fork beyond the longest sequences', 'abcd abcd abcd dx dy', ['forked']],
     ['different beginnings', 'abz xz', ['forked']],
+    ['a replay in another order', 'abc abc|acb', ['reordered']],
+    ['a log that all members rewrite', 'ab/ax ab/ax', ['forked']],
     ['a gap', 'abcd abd', ['skipped']],
     ['each of several forms', 'abcdefgh acdfegx', ['skipped', 'reordered', 'forked']],
   ])('finds %s', (_, logs, forms) => {
@@ -58,7 +67,9 @@ describe('total-order', () => {
   });
 
   it('shows both sequences where they diverge', () => {
-    expect(check('abcdefg abcxy').witness?.summary).toMatchInlineSnapshot();
+    expect(evidenceOf(check('abcdefg abcxy').witness)).toMatchInlineSnapshot(
+      `"n1 and n2 delivered different broadcasts at the same position. n1: "b" "c" ["d"] "e" "f"; n2: "b" "c" ["x"] "y"."`,
+    );
   });
 
   it('ignores Byzantine members', () => {

@@ -10,10 +10,10 @@ import { StringInterner } from '../../../harness/facts/columns.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
+import { type SequenceExcerpt, valueText } from '../../../harness/model/results/sequence-excerpt.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { plural } from '../../../harness/util/format.ts';
+import { formatTimestamp, plural } from '../../../harness/util/format.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
-import type { Data } from '../../../impl/protocol.ts';
 import { claimOf, conclude, declaredClaim, whyIncomplete, whyNotPlanned } from '../common/claims.ts';
 import { withError } from '../common/rejections.ts';
 import { compare, type Divergence, Sequence, START, withReferences } from './sequences.ts';
@@ -23,19 +23,13 @@ export function createTotalOrderChecker(context: CheckContext): Checker {
     .filter((channel) => declaredClaim(channel, 'total-order') !== undefined)
     .map((channel) => new OrderChecker(context, channel));
   return {
-    lineKinds: checkers.length === 0 ? [] : ['member', 'deliver'],
+    lineKinds: checkers.length === 0 ? [] : ['member', 'deliver', 'redeliver', 'relist'],
     line(line) {
       for (const checker of checkers) checker.line(line);
     },
     end: () => checkers.flatMap((checker) => checker.check()),
   };
 }
-
-const FORM_TEXT = {
-  reordered: 'delivered broadcasts in different orders',
-  forked: 'delivered different broadcasts at the same position',
-  skipped: 'diverged where one skipped a broadcast',
-} as const;
 
 /** How many deliveries a witness shows before the divergence, and from it on. */
 const [SHOWN_BEFORE, SHOWN_FROM] = [2, 3];
@@ -60,7 +54,9 @@ class OrderChecker {
   line(line: HistoryLine): void {
     if (line.type === 'member' && line.event === 'up') this.#continuing.delete(line.member);
     if (line.type !== 'observe' || line.channel !== this.#channel.name) return;
-    if (line.kind !== 'deliver' || this.#context.conditions.byzantine.includes(line.member)) return;
+    if (line.kind === 'relist') this.#continuing.delete(line.member);
+    if (line.kind !== 'deliver' && line.kind !== 'redeliver') return;
+    if (this.#context.conditions.byzantine.includes(line.member)) return;
     const { member, origin, originLife, sequence, value, time } = line;
     const broadcast = this.#numbers.number(`${origin} ${originLife} ${sequence}`);
     this.#broadcasts[broadcast] ??= { origin, originLife, sequence, value };
@@ -129,30 +125,34 @@ class OrderChecker {
   }
 
   #report(violations: Violations, a: Sequence, b: Sequence, { form, positions: [i, j] }: Divergence): void {
-    const time = Math.max(a.times[i] ?? 0, b.times[j] ?? 0);
-    const [first, second] = [this.#excerpt(a, i), this.#excerpt(b, j)];
+    const [ofA, ofB] = [this.#side(a, i), this.#side(b, j)];
+    const [first, second] = ofA.line.time <= ofB.line.time ? [ofA, ofB] : [ofB, ofA];
+    const [skipper, other] = a.positions.has(b.broadcasts[j] as number) ? [ofB, ofA] : [ofA, ofB];
+    const what = {
+      reordered: 'The orders differ',
+      forked: 'The sequences fork',
+      skipped: `${skipper.line.member} went on without ${valueText(other.line.value)}`,
+    }[form];
+    const { time } = second.line;
     violations.addAt(
       form,
       { members: [a.member, b.member], time },
-      () => `${a.member} and ${b.member} ${FORM_TEXT[form]}. ${first.text}; ${second.text}.`,
-      () => [...first.lines, ...second.lines],
+      () => `${a.member === b.member ? `${a.member} rewrote its log` : what}: where ${first.text}, ${second.text}.`,
+      () => [first.line, second.line, first.excerpt, second.excerpt],
       time,
     );
   }
 
-  #excerpt({ member, broadcasts, times }: Sequence, position: number): { text: string; lines: Data[] } {
-    const from = Math.max(0, position - SHOWN_BEFORE);
-    const lines = broadcasts.slice(from, position + SHOWN_FROM).map((broadcast, i) => ({
-      type: 'observe',
-      kind: 'deliver',
-      time: times[from + i] as number,
-      member,
-      ...this.#broadcasts[broadcast],
-    }));
-    const values = lines.map(({ value }) => JSON.stringify(value));
+  /** Describes one side of a divergence. */
+  #side({ member, broadcasts, times }: Sequence, position: number) {
+    const time = times[position] as number;
+    const valuesIn = (from: number, until: number) =>
+      broadcasts.slice(Math.max(0, from), until).map((broadcast) => this.#broadcasts[broadcast]?.value ?? null);
+    const [before, from] = [valuesIn(position - SHOWN_BEFORE, position), valuesIn(position, position + SHOWN_FROM)];
     return {
-      text: `${member}: ${values.map((text, i) => (from + i === position ? `[${text}]` : text)).join(' ')}`,
-      lines,
+      text: `${member} delivered ${valueText(from[0])} at ${formatTimestamp(time)}`,
+      line: { type: 'observe', kind: 'deliver', time, member, ...this.#broadcasts[broadcasts[position] as number] },
+      excerpt: { type: 'sequence', member, time, before, from } satisfies SequenceExcerpt,
     };
   }
 }
