@@ -17,6 +17,13 @@ it('shows every main property beside a violation, and why it was not checked', (
   const rows = withMainProperties([row('no-crash', 'invalid'), row('refutation', 'unchecked', why)], { workloads: [] });
   expect(
     propertyHighlights(rows).map(({ title, value, detail }) => `${title}: ${value}, ${detail}`),
-  ).toMatchInlineSnapshot();
+  ).toMatchInlineSnapshot(`
+    [
+      "no-crash: violated, in p",
+      "convergence: not checked, not claimed",
+      "refutation: not checked, no running member was suspected in this run",
+      "broadcast-safety: not checked, no broadcast planned",
+    ]
+  `);
   expect(propertyGroups(rows).at(-1)?.names).toContain(`refutation (${why})`);
 });

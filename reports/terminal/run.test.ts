@@ -12,6 +12,7 @@ import { runText } from './run.ts';
 
 const PLAN = {
   members: [{ name: 'n1' }, { name: 'n2' }, { name: 'n3' }],
+  workloads: [],
   channels: [{ name: 'swim' }],
   faults: [{ type: 'loss', id: 'loss-1', atMs: 1000, untilMs: 19_000, links: 'all', probability: 0.1 }],
   closing: { healAtMs: 20_000 },

@@ -68,7 +68,13 @@ describe('total-order', () => {
 
   it('shows both sequences where they diverge', () => {
     expect(evidenceOf(check('abcdefg abcxy').witness)).toMatchInlineSnapshot(
-      `"n1 and n2 delivered different broadcasts at the same position. n1: "b" "c" ["d"] "e" "f"; n2: "b" "c" ["x"] "y"."`,
+      `
+      [
+        "The sequences fork: where n1 delivered "d" at 0.400 s, n2 delivered "x" at 0.400 s.",
+        "| n1: "b" "c" ["d"] "e" "f"",
+        "| n2: "b" "c" ["x"] "y"",
+      ]
+    `,
     );
   });
 
