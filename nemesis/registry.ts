@@ -13,6 +13,7 @@ import { churn, leave } from './churn.ts';
 import { clockDrift, timerDrift } from './clock-drift.ts';
 import { clockSkew } from './clock-skew.ts';
 import { clockStrobe } from './clock-strobe.ts';
+import { COPY_KINDS } from './copies.ts';
 import { corrupt } from './corrupt.ts';
 import { cpu } from './cpu.ts';
 import { delay } from './delay.ts';
@@ -49,8 +50,8 @@ export const DEPLOYMENT_KINDS = [restart, add, remove, discovery] as const;
 export const SYSTEM_CALL_KINDS = [syscallError, rejectRoutes] as const;
 
 /**
- * All fault kinds that a plan can contain. `replace` applies only to real systems, `operator` to subjects that define
- * steps.
+ * All fault kinds that a plan can contain. `replace` and copies apply only to real systems, `operator` to subjects that
+ * define steps.
  */
 export const FAULT_KINDS = [
   ...PROTOCOL_FAULT_KINDS,
@@ -60,6 +61,7 @@ export const FAULT_KINDS = [
   preempt,
   replace,
   operator,
+  ...COPY_KINDS,
 ] as const;
 
 /** The nemeses that can be sampled for any protocol. */

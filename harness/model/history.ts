@@ -13,10 +13,10 @@ import type { EffectCounts } from './recorded/effects.ts';
 
 export const HISTORY_FORMAT = 'hearsay-history';
 /**
- * Version 3 adds `process` lines, and version 4 `usage` lines. A history has the lowest version that it can, so that
- * earlier releases can read it.
+ * Version 3 adds `process` lines, version 4 `usage` lines, and version 5 `outsider` lines and the faults that copy
+ * members. A history has the lowest version that it can, so that earlier releases can read it.
  */
-export const HISTORY_VERSIONS = [2, 3, 4] as const;
+export const HISTORY_VERSIONS = [2, 3, 4, 5] as const;
 
 export interface EnvironmentLine {
   readonly type: 'environment';
@@ -52,6 +52,8 @@ export interface InvokeLine {
   readonly value: Data;
   /** The planned time, in ns. Until `time`, the request waited in hearsay. */
   readonly planned: number;
+  /** Set if the request went to this twin or clone of the member. */
+  readonly copy?: string | undefined;
 }
 export interface CompletionLine {
   readonly type: 'ok' | 'fail' | 'info';
@@ -62,6 +64,8 @@ export interface CompletionLine {
   readonly f: string;
   readonly value?: Data | undefined;
   readonly error?: string | undefined;
+  /** As in the invocation. */
+  readonly copy?: string | undefined;
 }
 
 /**
@@ -162,6 +166,20 @@ export interface ForeignLine {
   readonly reason?: string | undefined;
   readonly received?: number | undefined;
   readonly subject?: string | undefined;
+}
+
+/**
+ * An event of a process outside the roster, other than a foreign member. `start`: it was launched. `up`: it responded.
+ * `crash`: it exited by itself. `stop`: hearsay ended it.
+ */
+export interface OutsiderLine {
+  readonly type: 'outsider';
+  readonly time: number;
+  readonly name: string;
+  readonly event: 'start' | 'up' | 'crash' | 'stop';
+  /** On `up`: where clients reach it. */
+  readonly address?: string | undefined;
+  readonly reason?: string | undefined;
 }
 
 export interface PhaseLine {
@@ -361,6 +379,7 @@ export type HistoryLine =
   | MemberLine
   | ProcessLine
   | ForeignLine
+  | OutsiderLine
   | PhaseLine
   | TrafficLine
   | EffectsLine

@@ -26,9 +26,10 @@ export class EventRouter implements ClusterEvents {
   }
 
   up(member: string, life: number, boot: number, time: number): void {
-    const { foreign, members, quiescence, cluster } = this.#run;
-    if (foreign.has(member)) {
-      foreign.up(member, time);
+    const { outsiders, foreign, members, quiescence, cluster } = this.#run;
+    if (outsiders.has(member)) {
+      outsiders.up(member, time);
+      if (foreign.has(member)) foreign.up(member, time);
       return;
     }
     members.up(member, life, boot, time);
@@ -48,9 +49,9 @@ export class EventRouter implements ClusterEvents {
   }
 
   down(member: string, life: number, time: number, expected: boolean, reason: string): void {
-    const { foreign, members } = this.#run;
-    if (foreign.has(member)) {
-      foreign.down(member, time, reason);
+    const { outsiders, members } = this.#run;
+    if (outsiders.has(member)) {
+      outsiders.down(member, time, reason);
       return;
     }
     if (!members.down(member, life, time, expected, reason)) return;
@@ -64,10 +65,11 @@ export class EventRouter implements ClusterEvents {
   }
 
   probed(member: string, isReady: boolean, time: number): void {
-    this.#readiness.probed(member, isReady, time);
+    if (!this.#run.outsiders.has(member)) this.#readiness.probed(member, isReady, time);
   }
 
   process(member: string, report: ProcessReport): void {
+    if (this.#run.outsiders.has(member)) return;
     // Members fail requests while the cluster shuts down.
     if (this.#run.phase !== 'done' || report.type === 'state') this.#run.members.processes?.report(member, report);
   }
@@ -91,6 +93,13 @@ export class EventRouter implements ClusterEvents {
   observe(member: string, life: number, channel: string, observation: Observation, time: number): void {
     const run = this.#run;
     if (run.foreign.observe(member, observation, time)) return;
+    if (run.outsiders.has(member)) {
+      const original = run.outsiders.originalOf(member);
+      // What a copy publishes is a broadcast of its member, which the others may deliver.
+      if (original !== undefined && observation.kind === 'broadcast')
+        this.observe(original, life, channel, observation, time);
+      return;
+    }
     // Plans that predate this observation keep their histories.
     if (observation.kind === 'forget' && run.plan.tracksRetention !== true) return;
     const line = observedLine(time, member, life, channel, observation);
@@ -116,11 +125,11 @@ export class EventRouter implements ClusterEvents {
 
   traffic(line: TrafficLine): void {
     if (this.#run.foreign.has(line.member)) this.#run.foreign.traffic(line);
-    else this.#recordWithStalls(line);
+    else if (!this.#run.outsiders.has(line.member)) this.#recordWithStalls(line);
   }
 
   usage(line: UsageLine): void {
-    if (!this.#run.foreign.has(line.member)) this.#run.record(line);
+    if (!this.#run.outsiders.has(line.member)) this.#run.record(line);
   }
 
   paused(member: string, time: number): void {
@@ -128,7 +137,7 @@ export class EventRouter implements ClusterEvents {
   }
 
   lateness(line: LatenessLine): void {
-    if (line.member === undefined || !this.#run.foreign.has(line.member)) this.#recordWithStalls(line);
+    if (line.member === undefined || !this.#run.outsiders.has(line.member)) this.#recordWithStalls(line);
   }
 
   #recordWithStalls(line: TrafficLine | LatenessLine): void {

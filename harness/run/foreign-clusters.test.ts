@@ -5,6 +5,7 @@ import type { Cluster } from '../model/cluster.ts';
 import type { HistoryLine, TrafficLine } from '../model/history.ts';
 import { fakeClock, MS, marks } from './fakes.testkit.ts';
 import { ForeignClusters } from './foreign-clusters.ts';
+import { Outsiders } from './outsiders.ts';
 
 const NAME = 'foreign-1';
 
@@ -14,7 +15,9 @@ function scenario() {
   const fault: PlannedFault = { ...window, type: 'remove', graceMs: 0, foreignMember: true };
   const [lines, calls]: [HistoryLine[], string[]] = [[], []];
   const clock = fakeClock();
-  const foreign = new ForeignClusters({ faults: [fault] }, (line) => void lines.push(line));
+  const record = (line: HistoryLine) => void lines.push(line);
+  const outsiders = new Outsiders({ faults: [fault] }, record);
+  const foreign = new ForeignClusters({ faults: [fault] }, record, outsiders);
   const cluster: Partial<Cluster> = {
     ...clock,
     start: (name, _life, _boot, _restore, options) => void calls.push(`start ${name} ${options?.address}`),
@@ -22,20 +25,22 @@ function scenario() {
     poll: (name) => void calls.push(`poll ${name} ${clock.now() / MS}`),
     addressOf: () => 'a',
   };
+  outsiders.begin(cluster as Cluster);
   foreign.begin(cluster as Cluster);
   foreign.start('a');
+  outsiders.up(NAME, 10);
   foreign.up(NAME, 10);
-  return { foreign, lines, calls, clock };
+  return { foreign, outsiders, lines, calls, clock };
 }
 
 it('starts the planned foreign members in order, polls them while they run, and kills them at the end', () => {
-  const { foreign, lines, calls, clock } = scenario();
+  const { foreign, outsiders, lines, calls, clock } = scenario();
   for (const address of ['b', 'c']) foreign.start(address);
   clock.runUntil(2500);
-  foreign.down(NAME, 20, 'exit 1');
+  outsiders.down(NAME, 20, 'exit 1');
   clock.runUntil(5000);
-  foreign.stopAll();
-  foreign.down('foreign-2', 30, 'killed');
+  outsiders.stopAll();
+  outsiders.down('foreign-2', 30, 'killed');
   expect(calls).toEqual([
     'start foreign-1 a',
     'start foreign-2 b',

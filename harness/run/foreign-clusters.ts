@@ -1,12 +1,10 @@
-/**
- * Runs the foreign members, and turns everything by or about them into `foreign` lines. The rest of the run and its
- * analysis therefore never see them.
- */
+/** Starts foreign members at freed addresses, and records what reaches them and who lists whom as `foreign` lines. */
 import type { Observation } from '../../impl/protocol.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { ForeignLine, HistorySink, TrafficLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
 import { foreignNamesOf } from '../model/plans/foreign-members.ts';
+import type { Outsiders } from './outsiders.ts';
 
 const POLL_EVERY_NS = 1e9;
 /** The options of a TCP SYN count as this many bytes of payload. */
@@ -14,7 +12,6 @@ const SYN_BYTES = 8;
 
 interface ForeignMember {
   address: string | undefined;
-  isRunning: boolean;
   upAt?: number;
   /** Messages from our members that have reached it, and how many of them the history has. */
   received: number;
@@ -24,14 +21,15 @@ interface ForeignMember {
 export class ForeignClusters {
   readonly #members = new Map<string, ForeignMember>();
   readonly #record: HistorySink;
+  readonly #outsiders: Outsiders;
   /** The pairs of observer and subject that have been recorded. */
   readonly #listings = new Set<string>();
   #cluster: Cluster | undefined;
 
-  constructor(plan: Pick<Plan, 'faults'>, record: HistorySink) {
+  constructor(plan: Pick<Plan, 'faults'>, record: HistorySink, outsiders: Outsiders) {
+    this.#outsiders = outsiders;
     this.#record = record;
-    for (const name of foreignNamesOf(plan))
-      this.#members.set(name, { address: undefined, isRunning: false, received: 0, recorded: 0 });
+    for (const name of foreignNamesOf(plan)) this.#members.set(name, { address: undefined, received: 0, recorded: 0 });
   }
 
   begin(cluster: Cluster): void {
@@ -47,26 +45,12 @@ export class ForeignClusters {
     const [name, member] = [...this.#members].find(([, unused]) => unused.address === undefined) ?? [];
     if (name === undefined || member === undefined) return;
     member.address = address;
-    member.isRunning = true;
-    this.#cluster?.start(name, 1, 1, false, { seeds: [], version: 'old', address });
-  }
-
-  stopAll(): void {
-    const cluster = this.#cluster;
-    this.#cluster = undefined;
-    for (const [name, { isRunning }] of this.#members) if (isRunning) cluster?.kill(name);
+    this.#outsiders.start(name, { address });
   }
 
   up(name: string, time: number): void {
     (this.#members.get(name) as ForeignMember).upAt = time;
-    const address = this.#cluster?.addressOf?.(name);
-    this.#write({ time, member: name, event: 'up', address });
     this.#pollLater(name);
-  }
-
-  down(name: string, time: number, reason: string): void {
-    (this.#members.get(name) as ForeignMember).isRunning = false;
-    if (this.#cluster !== undefined) this.#write({ time, member: name, event: 'crash', reason });
   }
 
   traffic({ member: name, since, received, dropped }: TrafficLine): void {
@@ -101,7 +85,7 @@ export class ForeignClusters {
 
   #pollLater(name: string): void {
     this.#cluster?.at(this.#cluster.now() + POLL_EVERY_NS, () => {
-      if (this.#members.get(name)?.isRunning !== true) return;
+      if (!this.#outsiders.isUp(name)) return;
       this.#cluster?.poll(name, 0, false);
       this.#pollLater(name);
     });

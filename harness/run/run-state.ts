@@ -8,6 +8,7 @@ import type { Plan } from '../model/plan.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import { ForeignClusters } from './foreign-clusters.ts';
 import { MemberLives } from './member-lifecycle.ts';
+import { Outsiders } from './outsiders.ts';
 import type { WaitReason } from './phases/wait-conditions.ts';
 import type { QuiescenceDetector } from './quiescence.ts';
 
@@ -30,13 +31,15 @@ export class RunState {
   /** Those reported so far, whoever caused them. The history's facts learn of them too late for a deadline. */
   readonly stalls = new Stalls();
   readonly members: MemberLives;
+  readonly outsiders: Outsiders;
   readonly foreign: ForeignClusters;
 
   constructor(plan: Plan, record: HistorySink, quiescence: QuiescenceDetector) {
     this.plan = plan;
     this.record = record;
     this.quiescence = quiescence;
-    this.foreign = new ForeignClusters(plan, record);
+    this.outsiders = new Outsiders(plan, record);
+    this.foreign = new ForeignClusters(plan, record, this.outsiders);
     this.members = new MemberLives(plan, record, this.activeFaults, (address) => this.foreign.start(address));
   }
 

@@ -4,8 +4,8 @@
  */
 import type { StartOptions } from '../../model/cluster.ts';
 import { InvariantError, UnavailableError } from '../../model/errors.ts';
-import { foreignNamesOf } from '../../model/plans/foreign-members.ts';
 import { directoryOf, needsKeys, privateKeyOf } from '../../model/plans/keys.ts';
+import { outsiderNamesOf } from '../../model/plans/outsiders.ts';
 import { neighboursOf } from '../../model/plans/overlay.ts';
 import { type Discovery, seedsOf } from '../../model/plans/seeds.ts';
 import { channelAt, firstVersionOf } from '../../model/plans/upgrade.ts';
@@ -28,7 +28,7 @@ export class MemberSupervisor {
     this.#run = run;
     this.#changes = changes;
     const { plan } = run.setup;
-    for (const name of [...plan.members.map((member) => member.name), ...foreignNamesOf(plan)]) {
+    for (const name of [...plan.members.map((member) => member.name), ...outsiderNamesOf(plan)]) {
       this.#slots.set(name, { name, address: undefined, boot: undefined, pendingStart: undefined });
     }
   }

@@ -21,6 +21,7 @@ export const CAPABILITIES = {
   'system-calls': 'failing system calls',
   preemption: 'preemption of goroutines',
   byzantine: 'Byzantine members',
+  copies: 'twins, clones and stale restarts',
   seeds: 'wrong seeds',
   'seed-lookups': 'slow or failing lookups of seeds',
   'new-address': 'new addresses',

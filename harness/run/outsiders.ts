@@ -1,0 +1,100 @@
+/**
+ * Starts and stops the processes outside the roster (model/plans/outsiders.ts), and records that. Their events never
+ * become lines of members, so the rest of the run and its analysis do not see them.
+ */
+import type { Cluster, StartOptions } from '../model/cluster.ts';
+import { invariant } from '../model/errors.ts';
+import type { HistorySink, OutsiderLine } from '../model/history.ts';
+import { type Outsider, outsidersOf, type PlanOfOutsiders } from '../model/plans/outsiders.ts';
+import type { LifecycleState } from './members/member.ts';
+
+interface Process extends Outsider {
+  state: LifecycleState;
+  boot: number;
+  /** A start that waits for the previous process to exit. */
+  next?: (() => void) | undefined;
+}
+
+export class Outsiders {
+  readonly #processes: ReadonlyMap<string, Process>;
+  readonly #record: HistorySink;
+  /** Undefined before the run, and once it is being stopped. */
+  #cluster: Cluster | undefined;
+
+  constructor(plan: PlanOfOutsiders, record: HistorySink) {
+    this.#processes = new Map(outsidersOf(plan).map((one) => [one.name, { ...one, state: 'down', boot: 0 }]));
+    this.#record = record;
+  }
+
+  begin(cluster: Cluster): void {
+    this.#cluster = cluster;
+  }
+
+  has(name: string): boolean {
+    return this.#processes.has(name);
+  }
+
+  isUp(name: string): boolean {
+    return this.#get(name).state === 'up';
+  }
+
+  originalOf(name: string): string | undefined {
+    return this.#processes.get(name)?.original;
+  }
+
+  start(name: string, options: Partial<StartOptions> = {}, life = 1): void {
+    const process = this.#get(name);
+    if (process.state === 'stopping') process.next = () => this.start(name, options, life);
+    if (process.state !== 'down' || this.#cluster === undefined) return;
+    process.state = 'starting';
+    this.#write(process, this.#cluster.now(), 'start');
+    this.#cluster.start(name, life, ++process.boot, false, { seeds: [], version: 'old', ...options });
+  }
+
+  stop(name: string): void {
+    const process = this.#get(name);
+    process.next = undefined;
+    if (process.state === 'down' || process.state === 'stopping') return;
+    process.state = 'stopping';
+    this.#cluster?.kill(name);
+  }
+
+  stopAll(): void {
+    for (const name of this.#processes.keys()) this.stop(name);
+    this.#cluster = undefined;
+  }
+
+  up(name: string, time: number): void {
+    const process = this.#get(name);
+    if (process.state === 'starting') process.state = 'up';
+    this.#write(process, time, 'up', { address: this.#cluster?.addressOf?.(name) });
+  }
+
+  down(name: string, time: number, reason: string): void {
+    const process = this.#get(name);
+    const { state, next } = process;
+    process.state = 'down';
+    process.next = undefined;
+    if (state === 'stopping') this.#write(process, time, 'stop');
+    else this.#write(process, time, 'crash', { reason });
+    next?.();
+  }
+
+  #get(name: string): Process {
+    const process = this.#processes.get(name);
+    invariant(process !== undefined, `unknown process ${name}`);
+    return process;
+  }
+
+  /** A foreign member has lines of its own, which histories of every version can hold. */
+  #write(
+    { name, kind }: Outsider,
+    time: number,
+    event: OutsiderLine['event'],
+    details: Pick<OutsiderLine, 'address' | 'reason'> = {},
+  ): void {
+    if (kind !== 'foreign') this.#record({ type: 'outsider', time, name, event, ...details });
+    else if (event === 'up' || event === 'crash')
+      this.#record({ type: 'foreign', time, member: name, event, ...details });
+  }
+}
