@@ -1,12 +1,13 @@
 /**
  * Makes members Byzantine: their outgoing messages deviate from the protocol. Each protocol exports the behaviours that
  * it supports. Every Byzantine member gets a random one for each protocol that it attacks, planned like any other
- * fault.
+ * fault. The members of a real system are copied instead (copies.ts).
  */
 import { UserError } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultDefinition, FaultWithoutId, NemesisContext } from '../harness/model/nemesis.ts';
 import { singleArgument } from './arguments.ts';
+import { COPY_BEHAVIOURS, planCopies } from './copies.ts';
 import { chooseVictims, describeTargets, parseTargets, TARGETS_HELP, type TargetSpec } from './targets.ts';
 
 export interface ByzantineFault extends MemberFault {
@@ -38,15 +39,17 @@ const ALWAYS_FRACTION = 0.5;
 
 export const byzantine: FaultDefinition<ByzantineFault, ByzantineArgument> = {
   type: 'byzantine',
-  summary: 'Byzantine members: 2:withhold,replay',
+  summary: 'Byzantine members: 2:withhold, 1:twin',
   flag: '--byzantine <targets[:kinds]>',
   doc:
     `makes members Byzantine for the whole run, or repeatedly with --fault-every. Targets: ${TARGETS_HELP}. ` +
     'Behaviours follow a colon: 2:withhold,replay. Each member gets one of them at random per protocol ' +
-    '(hearsay list PROTOCOL shows them). Without any, defences such as signatures are switched on, and members use attacks that the claims cover',
+    '(hearsay list PROTOCOL shows them). Without any, defences such as signatures are switched on, and members use attacks that the claims cover. ' +
+    'A real system has three, which start after 20% of the load: twin (default), a copy of the member at the same address, ' +
+    'which some peers reach instead; clone, a copy at a new address; stale, a restart from an earlier copy of its directory',
   colour: '#e84393',
   family: 'behaviour',
-  heal: 'members that are Byzantine at the end remain so; a member that was ever Byzantine is not checked',
+  heal: 'twins and clones are killed, and other members that are Byzantine at the end remain so; a member that was ever Byzantine is not checked',
   counts: 'messages',
   fields: ({ name, channel, targets }) => ({ targets, channel, behaviour: name }),
   problem({ channel, behaviour }, byzantineBehaviours) {
@@ -85,18 +88,21 @@ export const byzantine: FaultDefinition<ByzantineFault, ByzantineArgument> = {
       const hint = `write one of ${supported.join(', ')}`;
       throw new UserError('no protocol of this run has this Byzantine behaviour', unknown, hint);
     }
-    const n = context.members.length;
-    // Use the same members and behaviours in every window: a change would count as an additional Byzantine member.
-    const byzantineMembers = chooseVictims(argument.targets, context.members, context.random, '--byzantine');
-    if (byzantineMembers.length >= n) {
-      const what = `--byzantine makes ${byzantineMembers.length} of ${n} members Byzantine, so no correct member is left`;
-      throw new UserError(what, describeTargets(argument.targets), 'write fewer, such as --byzantine 1');
-    }
+    const byzantineMembers = chooseMembers(argument, context);
     const attacks = argument.behaviours === 'default' ? context.defaultAttacks?.(byzantineMembers.length) : undefined;
     return channelsOf(context).flatMap((channel) => {
       const behaviours = attacks === undefined || attacks.size === 0 ? named : (attacks.get(channel) ?? []);
       return planChannel(channel, byzantineMembers, { ...argument, behaviours }, context);
     });
+  },
+  forSystem: {
+    needs: ['copies'],
+    // The members have state by then, and a partition starts at the same time.
+    defaultWindow: [0.2, 1],
+    plan(argument, context) {
+      const behaviours = typeof argument.behaviours === 'string' ? COPY_BEHAVIOURS.slice(0, 1) : argument.behaviours;
+      return planCopies(chooseMembers(argument, context), behaviours, context);
+    },
   },
   sample(random, members) {
     // Fewer than a third of the members, the most that any protocol tolerates.
@@ -108,6 +114,17 @@ export const byzantine: FaultDefinition<ByzantineFault, ByzantineArgument> = {
     return { targets, behaviours: 'any', within, always: random.next() < ALWAYS_FRACTION };
   },
 };
+
+function chooseMembers(argument: ByzantineArgument, context: NemesisContext): string[] {
+  const n = context.members.length;
+  // Use the same members and behaviours in every window: a change would count as an additional Byzantine member.
+  const byzantineMembers = chooseVictims(argument.targets, context.members, context.random, '--byzantine');
+  if (byzantineMembers.length >= n) {
+    const what = `--byzantine makes ${byzantineMembers.length} of ${n} members Byzantine, so no correct member is left`;
+    throw new UserError(what, describeTargets(argument.targets), 'write fewer, such as --byzantine 1');
+  }
+  return byzantineMembers;
+}
 
 /** Returns whether a requested fault is `--byzantine` without behaviours, which switches the protocols' defences on. */
 export function testsDefences(fault: {

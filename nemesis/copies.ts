@@ -78,8 +78,7 @@ export const COPY_KINDS = [runningCopy('twin', '#c2185b'), runningCopy('clone', 
 export function planCopies(
   targets: readonly string[],
   behaviours: readonly string[],
-  channel: string,
-  { members, random, windows }: NemesisContext,
+  { members, random, windows, system: channel = '' }: NemesisContext,
 ): FaultWithoutId<CopyFault>[] {
   const unknown = behaviours.find((type) => !isCopyFault({ type }));
   if (unknown !== undefined)

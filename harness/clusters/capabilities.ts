@@ -24,7 +24,15 @@ const PROCESSES = [...MANAGED, ...IN_PROCESS, 'cpu', 'new-build'] as const;
 const SIMULATED = [...PROCESSES, 'host-failure', ...ADDRESSES] as const;
 /** What the kernel can deny to any process. */
 const RESOURCES = ['cpu', 'blocked-io', 'disk'] as const;
-const SYSTEM_IN_DOCKER = [...MANAGED, ...RESOURCES, 'host-failure', 'wall-clock', 'new-build', 'new-address'] as const;
+const SYSTEM_IN_DOCKER = [
+  ...MANAGED,
+  ...RESOURCES,
+  'host-failure',
+  'wall-clock',
+  'new-build',
+  'new-address',
+  'copies',
+] as const;
 const SYSTEM = [...MANAGED, 'host-failure', 'wall-clock', 'new-build', ...ADDRESSES, ...SEEDS] as const;
 /** What the simulator adds for Go services. */
 const GO_MACHINE = ['preemption', 'system-calls'] as const;
@@ -36,7 +44,7 @@ const BACKENDS = {
     image: SYSTEM_IN_DOCKER,
     attached: BASIC,
   },
-  netns: { protocols: [...PROCESSES, 'host-failure'], system: [...SYSTEM, ...RESOURCES] },
+  netns: { protocols: [...PROCESSES, 'host-failure'], system: [...SYSTEM, ...RESOURCES, 'copies'] },
   local: {
     protocols: PROCESSES,
     program: ['packets', 'kill', 'pause', 'remove', 'blocked-io', 'byzantine', 'preload'],

@@ -175,6 +175,8 @@ export interface RolloutDefaults {
 
 export interface NemesisContext {
   readonly members: readonly string[];
+  /** The channel of the real system that members run, if any. */
+  readonly system?: string | undefined;
   /** End of load, ms. */
   readonly timeMs: number;
   /** Seeded with the name of the nemesis, so that other faults do not change its random choices. */
@@ -268,6 +270,8 @@ export interface RequestedNemesis<Fault extends FaultBase = FaultBase, Argument 
   readonly deployment?: Deployment<Argument>;
   /** It acts on members as they start, so it is planned after the others. */
   readonly followsStarts?: true;
+  /** What differs if the subject is a real system. */
+  readonly forSystem?: Pick<RequestedNemesis<FaultBase, Argument>, 'needs' | 'defaultWindow' | 'plan'>;
   plan(argument: Argument, context: NemesisContext): readonly FaultWithoutId<Fault>[];
 }
 

@@ -3,6 +3,7 @@
 import { addTo } from '../../impl/primitives/entries.ts';
 import type { AnyDeclaration, Random } from '../../impl/protocol.ts';
 import { faultId } from '../../nemesis/arguments.ts';
+import { isStale } from '../../nemesis/copies.ts';
 import { addedBy, endsProcesses, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import { linksAt, resolveTargets, type TargetSpec } from '../../nemesis/targets.ts';
 import { hasAddresses, rolesOf, usesSeeds } from '../model/claims/declarations.ts';
@@ -13,11 +14,12 @@ import type { FaultWithoutId, NemesisContext } from '../model/nemesis.ts';
 import type { PlannedChannel, PlannedMember } from '../model/plan.ts';
 import { checkFaultCount, checkFaultNameCount, faultNameCount } from '../model/plans/plan-size.ts';
 import { type Obstacle, refuseIfAny } from '../model/support/refusal.ts';
-import { subjectSupport } from '../model/support/subject-support.ts';
+import { nemesisFor, subjectSupport, systemAmong } from '../model/support/subject-support.ts';
 import { split } from '../util/rng.ts';
 import { type AttackTarget, defaultAttacks } from './default-attacks.ts';
 import { faultWindows, type PlannedWindow } from './fault-windows.ts';
 import type { PlanRequest, RequestedFault } from './plan-request.ts';
+import { separateCopies } from './separate-copies.ts';
 
 /** Roles that take their peers from the membership protocol, if there is one. */
 export const MEMBERSHIP_CONSUMERS = ['dissemination', 'map', 'aggregation'];
@@ -49,7 +51,8 @@ export function planFaults(
   channels: readonly PlannedChannel[],
   members: readonly PlannedMember[],
 ): PlannedFault[] {
-  refuseIfAny(unplannable(request.faults, protocols));
+  const requested = request.faults.map((fault) => ({ ...fault, nemesis: nemesisFor(fault.nemesis, protocols) }));
+  refuseIfAny(unplannable(requested, protocols));
   const behaviours = new Map<string, string[]>();
   for (const protocol of protocols) {
     for (const behaviour of Object.keys(protocol.byzantineBehaviours ?? {}))
@@ -79,6 +82,7 @@ export function planFaults(
         nemesis.family === 'partition' || nemesis.family === 'link' || nemesis.followsStarts === true
           ? [...everyone]
           : initial,
+      system: systemAmong(protocols)?.name,
       takenNames: everyone,
       starts,
       ignoreSeeds: !protocols.some(usesSeeds),
@@ -106,7 +110,7 @@ export function planFaults(
   };
   const windowsOf = ({ nemesis }: RequestedFault) =>
     faultWindows(nemesis, request.timeMs, request.faultEveryMs, request.faultForMs);
-  const deployments = request.faults
+  const deployments = requested
     .filter(({ nemesis }) => nemesis.deployment !== undefined)
     .flatMap((fault) => {
       const windows = windowsOf(fault);
@@ -115,7 +119,7 @@ export function planFaults(
       everyone.push(...addedBy(planned).keys());
       return planned;
     });
-  const scheduled = request.faults
+  const scheduled = requested
     .filter(({ nemesis }) => nemesis.deployment === undefined && nemesis.followsStarts !== true)
     .map((fault) => {
       const windows = windowsOf(fault);
@@ -131,14 +135,14 @@ export function planFaults(
   }));
   const drafted = request.targetsRunningMembers ? [...drafts.flatMap(({ draft }) => draft), ...deployments] : [];
   const others = drafts.flatMap(({ fault, windows, draft }) => {
-    const down = downAtStart(draft.some(endsProcesses) ? [] : drafted, windows);
+    const down = downAtStart(draft.some((one) => endsProcesses(one) && !isStale(one)) ? [] : drafted, windows);
     return down.size === 0 ? draft : planIn(fault, windows, undefined, down);
   });
   const starts = [...others, ...deployments].filter(startsMembers);
-  const following = request.faults
+  const following = requested
     .filter(({ nemesis }) => nemesis.followsStarts === true)
     .flatMap((fault) => planIn(fault, windowsOf(fault), starts));
-  return [...others, ...deployments, ...following];
+  return separateCopies([...others, ...deployments, ...following], everyone, split(request.seed, 'copies'));
 }
 
 /** Returns an obstacle for each requested fault that needs what these protocols lack. */

@@ -3,7 +3,14 @@
 import { addTo } from '../../impl/primitives/entries.ts';
 import type { Outcome } from '../../impl/protocol.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { type HistorySink, MEMBER_DOWN, NOTHING_TO_REQUEST, TIMEOUT_ERROR } from '../model/history.ts';
+import {
+  type CompletionLine,
+  type HistorySink,
+  type InvokeLine,
+  MEMBER_DOWN,
+  NOTHING_TO_REQUEST,
+  TIMEOUT_ERROR,
+} from '../model/history.ts';
 import type { Plan, PlannedOperation } from '../model/plan.ts';
 import { isApiOperation } from '../model/systems/api.ts';
 import { quoteOutput } from '../util/mask.ts';
@@ -22,6 +29,8 @@ const RETRY_MS = 10;
 interface Request {
   readonly operation: PlannedOperation;
   readonly onRejected?: (() => void) | undefined;
+  /** The member's twin or clone, if the request goes there. */
+  readonly copy?: string | undefined;
 }
 
 interface PendingOperation extends Request {
@@ -35,6 +44,7 @@ export class ClientPool {
   readonly #cluster: Cluster;
   readonly #record: HistorySink;
   readonly #isUp: (member: string) => boolean;
+  readonly #route: (member: string) => string | undefined;
   readonly #operations: readonly PlannedOperation[];
   #next = 0;
   #stopped = false;
@@ -50,7 +60,15 @@ export class ClientPool {
   #hasTimer = false;
   #nextId: number | undefined;
 
-  constructor(plan: Plan, cluster: Cluster, record: HistorySink, isUp: (member: string) => boolean) {
+  /** `route` returns the copy that gets a member's next request, if any does. */
+  constructor(
+    plan: Plan,
+    cluster: Cluster,
+    record: HistorySink,
+    isUp: (member: string) => boolean,
+    route: (member: string) => string | undefined = () => undefined,
+  ) {
+    this.#route = route;
     this.#plan = plan;
     this.#cluster = cluster;
     this.#record = record;
@@ -99,7 +117,9 @@ export class ClientPool {
   #sendAhead(operations: readonly PlannedOperation[]): void {
     const byMember = new Map<string, Request[]>();
     for (const operation of operations) {
-      if (this.#isUp(operation.member)) addTo(byMember, operation.member, { operation });
+      const copy = this.#route(operation.member);
+      if (copy !== undefined || this.#isUp(operation.member))
+        addTo(byMember, copy ?? operation.member, { operation, copy });
       else this.#invokeWhenDue({ operation });
     }
     for (const [member, requests] of byMember) this.#handOver(member, requests);
@@ -159,17 +179,21 @@ export class ClientPool {
     const request = this.#scheduled.get(op);
     if (request === undefined) return;
     this.#scheduled.delete(op);
-    this.#invokeWhenDue(request, this.#cluster.now() + RETRY_MS * NS_PER_MS);
+    this.#invokeWhenDue({ ...request, copy: undefined }, this.#cluster.now() + RETRY_MS * NS_PER_MS);
   }
 
-  #open({ operation, onRejected }: Request, time: number): void {
+  #open({ operation, onRejected, copy }: Request, time: number): void {
     const { id: op, member, workload, channel, f, value } = operation;
     const process = this.#idle.get(member)?.pop() ?? this.#processes++;
     const planned = operation.atMs * NS_PER_MS;
-    this.#record({ type: 'invoke', time, process, op, member, workload, channel, f, value, planned });
+    this.#write({ type: 'invoke', time, process, op, member, workload, channel, f, value, planned }, copy);
     // If the news that it was sent came late, so does the response.
     const deadline = this.#cluster.now() + this.#plan.operationTimeoutMs * NS_PER_MS;
-    this.#pending.set(op, { operation, process, sentAt: time, deadline, onRejected });
+    this.#pending.set(op, { operation, process, sentAt: time, deadline, onRejected, copy });
+  }
+
+  #write(line: InvokeLine | CompletionLine, copy: string | undefined): void {
+    this.#record(copy === undefined ? line : { ...line, copy });
   }
 
   /** Keeps a single timer, for the oldest pending operation, which is the next to time out. */
@@ -193,9 +217,9 @@ export class ClientPool {
     this.#complete(op, outcome, time);
   }
 
-  /** Completes the member's operations as `info`: after a crash they may or may not have taken effect. */
+  /** Completes the operations of a member or a copy as `info`: after a crash they may or may not have taken effect. */
   memberDown(member: string, time: number): void {
-    this.#giveUp('member went down', time, (operation) => operation.member === member);
+    this.#giveUp('member went down', time, ({ operation, copy }) => (copy ?? operation.member) === member);
   }
 
   stopInvoking(): void {
@@ -205,38 +229,43 @@ export class ClientPool {
   /** Completes all operations as `info` at the end of the run, also those that turn out to be sent after it. */
   abandon(time: number): void {
     this.#stopped = true;
-    this.#giveUp(RUN_ENDED, time, ({ id, atMs }) => !this.#scheduled.has(id) || atMs * NS_PER_MS <= time);
+    this.#giveUp(
+      RUN_ENDED,
+      time,
+      ({ operation: { id, atMs } }) => !this.#scheduled.has(id) || atMs * NS_PER_MS <= time,
+    );
     this.#hasEnded = true;
   }
 
-  #giveUp(error: string, time: number, isConcerned: (operation: PlannedOperation) => boolean): void {
+  #giveUp(error: string, time: number, isConcerned: (request: Request) => boolean): void {
     // Without a confirmation, nothing shows that an operation was not sent.
-    for (const [op, { operation }] of this.#scheduled)
-      if (isConcerned(operation)) this.sent(op, Math.min(operation.atMs * NS_PER_MS, this.#cluster.now()));
+    for (const [op, request] of this.#scheduled)
+      if (isConcerned(request)) this.sent(op, Math.min(request.operation.atMs * NS_PER_MS, this.#cluster.now()));
     // Crashes are often reported late, so the operation may have been sent after the crash time.
-    for (const [op, { operation, sentAt }] of this.#pending)
-      if (isConcerned(operation)) this.#complete(op, { type: 'info', error }, Math.max(time, sentAt));
+    for (const [op, pending] of this.#pending)
+      if (isConcerned(pending)) this.#complete(op, { type: 'info', error }, Math.max(time, pending.sentAt));
   }
 
   #complete(op: number, outcome: Outcome, time: number): void {
     const pending = this.#pending.get(op);
     if (pending === undefined) return;
     this.#pending.delete(op);
-    const { operation, process, onRejected } = pending;
+    const { operation, process, onRejected, copy } = pending;
     if (onRejected === undefined) this.#done++;
     else if (outcome.type === 'fail') this.#cluster.at(this.#cluster.now(), onRejected);
     const { member, f } = operation;
     if (outcome.type === 'ok') {
       const { type, value } = outcome;
-      this.#record(
+      this.#write(
         value === undefined ? { type, time, process, op, member, f } : { type, time, process, op, member, f, value },
+        copy,
       );
     } else {
       const noOp = outcome.type === 'fail' && outcome.nothingToDo === true ? { value: { nothingToDo: true } } : {};
       const error = OWN_ERRORS.includes(outcome.error)
         ? outcome.error
         : outcome.error && quoteOutput(`${outcome.error}`);
-      this.#record({ type: outcome.type, time, process, op, member, f, ...noOp, error });
+      this.#write({ type: outcome.type, time, process, op, member, f, ...noOp, error }, copy);
     }
     // As in Jepsen, a process is retired after an `info`.
     if (outcome.type !== 'info') addTo(this.#idle, member, process);

@@ -51,6 +51,7 @@ export class EventRouter implements ClusterEvents {
   down(member: string, life: number, time: number, expected: boolean, reason: string): void {
     const { outsiders, members } = this.#run;
     if (outsiders.has(member)) {
+      this.#load.clients?.memberDown(member, time);
       outsiders.down(member, time, reason);
       return;
     }

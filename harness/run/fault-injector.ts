@@ -85,7 +85,7 @@ export class FaultInjector {
   }
 
   #apply(expiring: Faults, starting: Faults): void {
-    const { cluster, activeFaults, members } = this.#run;
+    const { cluster, activeFaults, members, copies } = this.#run;
     for (const fault of expiring) {
       const untilNs = this.#run.now() + drainMs(fault) * NS_PER_MS;
       for (const member of delayedBy(fault))
@@ -93,6 +93,7 @@ export class FaultInjector {
     }
     if ([...expiring, ...starting].some(isClusterFault))
       cluster?.setFaults([...activeFaults.values()].filter(isClusterFault));
+    copies.changeFaults(expiring, starting);
     this.#discovery.changeFaults(expiring, starting);
     this.publishDiscovery();
     // Apply starts before ends, so that a member does not run between two consecutive pauses.

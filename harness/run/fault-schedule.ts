@@ -3,6 +3,7 @@
  * resolved.
  */
 
+import { isCopyFault } from '../../nemesis/copies.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
 import { byzantineBehaviourOf, isGraceful, type PlannedFault } from '../../nemesis/registry.ts';
 import type { Stalls } from '../facts/timeline/stalls.ts';
@@ -182,9 +183,9 @@ export class FaultSchedule {
   }
 }
 
-/** Byzantine members stay Byzantine to the end; otherwise their honest messages would repair the damage. */
+/** A protocol's Byzantine members stay so to the end; otherwise their honest messages would repair the damage. */
 export const endsAtHeal = (plan: Plan, fault: PlannedFault): boolean =>
-  byzantineBehaviourOf(fault) === undefined && !outlastsHeal(plan, fault);
+  (byzantineBehaviourOf(fault) === undefined || isCopyFault(fault)) && !outlastsHeal(plan, fault);
 
 const latestHealNs = ({ closing: { healAtMs, extendMs = 0 } }: Plan): number => (healAtMs + extendMs) * NS_PER_MS;
 

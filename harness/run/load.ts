@@ -32,7 +32,7 @@ export class Load {
     this.#protocols = protocols;
   }
 
-  get clients(): Pick<ClientPool, 'sent' | 'unsent'> | undefined {
+  get clients(): Pick<ClientPool, 'sent' | 'unsent' | 'memberDown'> | undefined {
     return this.#clients;
   }
 
@@ -68,8 +68,14 @@ export class Load {
 
   /** Schedules the client operations, the API calls and the probes. */
   beginClients(cluster: Cluster): void {
-    const { plan, record, members } = this.#run;
-    this.#clients = new ClientPool(plan, cluster, record, (member) => members.isUp(member));
+    const { plan, record, members, copies } = this.#run;
+    this.#clients = new ClientPool(
+      plan,
+      cluster,
+      record,
+      (member) => members.isUp(member),
+      (member) => copies.route(member),
+    );
     this.#clients.begin();
     scheduleApiCalls(plan, cluster, (member) => this.#run.phase === 'load' && members.isUp(member));
     this.#prober = plan.probes && new Prober(plan, plan.probes, cluster, record, (member) => members.isRunning(member));

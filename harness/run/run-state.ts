@@ -7,6 +7,7 @@ import type { HistorySink } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import { ForeignClusters } from './foreign-clusters.ts';
+import { MemberCopies } from './member-copies.ts';
 import { MemberLives } from './member-lifecycle.ts';
 import { Outsiders } from './outsiders.ts';
 import type { WaitReason } from './phases/wait-conditions.ts';
@@ -32,6 +33,7 @@ export class RunState {
   readonly stalls = new Stalls();
   readonly members: MemberLives;
   readonly outsiders: Outsiders;
+  readonly copies: MemberCopies;
   readonly foreign: ForeignClusters;
 
   constructor(plan: Plan, record: HistorySink, quiescence: QuiescenceDetector) {
@@ -41,6 +43,7 @@ export class RunState {
     this.outsiders = new Outsiders(plan, record);
     this.foreign = new ForeignClusters(plan, record, this.outsiders);
     this.members = new MemberLives(plan, record, this.activeFaults, (address) => this.foreign.start(address));
+    this.copies = new MemberCopies(this.outsiders, this.members);
   }
 
   /** In ns since the start of the run. */

@@ -19,6 +19,8 @@ const POLL_TIMEOUT_MS = 2000;
 
 export interface DeliveryReporterOptions {
   readonly member: string;
+  /** The member in whose name a twin or clone publishes. Defaults to `member`. */
+  readonly origin?: string;
   readonly life: number;
   readonly client: AnyClient;
   readonly published: PublishedValues;
@@ -100,7 +102,7 @@ export class DeliveryReporter {
 
   /** Runs a client's broadcast. `send` hands a payload to the adapter. */
   async publish(operation: number, value: Data, send: (payload: string) => Promise<Outcome>): Promise<Outcome> {
-    const { member: origin, life, published } = this.#options;
+    const { member, origin = member, life, published } = this.#options;
     const { payload, sequence } = published.add(origin, life, value);
     const outcome = await send(payload);
     if (outcome.type !== 'ok') return outcome;

@@ -10,6 +10,12 @@ export class MemberLists {
   /** The same members as their clients got them. */
   readonly #forClients = new Map<string, Member>();
 
+  /** Like `launched`, for a twin or clone. The member keeps its address, and the copy's address gets its name too. */
+  copied(member: Member, absent: Member['others'] = []): Member {
+    registerAlias(member.address, member.name);
+    return { ...member, others: [...member.others, ...absent] };
+  }
+
   /**
    * Registers a boot, at which the `absent` members do not exist. Returns the member for `connect`, whose `others`
    * include those.

@@ -38,6 +38,8 @@ export interface DriverCommand {
   readonly member?: Member | undefined;
   /** With `member`: the members that were removed, or have not been added yet. */
   readonly absent?: Member['others'] | undefined;
+  /** With `member`: the process is the twin or clone of this name, which only serves clients. */
+  readonly copy?: string | undefined;
   readonly life?: number | undefined;
   readonly viewEveryMs?: number | undefined;
   readonly data?: DataPlan | undefined;
@@ -245,25 +247,35 @@ export class RunDriver {
     this.#options.send({ boot, adapterProblem: { what, hint } });
   }
 
-  #register(member: Member, command: DriverCommand): void {
-    const { boot, absent, life = 0, viewEveryMs, hasBroadcasts, isOrdered, messageBytes } = command;
-    const { send, existing, isCustomAdapter } = this.#options;
-    const { name, address, ifRefused } = member;
-    const { members, foreign } = this.lists;
-    this.#unready.add(boot);
-    this.hasMoved ||= (members.get(name) ?? member).address !== address;
+  /** Notes the start of a process that is no copy, and returns the member for `connect`. */
+  #enlist(member: Member, absent: DriverCommand['absent']): Member {
+    const { name, address } = member;
+    this.hasMoved ||= (this.lists.members.get(name) ?? member).address !== address;
     if (!this.#isRunning && member.isAdded !== true) this.#initialMembers.push(member);
     else if (!member.isBack && member.isForeign !== true) this.#pendingJoins.add(name);
-    const lastHolder = memberByAlias(address) ?? name;
-    if (lastHolder !== name) this.#options.onAddressReused?.(address);
-    const connected = this.#tryConnect(boot, this.lists.launched(member, absent));
+    return this.lists.launched(member, absent);
+  }
+
+  #register(member: Member, command: DriverCommand): void {
+    const { boot, absent, copy, life = 0, viewEveryMs, hasBroadcasts, isOrdered, messageBytes } = command;
+    const { send, existing, isCustomAdapter } = this.#options;
+    const { address, ifRefused } = member;
+    const name = copy ?? member.name;
+    const { foreign } = this.lists;
+    this.#unready.add(boot);
+    const lastHolder = memberByAlias(address) ?? member.name;
+    if (lastHolder !== member.name) this.#options.onAddressReused?.(address);
+    const connected = this.#tryConnect(
+      boot,
+      copy === undefined ? this.#enlist(member, absent) : this.lists.copied(member, absent),
+    );
     if (connected === undefined) return;
     const client = withSizedValues(connected, messageBytes);
     const isAttached = existing?.isAttached === true;
     const onAdapterProblem = (adapterProblem: AdapterProblem): void => send({ boot, adapterProblem });
     if (hasBroadcasts === true && member.isForeign !== true) {
       const shared = { published: this.#published, pollEveryMs: viewEveryMs, isOrdered, onAdapterProblem };
-      this.#deliveries.set(name, new DeliveryReporter({ member: name, life, client, ...shared }));
+      this.#deliveries.set(name, new DeliveryReporter({ member: name, origin: member.name, life, client, ...shared }));
     }
     const proxy = new MemberProxy({
       member: name,
@@ -287,6 +299,7 @@ export class RunDriver {
       probeKeys: this.#probeKeys,
       entries: new EntryReporter({ member, isAttached, subjects: this.#entrySubjects, foreign }),
       foreign,
+      isOutsider: copy !== undefined || member.isForeign,
       ...(member.isForeign === true && { alias: lastHolder }),
     });
     this.proxies.set(boot, proxy);

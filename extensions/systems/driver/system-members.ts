@@ -11,8 +11,8 @@ import { SEEDS } from '../../../harness/model/claims/conditions.ts';
 import type { Version } from '../../../harness/model/nemesis.ts';
 import type { Plan, PlannedChannel } from '../../../harness/model/plan.ts';
 import { addedMembers } from '../../../harness/model/plans/added-members.ts';
-import { foreignNamesOf } from '../../../harness/model/plans/foreign-members.ts';
 import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
+import { type Outsider, outsidersOf } from '../../../harness/model/plans/outsiders.ts';
 import { channelAt } from '../../../harness/model/plans/upgrade.ts';
 import { formatExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import type { Access, AnySystem, Member, MemberCommand } from '../../../harness/model/system.ts';
@@ -51,6 +51,7 @@ export class SystemMembers {
   readonly #access: Access | undefined;
   readonly #prepared: Prepared;
   readonly #startSteps: StartSteps;
+  readonly #outsiders: ReadonlyMap<string, Outsider>;
   readonly #added: readonly AddedMember[];
   /** The members that did not exist at the latest launch. */
   #absent: ReadonlySet<string>;
@@ -69,6 +70,7 @@ export class SystemMembers {
     this.#addresses = addresses;
     this.#access = access;
     this.#prepared = prepared;
+    this.#outsiders = new Map(outsidersOf(plan).map((one) => [one.name, one]));
     this.#added = addedMembers(plan);
     this.#absent = new Set(this.#added.map(({ name }) => name));
     this.#startSteps = new StartSteps(system);
@@ -77,6 +79,8 @@ export class SystemMembers {
 
   /** Call once for each process, before it starts. Throws a UserError if the adapter's `command` fails. */
   launch({ member: name, life, restore, version = 'old', options, activeFaults }: Launch): MemberStart {
+    const { kind, original } = this.#outsiders.get(name) ?? {};
+    if (original !== undefined) return this.#launchCopy(name, original, kind === 'twin', life);
     this.#absent = new Set(options?.absent ?? this.#absent);
     this.#versions.set(name, version);
     if (restore && options?.address === undefined && this.#channelOf(name)?.settings.newAddressAtReturn === true)
@@ -85,18 +89,34 @@ export class SystemMembers {
     const step = this.#startSteps.of(plain, activeFaults);
     const member = { ...plain, step };
     this.seeds.launched(name);
-    const registration: MemberStart['registration'] = () => ({
-      member: { ...this.memberOf(name, restore), step },
+    const registration = () => this.#registrationOf({ ...this.memberOf(name, restore), step }, life);
+    return { member, ...this.#commandOf(member), registration };
+  }
+
+  /** To the adapter, a copy is its original after a restart. Clients reach even a twin at an address of its own. */
+  #launchCopy(copy: string, original: string, sharesAddress: boolean, life: number): MemberStart {
+    const restarted = this.memberOf(original, true);
+    const moved = (): Member => ({ ...restarted, address: this.#addresses.addressOf(copy).host });
+    const member = sharesAddress ? restarted : moved();
+    return {
+      member,
+      ...this.#commandOf(member),
+      registration: () => ({ ...this.#registrationOf(moved(), life), copy }),
+    };
+  }
+
+  #registrationOf(member: Member, life: number): Omit<DriverCommand, 'boot'> {
+    return {
+      member,
       absent: [...this.#absent].map((other) => ({ name: other, address: this.#addresses.addressOf(other).host })),
       life,
       viewEveryMs: this.#plan.viewEveryMs,
       data: this.#plan.systemData && { ...this.#plan.systemData, healAtMs: this.#plan.closing.healAtMs },
       ...(this.#plan.workloads.some((load) => BROADCAST_WORKLOADS.includes(load.name)) && { hasBroadcasts: true }),
       ...(claimsTotalOrder(this.#system) && { isOrdered: true }),
-      messageBytes: this.#channelOf(name)?.messageBytes,
+      messageBytes: this.#channelOf(member.name)?.messageBytes,
       isColdStart: this.#plan.faults.some(hitsColdStart),
-    });
-    return { member, ...this.#commandOf(member), registration };
+    };
   }
 
   #commandOf(healthy: Member): Pick<MemberStart, 'command' | 'seedFault'> {
@@ -123,7 +143,7 @@ export class SystemMembers {
       return { name: member.name, address, ...remote };
     });
     const { settings, config, options } = this.#channelOf(name) ?? {};
-    if (foreignNamesOf(plan).includes(name)) {
+    if (this.#outsiders.get(name)?.kind === 'foreign') {
       const alone = { members: [{ name, address: this.#addresses.addressOf(name).host }] };
       return {
         ...toAdapterMember(alone, name, settings, access),

@@ -160,7 +160,7 @@ export class SystemLauncher implements Launcher {
     if (seedFault !== undefined) this.#countLookup(name, seedFault.id, seedFault.isAffected);
     this.#publishSeeds();
     const state = join(directory, 'state', name);
-    const systemLaunch = { member, command, directory: state, newBuild };
+    const systemLaunch = { member, command, directory: state, newBuild, restores: launch.options?.restores };
     const program = newBuild?.program ?? system.program;
     const started = backend.start({ ...launch, program, log, system: systemLaunch }, wrappedEvents);
     const cpuWait = new RunQueueMonitor(started.pid);

@@ -2,6 +2,7 @@ import { FLOOD_PER_SECOND, flood } from '../../../impl/primitives/byzantine.ts';
 import { definitionOf } from '../../../impl/properties/catalogue.ts';
 import { type AnyDeclaration, settingsOf } from '../../../impl/protocol.ts';
 import { SUITE } from '../../../impl/suite.ts';
+import { COPY_BEHAVIOURS } from '../../../nemesis/copies.ts';
 import { CLI_NEMESES } from '../../../nemesis/registry.ts';
 import { checkedProperties } from '../../../workloads/registry.ts';
 import { scenarios } from '../../../workloads/scenarios/registry.ts';
@@ -10,6 +11,7 @@ import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { METRICS } from '../../facts/metrics/catalogue.ts';
 import { unknownName } from '../../model/errors.ts';
 import { maskSettings } from '../../model/plans/masked-settings.ts';
+import { systemAmong } from '../../model/support/subject-support.ts';
 import { describeSetting } from '../../plan/check-settings.ts';
 import { defaultWindowOf } from '../../plan/fault-windows.ts';
 
@@ -28,7 +30,9 @@ function describeDeclaration(protocol: AnyDeclaration) {
     workloads: protocol.workloads,
     memberRoles: protocol.memberRoles,
     operatorSteps: Object.entries(protocol.operatorSteps ?? {}).map(([step, { summary }]) => ({ step, summary })),
-    byzantineBehaviours: Object.keys(protocol.byzantineBehaviours ?? {}),
+    byzantineBehaviours: systemAmong([protocol])
+      ? [...COPY_BEHAVIOURS]
+      : Object.keys(protocol.byzantineBehaviours ?? {}),
     floodPerSecondAndPeer: protocol.byzantineBehaviours?.flood === flood ? FLOOD_PER_SECOND : undefined,
     tolerates: (protocol.tolerates ?? []).map(({ behaviours, properties, statement, byzantineMembers }) => ({
       behaviours,

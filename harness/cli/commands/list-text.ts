@@ -85,9 +85,9 @@ export const windowText = ([from, until]: readonly [number, number]): string =>
 const DETAILS: Readonly<Record<Kind, (catalogue: Catalogue, terminal: Terminal) => string[]>> = {
   protocols: ({ protocols, suite }, terminal) => [
     `suite stands for ${suite.join(', ')}`,
-    ...protocols.flatMap((protocol) => subjectLines(protocol, toleranceOf(protocol), terminal)),
+    ...protocols.flatMap((protocol) => subjectLines(protocol, terminal)),
   ],
-  systems: ({ systems }, terminal) => systems.flatMap((system) => subjectLines(system, [], terminal)),
+  systems: ({ systems }, terminal) => systems.flatMap((system) => subjectLines(system, terminal)),
   workloads: ({ workloads }, terminal) =>
     workloads.flatMap(({ name, summary, operations }) =>
       entryLines(
@@ -132,7 +132,7 @@ function entryLines(name: string, summary: string, details: readonly string[], t
 const section = (title: string, items: readonly string[]): string[] =>
   items.length === 0 ? [] : [`  ${title}:`, ...items.map((item) => `    ${item}`)];
 
-function subjectLines(subject: ProtocolEntry, tolerance: readonly string[], terminal: Terminal): string[] {
+function subjectLines(subject: ProtocolEntry, terminal: Terminal): string[] {
   const { name, summary, role, source, workloads, memberRoles = {}, operatorSteps, claims, settings } = subject;
   const details = [
     `  role: ${role}`,
@@ -153,7 +153,7 @@ function subjectLines(subject: ProtocolEntry, tolerance: readonly string[], term
           `${property} (${source.startsWith(`${DEFAULT_CLAIM_SOURCE}:`) ? 'default' : strength}): ${statement}`,
       ),
     ),
-    ...tolerance,
+    ...toleranceOf(subject),
     ...section(
       'settings (with --profile production)',
       settings.map(
@@ -184,14 +184,15 @@ function describeTolerated(byzantineMembers: ProtocolEntry['tolerates'][number][
  * Describes how many Byzantine members are tolerated for each behaviour, and lists the behaviours that are not
  * tolerated.
  */
-function toleranceOf({ byzantineBehaviours, tolerates, floodPerSecondAndPeer }: ProtocolEntry): string[] {
+function toleranceOf({ byzantineBehaviours, tolerates, claims, floodPerSecondAndPeer }: ProtocolEntry): string[] {
   if (byzantineBehaviours.length === 0) return ['  Byzantine members: not simulated for this protocol'];
   const rate = `flood (${floodPerSecondAndPeer} messages/s to each peer)`;
   const listBehaviours = (names: readonly string[]) =>
     names.map((name) => (name === 'flood' && floodPerSecondAndPeer !== undefined ? rate : name)).join(', ');
+  const isClaimed = (name: string): boolean => claims.some(({ property }) => property === name);
   const lines = tolerates.flatMap(({ behaviours, properties, statement, byzantineMembers }) => [
     `${behaviours === 'all' ? `any behaviour (${listBehaviours(byzantineBehaviours)})` : listBehaviours(behaviours)}: ${describeTolerated(byzantineMembers)}`,
-    `  holds: ${properties.join(', ')}; ${statement}`,
+    `  holds: ${properties.filter(isClaimed).join(', ')}; ${statement}`,
   ]);
   const tolerated = tolerates.flatMap(({ behaviours }) => (behaviours === 'all' ? byzantineBehaviours : behaviours));
   const untolerated = byzantineBehaviours.filter((name) => !tolerated.includes(name));

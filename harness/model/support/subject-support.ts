@@ -1,6 +1,7 @@
 /** The capabilities that depend on what members run, whatever the backend. They follow from its declarations. */
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import { hasAddresses, isGoService, MAELSTROM_PROTOCOL } from '../claims/declarations.ts';
+import type { RequestedNemesis } from '../nemesis.ts';
 import type { AnySystem } from '../system.ts';
 import type { Capability, Support } from './capabilities.ts';
 
@@ -12,6 +13,13 @@ export function subjectSupport(declarations: readonly AnyDeclaration[]): Support
   };
 }
 
+export const systemAmong = (declarations: readonly AnyDeclaration[]): AnySystem | undefined =>
+  declarations.find((declaration): declaration is AnySystem => 'connect' in declaration);
+
+/** Returns a nemesis as it applies to this subject. */
+export const nemesisFor = (nemesis: RequestedNemesis, declarations: readonly AnyDeclaration[]): RequestedNemesis =>
+  systemAmong(declarations) === undefined ? nemesis : { ...nemesis, ...nemesis.forSystem };
+
 /** Returns how messages call a protocol, program or system. */
 export const subjectName = ({ name }: AnyDeclaration): string => (name === MAELSTROM_PROTOCOL ? 'a program' : name);
 
@@ -22,11 +30,13 @@ const hasOnlyNames = (declaration: AnyDeclaration): boolean =>
 function whyNot(need: Capability, declarations: readonly AnyDeclaration[]): string | undefined {
   const [first, second] = declarations;
   const name = first !== undefined && second === undefined ? subjectName(first) : 'this set of protocols';
-  const system = declarations.find((declaration): declaration is AnySystem => 'connect' in declaration);
+  const system = systemAmong(declarations);
   switch (need) {
     case 'byzantine':
       if (declarations.some(({ byzantineBehaviours = {} }) => Object.keys(byzantineBehaviours).length > 0)) break;
       return `${name} has no Byzantine behaviours`;
+    case 'copies':
+      return system === undefined ? 'only real systems have twins, clones and stale restarts' : undefined;
     case 'new-address':
       if (declarations.some(hasAddresses) && !declarations.some(hasOnlyNames)) break;
       return 'only real systems and libraries with hasAddresses can change addresses';

@@ -23,6 +23,8 @@ export class Member {
   readonly movedBy = new Map<string, string | undefined>();
   /** How the member restarts once the last fault in `downBy` has ended. */
   restartMode: RestartMode = 'without-state';
+  /** The ID of the `stale` fault from whose saved directory the next process starts. */
+  restores: string | undefined;
   everStarted = false;
   /** The version of the member's next process. */
   version: Version;

@@ -2,6 +2,8 @@
  * Counts, for each process fault, the processes that it targeted and those that actually exited, paused, moved or were
  * added. Faults appear in the history in the order in which they are first counted.
  */
+
+import { isStale } from '../../../nemesis/copies.ts';
 import { isMaintenance, losesState, type PlannedFault, processEndOf } from '../../../nemesis/registry.ts';
 import type { ProcessFault } from '../../model/nemesis.ts';
 import { Effects } from '../../model/recorded/effects.ts';
@@ -18,6 +20,8 @@ export class ProcessEffects extends Effects {
 
   /** Call when a fault starts, before it acts on the member. */
   targeted(member: Member, fault: PlannedFault, effect: ProcessFault): void {
+    // Its effect is the files that were rolled back, which the backend counts.
+    if (isStale(fault)) return;
     if (effect.action === 'add') this.of(fault.id).seen++;
     else if (effect.action === 'pause') {
       if (member.state !== 'down') this.of(fault.id).seen++;

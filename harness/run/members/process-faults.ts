@@ -3,6 +3,7 @@
  * the last one ends, in the most destructive restart mode among them.
  */
 
+import { isStale } from '../../../nemesis/copies.ts';
 import { failsFiles, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
 import { LEAVE_MS } from '../../model/cluster.ts';
 import { targetsOf } from '../../model/fault.ts';
@@ -31,6 +32,7 @@ export class ProcessFaults {
     for (const name of targetsOf(fault)) {
       const member = members.get(name);
       if (effect.action !== 'pause') member.version = effect.version ?? member.version;
+      if (isStale(fault)) member.restores = fault.id;
       addresses.faultStarted(fault, name, cluster?.addressOf?.(name));
       this.#effects.targeted(member, fault, effect);
       if (effect.action === 'add') this.#add(member, fault.id);

@@ -53,11 +53,14 @@ export class Supervisor {
     member.state = 'starting';
     processes?.started(member.name, member.life);
     const address = addresses.starting(member.name);
+    const { restores } = member;
+    member.restores = undefined;
     cluster?.start(member.name, member.life, member.boot, restore, {
       seeds: seedsOf(member.name, plan.members, members.absent),
       version: member.version,
       absent: members.absent,
       ...(address && { address }),
+      ...(restore && restores && { restores }),
     });
   }
 }

@@ -1,0 +1,47 @@
+/** Carries out the faults that copy members: starts and ends twins and clones, and saves directories for `stale`. */
+import { copyNameOf, isStale, runsCopies } from '../../nemesis/copies.ts';
+import type { PlannedFault } from '../../nemesis/registry.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
+import type { MemberLives } from './member-lifecycle.ts';
+import type { Outsiders } from './outsiders.ts';
+
+export class MemberCopies {
+  readonly #outsiders: Outsiders;
+  readonly #members: MemberLives;
+  /** By original: its copy, and how many requests for the member there were since that came up. */
+  readonly #running = new Map<string, { readonly name: string; requests: number }>();
+
+  constructor(outsiders: Outsiders, members: MemberLives) {
+    this.#outsiders = outsiders;
+    this.#members = members;
+  }
+
+  scheduleSaves(faults: readonly PlannedFault[], cluster: Cluster): void {
+    for (const { id, targets, atMs, ageMs } of faults.filter(isStale))
+      for (const target of targets) cluster.at((atMs - ageMs) * NS_PER_MS, () => cluster.saveDirectory?.(target, id));
+  }
+
+  /** Call once the cluster has been told of the change. */
+  changeFaults(expiring: readonly PlannedFault[], starting: readonly PlannedFault[]): void {
+    for (const fault of expiring.filter(runsCopies)) {
+      for (const target of fault.targets) {
+        this.#outsiders.stop(copyNameOf(fault, target));
+        this.#running.delete(target);
+      }
+    }
+    for (const fault of starting.filter(runsCopies)) {
+      for (const target of fault.targets) {
+        const name = copyNameOf(fault, target);
+        this.#running.set(target, { name, requests: 0 });
+        this.#outsiders.start(name, { version: this.#members.versionOf(target) }, this.#members.lifeOf(target));
+      }
+    }
+  }
+
+  /** Returns the copy that gets the next request for a member. It gets every second one, as behind a load balancer. */
+  route(member: string): string | undefined {
+    const copy = this.#running.get(member);
+    return copy !== undefined && this.#outsiders.isUp(copy.name) && copy.requests++ % 2 === 0 ? copy.name : undefined;
+  }
+}
