@@ -92,6 +92,11 @@ export interface Claim<Settings = unknown> {
    * rest is checked.
    */
   readonly staysSafe?: (conditions: Conditions) => boolean;
+  /**
+   * For a real system's `refutation` or `reinstatement`: use the bound of convergence, because `refutationMs` covers
+   * only how long a suspicion lasts, and not the return of a member that was marked dead.
+   */
+  readonly bound?: 'convergenceMs';
   /** Leaving the fault model has lasting effects, so the claim is not checked afterwards either. */
   readonly staysBeyond?: true;
   /**

@@ -33,6 +33,7 @@ import { createDetectionChecker } from './checkers/membership/detection.ts';
 import { createGhostsChecker } from './checkers/membership/ghosts.ts';
 import { createGracefulLeaveChecker } from './checkers/membership/graceful-leave.ts';
 import { createMembershipLegalityChecker } from './checkers/membership/membership-legality.ts';
+import { watchSuspicions } from './checkers/membership/polled-refutation.ts';
 import { createRefutationChecker } from './checkers/membership/refutation.ts';
 import { createReinstatementChecker } from './checkers/membership/reinstatement.ts';
 import { createSurvivalChecker } from './checkers/membership/survival.ts';
@@ -98,7 +99,7 @@ export const checkers: readonly RegisteredChecker[] = [
   checker(createJoinBeforeServingChecker, ['join-before-serving']),
   checker(createSurvivalChecker, ['survival']),
   checker(createAccuracyChecker, ['accuracy']),
-  checker(createRefutationChecker, ['refutation']),
+  checker(createRefutationChecker, ['refutation'], { watch: watchSuspicions }),
   checker(createReinstatementChecker, ['reinstatement']),
   checker(createMembershipLegalityChecker, ['membership-legality']),
   checker(createClusterIsolationChecker, ['cluster-isolation']),

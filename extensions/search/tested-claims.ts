@@ -3,6 +3,7 @@
 import { type Declarations, MAX_RETENTION_MS, retentionOf } from '../../harness/model/claims/channel-claims.ts';
 import { conditionsOf } from '../../harness/model/claims/conditions.ts';
 import { declarationOf } from '../../harness/model/claims/declarations.ts';
+import { isDerived } from '../../harness/model/claims/refutation-claim.ts';
 import type { Plan } from '../../harness/model/plan.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
 import { definitionOf, type PropertyName } from '../../impl/properties/catalogue.ts';
@@ -65,8 +66,10 @@ export function claimCountsOf(
       const isTested = own.some(
         ({ name, verdict }) => name === property && (verdict === 'valid' || verdict === 'invalid'),
       );
+      // A system need not ever suspect a running member, so only its own claim of refutation has to be tested.
+      const isDue = property !== 'refutation' || claims.some((one) => one.property === property && !isDerived(one));
       const isMissed =
-        !isTested && allowsFaultsFor(property, space) && !isVoid(property, subject, channel.settings, plan);
+        !isTested && isDue && allowsFaultsFor(property, space) && !isVoid(property, subject, channel.settings, plan);
       counts[keyOf(channel.name, property)] = { tested: Number(isTested), missed: Number(isMissed) };
     }
   }

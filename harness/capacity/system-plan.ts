@@ -160,7 +160,12 @@ function asStored(plan: Plan, planText: string, { subject }: SystemSetup): Plan 
     ...channel,
     settings: Object.fromEntries(Object.entries(channel.settings).filter(isKept)),
   }));
-  const older = { ...plan, channels, tracksProcesses: has('tracksProcesses') || undefined };
+  const older = {
+    ...plan,
+    channels,
+    tracksProcesses: has('tracksProcesses') || undefined,
+    checksRefutation: has('checksRefutation') || undefined,
+  };
   return has('kill-1') ? withKillInstead(older) : older;
 }
 

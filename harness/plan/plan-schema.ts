@@ -172,6 +172,7 @@ export function createPlanSchema(z: typeof Zod) {
       .optional(),
     tracksReadiness: flag,
     tracksProcesses: flag,
+    checksRefutation: flag,
     overlay: perMember(z.strictObject({ member: name, knows: names })).optional(),
     shift: z.strictObject({ byMs: timeMs, windowMs: timeMs }).optional(),
     preload: z

@@ -91,7 +91,6 @@ export const MEMBERSHIP = {
     forms: CORRECTIONS,
     workloads: ['membership'],
     adapterNeeds: ['membership'],
-    isSuggested: true,
     testedBy: ['any'],
     checks: 'views',
     waitsFor: 'refutation',

@@ -34,6 +34,7 @@ const PLAN_FIELDS = [
   'systemData',
   'tracksReadiness',
   'tracksProcesses',
+  'checksRefutation',
   'idle',
   'followsLinux',
   'caveats',

@@ -66,6 +66,7 @@ export async function checkSystem(system: SystemSubject, request: AdapterCheckRe
     resultRow('detects a crash', crash, 'detection'),
     resultRow('accepts a restarted member', crash, 'convergence'),
     resultRow('recovers from a partition', partition, 'convergence'),
+    resultRow('clears false suspicions', partition, 'refutation'),
     resultRow('does not crash', all, 'no-crash'),
     resultRow('keeps responding', all, 'responsiveness'),
   ];

@@ -8,6 +8,7 @@ import { type MemberTraffic, toHistoryCounts } from '../../../harness/clusters/c
 import { digestOf } from '../../../harness/model/canonical-json.ts';
 import { excerpt } from '../../../harness/model/errors.ts';
 import type { TrafficLine } from '../../../harness/model/history.ts';
+import { VIEW_EVERY_MS } from '../../../harness/model/plan.ts';
 import type { StepResult } from '../../../harness/model/plans/operator-steps.ts';
 import type { AnyClient, MemberObservation, MemberView, ViewResult } from '../../../harness/model/system.ts';
 import { CALL_API, DESCRIBE_API } from '../../../harness/model/systems/api.ts';
@@ -26,7 +27,6 @@ import type { PreloadResult } from './preload.ts';
 import type { ProbeKeys } from './probe-keys.ts';
 import { setStallAwareTimeout } from './timeouts.ts';
 
-const READ_EVERY_MS = 100;
 /**
  * A member is not ready after this many failed reads in a row, which is the default `failureThreshold` of Kubernetes.
  */
@@ -328,7 +328,7 @@ export class MemberProxy {
 
   #sleep(): Promise<void> {
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, this.#options.viewEveryMs ?? READ_EVERY_MS);
+      const timer = setTimeout(resolve, this.#options.viewEveryMs ?? VIEW_EVERY_MS);
       this.#wake = () => {
         clearTimeout(timer);
         resolve();

@@ -38,7 +38,7 @@ export interface MemberObservation {
   entries?: readonly ListedEntry[] | undefined;
   /** The member that serves each shard of the data. Probing several shards also needs the client's `ownerOf`. */
   owners?: { readonly [part: string]: string };
-  /** Each member's incarnation number, by name, for the history. */
+  /** Each member's incarnation number, by name. With these, `refutation` also checks their order. */
   incarnations?: { readonly [member: string]: number };
   /**
    * The roles that the member reports for itself, from the adapter's `memberRoles`, such as `['server', 'leader']`. A

@@ -17,6 +17,7 @@ import type { Plan, PlannedChannel } from '../plan.ts';
 import { newSideOf } from '../plans/upgrade.ts';
 import { dataCaveats } from '../systems/system-data.ts';
 import { declarationOf, isProgram, isSystem } from './declarations.ts';
+import { isDerived, withRefutation } from './refutation-claim.ts';
 import { guaranteesOf } from './weaker-claims.ts';
 
 /** The protocols and systems that a plan may name, as an array or a map. */
@@ -123,7 +124,11 @@ export function checkedChannels(
     const { role, words } = protocol;
     const guarantees = guaranteesOf(channel, protocol);
     const { converges, tolerates } = guarantees;
-    const claims = guarantees.claims.map(withMaskedReason);
+    const inThisPlan = (all: readonly Claim<unknown>[]): readonly Claim<unknown>[] =>
+      plan.checksRefutation && isSystem(protocol) && role === 'membership' && converges
+        ? withRefutation(all)
+        : all.filter((claim) => !isDerived(claim));
+    const claims = inThisPlan(guarantees.claims).map(withMaskedReason);
     const boundsUnder = (subset: Conditions): Bounds => guarantees.bounds(channel.settings, subset);
     const bounds = boundsUnder(conditions);
     const next = newSideOf(channel, protocol);
@@ -159,7 +164,11 @@ export function checkedChannels(
     const defaultBounds = { convergenceMs: DEFAULT_BOUND_MS, deliveryMs: DEFAULT_BOUND_MS };
     // Plans without final broadcasts need not last until the default bound.
     const coverage = role === 'dissemination' && plan.closing.hasFinalBroadcasts ? [DEFAULT_COVERAGE] : [];
-    return { ...common, claims: [...DEFAULT_CLAIMS, ...coverage, ...implied], bounds: { ...defaultBounds, ...bounds } };
+    return {
+      ...common,
+      claims: [...inThisPlan(DEFAULT_CLAIMS), ...coverage, ...implied],
+      bounds: { ...defaultBounds, ...bounds },
+    };
   });
 }
 

@@ -16,6 +16,7 @@ import { OUTAGES_METRICS } from '../../facts/metrics/declarations/outages.ts';
 import { VIEW_SIZE_METRICS } from '../../facts/metrics/declarations/view-size.ts';
 import { BROADCAST_WORKLOADS } from '../../model/claims/broadcast-claims.ts';
 import type { FallbackClaim } from '../../model/claims/channel-claims.ts';
+import { withRefutation } from '../../model/claims/refutation-claim.ts';
 import type { SystemWith } from '../../model/systems/system-capabilities.ts';
 import { listed } from '../../util/format.ts';
 import { type ClientMethod, clientMethodsOf, reportsDeliveries } from './client-methods.ts';
@@ -98,8 +99,10 @@ export class AdapterSupport {
 
   /** The common properties and the adapter's other claims. A property is checked only if it is claimed. */
   get properties(): Support<PropertyName>[] {
-    const { claims, retentionMs } = this.#system;
-    const claimed = claims.filter(({ strength }) => strength !== 'none').map(({ property }) => property);
+    const { claims, converges, retentionMs } = this.#system;
+    const claimed = (converges ? withRefutation(claims) : claims)
+      .filter(({ strength }) => strength !== 'none')
+      .map(({ property }) => property);
     if (retentionMs !== undefined) claimed.push('ghosts');
     return [...new Set([...propertiesWhere(({ isSuggested }) => isSuggested), ...claimed])]
       .flatMap((name) => this.claim(name) ?? [])

@@ -296,3 +296,10 @@ test('only a plan that tracks processes has process lines, and history version 3
   expect(formatOf(older)).toEqual([2, false]);
   expect(planOf('1', {}).tracksProcesses).toBeUndefined();
 });
+
+test('a claim of convergence implies refutation, except in an older plan', () => {
+  const flaws = { falsePositiveAtMs: 3000 };
+  const { checksRefutation: _, ...older } = planFor(flaws);
+  expect(run(flaws).property('refutation')).toMatchObject({ verdict: 'valid', judged: 2 });
+  expect(() => run(flaws, older).property('refutation')).toThrow();
+});

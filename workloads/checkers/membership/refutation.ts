@@ -22,6 +22,7 @@ import type { Data } from '../../../impl/protocol.ts';
 import { type Findings, whyIncomplete, whyNeverStarted } from '../common/claims.ts';
 import { type CorrectionChecker, correctionResults } from './correction-checker.ts';
 import { CheckTally } from './corrections.ts';
+import { createPolledChecker } from './polled-refutation.ts';
 import { whyIllegalTransition } from './swim-order.ts';
 
 /** A member's increase of its own incarnation, with the history line that shows it. */
@@ -36,6 +37,8 @@ interface IncarnationBump {
 type RefuteLine = Extract<ObserveLine, { kind: 'refute' }>;
 
 export function createRefutationChecker(context: CheckContext): Checker {
+  const polled = createPolledChecker(context, 'refutation');
+  if (polled !== undefined) return polled;
   const refutations: RefuteLine[] = [];
   return {
     lineKinds: ['refute'],

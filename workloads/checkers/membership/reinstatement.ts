@@ -20,9 +20,11 @@ import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts'
 import { formatTimestamp, plural } from '../../../harness/util/format.ts';
 import { type Findings, whyIncomplete } from '../common/claims.ts';
 import { type CorrectionChecker, correctionResults } from './correction-checker.ts';
+import { createPolledChecker } from './polled-refutation.ts';
 
 export function createReinstatementChecker(context: CheckContext): Checker {
-  return { end: () => correctionResults(context, 'reinstatement', formatEntry, checkReinstatement) };
+  const polled = createPolledChecker(context, 'reinstatement');
+  return polled ?? { end: () => correctionResults(context, 'reinstatement', formatEntry, checkReinstatement) };
 }
 
 function checkReinstatement(common: CorrectionChecker): Findings {

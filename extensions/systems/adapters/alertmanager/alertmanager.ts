@@ -5,6 +5,7 @@
 
 import { MAX_RETENTION_MS } from '../../../../harness/model/claims/channel-claims.ts';
 import { SEEDS } from '../../../../harness/model/claims/conditions.ts';
+import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
 import type { Member, MemberObservation, ObservingClient, System } from '../../../../harness/model/system.ts';
 import { formatDuration } from '../../../../harness/util/format.ts';
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
@@ -132,11 +133,18 @@ function losableChanges(chosen: AlertmanagerSettings, conditions: Conditions, ru
   return [...apart, ...losableSilences({ ...chosen, convergenceMs }, conditions, run)];
 }
 
+const convergence = guaranteed<AlertmanagerSettings>('convergence', {
+  statement: 'After the heal, all members list exactly the running members as peers, and store the same silences.',
+  source: `${DOCUMENTATION}: --cluster.reconnect-interval, --cluster.reconnect-timeout, --cluster.pushpull-interval`,
+  exemptions: disconnectedPeers,
+});
+
 const claims: readonly Claim<AlertmanagerSettings>[] = [
-  guaranteed('convergence', {
-    statement: 'After the heal, all members list exactly the running members as peers, and store the same silences.',
-    source: `${DOCUMENTATION}: --cluster.reconnect-interval, --cluster.reconnect-timeout, --cluster.pushpull-interval`,
-    exemptions: disconnectedPeers,
+  convergence,
+  refutationFrom(convergence, {
+    statement: 'A running member that was removed from a peer list is listed again once it is reachable.',
+    source: `${DOCUMENTATION}: --cluster.reconnect-interval, --cluster.reconnect-timeout`,
+    bound: 'convergenceMs',
   }),
   guaranteed('detection', {
     statement: 'Every member removes a crashed member from its peer list in bounded time.',

@@ -1,4 +1,6 @@
 /** Apache Cassandra's guarantees, their time bounds, and the settings that both depend on. */
+
+import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
 import { convictionRangeMs, cassandraSettings as modelSettings } from '../../../../impl/cassandra/settings.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import {
@@ -125,12 +127,18 @@ function whyTooFewReplicas({ consistency }: CassandraSystemSettings, conditions:
     : undefined;
 }
 
+const convergence = guaranteed<CassandraSystemSettings>('convergence', {
+  statement:
+    'After the heal, all members mark exactly the running members up, and reads return the same rows on all of them.',
+  source: GOSSIP,
+  exemptions: (_, conditions, run) => emptiedMembers(conditions, run),
+});
+
 export const cassandraClaims: readonly Claim<CassandraSystemSettings>[] = [
-  guaranteed('convergence', {
-    statement:
-      'After the heal, all members mark exactly the running members up, and reads return the same rows on all of them.',
-    source: GOSSIP,
-    exemptions: (_, conditions, run) => emptiedMembers(conditions, run),
+  convergence,
+  refutationFrom(convergence, {
+    statement: 'A running member that was marked down is marked up again once it is reachable.',
+    source: `${GOSSIP} (ring membership and failure detection)`,
   }),
   guaranteed('cluster-isolation', {
     statement: 'Clusters with different names never merge.',

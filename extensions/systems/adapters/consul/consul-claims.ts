@@ -1,4 +1,6 @@
 /** Consul's guarantees, their time bounds, and the settings that both depend on. */
+
+import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { endsProcess } from '../../../../impl/primitives/effects.ts';
@@ -336,14 +338,24 @@ const whyGossipIsPlain = ({ config }: Conditions): string | undefined =>
     ? 'configured: without encrypt_verify_incoming and encrypt_verify_outgoing, gossip is not encrypted'
     : undefined;
 
+const convergence = guaranteed<ConsulSettings>('convergence', {
+  statement:
+    'After the heal, all members on both sides of a partition mark exactly the running members alive, and all ' +
+    'servers know a leader.',
+  source: `${GOSSIP}; Serf's documentation: internals/gossip (full state sync, recovery from partitions); ${CONSENSUS}`,
+  beyond: whyNoRecovery,
+  exemptions: forgottenAgents,
+});
+
 export const consulClaims: readonly Claim<ConsulSettings>[] = [
-  guaranteed('convergence', {
+  convergence,
+  refutationFrom(convergence, {
     statement:
-      'After the heal, all members on both sides of a partition mark exactly the running members alive, and all ' +
-      'servers know a leader.',
-    source: `${GOSSIP}; Serf's documentation: internals/gossip (full state sync, recovery from partitions); ${CONSENSUS}`,
-    beyond: whyNoRecovery,
-    exemptions: forgottenAgents,
+      'A running member that was marked failed is marked alive again once it is reachable, unless it was forgotten.',
+    source: `${GOSSIP}; agent configuration (reconnect_timeout)`,
+    bound: 'convergenceMs',
+    // Gossip needs no leader.
+    beyond: whyServersMayLeave,
   }),
   {
     ...isolation,

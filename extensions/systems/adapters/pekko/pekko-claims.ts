@@ -1,6 +1,7 @@
 /** Pekko Cluster's guarantees, their time bounds, and the settings that both depend on. */
 
 import { concurrentAbsences, SEEDS } from '../../../../harness/model/claims/conditions.ts';
+import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
 import { akkaSettings, longestSilenceMs } from '../../../../impl/akka/settings.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import {
@@ -166,12 +167,21 @@ function unreplicatedWrites(settings: PekkoSettings, conditions: Conditions, run
   });
 }
 
+const convergence = guaranteed<PekkoSettings>('convergence', {
+  statement: 'After the heal, all members mark exactly the running members up and reachable, and store the same set.',
+  source: `${DOCUMENTATION}: cluster membership service (convergence, failure detector)`,
+  beyond: (settings, conditions) =>
+    whyOperatorNeeded(settings, conditions) ?? whyClusterMaySplit(withRejoinTime(settings, conditions)),
+});
+
 export const pekkoClaims: readonly Claim<PekkoSettings>[] = [
-  guaranteed('convergence', {
-    statement: 'After the heal, all members mark exactly the running members up and reachable, and store the same set.',
-    source: `${DOCUMENTATION}: cluster membership service (convergence, failure detector)`,
-    beyond: (settings, conditions) =>
-      whyOperatorNeeded(settings, conditions) ?? whyClusterMaySplit(withRejoinTime(settings, conditions)),
+  convergence,
+  refutationFrom(convergence, {
+    statement:
+      'An unreachable member is marked reachable again once it responds. A downed one never returns, and shuts down.',
+    source: DOWNING,
+    // The observations of a crashed member stand until it is downed or back.
+    bound: 'convergenceMs',
   }),
   guaranteed('cluster-isolation', {
     statement: 'A member enters a cluster only by joining it, and only if its actor system has the same name.',

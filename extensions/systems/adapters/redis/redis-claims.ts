@@ -1,4 +1,6 @@
 /** Redis Cluster's guarantees, their time bounds, and the settings that both depend on. */
+
+import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import type { Bounds, Claim, Conditions, Exemption, RunEvidence, SettingsSpec } from '../../../../impl/protocol.ts';
 import { initialMembers, rolePlace, statelessRestarts, withoutRemovals } from '../shared/deployments.ts';
@@ -300,9 +302,15 @@ function unsafeWrites(settings: RedisSettings, conditions: Conditions, run: RunE
   return losableWrites({ appendOnly, isAttached, resyncMs: resyncMs(settings, conditions) }, conditions, run);
 }
 
+const convergence = guaranteed<RedisSettings>('convergence', {
+  statement: 'After the heal, all members mark exactly the running members alive.',
+  source: `${SPECIFICATION} (failure detection, clearing of the FAIL flag)`,
+});
+
 export const redisClaims: readonly Claim<RedisSettings>[] = [
-  guaranteed('convergence', {
-    statement: 'After the heal, all members mark exactly the running members alive.',
+  convergence,
+  refutationFrom(convergence, {
+    statement: 'The flags PFAIL and FAIL of a running member are cleared once it is reachable.',
     source: `${SPECIFICATION} (failure detection, clearing of the FAIL flag)`,
   }),
   guaranteed('cluster-isolation', {

@@ -3,6 +3,7 @@
  * the sides of a partition.
  */
 
+import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
 import type { Member, MemberView, ObservingClient, System } from '../../../../harness/model/system.ts';
 import { stringifyExact } from '../../../../harness/util/exact-json.ts';
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
@@ -216,12 +217,21 @@ const separatedMembers: NonNullable<Claim<SerfSettings>['exemptions']> = (...giv
   ...membersStayingOut(...given),
 ];
 
+const convergence = guaranteed<SerfSettings>('convergence', {
+  statement: 'After the heal, all members on both sides of a partition mark exactly the running members alive.',
+  source:
+    "Serf's documentation: internals/gossip (full state sync, recovery from partitions), agent/options (reconnect_interval)",
+  exemptions: separatedMembers,
+});
+
 const claims: readonly Claim<SerfSettings>[] = [
-  guaranteed('convergence', {
-    statement: 'After the heal, all members on both sides of a partition mark exactly the running members alive.',
+  convergence,
+  refutationFrom(convergence, {
+    statement:
+      'A running member that was marked failed is marked alive again once it is reachable, unless it was forgotten.',
     source:
-      "Serf's documentation: internals/gossip (full state sync, recovery from partitions), agent/options (reconnect_interval)",
-    exemptions: separatedMembers,
+      "Serf's documentation: internals/gossip (failure detection, full state sync), agent/options (reconnect_interval)",
+    bound: 'convergenceMs',
   }),
   guaranteed('detection', {
     statement: 'Every member marks a crashed member failed in bounded time.',

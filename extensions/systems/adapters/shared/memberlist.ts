@@ -62,6 +62,7 @@ export function memberlistBounds(
   const disseminationMs = syncRounds(n, MISS_PROBABILITY / n) * (pushPullPeriodMs(memberlist, n) + schedulingMs);
   const convergenceMs = contactMs + disseminationMs + (downCount > 0 ? detectionMs : 0);
   // A suspicion raised during a fault ends in a refutation or a dead message, and gossip disseminates either.
+  // Views show only the latter, which may last until a reconnect and a sync, so `refutation` has the bound above.
   const refutationMs = longestSuspicionMs(memberlist, n) + probeMs + slowdownMs + schedulingMs;
   // A member that gossip missed gets a user event in its next full state sync.
   const deliveryMs =

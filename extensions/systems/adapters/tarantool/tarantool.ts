@@ -3,6 +3,7 @@
  * library, so a member is a small program that starts the module, joins, and serves the member table over HTTP.
  */
 
+import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
 import type { MemberObservation, ObservingClient, System } from '../../../../harness/model/system.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { combinedLossRate } from '../../../../impl/primitives/effects.ts';
@@ -116,11 +117,18 @@ function whyPingsMayBeLost(conditions: Conditions): string | undefined {
 
 const DOCUMENTATION = "Tarantool's documentation, module swim";
 
+const convergence = guaranteed<TarantoolSettings>('convergence', {
+  statement: 'After the heal, all members mark exactly the running members alive.',
+  source: `${DOCUMENTATION}: overview (anti-entropy), gc_mode`,
+  exemptions: collectedMembers,
+});
+
 const claims: readonly Claim<TarantoolSettings>[] = [
-  guaranteed('convergence', {
-    statement: 'After the heal, all members mark exactly the running members alive.',
-    source: `${DOCUMENTATION}: overview (anti-entropy), gc_mode`,
-    exemptions: collectedMembers,
+  convergence,
+  refutationFrom(convergence, {
+    statement:
+      'A running member that was suspected is marked alive again. With gc_mode on, a dead one may never return.',
+    source: `${DOCUMENTATION}: overview, incarnation, gc_mode`,
   }),
   guaranteed('detection', {
     statement: 'Every member marks a crashed member dead, or removes it, in bounded time.',
