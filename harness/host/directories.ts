@@ -121,6 +121,11 @@ export function removeDirectory(path: string): void {
   own.delete(real);
 }
 
+/** Removes a directory's contents only, because it may be a mount point in some namespace. It may be missing. */
+export function emptyDirectory(path: string): void {
+  if (exists(path)) for (const name of readdirSync(path)) removeDirectory(join(path, name));
+}
+
 /** Builds leave read-only directories, such as Go's module cache. */
 function makeWritable(path: string): void {
   if (!lstatSync(path).isDirectory()) return;

@@ -10,6 +10,8 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { BALLAST, readDiskUsage } from '../../../nemesis/linux/disk-usage.ts';
 import { clockShifterOf } from '../../../nemesis/linux/process-clock.ts';
+import { adoptDirectory } from '../../host/directories.ts';
+import { directoryMethods } from '../common/directory-copy.ts';
 import { usageMethods } from '../usage/agent-usage.ts';
 import { lastAliveMethods } from './last-alive.ts';
 import { serve } from './rpc.ts';
@@ -52,6 +54,8 @@ const shiftFirstClock = clockShifterOf(1);
 const methods = {
   ...usageMethods(),
   ...lastAliveMethods,
+  ...directoryMethods,
+  adoptDirectory,
 
   /** Concatenates the named files in /proc/net, skipping missing ones. */
   readNetworkCounters: ({ files }: { readonly files: readonly string[] }): string =>

@@ -22,6 +22,9 @@ const STATE_DIRECTORY = '/hearsay-state';
 
 export const workingDirectoryOf = (life: number): string => `${STATE_DIRECTORY}/${life}`;
 
+export const stateVolume = (run: string, member: string, path: string): Docker.MountSettings =>
+  volumeMount(`hearsay-${run}-${member}`, path, labelsOf(run, 'state', member));
+
 export interface SystemContainerSpec extends Placement, SystemImage {
   readonly command: MemberCommand;
   readonly life: number;
@@ -35,7 +38,7 @@ export function systemContainerSettings(spec: SystemContainerSpec): Docker.Conta
   const hostConfig: Docker.HostConfig = {
     AutoRemove: true,
     LogConfig: { Type: 'none', Config: {} },
-    Mounts: [volumeMount(`hearsay-${run}-${member}`, STATE_DIRECTORY, labelsOf(run, 'state', member))],
+    Mounts: [stateVolume(run, member, STATE_DIRECTORY)],
   };
   return {
     name,

@@ -50,8 +50,9 @@ export class MemberAddresses {
     this.#current.set(member, address);
   }
 
-  /** Returns the command prefix that gives the member's namespace its current address. */
-  prefixOf(member: string): string[] {
+  /** Returns the command prefix that gives the member's namespace its current address, or a twin's `shared`. */
+  prefixOf(member: string, shared?: string): string[] {
+    if (shared !== undefined) return moveTo(shared, this.owned.get(member) ?? []);
     const configured = this.#configured.get(member);
     return configured === undefined ? [] : moveTo(this.of(member), [...configured]);
   }
