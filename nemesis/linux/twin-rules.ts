@@ -44,6 +44,8 @@ type Roster = ReadonlyMap<string, readonly string[]>;
 /** Returns the `nft -f -` input that replaces the rules in a host's namespace, and prints its counters. */
 export function twinBatch(host: string, copies: readonly RunningCopy[], roster: Roster): string {
   const twins = copies.filter(({ shared }) => shared !== undefined);
+  // A packet keeps the first zone that it gets, so a twin's rules for all its packets come last.
+  twins.sort((a, b) => Number(a.name === host) - Number(b.name === host));
   const counted = copies.filter(({ original }) => roster.has(host) && host !== original);
   const rules = [
     ...twins.flatMap((twin) => routingRules(host, twin, twins, roster)),
@@ -60,6 +62,7 @@ export function twinBatch(host: string, copies: readonly RunningCopy[], roster: 
   ].join('\n');
 }
 
+/** NAT is decided once for a flow. Each twin has a zone of connection tracking, in which existing flows count as new. */
 function routingRules(host: string, twin: RunningCopy, twins: readonly RunningCopy[], roster: Roster): Rule[] {
   const { number, alias, shared, peers } = twin;
   const ignore = (address: string): Rule => `arrive ip saddr ${address} drop`;
@@ -69,6 +72,8 @@ function routingRules(host: string, twin: RunningCopy, twins: readonly RunningCo
   if (host === twin.name) {
     return [
       ...side(false).map(ignore),
+      `arrive ct zone set ${number}`,
+      `leave oif != lo ct zone set ${number}`,
       `to_self ip daddr ${alias} dnat to ${shared}`,
       `from_self oif != lo ip saddr ${shared} snat to ${alias}`,
       // NAT skips such a packet, and the kernel would reset its connection.
@@ -78,7 +83,6 @@ function routingRules(host: string, twin: RunningCopy, twins: readonly RunningCo
   if (!peers.includes(host) && !twins.some(({ name }) => name === host)) return roster.has(host) ? [ignore(alias)] : [];
   return [
     `arrive ip saddr ${shared} drop`,
-    // NAT is decided once for a flow. In a new zone, the flows that are under way count as new.
     `arrive ip saddr ${alias} ct zone set ${number}`,
     `leave ip daddr ${shared} ct zone set ${number}`,
     `to_twin ip daddr ${shared} dnat to ${alias}`,
