@@ -93,7 +93,7 @@ it.each<[object, string]>([
   [{ peers: ['n1'] }, 'faults[1].peers'],
   [{ peers: ['n9'] }, 'n9'],
   [{ channel: 'swim' }, 'faults[1].channel'],
-  [{ atMs: 3000 }, 'byzantine-1'],
+  [{ atMs: 3000 }, 'byzantine-2'],
   [{ role: 'leader' }, 'faults[1].role'],
   [{ type: 'stale', ageMs: 7000 }, 'faults[1].ageMs'],
 ])('refuses a plan that was edited to have %j', (change, name) => {
