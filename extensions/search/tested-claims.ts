@@ -63,13 +63,13 @@ export function claimCountsOf(
     // A checker may have no result for a plan that does not concern it.
     const declared = claims.map(({ property }) => property).filter(applies);
     for (const property of new Set([...declared, ...own.map(({ name }) => name)])) {
+      // A system need not ever suspect a running member, so only its own claim of refutation has to be tested.
+      if (property === 'refutation' && !claims.some((one) => one.property === property && !isDerived(one))) continue;
       const isTested = own.some(
         ({ name, verdict }) => name === property && (verdict === 'valid' || verdict === 'invalid'),
       );
-      // A system need not ever suspect a running member, so only its own claim of refutation has to be tested.
-      const isDue = property !== 'refutation' || claims.some((one) => one.property === property && !isDerived(one));
       const isMissed =
-        !isTested && isDue && allowsFaultsFor(property, space) && !isVoid(property, subject, channel.settings, plan);
+        !isTested && allowsFaultsFor(property, space) && !isVoid(property, subject, channel.settings, plan);
       counts[keyOf(channel.name, property)] = { tested: Number(isTested), missed: Number(isMissed) };
     }
   }

@@ -74,7 +74,12 @@ function loadPlan(setup: SystemSetup, point: Point, seed: string, time: number):
   const views = subject.only.workloads.filter((name) => name === 'membership');
   const workload = [...views, ...dataWorkloads(options.workload)];
   const load = { members: point.members, rate: point.ratePerSecond, messageSize: point.messageBytes };
-  const { probes: _, ...plan } = planFromOptions(subject, { ...options, ...load, seed, workload, time }, { config });
+  // No fault of these runs causes a false suspicion, and a directory resumes only with the plans that it has.
+  const {
+    probes: _,
+    checksRefutation: __,
+    ...plan
+  } = planFromOptions(subject, { ...options, ...load, seed, workload, time }, { config });
   const polled = { ...plan, viewEveryMs: VIEW_EVERY_MS, closing: { ...plan.closing, pollEveryMs: 2 * VIEW_EVERY_MS } };
   if (version1 !== undefined || workload.length === views.length) return polled;
   return withFewViewReads(setup.timesWrites ? withReadBack(polled) : polled, Math.ceil(load.rate ?? 1));
@@ -160,12 +165,7 @@ function asStored(plan: Plan, planText: string, { subject }: SystemSetup): Plan 
     ...channel,
     settings: Object.fromEntries(Object.entries(channel.settings).filter(isKept)),
   }));
-  const older = {
-    ...plan,
-    channels,
-    tracksProcesses: has('tracksProcesses') || undefined,
-    checksRefutation: has('checksRefutation') || undefined,
-  };
+  const older = { ...plan, channels, tracksProcesses: has('tracksProcesses') || undefined };
   return has('kill-1') ? withKillInstead(older) : older;
 }
 

@@ -81,6 +81,7 @@ describe.skipIf(skipLoudly('a service in containers'))('a service in containers'
     expect(code, output).toBe(0);
     expect(output.match(/^ok +\w+ show a partition/gm), output).toHaveLength(3);
     expect(output).toContain('add retentionMs for: ghosts');
+    expect(output).toMatch(/^ok +clears false suspicions/m);
   });
 
   it('capacity measures dissemination under a load', async (context) => {

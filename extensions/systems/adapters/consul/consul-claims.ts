@@ -354,7 +354,7 @@ export const consulClaims: readonly Claim<ConsulSettings>[] = [
       'A running member that was marked failed is marked alive again once it is reachable, unless it was forgotten.',
     source: `${GOSSIP}; agent configuration (reconnect_timeout)`,
     bound: 'convergenceMs',
-    // Gossip needs no leader.
+    // Gossip needs no leader, but servers that leave together may not find the others again.
     beyond: whyServersMayLeave,
   }),
   {

@@ -45,7 +45,7 @@ const CASES: readonly (readonly [string, AnySystem, Partial<Conditions>, readonl
     { encrypt: true },
   ],
   [LEAVES, consul, TERMINATED, []],
-  [LEAVES, consul, down([0, 1], { isGraceful: true }), ['convergence', 'final-availability']],
+  [LEAVES, consul, down([0, 1], { isGraceful: true }), ['convergence', 'refutation', 'final-availability']],
 ];
 
 it.each(CASES.map(([text, system, faults, expected, set]) => ({ text, system, faults, expected, set })))(
