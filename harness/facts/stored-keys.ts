@@ -12,13 +12,24 @@ export interface StoredKey {
   readonly wrong: readonly { readonly value: Data; readonly source: ViewLine }[];
 }
 
+/** Returns the reads of a key by correct members. If none could read it, as in a sharded store, the others count. */
+export function preferCorrect<Read extends { readonly source: { readonly member: string } }>(
+  reads: readonly Read[],
+  byzantine: ReadonlySet<string>,
+): readonly Read[] {
+  const correct = reads.filter(({ source }) => !byzantine.has(source.member));
+  return correct.length > 0 ? correct : reads;
+}
+
 export class StoredKeys {
   #reports: { readonly report: StoredKeysReport; readonly unread: ReadonlySet<string>; readonly source: ViewLine }[] =
     [];
 
   readonly #planned: StoredKeyCounts;
+  readonly #byzantine: ReadonlySet<string>;
 
-  constructor(planned: StoredKeyCounts) {
+  constructor(planned: StoredKeyCounts, byzantine: ReadonlySet<string> = new Set()) {
+    this.#byzantine = byzantine;
     this.#planned = planned;
   }
 
@@ -40,13 +51,19 @@ export class StoredKeys {
   }
 
   get keys(): StoredKey[] {
-    return this.names.map((key) => ({
-      key,
-      readers: this.#reports.filter(({ unread }) => !unread.has(key)).length,
-      wrong: this.#reports.flatMap(({ report: { wrong }, source }) =>
-        wrong[key] === undefined ? [] : { value: wrong[key], source },
-      ),
-    }));
+    return this.names.map((key) => {
+      const reports = preferCorrect(
+        this.#reports.filter(({ unread }) => !unread.has(key)),
+        this.#byzantine,
+      );
+      return {
+        key,
+        readers: reports.length,
+        wrong: reports.flatMap(({ report: { wrong }, source }) =>
+          wrong[key] === undefined ? [] : { value: wrong[key], source },
+        ),
+      };
+    });
   }
 }
 

@@ -210,6 +210,24 @@ export interface UnservedShard {
   readonly parts?: number | undefined;
 }
 
+/** A process of a real system that had Byzantine members: a member, or a member's copy. */
+export interface ProcessOutcome {
+  readonly name: string;
+  /** The writes and broadcasts that clients sent it. */
+  readonly sent: number;
+  readonly acknowledged: number;
+  /** Of the acknowledged ones, those that a correct member lacks at the end. Undefined if that was not observed. */
+  readonly lost?: number | undefined;
+  /** For a Byzantine member or a copy that exited by itself. */
+  readonly exit?: { readonly atMs: number; readonly reason: string } | undefined;
+}
+
+export interface ByzantineOutcome {
+  /** How many Byzantine members the system tolerates. */
+  readonly tolerated: number;
+  readonly processes: readonly ProcessOutcome[];
+}
+
 /** Availability: whether members could serve clients, as reported by the system itself. */
 export interface Serving {
   readonly system: string;
@@ -351,6 +369,8 @@ export interface RunVerdict extends Measurements {
   /** Undefined if the system does not report availability. */
   readonly serving?: Serving | undefined;
   readonly members?: MembershipAnomalies | undefined;
+  /** Undefined unless a real system had Byzantine members. */
+  readonly byzantine?: ByzantineOutcome | undefined;
   /**
    * Protocols or systems that guarantee nothing, and that were checked against hearsay's defaults. Undefined if none.
    */

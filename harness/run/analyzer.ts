@@ -177,6 +177,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...measurements,
         ...(clients === undefined ? {} : { clients }),
         ...(serving === undefined ? {} : { serving }),
+        ...(facts.copies && { byzantine: facts.copies.summary(context, properties) }),
         ...(members === undefined ? {} : { members }),
         ...(withoutGuarantees.length === 0 ? {} : { unpromised: withoutGuarantees }),
         ...(caveats.length === 0 ? {} : { caveats }),

@@ -10,6 +10,7 @@ import { recoveredAt } from '../facts/final-broadcasts.ts';
 import type { CheckedChannel } from '../model/claims/channel-claims.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { ObserveLine } from '../model/history.ts';
+import { copiedMembers, withoutCopied } from '../model/plans/copied-members.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 
 const FIRST_ROUND = { count: 50, maxNs: 3000 * NS_PER_MS };
@@ -80,7 +81,10 @@ export class FinalBroadcaster {
       this.#wait(cluster.now() + boundMs * NS_PER_MS, () => this.#missing.size === 0, done);
       return;
     }
-    const names = members.map(({ name }) => name);
+    const names = withoutCopied(
+      context.plan,
+      members.map(({ name }) => name),
+    );
     const origin = names[Math.floor(this.#sent++ / PER_ORIGIN) % names.length] ?? '';
     const value: string | undefined = send(origin, this.#channel.name, () => this.#missing.delete(value));
     if (value === undefined) return;
@@ -101,8 +105,10 @@ export class FinalBroadcaster {
 /** Returns the protocols that get final broadcasts. Coverage is checked only among correct members that are all up. */
 export function finalBroadcastChannels(context: CheckContext, upCount: number): CheckedChannel[] {
   const { plan, conditions, channels } = context;
-  if (plan.closing.hasFinalBroadcasts !== true || conditions.byzantine.length > 0) return [];
-  if (upCount < Math.max(2, plan.members.length)) return [];
+  const copied = copiedMembers(plan).size;
+  // A protocol's Byzantine members remain so after the heal.
+  if (plan.closing.hasFinalBroadcasts !== true || conditions.byzantine.length > copied) return [];
+  if (upCount < Math.max(2, plan.members.length - copied)) return [];
   return channels.filter(
     ({ name, claims }) =>
       context.planned.get(name)?.has('broadcast') &&

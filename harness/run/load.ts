@@ -2,9 +2,11 @@
 
 import type { Observation, Outcome } from '../../impl/protocol.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
+import { resumedService } from '../facts/resumed-service.ts';
 import type { Declarations } from '../model/claims/channel-claims.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { ObserveLine } from '../model/history.ts';
+import { copiedMembers, withoutCopied } from '../model/plans/copied-members.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import { AdminOperations } from './admin-operations.ts';
 import { scheduleApiCalls } from './api-calls.ts';
@@ -42,6 +44,13 @@ export class Load {
 
   get hasPendingOperations(): boolean {
     return this.#clients?.pending !== 0;
+  }
+
+  /** Whether a real system that had Byzantine members has yet to serve the probes again. */
+  isServicePending(healedAt: number): boolean {
+    const run = this.#run;
+    if (this.#prober === undefined || copiedMembers(run.plan).size === 0) return false;
+    return resumedService(run.plan, this.#prober.paths, run.healedMembers(), healedAt).unserved.length > 0;
   }
 
   /** Sets up the operator steps, and schedules the preload. */
@@ -101,7 +110,7 @@ export class Load {
   *broadcastFinal(cluster: Cluster): Coroutine {
     const run = this.#run;
     const { context } = run.quiescence;
-    const channels = finalBroadcastChannels(context, run.members.namesIn('up').length);
+    const channels = finalBroadcastChannels(context, withoutCopied(run.plan, run.members.namesIn('up')).length);
     if (channels.length === 0) return;
     run.waitingFor = 'coverage';
     this.stopProbes();

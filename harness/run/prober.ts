@@ -4,6 +4,7 @@
  */
 
 import type { Outcome, Probe } from '../../impl/protocol.ts';
+import type { ProbedPath } from '../facts/resumed-service.ts';
 import { RESPONSE_TIMEOUT_NS, StreakEncoder } from '../facts/streaks.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { HistorySink } from '../model/history.ts';
@@ -24,6 +25,8 @@ interface Path extends Omit<Probe, 'id'>, SampledPath {
   readonly streaks: StreakEncoder;
   /** When each unanswered probe was sent, by id, oldest first. */
   readonly pending: Map<number, number>;
+  firstSuccess?: number;
+  hasFailed?: boolean;
 }
 
 interface Target {
@@ -115,6 +118,16 @@ export class Prober {
     this.#cluster.at(next * this.#everyNs, () => this.#sendRound(next));
   }
 
+  get paths(): ProbedPath[] {
+    const overdue = this.#cluster.now() - this.#timeoutNs / 2;
+    return this.#targets.flatMap(({ member, paths }) =>
+      paths.map(({ f, firstSuccess = Infinity, hasFailed = false, streaks: { lastSuccess }, pending }) => {
+        const isSilent = [...pending.values()].some((sentAt) => lastSuccess <= sentAt && sentAt < overdue);
+        return { member, f, firstSuccess, lastSuccess, isFailing: hasFailed || isSilent };
+      }),
+    );
+  }
+
   faultBegan(): void {
     this.#density.change(this.#cluster.now(), true);
   }
@@ -153,6 +166,7 @@ export class Prober {
     const sentAt = path?.pending.get(id);
     if (path === undefined || sentAt === undefined) return;
     this.#forget(path, id);
+    path.hasFailed = outcome.type !== 'ok';
     if (outcome.type === 'ok') this.#succeed(path, sentAt, time);
     else if (outcome.type === 'fail' && outcome.nothingToDo === true) path.streaks.flush();
     else path.streaks.failed(sentAt, time);
@@ -169,6 +183,7 @@ export class Prober {
     let waitingSince = sentAt;
     for (const other of path.pending.values())
       if (other >= path.streaks.lastSuccess) waitingSince = Math.min(waitingSince, other);
+    path.firstSuccess ??= time;
     path.latency = time - sentAt;
     // The outage may have ended in a long wait between two probes.
     const knownUntil = Math.max(...[...path.pending.values()].filter((other) => other < sentAt)) + RESPONSE_TIMEOUT_NS;
@@ -200,6 +215,7 @@ export class Prober {
     for (const [id, sentAt] of path.pending) {
       if (now - sentAt < this.#timeoutNs) return;
       this.#forget(path, id);
+      path.hasFailed ||= sentAt >= path.streaks.lastSuccess;
       const lastSentAt = path.last?.sentAt ?? sentAt;
       const knownUntil = path.target.isPaced && lastSentAt > sentAt ? lastSentAt + RESPONSE_TIMEOUT_NS : now;
       path.streaks.waited(sentAt, Math.min(knownUntil, sentAt + this.#timeoutNs));

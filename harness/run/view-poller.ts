@@ -2,6 +2,7 @@
 
 import type { Data } from '../../impl/protocol.ts';
 import { secondsBetweenLines, type ViewLine } from '../model/history.ts';
+import { copiedMembers } from '../model/plans/copied-members.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import type { RunState } from './run-state.ts';
 
@@ -50,10 +51,19 @@ export class ViewPoller {
     if (this.#run.phase === 'final' && quiescence.isComplete) this.#onRead?.();
   }
 
+  /** A real system's Byzantine member need not respond. The final read asks it if it does, as it may own a shard. */
+  #awaited(isFull: boolean): string[] {
+    const { plan, members } = this.#run;
+    const copied = copiedMembers(plan);
+    return this.#run
+      .healedMembers()
+      .filter((name) => !copied.has(name) || (isFull && members.processes?.silentSince(name) === undefined));
+  }
+
   #startRound(isFull: boolean): void {
     const run = this.#run;
     this.#round++;
-    const polled = run.phase === 'load' ? run.members.namesIn('up') : run.healedMembers();
+    const polled = run.phase === 'load' ? run.members.namesIn('up') : this.#awaited(isFull);
     run.quiescence.startRound(polled);
     for (const name of polled) run.cluster?.poll(name, this.#round, isFull);
   }

@@ -19,6 +19,7 @@ export const BROADCAST = {
     testedBy: ['any', 'byzantine'],
     checks: 'deliveries',
     isIndependentOfPeers: true,
+    inexcusable: ['unwritten'],
     harm: 'anomaly',
   },
   coverage: {
@@ -57,6 +58,7 @@ export const BROADCAST = {
     checks: 'deliveries',
     waitsFor: 'final-state',
     lateBound: 'deliveryMs',
+    inexcusable: ['unwritten'],
     harm: 'anomaly',
     followsFrom: ['fork'],
     countsUndelivered: true,

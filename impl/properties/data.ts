@@ -42,6 +42,7 @@ export const DATA = {
     testedBy: ['any', 'byzantine'],
     checks: 'writes',
     isIndependentOfPeers: true,
+    inexcusable: ['unwritten'],
     harm: 'corrupt-data',
   },
   'stale-reads': {

@@ -53,6 +53,11 @@ interface Excuses {
   /** It holds whichever peers a member is given, and so even if Byzantine members break the membership protocol. */
   readonly isIndependentOfPeers?: true;
   /**
+   * The forms that fail a run even if a real system has more Byzantine members than it tolerates: those that unmodified
+   * code cannot cause, and those from which correct members do not recover. Other harm to data is then excused.
+   */
+  readonly inexcusable?: readonly string[];
+  /**
    * It is checked again once the run is back inside the fault model. By default it is not, since the members' state may
    * stay damaged. With `without-versions`, that applies only if keys have no versions.
    */

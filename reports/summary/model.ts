@@ -8,6 +8,7 @@ import type { Harm } from '../../harness/model/results/harm.ts';
 import type { Reading } from '../../harness/model/results/measurements.ts';
 import type { SloStatus, Verdict, Witness } from '../../harness/model/verdict.ts';
 import type { PropertyName } from '../../impl/properties/catalogue.ts';
+import type { Table } from '../table.ts';
 
 /** A value of a metric. `text` never shows a censored or bounded value as exact. */
 export interface Value extends Reading {
@@ -212,7 +213,17 @@ export interface FirstScreen {
   readonly notes: readonly Note[];
 }
 
+/** What the Byzantine members of a real system did. */
+export interface ByzantineSummary {
+  /** What was required of the correct members. */
+  readonly rule: string;
+  readonly table: Table;
+  /** Sentences that follow the table. */
+  readonly remarks: readonly string[];
+}
+
 export interface RunSummary extends CommonSummary {
+  readonly byzantine?: ByzantineSummary | undefined;
   readonly first: FirstScreen;
   readonly faults: readonly FaultRow[];
   readonly properties: readonly PropertyRow[];

@@ -5,6 +5,7 @@ import type { Build } from '../../harness/model/recorded/build.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { bandwidthRows } from './bandwidth.ts';
 import { describeBuild } from './build.ts';
+import { byzantineSummary } from './byzantine.ts';
 import { findingsOfRun } from './findings.ts';
 import { latencyRows } from './latency.ts';
 import { withMainProperties } from './main-properties.ts';
@@ -41,6 +42,7 @@ export function summarizeRun(plan: PlanWithoutOps, verdict: RunVerdict, context:
     },
     setup: { ...setupOf(plan, verdict, context.version), build },
     faults: faultRows(plan, verdict),
+    ...(verdict.byzantine && { byzantine: byzantineSummary(plan, verdict.byzantine) }),
     properties,
     counts: propertyCounts(verdict),
     latency,

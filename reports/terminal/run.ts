@@ -3,7 +3,7 @@ import { formatNumber, plural } from '../../harness/util/format.ts';
 import type { FaultRow, Highlight, PropertyRow, RunSummary } from '../summary/model.ts';
 import { createExplainer, propertyGroups, worstFirst } from '../summary/properties.ts';
 import { effectText } from '../summary/setup.ts';
-import { joinSections, markOf, paintMark, printable, type Terminal, widthOf, wrap } from './layout.ts';
+import { joinSections, markOf, paintMark, printable, type Terminal, tableLines, widthOf, wrap } from './layout.ts';
 import {
   bandwidthLines,
   closingLines,
@@ -40,6 +40,7 @@ export function runText(summary: RunSummary, terminal: Terminal, remarks: readon
   return joinSections([
     setupLines(terminal.isVerbose ? setup : { ...setup, build: first.build }, terminal),
     faultLines(summary.faults, terminal),
+    byzantineLines(summary, terminal),
     propertyLines(first.properties, terminal),
     ...measurements,
     terminal.isVerbose || slos.length > 0 ? sloLines(slos, terminal) : [],
@@ -47,6 +48,15 @@ export function runText(summary: RunSummary, terminal: Terminal, remarks: readon
     remarks.flatMap((text) => wrap('', text, terminal, 2)),
     closingLines(summary.next, summary.result, terminal),
   ]);
+}
+
+function byzantineLines({ byzantine }: RunSummary, terminal: Terminal): string[] {
+  if (byzantine === undefined) return [];
+  const { rule, table, remarks } = byzantine;
+  return [
+    ...tableLines({ ...table, title: 'Byzantine members' }, terminal),
+    ...[...remarks, rule].flatMap((text) => wrap('  ', text, terminal, 4)),
+  ];
 }
 
 function recoveryLines(rows: readonly Highlight[], terminal: Terminal): string[] {

@@ -22,7 +22,7 @@ import type { NewBuild } from '../../../harness/clusters/common/backend.ts';
 import { type ImageResolver, pinnedImages } from '../../../harness/clusters/docker/image/image-ids.ts';
 import { findProgram } from '../../../harness/clusters/requirements.ts';
 import { type Environment, environmentFor } from '../../../harness/host/environment.ts';
-import { MAX_RETENTION_MS, retentionOf } from '../../../harness/model/claims/channel-claims.ts';
+import { type FallbackClaim, MAX_RETENTION_MS, retentionOf } from '../../../harness/model/claims/channel-claims.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
 import {
@@ -272,8 +272,8 @@ function strictRetention(system: AnySystem): NonNullable<AnySystem['retentionMs'
 }
 
 /** Removes a claim's fault model (`beyond`) and exceptions, so that it is checked unconditionally. */
-function withoutFaultModel({ beyond: _, except: __, exemptions: ___, ...claim }: Claim<unknown>): Claim<unknown> {
-  return claim;
+function withoutFaultModel({ beyond: _, except: __, exemptions: ___, ...claim }: Claim<unknown>): FallbackClaim {
+  return { ...claim, isStrict: true };
 }
 
 /** Says why the simulator cannot run a system, and what it could run instead. Returns undefined if it can. */

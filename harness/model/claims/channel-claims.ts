@@ -14,6 +14,7 @@ import { mapTexts } from '../../util/map-texts.ts';
 import { mask } from '../../util/mask.ts';
 import { UserError } from '../errors.ts';
 import type { Plan, PlannedChannel } from '../plan.ts';
+import { copiedMembers } from '../plans/copied-members.ts';
 import { newSideOf } from '../plans/upgrade.ts';
 import { dataCaveats } from '../systems/system-data.ts';
 import { declarationOf, isProgram, isSystem } from './declarations.ts';
@@ -82,8 +83,12 @@ const GHOSTS_CLAIM: Claim<unknown> = {
 const DEFAULT_BOUND_MS = 60_000;
 /** Prefix of the `source` of a default claim. */
 export const DEFAULT_CLAIM_SOURCE = "hearsay's default";
-/** `isDefault`: hearsay supplied the claim, because the protocol or system makes none. */
-export type FallbackClaim = Claim<unknown> & { readonly isDefault?: boolean };
+export type FallbackClaim = Claim<unknown> & {
+  /** hearsay supplied the claim, because the protocol or system makes none. */
+  readonly isDefault?: boolean;
+  /** `--strict` removed its fault model, so Byzantine members excuse no violation either. */
+  readonly isStrict?: true;
+};
 export const DEFAULT_CLAIMS: readonly FallbackClaim[] = (
   [
     ['convergence', 'views converge within 60 s of the heal; membership views are also accurate'],
@@ -128,7 +133,7 @@ export function checkedChannels(
       plan.checksRefutation && isSystem(protocol) && role === 'membership' && converges
         ? withRefutation(all)
         : all.filter((claim) => !isDerived(claim));
-    const claims = inThisPlan(guarantees.claims).map(withMaskedReason);
+    const claims = inThisPlan(withLostWrites(plan, guarantees.claims)).map(withMaskedReason);
     const boundsUnder = (subset: Conditions): Bounds => guarantees.bounds(channel.settings, subset);
     const bounds = boundsUnder(conditions);
     const next = newSideOf(channel, protocol);
@@ -170,6 +175,20 @@ export function checkedChannels(
       bounds: { ...defaultBounds, ...bounds },
     };
   });
+}
+
+/** What a system loses to Byzantine members is reported even if it does not claim to keep writes. */
+function withLostWrites(plan: Plan, claims: readonly FallbackClaim[]): readonly FallbackClaim[] {
+  const isNeeded = plan.systemData !== undefined && copiedMembers(plan).size > 0 && claims.length > 0;
+  if (!isNeeded || claims.some(({ property }) => property === 'lost-writes')) return claims;
+  const claim: FallbackClaim = {
+    property: 'lost-writes',
+    strength: 'guaranteed',
+    statement: 'no acknowledged write is lost; fails a run only with --strict',
+    source: `${DEFAULT_CLAIM_SOURCE} with Byzantine members`,
+    ...(claims[0]?.isStrict ? { isStrict: true } : { beyond: () => 'the adapter does not claim this' }),
+  };
+  return [...claims, claim];
 }
 
 /** A custom claim may quote the settings that it is given. */

@@ -92,6 +92,13 @@ export function createVerdictSchema(z: typeof Zod) {
     parts: count.optional(),
   });
   const unavailableInterval = z.strictObject({ members: z.array(z.string()), fromMs: z.number(), untilMs: z.number() });
+  const processOutcome = z.strictObject({
+    name: z.string(),
+    sent: count,
+    acknowledged: count,
+    lost: count.optional(),
+    exit: z.strictObject({ atMs: z.number(), reason: z.string() }).optional(),
+  });
   const serving = z.strictObject({
     system: z.string(),
     answers: count,
@@ -190,6 +197,7 @@ export function createVerdictSchema(z: typeof Zod) {
     clients: clients.optional(),
     serving: serving.optional(),
     members: members.optional(),
+    byzantine: z.strictObject({ tolerated: count, processes: z.array(processOutcome) }).optional(),
     unpromised: z.array(z.string()).optional(),
     caveats: z.array(z.string()).optional(),
     configReadBack: z

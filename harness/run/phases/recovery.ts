@@ -2,6 +2,7 @@
 
 import type { FinalReads } from '../../facts/stored-keys.ts';
 import { responseBoundMs } from '../../model/claims/channel-claims.ts';
+import { withoutCopied } from '../../model/plans/copied-members.ts';
 import { plannedStoredKeys, readBudgetMs } from '../../model/plans/stored-keys.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import type { Load } from '../load.ts';
@@ -21,7 +22,7 @@ export type ReadOutcome = 'converged' | 'not-converged' | 'repeat';
 
 export interface RecoveryParts {
   readonly run: RunState;
-  readonly load: Pick<Load, 'hasPendingOperations'>;
+  readonly load: Pick<Load, 'hasPendingOperations' | 'isServicePending'>;
   readonly poller: ViewPoller;
   /** Undefined unless the run reads a real system's keys again until it has them all. */
   readonly finalReads: FinalReads | undefined;
@@ -112,7 +113,7 @@ export class Recovery {
       const since = members.processes?.silentSince(name);
       return !members.nonCoreMembers.has(name) && (since === undefined || !isResponseOverdue(clock, since / NS_PER_MS));
     };
-    const isStarting = [...members.namesIn('starting'), ...members.restarting].some(isAwaited);
+    const isStarting = withoutCopied(run.plan, [...members.namesIn('starting'), ...members.restarting]).some(isAwaited);
     run.quiescence.endRound(clock.sinceHealMs);
     const isSteady = this.#isQuiescent(clock.sinceHealMs) && !isStarting && !load.hasPendingOperations;
     this.#steadyPolls = isSteady ? this.#steadyPolls + 1 : 0;
@@ -149,14 +150,15 @@ export class Recovery {
 
   #isQuiescent(sinceHealMs: number): boolean {
     const { quiescence, members } = this.#parts.run;
+    if (this.#parts.load.isServicePending(this.#healedAtMs * NS_PER_MS)) return false;
     return quiescence.isQuiescent(sinceHealMs) && !members.isAwaitingReadiness;
   }
 
   #silentSinceMs(): number[] {
-    const { members } = this.#parts.run;
+    const { plan, members } = this.#parts.run;
     const { processes, nonCoreMembers } = members;
     if (processes === undefined) return [];
-    return [...members.namesIn('starting'), ...members.namesIn('up')]
+    return withoutCopied(plan, [...members.namesIn('starting'), ...members.namesIn('up')])
       .filter((name) => !nonCoreMembers.has(name))
       .flatMap((name) => processes.silentSince(name) ?? [])
       .map((sinceNs) => sinceNs / NS_PER_MS);

@@ -13,6 +13,7 @@ import { Violations } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { HistoryLine, ObserveLine } from '../../../harness/model/history.ts';
+import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
@@ -20,6 +21,7 @@ import type { Data } from '../../../impl/protocol.ts';
 import { operatorStepOf } from '../../../nemesis/registry.ts';
 import { BoundClock, wideningOf } from '../common/bound-clock.ts';
 import { claimOf, conclude, concludeInModel, type Findings, whyIncomplete } from '../common/claims.ts';
+import { excessImpairments } from '../common/excess-copies.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import { formByMember } from '../common/forms.ts';
 import { connectivityOf, falsePositiveScaleMs, observedImpairments, withoutWallClocks } from '../common/mild-faults.ts';
@@ -201,7 +203,10 @@ function checkNeedlessFailover(
     const voters = hasSoleOwner ? membersAt(line.time) : servers;
     const reaching = voters.filter((voter) => areConnected(before, voter, since, line.time));
     if (wasPromoted(line.owner, since, line.time)) continue;
-    if (2 * reaching.length <= voters.length) {
+    const isByzantine =
+      [before, line.owner].some((member) => copiedMembers(context.plan).has(member)) ||
+      excessImpairments(context).some(({ from, until }) => from <= line.time && since <= until);
+    if (isByzantine || 2 * reaching.length <= voters.length) {
       if (uptimeAt(timeline, before, line.time) !== undefined) exempt++;
       continue;
     }

@@ -5,18 +5,20 @@
  */
 
 import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/checker.ts';
+import { type ProbedPath, type ResumedService, resumedService } from '../../../harness/facts/resumed-service.ts';
 import { FinalReads } from '../../../harness/facts/stored-keys.ts';
 import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { groupByForm } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
+import type { HistoryLine, ProbesLine } from '../../../harness/model/history.ts';
+import { copiedMembers, withoutCopied } from '../../../harness/model/plans/copied-members.ts';
 import { formatDuration, formatTimestamp, listed, names, plural } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import { groupBy } from '../../../impl/primitives/entries.ts';
 import type { Form } from '../../../impl/properties/catalogue.ts';
 import { explainWrongState } from '../common/bound-clock.ts';
-import { claimOf, conclude, faultFreeSince, type ResolvedClaim, whyIncomplete } from '../common/claims.ts';
+import { claimOf, conclude, faultFreeSince, unconditionalClaim, whyIncomplete } from '../common/claims.ts';
 import { recoveryMs } from '../common/exempt-intervals.ts';
-import { NO_EXEMPTIONS } from '../common/exemptions.ts';
 import { lastErrors } from '../common/forms.ts';
 import { FaultEpisodes } from '../common/time-bounds.ts';
 
@@ -48,16 +50,12 @@ export function createFinalAvailabilityChecker(context: CheckContext): Checker {
 function checkChannel(context: CheckContext, channel: CheckedChannel, reads: FinalReads): MaybeResult {
   const claimed = claimOf(context, channel, PROPERTY);
   // The verdict below covers a plan outside the fault model, which must not make the property inapplicable.
-  const binding: ResolvedClaim = {
-    property: PROPERTY,
-    channel: channel.name,
-    strength: 'guaranteed',
-    rate: 0,
-    exemptions: NO_EXEMPTIONS,
-  };
+  const binding = unconditionalClaim(PROPERTY, channel);
   const { timeline, facts } = context;
   const { finalAt = 0 } = timeline;
-  const running = [...upAtEnd(timeline).keys()];
+  const up = [...upAtEnd(timeline).keys()];
+  const running = withoutCopied(context.plan, up);
+  const resumed = resumedService(context.plan, probedPaths(context), up, timeline.healedAt ?? 0);
   const reporting = running.filter((member) => facts.serving.hasReported(member));
   const incomplete = whyIncomplete(context);
   const { boundMs, quietMs } = recoveryTimes(context, channel);
@@ -66,10 +64,17 @@ function checkChannel(context: CheckContext, channel: CheckedChannel, reads: Fin
   const probes = isOverdue && reporting.length > 0 ? failingProbes(context, channel, running) : undefined;
   const outages =
     incomplete === undefined
-      ? [refusals(context, reporting) ?? probes, unreadableKeys(channel, reads)].filter((one) => one !== undefined)
+      ? [refusals(context, reporting) ?? probes ?? unresumed(resumed), unreadableKeys(channel, reads)].filter(
+          (one) => one !== undefined,
+        )
       : [];
   const findings = { checked: reporting.length, violations: 0, validReason: '', invalidReason: '' };
   if (outages.length === 0) {
+    if (resumed.serving.length > 0) {
+      const checked = resumed.serving.length;
+      const validReason = `${plural(checked, 'correct member')} served probes again after the heal`;
+      return conclude(binding, { ...findings, checked, validReason, missing: incomplete });
+    }
     if (claimed === undefined) return undefined;
     const validReason = `${plural(reporting.length, 'member')} reported at the end that they could serve clients`;
     const inapplicable =
@@ -116,6 +121,9 @@ export function recoveryTimes(context: CheckContext, channel: CheckedChannel): {
 
 /** Returns why the run's faults may rule out a recovery before the final reads, if they do. */
 export function whyOutageIsAllowed(context: CheckContext, channel: CheckedChannel): string | undefined {
+  const up = upAtEnd(context.timeline);
+  const exited = [...copiedMembers(context.plan)].filter((name) => !up.has(name));
+  if (exited.length > 0 && 2 * up.size <= context.conditions.n) return `no majority ran after ${names(exited)} exited`;
   const { exemptions } = claimOf(context, channel, PROPERTY) ?? {};
   if (exemptions === undefined) return whyMembersAreLost(context);
   const { finalAt = 0 } = context.timeline;
@@ -162,6 +170,25 @@ function failingProbes(
     form: formOf(affected, members),
     text: `probes through ${names(affected)} failed`,
     since: Math.min(...failing.map(({ from }) => from)),
+  };
+}
+
+function probedPaths({ plan, facts, timeline: { finalAt = 0 } }: CheckContext): ProbedPath[] {
+  return [...groupBy(facts.probes, ({ member, f, key }) => `${member} ${f} ${key}`).values()].map((lines) => {
+    const { member, f, served, from } = lines.at(-1) as ProbesLine;
+    const successes = lines.filter((line) => line.served);
+    const [firstSuccess = Infinity, lastSuccess = -Infinity] = [successes[0]?.from, successes.at(-1)?.until];
+    // A slow probe that is still open at the end is recorded as a failure.
+    const isFailing = !served && from <= finalAt - plan.operationTimeoutMs * NS_PER_MS;
+    return { member, f, firstSuccess, lastSuccess, isFailing };
+  });
+}
+
+function unresumed({ serving, unserved }: ResumedService): Outage | undefined {
+  if (unserved.length === 0) return undefined;
+  return {
+    form: serving.length > 0 ? 'partial-outage' : 'full-outage',
+    text: listed(unserved.map(({ f, members }) => `${f}s through ${names(members)} failed`)),
   };
 }
 

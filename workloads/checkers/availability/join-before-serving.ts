@@ -10,6 +10,7 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import { hasExactTimes } from '../../../harness/model/claims/conditions.ts';
 import type { ObserveLine } from '../../../harness/model/history.ts';
 import { initialSize } from '../../../harness/model/plans/added-members.ts';
+import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import { formatTimestamp, plural } from '../../../harness/util/format.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { claimOf, conclude, whyIncomplete } from '../common/claims.ts';
@@ -44,7 +45,9 @@ function check(context: CheckContext, channel: CheckedChannel, all: readonly Fir
   // A protocol may serve with the members that the membership protocol beside it knows.
   const views = [...facts.views.values()];
   const isAlone = initialSize(plan) < 2;
-  const firsts = isAlone ? [] : all.filter(({ line }) => line.channel === channel.name);
+  const firsts = isAlone
+    ? []
+    : all.filter(({ line }) => line.channel === channel.name && !copiedMembers(plan).has(line.member));
   const violations = new Violations();
   for (const { line, uptimeIndex } of firsts) {
     const { member, time } = line;

@@ -10,6 +10,7 @@ import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { groupByForm } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
+import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, plural } from '../../../harness/util/format.ts';
@@ -31,7 +32,12 @@ function countUnready(context: CheckContext): CountedAmount[] {
   const { plan, timeline, facts } = context;
   if (whyIncomplete(context) !== undefined) return [['unready_members', 0, 0]];
   const removed = plan.faults.filter(isPermanent).flatMap(targetsOf);
-  const absent = new Set([...removed, ...nonCoreMembers(plan), ...addedBy(plan.skipped ?? []).keys()]);
+  const absent = new Set([
+    ...removed,
+    ...copiedMembers(plan),
+    ...nonCoreMembers(plan),
+    ...addedBy(plan.skipped ?? []).keys(),
+  ]);
   const expected = plan.members.filter(({ name }) => !absent.has(name));
   const up = upAtEnd(timeline);
   const showsReadiness = up.size > 1 && [...facts.detectors.values()].some(({ isObserved }) => isObserved);
@@ -52,7 +58,7 @@ function checkReadiness(context: CheckContext, channel: CheckedChannel): readonl
   const up = upAtEnd(timeline);
   const deployed = [...timeline.uptimes].flatMap(([member, uptimes]) =>
     uptimes
-      .filter(({ isDeployed }) => isDeployed === true)
+      .filter(({ isDeployed }) => isDeployed === true && !copiedMembers(context.plan).has(member))
       .map((uptime) => ({ ...uptime, member, isLast: uptime === uptimes.at(-1) })),
   );
   const readyMs = deployed.flatMap(({ from, readyAt }) =>

@@ -10,6 +10,7 @@ import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import { clientImpact } from '../../../harness/facts/clients.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import { formatClientError } from '../../../harness/model/recorded/client-error.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
@@ -120,9 +121,9 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
   const withinBound = new Map<number, boolean[]>();
   /** For each write after its bound: false if it failed during a stall of the host. */
   const afterBound: boolean[] = [];
-  for (const { op, impact } of clientImpact(operations, timeline)) {
+  for (const { op, impact } of clientImpact(operations, timeline, copiedMembers(plan))) {
     const { f = '' } = operations.kinds[operations.kind.get(op)] ?? {};
-    if (!WRITE_OPERATIONS.includes(f) || impact === 'down' || impact === 'no-op') continue;
+    if (!WRITE_OPERATIONS.includes(f) || (impact !== 'ok' && impact !== 'failed')) continue;
     const [at, until] = [operations.invokedAt.get(op), operations.endedAt.get(op)];
     // Skip writes before the first fault, which say nothing about recovery.
     if (at < firstAt) continue;

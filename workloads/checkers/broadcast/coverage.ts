@@ -10,6 +10,7 @@ import type { Stalls } from '../../../harness/facts/timeline/stalls.ts';
 import { channelOf } from '../../../harness/facts/traffic.ts';
 import { explainedBy } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { withoutCopied } from '../../../harness/model/plans/copied-members.ts';
 import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, names, percent, plural } from '../../../harness/util/format.ts';
 import type { Data } from '../../../impl/protocol.ts';
@@ -17,6 +18,7 @@ import { hitsColdStart } from '../../../nemesis/discovery.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import type { Findings, ResolvedClaim } from '../common/claims.ts';
 import { claimOf, conclude, whyIncomplete, whyNeverStarted, whyNotPlanned } from '../common/claims.ts';
+import { excessImpairments } from '../common/excess-copies.ts';
 import { NO_EXEMPTIONS } from '../common/exemptions.ts';
 import type { Intervals } from '../common/fault-free-intervals.ts';
 import { disturbances } from '../common/fault-free-intervals.ts';
@@ -97,7 +99,8 @@ function testLoad(
       claimedRate,
       allowance,
     });
-  const faultFree = test(disturbances(plan, timeline, conditions.schedulingMs));
+  const byzantine = excessImpairments(context).map(({ from, until }) => [from, until] as const);
+  const faultFree = test([...disturbances(plan, timeline, conditions.schedulingMs), ...byzantine]);
   const faults = observedImpairments(context, undefined, conditions.schedulingMs);
   const { deliveryMs = 0 } = channel.bounds;
   const mild = spansOf(faults).filter(({ effects }) => isMild(effects, deliveryMs));
@@ -273,12 +276,17 @@ function takeSample(
   const formedAt = context.facts.bootstrapEnd() ?? 0;
   // A cluster that has formed before the run needs no time to recover from its start.
   const settledAt = context.plan.faults.some(hitsColdStart) || context.conditions.added?.length ? -Infinity : formedAt;
+  const needed = withoutCopied(context.plan, log.roster);
+  const arePeers = (from: number, until: number) =>
+    needed.length < log.roster.length
+      ? peers?.completeAmong(needed, from, until)
+      : peers?.completeThroughout(from, until);
   const isDisturbed = (sentAt: number, until: number): boolean => {
     const from = Math.min(sentAt, Math.max(settledAt, sentAt - recoveryNs));
     return (
       disturbed.some(([on, off]) => on <= until && off > from) ||
-      !log.roster.every((member) => timeline.reachableThroughout(member, member, from, until)) ||
-      peers?.completeThroughout(from, until) === false
+      !needed.every((member) => timeline.reachableThroughout(member, member, from, until)) ||
+      arePeers(from, until) === false
     );
   };
   // A broadcast that is sent into a long stall may be lost. A later stall only takes from the time that it was watched.

@@ -4,6 +4,7 @@ import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { explainedBy, groupByForm, type LocatedViolation } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
+import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import { outlastsHeal } from '../../../harness/model/plans/liveness-core.ts';
 import { missingEvidence } from '../../../harness/model/results/evidence.ts';
 import {
@@ -16,8 +17,10 @@ import type { FormResult, PropertyResult, Witness } from '../../../harness/model
 import { formatDuration, names } from '../../../harness/util/format.ts';
 import { definitionOf, type PropertyName } from '../../../impl/properties/catalogue.ts';
 import type { Claim, Data, Exemption } from '../../../impl/protocol.ts';
+import { isCopyFault } from '../../../nemesis/copies.ts';
 import { addedBy, byzantineBehaviourOf, drainMs, isPermanent } from '../../../nemesis/registry.ts';
 import { failedJoinExemptions, strandedExemptions, topologyExemptions } from './disconnected-members.ts';
+import { excuseOf, excuses } from './excess-copies.ts';
 import { exemptIntervals, whyNotGuaranteed } from './exempt-intervals.ts';
 import { Exemptions, isWholeRun, NO_EXEMPTIONS, wholeRun } from './exemptions.ts';
 import { coveredLength } from './fault-free-intervals.ts';
@@ -31,6 +34,8 @@ export interface ResolvedClaim {
   /** Expected violation rate of a probabilistic claim, in [0, 1]; 0 for a guaranteed claim. */
   readonly rate: number;
   readonly exemptions: Exemptions;
+  /** One more exemption, which applies only if the claim is violated. Otherwise the claim held, and is valid. */
+  readonly excuse?: Exemption | undefined;
 }
 
 /** Returns the claim by which a protocol guarantees a property, if it has one. */
@@ -52,7 +57,13 @@ export function claimOf(
   if (claim === undefined || claim.strength === 'none') return undefined;
   const rate = claim.strength === 'probable' ? (claim.rate?.(channel.plan.settings, context.conditions) ?? 0) : 0;
   const all = [...exemptionsOf(context, channel, claim), ...silenceExemptions(context, property)];
-  return { property, channel: channel.name, strength: claim.strength, rate, exemptions: new Exemptions(all) };
+  const excuse = all.some(isWholeRun) ? undefined : excuseOf(context, claim);
+  return { property, channel: channel.name, strength: claim.strength, rate, exemptions: new Exemptions(all), excuse };
+}
+
+/** For a property that must hold whatever the subject claims. */
+export function unconditionalClaim(property: PropertyName, { name }: CheckedChannel): ResolvedClaim {
+  return { property, channel: name, strength: 'guaranteed', rate: 0, exemptions: NO_EXEMPTIONS };
 }
 
 /** Returns where the plan or the history leaves the claim's fault model. */
@@ -65,8 +76,9 @@ export function exemptionsOf(context: CheckContext, channel: CheckedChannel, cla
  * Peers may list a process that does not respond to hearsay as alive or as dead, and its own view is unknown. It
  * violates `responsiveness` instead. One that never responded is not up, so only its entries need an exemption.
  */
-function silenceExemptions({ timeline }: CheckContext, property: PropertyName): Exemption[] {
+function silenceExemptions({ plan, timeline }: CheckContext, property: PropertyName): Exemption[] {
   return [...timeline.silences]
+    .filter(([member]) => property === 'ghosts' || !copiedMembers(plan).has(member))
     .filter(([, { wasUp }]) => (wasUp ? definitionOf(property).checks === 'views' : property === 'ghosts'))
     .map(([member, { since }]) => ({ why: `${member} did not respond`, members: [member], fromMs: since / 1e6 }));
 }
@@ -150,11 +162,18 @@ export interface Findings {
 
 export const NOTHING_CHECKED: Findings = { checked: 0, violations: 0, validReason: '', invalidReason: '' };
 
+/** Makes the claim's excuse an exemption if it covers all violations, and drops it otherwise. */
+function withExcuse({ excuse, ...claimed }: ResolvedClaim, { violations, forms = [] }: Findings): ResolvedClaim {
+  const applies = excuse && violations > 0 && forms.every((form) => excuses(excuse, claimed.property, form));
+  return applies ? { ...claimed, exemptions: new Exemptions([excuse, ...claimed.exemptions.list]) } : claimed;
+}
+
 /**
  * Turns a checker's findings into a property result. Every verdict is decided here.
  * With exemptions, nothing passes, and only a located violation outside them fails.
  */
 export function conclude(claimed: ResolvedClaim, findings: Findings): PropertyResult {
+  if (claimed.excuse !== undefined) return conclude(withExcuse(claimed, findings), findings);
   const { checked, violations, witness, details, located = [] } = findings;
   const outOfModelReason = claimed.exemptions.describe();
   const inModel = located.filter(({ members, time }) => !claimed.exemptions.covers(members, time));
@@ -206,11 +225,12 @@ export function conclude(claimed: ResolvedClaim, findings: Findings): PropertyRe
  */
 export function concludeInModel(
   { plan, timeline: { lastTime: end } }: CheckContext,
-  claimed: ResolvedClaim,
+  resolved: ResolvedClaim,
   find: (exemptions: Exemptions) => Findings,
 ): readonly PropertyResult[] {
-  const { exemptions } = claimed;
   const all = find(NO_EXEMPTIONS);
+  const claimed = withExcuse(resolved, all);
+  const { exemptions } = claimed;
   const exemptNs = plan.members.reduce((sum, { name }) => sum + coveredLength(exemptions.of(name), end), 0);
   const fraction = 1 - exemptNs / (plan.members.length * end);
   const found = exemptions.list.length > 0 && fraction > 0 ? find(exemptions) : undefined;
@@ -255,7 +275,7 @@ export function whyIncomplete(context: CheckContext): string | undefined {
  * system under test accounts for the loss.
  */
 export function unplannedLosses(context: CheckContext): readonly string[] {
-  const planned = new Set(context.conditions.livesLost);
+  const planned = new Set([...context.conditions.livesLost, ...copiedMembers(context.plan)]);
   const optional = mayNeverStart(context.plan);
   const lost: string[] = [];
   for (const { name } of context.plan.members) {
@@ -282,7 +302,8 @@ export function faultFreeSince(context: CheckContext): number {
   for (const window of timeline.faults) {
     const fault = planned.get(window.id);
     // A member that stops being Byzantine may reveal updates that it had kept to itself.
-    if (fault !== undefined && byzantineBehaviourOf(fault) !== undefined && window.until > timeline.healedAt) continue;
+    const isBehaviour = fault !== undefined && byzantineBehaviourOf(fault) !== undefined && !isCopyFault(fault);
+    if (isBehaviour && window.until > timeline.healedAt) continue;
     if (fault !== undefined && outlastsHeal(plan, fault)) {
       // Once permanent faults have isolated all other members, they no longer affect the members that heal.
       since = Math.max(since, window.from + conditions.schedulingMs * 1e6);

@@ -9,6 +9,7 @@ import { MAX_TOLERATED_LOSS } from '../../../harness/model/claims/conditions.ts'
 import { observedEffect } from '../../../harness/model/recorded/effects.ts';
 import { combinedDelayMs, combinedLossRate } from '../../../impl/primitives/effects.ts';
 import type { FaultEffect } from '../../../impl/protocol.ts';
+import { excessImpairments } from './excess-copies.ts';
 import {
   type Impairment,
   type Intervals,
@@ -46,10 +47,11 @@ export function observedImpairments(
   marginMs = timingMarginMs(context),
 ): Impairment[] {
   const { plan, timeline, facts } = context;
-  return impairments(plan, timeline, marginMs, except).map((one) => ({
+  const observed = impairments(plan, timeline, marginMs, except).map((one) => ({
     ...one,
     effect: observedEffect(one.effect, facts.effects),
   }));
+  return [...observed, ...excessImpairments(context)];
 }
 
 /** Wall-clock faults block no link and slow no timer, so they excuse no late detection or failover. */
@@ -76,8 +78,8 @@ export function isMild(effects: readonly FaultEffect[], boundMs: number, maxLoss
     effects.reduce((total, effect) => total + (effect[key] ?? 0), 0);
   return (
     effects.every(
-      ({ stallMs, process, disturbsSeeds, operatorStep }) =>
-        (stallMs ?? process ?? disturbsSeeds ?? operatorStep) === undefined,
+      ({ stallMs, process, disturbsSeeds, operatorStep, isByzantine }) =>
+        (stallMs ?? process ?? disturbsSeeds ?? operatorStep ?? isByzantine) === undefined,
     ) &&
     effects.every(({ lossBurst = 1 }) => lossBurst <= MAX_LOSS_BURST) &&
     combinedLossRate(effects) <= maxLossRate + ROUNDING &&

@@ -7,6 +7,7 @@ import { targetsOf } from '../../../harness/model/fault.ts';
 import type { EffectCounts } from '../../../harness/model/recorded/effects.ts';
 import { names, plural } from '../../../harness/util/format.ts';
 import { definitionOf, type PropertyName } from '../../../impl/properties/catalogue.ts';
+import { isCopyFault } from '../../../nemesis/copies.ts';
 import { byzantineBehaviourOf } from '../../../nemesis/registry.ts';
 
 /** The kinds of protocol that get their peers from the membership protocol. */
@@ -50,7 +51,8 @@ function attacksOn({ plan, facts, conditions }: ToleranceContext, channel: strin
   const unreported = conditions.schedulingMs === 0 ? 0 : undefined;
   return plan.faults.flatMap((fault) => {
     const byzantine = byzantineBehaviourOf(fault);
-    if (byzantine?.channel !== channel) return [];
+    // A real system's claims are checked in any case: see excess-copies.ts.
+    if (byzantine?.channel !== channel || isCopyFault(fault)) return [];
     const affected = facts?.effects && (facts.effects[fault.id]?.[1] ?? unreported);
     return [{ targets: targetsOf(fault), behaviour: byzantine.behaviour, affected }];
   });

@@ -9,6 +9,7 @@ import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
 import { wrongViewIntervals } from '../../../harness/facts/view-errors.ts';
 import { statusLineOf } from '../../../harness/facts/views.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
@@ -166,9 +167,9 @@ export class Divergences {
   }
 
   #findUnpolled(): Divergence[] {
-    const { conditions, timeline } = this.#context;
-    // Byzantine members may provoke suspicions without end, and those count only where a poll saw them.
-    if (conditions.byzantine.length > 0) return [];
+    const { plan, conditions, timeline } = this.#context;
+    // A protocol's Byzantine members may provoke suspicions without end, which count only where a poll saw them.
+    if (conditions.byzantine.length > copiedMembers(plan).size) return [];
     return this.#wrongViews()
       .filter(([from]) => from > this.#scope.since)
       .filter(([from, until]) => !this.#polled.some((one) => one.from <= until && from <= one.until))

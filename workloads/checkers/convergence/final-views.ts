@@ -7,6 +7,7 @@ import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { groupByForm } from '../../../harness/facts/violations.ts';
 import { canonicalJson } from '../../../harness/model/canonical-json.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import type { FormResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, names, truncate } from '../../../harness/util/format.ts';
 import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
@@ -47,9 +48,11 @@ export function expectedViewOf(
 ): ExpectedView {
   const isExempt = (name: string): boolean => exemptions.covers([name], timeline.finalAt ?? timeline.lastTime);
   const silent = [...timeline.silences].map(([name, { life }]) => [name, life] as const);
+  // A Byzantine member's exit is no planned crash, so the system need not have a failure detector for it.
+  const copied = [...copiedMembers(plan)].map((name) => [name, timeline.uptimes.get(name)?.at(-1)?.life ?? 1] as const);
   return {
     members: new Map([...facts.correctAtEnd(channel.name)].filter(([name]) => !isExempt(name))),
-    up: new Map([...upAtEnd(timeline), ...silent]),
+    up: new Map([...copied, ...upAtEnd(timeline), ...silent]),
     isExempt,
     hasExemptEntries: channel.role === 'membership' && plan.members.some(({ name }) => isExempt(name)),
   };

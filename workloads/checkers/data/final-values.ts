@@ -6,10 +6,13 @@
  */
 
 import type { CheckContext, Checker, CountedAmount } from '../../../harness/facts/checker.ts';
+import { lostByProcess } from '../../../harness/facts/copies.ts';
 import type { DataFields } from '../../../harness/facts/data-fields.ts';
+import { preferCorrect } from '../../../harness/facts/stored-keys.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { CompletionLine, HistoryLine, InvokeLine, ViewLine } from '../../../harness/model/history.ts';
+import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import {
   describeKeyChange,
@@ -30,6 +33,7 @@ import {
   whyIncomplete,
   whyNotPlanned,
 } from '../common/claims.ts';
+import { excessImpairments } from '../common/excess-copies.ts';
 import { type Exemptions, NO_EXEMPTIONS } from '../common/exemptions.ts';
 import { formByTime } from '../common/forms.ts';
 import { whyNoWrite } from '../common/rejections.ts';
@@ -44,6 +48,7 @@ interface ObservedValue {
 
 interface RegisterRead extends ObservedValue {
   readonly invoked: InvokeLine;
+  readonly source: CompletionLine;
 }
 
 /** What the final reads show of one key. */
@@ -64,7 +69,7 @@ export function createFinalValuesChecker(context: CheckContext): Checker {
   const checkers = new Map(
     context.channels
       .filter(({ name, role }) => role === 'membership' && hasFinalKeys(context, name))
-      .map((channel) => [channel.name, new FinalValuesChecker(channel)]),
+      .map((channel) => [channel.name, new FinalValuesChecker(context, channel)]),
   );
   return {
     lineKinds: checkers.size === 0 ? [] : ['invoke', 'ok', 'fail', 'info', 'view'],
@@ -87,7 +92,9 @@ function hasFinalKeys(context: CheckContext, channel: string): boolean {
 }
 
 class FinalValuesChecker {
+  readonly #context: CheckContext;
   readonly #channel: CheckedChannel;
+  readonly #byzantine: ReadonlySet<string>;
   readonly #updates = new Map<number, KeyUpdate>();
   /** Open reads, by operation id. */
   readonly #openReads = new Map<number, InvokeLine>();
@@ -96,7 +103,9 @@ class FinalValuesChecker {
   #finalValues: ObservedValue[] = [];
   #finalRound = -1;
 
-  constructor(channel: CheckedChannel) {
+  constructor(context: CheckContext, channel: CheckedChannel) {
+    this.#context = context;
+    this.#byzantine = copiedMembers(context.plan);
     this.#channel = channel;
   }
 
@@ -115,7 +124,7 @@ class FinalValuesChecker {
     if (invoked === undefined) return;
     this.#openReads.delete(line.op);
     const { key } = invoked.value as { readonly key: string };
-    if (line.type === 'ok')
+    if (line.type === 'ok' && !this.#byzantine.has(line.member))
       this.#reads.push({ key, value: (line.value as DataFields | undefined)?.value ?? null, source: line, invoked });
   }
 
@@ -157,7 +166,20 @@ class FinalValuesChecker {
 
   /** Returns the updates that did not definitely fail. */
   #notFailed(): KeyUpdate[] {
-    return [...this.#updates.values()].filter(({ ended }) => ended?.type !== 'fail');
+    const isTolerated = excessImpairments(this.#context).length === 0;
+    return [...this.#updates.values()]
+      .map((update) => (this.#byzantine.has(update.invoked.member) ? this.#ofByzantine(update, isTolerated) : update))
+      .filter(({ ended }) => ended?.type !== 'fail');
+  }
+
+  /**
+   * Clients of a system that tolerates Byzantine members trust none alone, so a write counts once a correct member has
+   * returned it. Other clients rely on every acknowledgement.
+   */
+  #ofByzantine(update: KeyUpdate, isTolerated: boolean): KeyUpdate {
+    if (!isTolerated && update.ended?.type === 'ok') return update;
+    const read = this.#reads.find(({ key, value }) => value !== null && value === update.value && key === update.key);
+    return { ...update, ended: read?.source };
   }
 
   #notFailedByKey(): ReadonlyMap<string, KeyUpdates> {
@@ -180,7 +202,7 @@ class FinalValuesChecker {
     const exempt = new DataExemptions(exemptions);
     const read = groupBy(this.#finalValues, ({ key }) => key);
     const ofClients = [...this.#notFailedByKey()].flatMap(([key, updates]): FinalKey | [] => {
-      const [finals, last] = [read.get(key) ?? [], updates.lastRequired(exempt)];
+      const [finals, last] = [preferCorrect(read.get(key) ?? [], this.#byzantine), updates.lastRequired(exempt)];
       // An exemption allows an older value, but an unreadable key is no evidence of one.
       if (updates.lastAcknowledged() === undefined || (finals.length > 0 && last === undefined)) return [];
       const older = finals.filter(({ value }) => last !== undefined && updates.isOlder(value, last));
@@ -222,6 +244,10 @@ class FinalValuesChecker {
     return {
       checked,
       ...lost.findings,
+      details: lostByProcess(
+        context.plan,
+        keys.flatMap(({ last, older }) => (older.length > 0 && last?.invoked) || []),
+      ),
       inapplicable: whyNotPlanned('writes', context, this.#channel.name),
       missing:
         whyIncomplete(context) ??
@@ -275,7 +301,7 @@ class FinalValuesChecker {
     const written = new Set(this.#notFailed().map(({ key, value }) => `${key} ${value}`));
     const sent = new Set([...this.#updates.values()].map(({ key, value }) => `${key} ${value}`));
     const phantoms = new Violations();
-    const observed = [...this.#reads, ...this.#finalValues];
+    const observed = [...this.#reads, ...this.#finalValues.filter(({ source }) => !this.#byzantine.has(source.member))];
     for (const observation of observed) {
       if (observation.value === null || written.has(`${observation.key} ${observation.value}`)) continue;
       phantoms.add(
@@ -304,7 +330,8 @@ function describeLostWrite(update: KeyUpdate, wrong: ObservedValue, terms: Words
   const found = wrong.value === null ? 'nothing' : `${truncate(String(wrong.value))}, which is older`;
   if (terms === undefined) {
     const what = describeKeyChange(key, value === null ? null : String(value));
-    return `Lost: ${what}, acknowledged at ${at}; at the end the key contains ${found}.`;
+    const by = invoked.copy === undefined ? '' : ` by ${invoked.copy}`;
+    return `Lost: ${what}, acknowledged${by} at ${at}; at the end the key contains ${found}.`;
   }
   const afterWrite = wrong.value === null ? `is not ${terms.there}` : `is as before: ${found}`;
   const state = value === null ? `is still ${terms.there}` : afterWrite;

@@ -5,10 +5,11 @@
  */
 
 import type { CheckContext, Checker, CountedAmount, MaybeResult } from '../../../harness/facts/checker.ts';
+import { lostByProcess } from '../../../harness/facts/copies.ts';
 import { fieldsOf } from '../../../harness/facts/data-fields.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { CompletionLine, HistoryLine, ObserveLine, ViewLine } from '../../../harness/model/history.ts';
+import type { CompletionLine, HistoryLine, InvokeLine, ObserveLine, ViewLine } from '../../../harness/model/history.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, plural } from '../../../harness/util/format.ts';
 import type { PropertyName } from '../../../impl/properties/catalogue.ts';
@@ -16,6 +17,7 @@ import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn, endsProcesses } from '../../../nemesis/registry.ts';
 import { elementOf } from '../../node-workloads.ts';
 import { claimOf, conclude, type Findings, operationsPlanned, whyIncomplete } from '../common/claims.ts';
+import { excessImpairments } from '../common/excess-copies.ts';
 import { formByTime } from '../common/forms.ts';
 import { type ClientOperation, linesOf } from './client-operation.ts';
 import { DurabilityObligation } from './durability-obligation.ts';
@@ -117,8 +119,10 @@ class NodesChecker {
     if (!this.#firstReads.has(element) && !this.#byzantine.has(line.member)) this.#firstReads.set(element, line);
   }
 
-  #honest(): ClientOperation[] {
-    return [...this.operations.values()].filter(({ invoked }) => !this.#byzantine.has(invoked.member));
+  /** Clients of a real system that does not tolerate its Byzantine members rely on their acknowledgements too. */
+  #honest(context: CheckContext): ClientOperation[] {
+    const trustsAll = excessImpairments(context).length > 0;
+    return [...this.operations.values()].filter(({ invoked }) => trustsAll || !this.#byzantine.has(invoked.member));
   }
 
   #correctViews({ facts }: CheckContext): ViewLine[] {
@@ -128,7 +132,7 @@ class NodesChecker {
 
   /** Each acknowledged element of a set counts as a key. */
   amounts(context: CheckContext): CountedAmount[] {
-    const added = this.#honest().flatMap(({ invoked: { workload, op, value, f }, ended }) => {
+    const added = this.#honest(context).flatMap(({ invoked: { workload, op, value, f }, ended }) => {
       const element = f === 'add' ? elementOf(workload, op, value) : undefined;
       return element === undefined ? [] : { element, isAcknowledged: ended?.type === 'ok' };
     });
@@ -148,7 +152,7 @@ class NodesChecker {
   }
 
   check(context: CheckContext): PropertyResult[] {
-    const honest = this.#honest();
+    const honest = this.#honest(context);
     const [first] = this.operations.values();
     if (first === undefined) return [];
     const { workload } = first.invoked;
@@ -169,11 +173,13 @@ class NodesChecker {
     const { required: acknowledged, exempt } = this.#splitAcknowledged(honest, finalViews);
     const finalSets = finalViews.map((line) => ({ line, values: new Set((line.view as NodeView).values) }));
     const missing: number[] = [];
+    const lostAdds: InvokeLine[] = [];
     for (const { invoked, ended } of acknowledged) {
       const element = elementOf(invoked.workload, invoked.op, invoked.value) ?? -1;
       const missingFrom = finalSets.filter(({ values }) => !values.has(element));
       if (missingFrom.length === 0) continue;
       missing.push(element);
+      lostAdds.push(invoked);
       lost.add(
         missingFrom.length < finalSets.length ? 'unreplicated' : formByTime(context, (ended ?? invoked).time),
         () => {
@@ -239,6 +245,7 @@ class NodesChecker {
         validReason: `every member had all ${plural(acknowledged.length, 'acknowledged value')} at the end${describeExemptLosses(exempt)}`,
         invalidReason: `${missing.length} of ${expected} were missing from at least one member: ${examples}${missing.length > 5 ? ', ...' : ''}${describeExemptLosses(exempt)}`,
         exempt,
+        details: lostByProcess(context.plan, lostAdds),
       }),
       this.#conclude(context, 'phantom-values', phantoms, finalViews, finalViews.length, {
         validReason: `the final reads of ${plural(finalViews.length, 'member')} contain only values that clients sent, each once`,
@@ -302,7 +309,10 @@ class NodesChecker {
     violations: Violations,
     finalViews: readonly ViewLine[],
     checked: number,
-    { exempt = [], ...reasons }: Pick<Findings, 'validReason' | 'invalidReason'> & { exempt?: ClientOperation[] },
+    {
+      exempt = [],
+      ...reasons
+    }: Pick<Findings, 'validReason' | 'invalidReason' | 'details'> & { exempt?: ClientOperation[] },
   ): MaybeResult {
     const claimed = claimOf(context, this.#channel, property);
     if (claimed === undefined) return undefined;
@@ -320,7 +330,7 @@ class NodesChecker {
       stall: context.timeline.stalls.explainDelay(healedAt, finalAt, convergenceMs),
       witness: violations.witness,
       forms: violations.forms,
-      details: exempt.length === 0 ? undefined : { goneWithNodes: exempt.length },
+      details: exempt.length === 0 ? reasons.details : { goneWithNodes: exempt.length },
       missing:
         whyIncomplete(context) ??
         (finalViews.length === 0 ? 'no member responded to the final read' : undefined) ??

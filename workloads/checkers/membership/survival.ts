@@ -9,10 +9,12 @@ import type { Timeline } from '../../../harness/facts/timeline.ts';
 import { groupByForm } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { HistoryLine, MemberLine } from '../../../harness/model/history.ts';
+import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import { parseExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import { formatTimestamp, names, plural } from '../../../harness/util/format.ts';
 import type { Data } from '../../../impl/protocol.ts';
-import { claimOf, conclude, declaredClaim, whyIncomplete } from '../common/claims.ts';
+import { claimOf, conclude, declaredClaim, unconditionalClaim, whyIncomplete } from '../common/claims.ts';
+import { recoveryMs } from '../common/exempt-intervals.ts';
 import { Exemptions, NO_EXEMPTIONS } from '../common/exemptions.ts';
 import { formByMember } from '../common/forms.ts';
 import { connectivityOf, falsePositiveScaleMs } from '../common/mild-faults.ts';
@@ -23,7 +25,7 @@ export function createSurvivalChecker(context: CheckContext): Checker {
     lineKinds: ['member'],
     line(line: HistoryLine) {
       // A member that the plan kills may also log a deliberate shutdown.
-      if (line.type !== 'member' || line.event !== 'crash') return;
+      if (line.type !== 'member' || line.event !== 'crash' || copiedMembers(context.plan).has(line.member)) return;
       if (parseExitReason(line.reason).cause === 'downed') evictions.push(line);
     },
     end: () => context.channels.flatMap((channel) => checkSurvival(context, channel, evictions) ?? []),
@@ -31,11 +33,13 @@ export function createSurvivalChecker(context: CheckContext): Checker {
 }
 
 function checkSurvival(context: CheckContext, channel: CheckedChannel, evictions: readonly MemberLine[]): MaybeResult {
-  const claimed = claimOf(context, channel, 'survival');
-  if (claimed === undefined) return undefined;
   const { plan, timeline } = context;
+  const declared = claimOf(context, channel, 'survival');
+  // Correct members must survive a Byzantine one, whatever the system claims.
+  if (declared === undefined && (evictions.length === 0 || copiedMembers(plan).size === 0)) return undefined;
+  const claimed = declared ?? unconditionalClaim('survival', channel);
   const members = plan.members.map(({ name }) => name);
-  const windowNs = (channel.bounds.refutationMs ?? 0) * 1e6;
+  const windowNs = (channel.bounds.refutationMs ?? (declared === undefined ? recoveryMs(channel) : 0)) * 1e6;
   const areConnected = connectivityOf(context, falsePositiveScaleMs(channel, windowNs / 1e6));
   const allStartedAt = Math.max(...[...timeline.uptimes.values()].map(([uptime]) => uptime?.from ?? 0));
   const inMajority = evictions.filter(({ member, time }) => {

@@ -1,7 +1,8 @@
 /**
  * Checks `no-crash`: no member crashes unless the plan kills it. A protocol that throws crashes its member. An exit is
  * a violation if the cluster reports it as unexpected, or if no planned fault explains it. A deliberate shutdown by the
- * system under test is not a crash; survival.ts checks those. Nor is a deliberate exit after an injected disk error.
+ * system under test is not a crash; survival.ts checks those. Nor is a deliberate exit after an injected disk error,
+ * or any exit of a real system's member after it became Byzantine.
  */
 
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
@@ -13,6 +14,7 @@ import { describeExitReason, foregroundHint, parseExitReason } from '../../../ha
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, plural } from '../../../harness/util/format.ts';
 import type { Form } from '../../../impl/properties/catalogue.ts';
+import { isCopyFault } from '../../../nemesis/copies.ts';
 import { endsProcesses } from '../../../nemesis/registry.ts';
 import { formByMember, lastState } from '../common/forms.ts';
 
@@ -34,6 +36,7 @@ export function createNoCrashChecker(context: CheckContext): Checker {
   const isPlanned = ({ member, time, reason }: MemberLine): boolean => {
     const { isUnexpected, cause } = parseExitReason(reason);
     return (
+      plan.faults.some((fault) => isCopyFault(fault) && fault.targets.includes(member) && time >= fault.atMs * 1e6) ||
       cause === 'downed' ||
       cause === 'disk' ||
       (!isUnexpected && time >= (firstKillAt.get(member) ?? Number.POSITIVE_INFINITY))
@@ -110,7 +113,8 @@ export function createNoCrashChecker(context: CheckContext): Checker {
         return [{ name, verdict: 'invalid', reason, ...counts, ...(isLate ? { isLate } : {}), witness, forms }];
       }
       if (boots === 0) return [{ name, verdict: 'unknown', reason: 'no member ever started', ...counts }];
-      return [{ name, verdict: 'valid', reason: `no member crashed (${plural(boots, 'start')})`, ...counts }];
+      const who = plan.faults.some(isCopyFault) ? 'correct member' : 'member';
+      return [{ name, verdict: 'valid', reason: `no ${who} crashed (${plural(boots, 'start')})`, ...counts }];
     },
   };
 }

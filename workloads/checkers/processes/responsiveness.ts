@@ -8,6 +8,7 @@ import type { Silence } from '../../../harness/facts/timeline/silences.ts';
 import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { groupByForm } from '../../../harness/facts/violations.ts';
 import { type CheckedChannel, responseBoundMs } from '../../../harness/model/claims/channel-claims.ts';
+import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
 import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, plural } from '../../../harness/util/format.ts';
@@ -26,7 +27,9 @@ function check(context: CheckContext, channel: CheckedChannel): PropertyResult {
   const { plan, timeline } = context;
   const { finalAt = 0 } = timeline;
   const [up, nonCore] = [upAtEnd(timeline), nonCoreMembers(plan)];
+  for (const member of copiedMembers(plan)) if (timeline.silences.has(member)) up.delete(member);
   const silent = [...timeline.silences]
+    .filter(([member]) => !copiedMembers(plan).has(member))
     .map(([member, silence]): SilentMember => ({ member, ...silence }))
     .filter(({ member, wasUp, since }) => since < finalAt && (wasUp ? up.has(member) : !nonCore.includes(member)));
   const running = new Set([...up.keys(), ...silent.map(({ member }) => member)]).size;

@@ -1,0 +1,86 @@
+/** What each process acknowledged in a real system with Byzantine members, and how much of that was lost. */
+import { groupBy } from '../../impl/primitives/entries.ts';
+import { maxByzantineOf } from '../model/claims/tolerance.ts';
+import type { HistoryLine, InvokeLine } from '../model/history.ts';
+import type { PlanWithoutOps } from '../model/plan.ts';
+import { copiedMembers } from '../model/plans/copied-members.ts';
+import { outsidersOf } from '../model/plans/outsiders.ts';
+import { describeExitReason, parseExitReason } from '../model/recorded/exit-reason.ts';
+import type { ByzantineOutcome, ProcessOutcome, PropertyResult } from '../model/verdict.ts';
+import { isMutation } from '../model/workload.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
+import type { CheckContext } from './checker.ts';
+import { fieldsOf } from './data-fields.ts';
+import { OK } from './operations.ts';
+
+const processOf = ({ member, copy }: InvokeLine): string => copy ?? member;
+
+/** Returns the `details` in which a checker says who acknowledged the writes that it found lost. */
+export function lostByProcess(plan: PlanWithoutOps, lost: readonly InvokeLine[]): PropertyResult['details'] {
+  if (copiedMembers(plan).size === 0) return undefined;
+  return { lostBy: Object.fromEntries([...groupBy(lost, processOf)].map(([name, { length }]) => [name, length])) };
+}
+
+export class CopyLog {
+  /** By process: the ids of its writes and broadcasts. */
+  readonly #sent: ReadonlyMap<string, number[]>;
+  readonly #exits = new Map<string, ProcessOutcome['exit']>();
+  readonly #byzantine: ReadonlySet<string>;
+
+  constructor(plan: PlanWithoutOps) {
+    const copies = outsidersOf(plan).filter(({ original }) => original !== undefined);
+    this.#byzantine = new Set([...copiedMembers(plan), ...copies.map(({ name }) => name)]);
+    this.#sent = new Map([...plan.members, ...copies].map(({ name }) => [name, []]));
+  }
+
+  line(line: HistoryLine): void {
+    if (line.type === 'invoke' && isMutation(line.f)) this.#sent.get(processOf(line))?.push(line.op);
+    if ((line.type !== 'member' && line.type !== 'outsider') || line.event !== 'crash') return;
+    const name = line.type === 'member' ? line.member : line.name;
+    const { isUnexpected, cause } = parseExitReason(line.reason);
+    if (!this.#byzantine.has(name) || (line.type === 'member' && !isUnexpected && cause !== 'downed')) return;
+    this.#exits.set(name, { atMs: line.time / NS_PER_MS, reason: describeExitReason(line.reason ?? 'reason unknown') });
+  }
+
+  summary(context: CheckContext, properties: readonly PropertyResult[]): ByzantineOutcome {
+    const { channels, conditions, facts, timeline } = context;
+    // A result that leaves out the exempt writes has no losses of its own.
+    const ofWrites = properties.flatMap(({ details, judged }) =>
+      details?.lostBy === undefined || judged === 0 ? [] : fieldsOf(details.lostBy),
+    );
+    const isObserved = timeline.finalAt !== undefined && ofWrites.length + facts.broadcasts.size > 0;
+    const undelivered = undeliveredOperations(context);
+    const processes = [...this.#sent].map(([name, sent]): ProcessOutcome => {
+      const acknowledged = sent.filter((op) => facts.operations.outcome.get(op) === OK);
+      const lostWrites = ofWrites.reduce((sum, lostBy) => sum + Number(lostBy[name] ?? 0), 0);
+      const lost = lostWrites + acknowledged.filter((op) => undelivered.has(op)).length;
+      const exit = this.#exits.get(name);
+      return {
+        name,
+        sent: sent.length,
+        acknowledged: acknowledged.length,
+        ...(isObserved && { lost }),
+        ...(exit && { exit }),
+      };
+    });
+    const tolerated = Math.min(
+      conditions.n,
+      ...channels.map((one) => maxByzantineOf(one, one.plan.settings, conditions.n)),
+    );
+    return { tolerated, processes };
+  }
+}
+
+/** Returns the broadcasts that a correct member, other than their origin, has not delivered. */
+function undeliveredOperations({ facts }: CheckContext): Set<number> {
+  const undelivered = new Set<number>();
+  for (const [channel, log] of facts.broadcasts) {
+    const receivers = [...facts.correctAtEnd(channel).keys()].flatMap((name) => log.memberIndex.get(name) ?? []);
+    for (let slot = 0; slot < log.operations; slot++) {
+      const [instance, origin] = [log.opInstance.get(slot), log.opMember.get(slot)];
+      if (instance >= 0 && receivers.some((member) => member !== origin && !log.everDelivered.has(instance, member)))
+        undelivered.add(log.opId.get(slot));
+    }
+  }
+  return undelivered;
+}
