@@ -46,7 +46,7 @@ export class CopyLog {
     const { channels, conditions, facts, timeline } = context;
     // A result that leaves out the exempt writes has no losses of its own.
     const ofWrites = properties.flatMap(({ details, judged }) =>
-      details?.lostBy === undefined || judged === 0 ? [] : fieldsOf(details.lostBy),
+      details?.lostBy === undefined || judged === 0 ? [] : [fieldsOf(details.lostBy)],
     );
     const isObserved = timeline.finalAt !== undefined && ofWrites.length + facts.broadcasts.size > 0;
     const undelivered = undeliveredOperations(context);
