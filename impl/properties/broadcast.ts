@@ -79,6 +79,8 @@ export const BROADCAST = {
     testedBy: ['any', 'byzantine'],
     checks: 'deliveries',
     isIndependentOfPeers: true,
+    // A delivery cannot be taken back.
+    inexcusable: ['reordered', 'forked', 'skipped'],
     harm: 'anomaly',
   },
   'consensus-safety': {
