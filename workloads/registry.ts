@@ -89,6 +89,8 @@ export const checkers: readonly RegisteredChecker[] = [
   checker(createLogChecker, ['log']),
   checker(createTransactionsChecker, ['isolation', 'availability'], { name: 'transactions' }),
   checker(createNoResponseChecker, ['answered']),
+  // A fork also makes deliveries go missing, and a report draws the first violation.
+  checker(createTotalOrderChecker, ['total-order']),
   checker(createDeliveryChecker, ['delivery', 'coverage']),
   checker(createDetectionChecker, ['detection']),
   checker(createGhostsChecker, ['ghosts']),
@@ -103,7 +105,6 @@ export const checkers: readonly RegisteredChecker[] = [
   checker(createReinstatementChecker, ['reinstatement']),
   checker(createMembershipLegalityChecker, ['membership-legality']),
   checker(createClusterIsolationChecker, ['cluster-isolation']),
-  checker(createTotalOrderChecker, ['total-order']),
   checker(createBroadcastSafetyChecker, ['broadcast-safety']),
   checker(createAggregateChecker, ['mass-conservation', 'estimate'], { name: 'aggregate', watch: watchEpochs }),
   checker(createConsensusChecker, ['consensus-safety', 'consensus-termination'], { name: 'consensus' }),

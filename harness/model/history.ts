@@ -13,8 +13,9 @@ import type { EffectCounts } from './recorded/effects.ts';
 
 export const HISTORY_FORMAT = 'hearsay-history';
 /**
- * Version 3 adds `process` lines, version 4 `usage` lines, and version 5 `outsider` lines and the faults that copy
- * members. A history has the lowest version that it can, so that earlier releases can read it.
+ * Version 3 adds `process` lines, version 4 `usage` lines, and version 5 `outsider` lines, the faults that copy
+ * members, `redeliver` and `relist`. A history has the lowest version that it can, so that earlier releases can read
+ * it.
  */
 export const HISTORY_VERSIONS = [2, 3, 4, 5] as const;
 

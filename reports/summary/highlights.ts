@@ -21,8 +21,8 @@ const WORDS = {
 };
 
 /**
- * The main properties among the rows of a first screen, after the first other one that fails the run. Each has its worst
- * status.
+ * The main properties among the rows of a first screen, after the first other one that fails the run. Each has its
+ * worst status.
  */
 export function propertyHighlights(properties: readonly PropertyRow[]): Highlight[] {
   const rows = worstFirst(properties);

@@ -87,9 +87,10 @@ test('prints setup, faults, properties, recovery, cost, SLOs, failures, next com
       loss-1  1-19 s  10 % · all links  827 of 8,399 messages affected (9.85 %)
 
     Properties  (--verbose shows the evidence and more metrics)
-      ✗ swim  detection
-      ✓ swim  convergence (members agreed)
-      ✓ run   no-crash, fault-effect (faults took effect)
+      ✗ swim         detection
+      ✓ swim         convergence (members agreed)
+      ✓ run          no-crash, fault-effect (faults took effect)
+      - not checked  refutation (not claimed), broadcast-safety (no broadcast planned)
 
     Recovery  (the longest time observed)
       failure detection  > 12 s  from a crash until another member marked it dead; 3 of 4 never

@@ -99,7 +99,7 @@ export const describePorts = (ports: readonly number[]): string =>
     ? 'accepts no TCP connections from other hosts'
     : `listens on TCP ${ports.length === 1 ? 'port' : 'ports'} ${listed(ports.map(String))}`;
 
-/** Returns a witness as text: its summary and sequences, the adapter's errors, and the ports and the log of the process. */
+/** Returns a witness as text: its summary and sequences, the adapter's errors, and the process's ports and log. */
 export function evidenceOf(witness: Witness | undefined): string[] {
   const diagnostics = linesOf(witness).flatMap((line) => {
     if (line?.type !== 'process') return [];

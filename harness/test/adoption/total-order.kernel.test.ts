@@ -7,7 +7,8 @@ import { useNemesis } from './adoption.testkit.ts';
 const skipReason = await whySystemCannotRun('node', 'install Node');
 const nemesis = useNemesis();
 const FAULTS = ['--kill', 'n3', '--partition', 'n2'];
-const SLOW = { tags: ['slow'] };
+/** All clusters at once would overload a small machine. */
+const SLOW = { tags: ['slow'], concurrent: false };
 
 async function run(client: string, flaw: string, faults: readonly string[]) {
   const settings = ['--set', `sequencer.client=${client}`, '--set', `sequencer.flaw=${flaw}`];
@@ -41,7 +42,7 @@ describe.skipIf(skipReason !== undefined).concurrent('a sequencer', { timeout: 1
     ['duplicate', 'poll', [], 'broadcast-safety/duplicate'],
     ['loss', 'resume', [], 'total-order/skipped'],
   ] as const)
-    it(`fails with the flaw ${flaw}`, flaw === 'rewrite' ? {} : SLOW, async ({ expect }) => {
+    it(`fails with the flaw ${flaw}`, SLOW, async ({ expect }) => {
       const { code, output, found } = await run(client, flaw, faults);
       expect(code, output).toBe(EXIT.invalid);
       expect(found).toContain(violation);

@@ -4,7 +4,7 @@ import { evidenceOf } from '../../../harness/model/results/harm.ts';
 import { Sequence, START, withReferences } from './sequences.ts';
 import { createTotalOrderChecker } from './total-order.ts';
 
-/** Each word is what one member delivers. `|` is a restart, and `/` a rewrite. A digit is a broadcast of that member. */
+/** Each word is a member's deliveries. `|` is a restart, and `/` a rewrite. A digit is a broadcast of that member. */
 function check(logs: string, options: Partial<TestOptions> = {}) {
   const words = logs.split(' ');
   const test = new TestHistory({
@@ -38,6 +38,7 @@ describe('total-order', () => {
     ['a replay of more than the member had', 'abcd cd|ab', 4],
     ['a restart that resumes', 'abcd ab|cd', 4],
     ['a gap at a restart, beside a member that lags', 'abcde ab|de abc', 7],
+    ['an early and a late part that no member has both of', 'ab abcd cdef ||||ef', 6],
     ['a duplicate', 'abc abac', 3],
     ['members that leave out their own broadcasts', 'a23b a13b a12b', 6],
   ])('passes %s', (_, logs, judged) => {

@@ -39,6 +39,8 @@ class OrderChecker {
   readonly #channel: CheckedChannel;
   readonly #numbers = new StringInterner();
   readonly #broadcasts: Pick<Deliver, 'origin' | 'originLife' | 'sequence' | 'value'>[] = [];
+  /** When any member first delivered each. */
+  readonly #firstAt: number[] = [];
   /** By member, in time order. */
   readonly #sequences = new Map<string, Sequence[]>();
   /** The members whose next delivery continues their last sequence. */
@@ -60,6 +62,7 @@ class OrderChecker {
     const { member, origin, originLife, sequence, value, time } = line;
     const broadcast = this.#numbers.number(`${origin} ${originLife} ${sequence}`);
     this.#broadcasts[broadcast] ??= { origin, originLife, sequence, value };
+    this.#firstAt[broadcast] ??= time;
     if (!this.#deliversOwn.get(origin)) this.#deliversOwn.set(origin, origin === member);
     const own = entryOf(this.#sequences, member, () => []);
     if (!this.#continuing.has(member)) own.push(new Sequence(member, own.at(-1)?.broadcasts.at(-1) ?? START));
@@ -107,16 +110,18 @@ class OrderChecker {
   }
 
   /**
-   * Finds a fork at the very beginning of a process. Sequences with nothing in common may also be an earlier and a later
-   * part of one order, so both must last until the end of the run, and no member may have delivered from both.
+   * Finds a fork at the beginning of a process. Sequences with nothing in common may also be an earlier and a later
+   * part of one order, so each process must have run from before the other's last broadcast first appeared until the
+   * end, and no member may have delivered from both.
    */
   #disjointFork(a: Sequence, b: Sequence): Divergence[] {
     const { uptimes, finalAt = Infinity } = this.#context.timeline;
-    const lasts = ({ member, times }: Sequence): boolean => {
+    const lasts = ({ member, times }: Sequence, other: Sequence): boolean => {
       const last = uptimes.get(member)?.at(-1);
-      return last !== undefined && last.from <= (times[0] ?? -1) && (last.leftAt ?? last.until) >= finalAt;
+      const since = Math.min(times[0] ?? -1, this.#firstAt[other.broadcasts.at(-1) ?? START] ?? -1);
+      return last !== undefined && last.from <= since && (last.leftAt ?? last.until) >= finalAt;
     };
-    if (whyIncomplete(this.#context) !== undefined || a.member === b.member || !lasts(a) || !lasts(b)) return [];
+    if (whyIncomplete(this.#context) !== undefined || a.member === b.member || !lasts(a, b) || !lasts(b, a)) return [];
     const [i, j] = [(a.positions.get(b.after) ?? -1) + 1, (b.positions.get(a.after) ?? -1) + 1];
     const next = [a.broadcasts[i], b.broadcasts[j]].filter((broadcast) => broadcast !== undefined);
     const hasBoth = (own: readonly Sequence[]): boolean =>
