@@ -155,7 +155,11 @@ describe('flags', () => {
     ['an adapter that is not there', ['--system', './nowhere.mjs'], ['./nowhere.mjs']],
     ['an adapter that is no module', ['--system', './README.md'], ['./README.md', '.mjs']],
     ['a system beside a protocol', ['--system', 'serf', '--protocol', 'swim'], ['--system', 'swim']],
-    ['a Byzantine member in a system', ['--system', 'serf', '--byzantine', '1'], ['serf', '--byzantine']],
+    [
+      'a Byzantine behaviour that a system lacks',
+      ['--system', 'serf', '--byzantine', '1:forge'],
+      ['serf', 'forge', 'twin'],
+    ],
     [
       'a fault that a system cannot take',
       ['--system', 'serf', '--timer-drift', '1.5'],

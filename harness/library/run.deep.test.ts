@@ -67,7 +67,7 @@ it.each([undefined, 2])('rejects and leaves nothing behind if its signal is abor
 });
 
 it('names every obstacle in one refusal', async () => {
-  const refused = run({ system: 'redis', cluster: 'sim', slow: true, byzantine: 1 });
+  const refused = run({ system: 'redis', cluster: 'sim', slow: true, timerDrift: 1.5 });
   await expect(refused).rejects.toMatchObject({ name: 'UserError', exitCode: 64 });
-  await expect(refused).rejects.toThrow(/--cluster sim.*--byzantine.*use --cluster netns/);
+  await expect(refused).rejects.toThrow(/--cluster sim.*--timer-drift.*use --cluster netns/);
 });

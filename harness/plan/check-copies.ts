@@ -17,6 +17,10 @@ import type { Plan } from '../model/plan.ts';
 
 type PlanPart = Pick<Plan, 'faults' | 'members' | 'channels'>;
 
+/** Random targets of copies avoid those of such a fault. */
+export const mayPreventCopy = (fault: PlannedFault): boolean =>
+  fillsDisk(fault) || losesState(fault) || changesAddress(fault);
+
 /** `source` is what the user wrote, and so whether another fault is named by its flag or by its ID. */
 export function copyProblem(fault: PlannedFault, plan: PlanPart, source: 'flags' | 'file'): FaultProblem | undefined {
   if (!isCopyFault(fault)) return undefined;

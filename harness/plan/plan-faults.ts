@@ -3,7 +3,7 @@
 import { addTo } from '../../impl/primitives/entries.ts';
 import type { AnyDeclaration, Random } from '../../impl/protocol.ts';
 import { faultId } from '../../nemesis/arguments.ts';
-import { isStale } from '../../nemesis/copies.ts';
+import { isCopyFault, isStale } from '../../nemesis/copies.ts';
 import { addedBy, endsProcesses, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import { linksAt, resolveTargets, type TargetSpec } from '../../nemesis/targets.ts';
 import { hasAddresses, rolesOf, usesSeeds } from '../model/claims/declarations.ts';
@@ -16,6 +16,7 @@ import { checkFaultCount, checkFaultNameCount, faultNameCount } from '../model/p
 import { type Obstacle, refuseIfAny } from '../model/support/refusal.ts';
 import { nemesisFor, subjectSupport, systemAmong } from '../model/support/subject-support.ts';
 import { split } from '../util/rng.ts';
+import { mayPreventCopy } from './check-copies.ts';
 import { type AttackTarget, defaultAttacks } from './default-attacks.ts';
 import { faultWindows, type PlannedWindow } from './fault-windows.ts';
 import type { PlanRequest, RequestedFault } from './plan-request.ts';
@@ -133,9 +134,11 @@ export function planFaults(
     windows,
     draft: windows.length === 1 ? first : planIn(fault, windows),
   }));
-  const drafted = request.targetsRunningMembers ? [...drafts.flatMap(({ draft }) => draft), ...deployments] : [];
+  const all = [...drafts.flatMap(({ draft }) => draft), ...deployments];
+  const drafted = request.targetsRunningMembers ? all : [];
   const others = drafts.flatMap(({ fault, windows, draft }) => {
     const down = downAtStart(draft.some((one) => endsProcesses(one) && !isStale(one)) ? [] : drafted, windows);
+    if (draft.some(isCopyFault)) for (const name of all.filter(mayPreventCopy).flatMap(targetsOf)) down.add(name);
     return down.size === 0 ? draft : planIn(fault, windows, undefined, down);
   });
   const starts = [...others, ...deployments].filter(startsMembers);

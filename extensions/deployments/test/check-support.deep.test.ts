@@ -111,15 +111,17 @@ test.for(SUBJECTS)(
   { tags: ['slow'], timeout: 120_000 },
   async (subject) => {
     const refused: Record<string, string> = {};
+    // A twin cannot be combined with a cold start on any backend.
+    const all: Options = { ...ALL_FAULTS, ...('system' in subject && { byzantine: undefined }) };
     for (const cluster of BACKENDS) {
       const base = { ...SMALL, ...subject, cluster };
       const cannotRun = (await refusedFlags(base)).length > 0;
       const alone: Options[] = [];
       for (const fault of FAULTS) if ((await refusedFlags({ ...base, ...fault })).length > 0) alone.push(fault);
-      const together = (await refusedFlags({ ...base, ...ALL_FAULTS })).map(optionKeyOf);
+      const together = (await refusedFlags({ ...base, ...all })).map(optionKeyOf);
       if (cannotRun) continue;
       const entries = alone.flatMap(Object.entries);
-      expect(together.sort()).toEqual(entries.flatMap(([key, value]) => (ALL_FAULTS[key] === value ? key : [])).sort());
+      expect(together.sort()).toEqual(entries.flatMap(([key, value]) => (all[key] === value ? key : [])).sort());
       refused[cluster] = entries.map(([key, value]) => (VALUES[key]?.[1] ? `${key}=${value}` : key)).join(' ');
     }
     expect(refused).toMatchSnapshot();
@@ -158,7 +160,7 @@ describe('the command line', () => {
     ['--cluster sim --system serf --loss 0.1 --pause', EXIT.usage],
     ['--program ./examples/nodes/broadcast.py --cluster docker --loss 0.1', EXIT.usage],
     ['--cluster sim --system redis --slow --pause', EXIT.usage],
-    ['--system serf --cluster docker --byzantine 1 --discovery empty', EXIT.usage],
+    ['--system serf --cluster docker --timer-drift 1.5 --discovery empty', EXIT.usage],
     ['--cluster kubernetes --image node:22-slim --cpu 5%', EXIT.unavailable],
     ['--cluster kubernetes --system serf --image any --clock-skew 1s --replace', EXIT.unavailable],
     ['--cluster kubernetes --system serf --image any --rollout --set serf.newAddressAtReturn=true', EXIT.usage],
@@ -178,7 +180,9 @@ describe('the command line', () => {
 
   test('--plan-only without --cluster accepts what any backend can run', async () => {
     expect((await callCli('nemesis', '--foreign-member', '--plan-only')).code).toBe(EXIT.ok);
-    expect((await callCli('nemesis', '--system', 'redis', '--byzantine', '1', '--plan-only')).code).toBe(EXIT.usage);
+    expect((await callCli('nemesis', '--system', 'redis', '--timer-drift', '1.5', '--plan-only')).code).toBe(
+      EXIT.usage,
+    );
   });
 
   test('the refusal of a stored plan names what to remove from it', async () => {

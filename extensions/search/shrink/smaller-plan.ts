@@ -2,6 +2,7 @@
 
 import { type LinkBlock, linksOf, targetsOf, withLinks } from '../../../harness/model/fault.ts';
 import type { Plan, QuiescenceOptions } from '../../../harness/model/plan.ts';
+import { runsCopies } from '../../../nemesis/copies.ts';
 import { addedBy, byzantineBehaviourOf, type PlannedFault } from '../../../nemesis/registry.ts';
 
 /** The heal time of a shrunk plan is rounded up to a multiple of this. */
@@ -109,7 +110,10 @@ function restrictFault(fault: PlannedFault, names: ReadonlySet<string>): Planned
   const links = linksOf(fault);
   if (links === undefined) {
     const targets = targetsOf(fault).filter((name) => names.has(name));
-    return targets.length === 0 ? undefined : { ...fault, targets };
+    if (targets.length === 0) return undefined;
+    if (!runsCopies(fault)) return { ...fault, targets };
+    const peers = fault.peers.filter((name) => names.has(name));
+    return peers.length === 0 ? undefined : { ...fault, targets, peers };
   }
   if (links === 'all') return fault;
   const blocks = links.map((link) => restrictBlock(link, names)).filter(hasLink);

@@ -78,6 +78,13 @@ it('restarts a stale member halfway through the window, and avoids one that is d
     ).toMatchObject({ targets: ['n4'], ageMs: 4000, atMs: 6000 });
 });
 
+it('draws a target that can be copied', () => {
+  for (const seed of SEEDS)
+    expect(outsiderNamesOf(planOf({ byzantine: '1', replace: 'n1,n2', 'disk-full': 'n3' }, { seed }))).toEqual([
+      'n4-twin',
+    ]);
+});
+
 it.each<[FaultFlags, string]>([
   [{ byzantine: '1:forge' }, 'twin, clone, stale'],
   [{ byzantine: '4' }, '--byzantine 1'],
