@@ -1,8 +1,13 @@
 /** Tells from probes whether a real system serves clients again after it had Byzantine members. Times are in ns. */
+
+import { groupBy } from '../../impl/primitives/entries.ts';
 import { isCopyFault } from '../../nemesis/copies.ts';
 import type { ProbesLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
 import { withoutCopied } from '../model/plans/copied-members.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
+import type { CheckContext } from './checker.ts';
+import { upAtEnd } from './timeline/uptimes.ts';
 
 /** An answer this soon after the heal may still have come from a copy's side of the cluster. */
 const MARGIN_NS = 500e6;
@@ -18,8 +23,12 @@ export interface ProbedPath extends Pick<ProbesLine, 'member' | 'f'> {
 export interface ResumedService {
   /** The correct members that serve again. */
   readonly serving: readonly string[];
-  /** By kind of probe, those that should and do not. */
-  readonly unserved: readonly { readonly f: ProbesLine['f']; readonly members: readonly string[] }[];
+  /** By kind of probe, those that should and do not, and when one of them last did. */
+  readonly unserved: readonly {
+    readonly f: ProbesLine['f'];
+    readonly members: readonly string[];
+    readonly since: number;
+  }[];
 }
 
 /**
@@ -32,7 +41,7 @@ export function resumedService(
   running: readonly string[],
   healedAt: number,
 ): ResumedService {
-  const faultAt = Math.min(...plan.faults.filter(isCopyFault).map(({ atMs }) => atMs * 1e6));
+  const faultAt = Math.min(...plan.faults.filter(isCopyFault).map(({ atMs }) => atMs * NS_PER_MS));
   if (faultAt === Infinity) return { serving: [], unserved: [] };
   const kinds = (['read', 'write'] as const).map((f) => {
     const membersWith = (test: (path: ProbedPath) => boolean): string[] =>
@@ -42,10 +51,29 @@ export function resumedService(
     const isRequired =
       membersWith(({ firstSuccess }) => firstSuccess < faultAt).length === probed.length ||
       (after.length === 0 && paths.some((path) => path.f === f && path.firstSuccess < Infinity));
-    return { f, after, members: isRequired ? withoutCopied(plan, probed).filter((name) => !after.includes(name)) : [] };
+    const members = isRequired ? withoutCopied(plan, probed).filter((name) => !after.includes(name)) : [];
+    const failing = paths.filter((path) => path.f === f && members.includes(path.member));
+    return { f, after, members, since: Math.max(0, ...failing.map(({ lastSuccess }) => lastSuccess)) };
   });
   return {
     serving: withoutCopied(plan, new Set(kinds.flatMap(({ after }) => after))),
     unserved: kinds.filter(({ members }) => members.length > 0),
   };
+}
+
+/** Returns the same from the history's probes. */
+export function resumedAtEnd(context: CheckContext): ResumedService {
+  const { plan, timeline } = context;
+  return resumedService(plan, probedPaths(context), [...upAtEnd(timeline).keys()], timeline.healedAt ?? 0);
+}
+
+function probedPaths({ plan, facts, timeline: { finalAt = 0 } }: CheckContext): ProbedPath[] {
+  return [...groupBy(facts.probes, ({ member, f, key }) => `${member} ${f} ${key}`).values()].map((lines) => {
+    const { member, f, served, from } = lines.at(-1) as ProbesLine;
+    const successes = lines.filter((line) => line.served);
+    const [firstSuccess = Infinity, lastSuccess = -Infinity] = [successes[0]?.from, successes.at(-1)?.until];
+    // A slow probe that is still open at the end is recorded as a failure.
+    const isFailing = !served && from <= finalAt - plan.operationTimeoutMs * NS_PER_MS;
+    return { member, f, firstSuccess, lastSuccess, isFailing };
+  });
 }

@@ -8,6 +8,7 @@ import { describeUpgrade } from '../../harness/model/plans/upgrade.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { formatDuration, formatNumber, percent, plural } from '../../harness/util/format.ts';
 import { nameList } from '../../harness/util/member-names.ts';
+import { runsCopies } from '../../nemesis/copies.ts';
 import { isPartitionFault, kindOf, type PlannedFault } from '../../nemesis/registry.ts';
 import { actualSystemName } from '../system-version.ts';
 import type { FaultRow, Setup } from './model.ts';
@@ -64,6 +65,7 @@ export function faultRows({ faults }: PlanWithoutOps, { properties }: Pick<RunVe
 /** Describes a fault's planned strength and targets, such as `10 % · all links`. */
 export function faultParameters(fault: PlannedFault, roleHolders = describeRoleTargets(fault)): string {
   const targets = roleHolders ?? (linksOf(fault) === 'all' ? 'all links' : nameList(targetsOf(fault)));
+  if (runsCopies(fault)) return `${fault.type} of ${targets}, ${kindOf(fault).strength(fault)}`;
   return [kindOf(fault).strength(fault), targets].filter((part) => part !== '').join(' · ');
 }
 

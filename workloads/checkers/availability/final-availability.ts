@@ -5,12 +5,12 @@
  */
 
 import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/checker.ts';
-import { type ProbedPath, type ResumedService, resumedService } from '../../../harness/facts/resumed-service.ts';
+import { type ResumedService, resumedAtEnd } from '../../../harness/facts/resumed-service.ts';
 import { FinalReads } from '../../../harness/facts/stored-keys.ts';
 import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { groupByForm } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { HistoryLine, ProbesLine } from '../../../harness/model/history.ts';
+import type { HistoryLine } from '../../../harness/model/history.ts';
 import { copiedMembers, withoutCopied } from '../../../harness/model/plans/copied-members.ts';
 import { formatDuration, formatTimestamp, listed, names, plural } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
@@ -53,9 +53,8 @@ function checkChannel(context: CheckContext, channel: CheckedChannel, reads: Fin
   const binding = unconditionalClaim(PROPERTY, channel);
   const { timeline, facts } = context;
   const { finalAt = 0 } = timeline;
-  const up = [...upAtEnd(timeline).keys()];
-  const running = withoutCopied(context.plan, up);
-  const resumed = resumedService(context.plan, probedPaths(context), up, timeline.healedAt ?? 0);
+  const running = withoutCopied(context.plan, upAtEnd(timeline).keys());
+  const resumed = resumedAtEnd(context);
   const reporting = running.filter((member) => facts.serving.hasReported(member));
   const incomplete = whyIncomplete(context);
   const { boundMs, quietMs } = recoveryTimes(context, channel);
@@ -173,22 +172,15 @@ function failingProbes(
   };
 }
 
-function probedPaths({ plan, facts, timeline: { finalAt = 0 } }: CheckContext): ProbedPath[] {
-  return [...groupBy(facts.probes, ({ member, f, key }) => `${member} ${f} ${key}`).values()].map((lines) => {
-    const { member, f, served, from } = lines.at(-1) as ProbesLine;
-    const successes = lines.filter((line) => line.served);
-    const [firstSuccess = Infinity, lastSuccess = -Infinity] = [successes[0]?.from, successes.at(-1)?.until];
-    // A slow probe that is still open at the end is recorded as a failure.
-    const isFailing = !served && from <= finalAt - plan.operationTimeoutMs * NS_PER_MS;
-    return { member, f, firstSuccess, lastSuccess, isFailing };
-  });
-}
-
 function unresumed({ serving, unserved }: ResumedService): Outage | undefined {
   if (unserved.length === 0) return undefined;
+  const byMembers = groupBy(unserved, ({ members }) => names(members));
   return {
     form: serving.length > 0 ? 'partial-outage' : 'full-outage',
-    text: listed(unserved.map(({ f, members }) => `${f}s through ${names(members)} failed`)),
+    text: listed(
+      [...byMembers].map(([members, kinds]) => `${listed(kinds.map(({ f }) => `${f}s`))} through ${members} failed`),
+    ),
+    since: Math.min(...unserved.map(({ since }) => since)),
   };
 }
 

@@ -235,6 +235,8 @@ export function concludeInModel(
   const fraction = 1 - exemptNs / (plan.members.length * end);
   const found = exemptions.list.length > 0 && fraction > 0 ? find(exemptions) : undefined;
   if (found === undefined || found.checked + found.violations === 0) return [conclude(claimed, all)];
+  // That the claim held before members became Byzantine is not worth a result.
+  if (exemptions !== resolved.exemptions && found.violations === 0) return [conclude(claimed, all)];
   const extent = exemptions.list.some(({ members }) => members !== undefined)
     ? 'in part'
     : `for ${formatDuration((fraction * end) / 1e6)} of ${formatDuration(end / 1e6)}`;
