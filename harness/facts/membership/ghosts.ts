@@ -7,6 +7,7 @@ import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { DepartedEntry } from '../../../impl/protocol.ts';
 import { drainMs, operatorStepOf } from '../../../nemesis/registry.ts';
 import { type CheckedChannel, MAX_RETENTION_MS } from '../../model/claims/channel-claims.ts';
+import { copiedMembers } from '../../model/plans/copied-members.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
 import { endOf, upAtEnd, uptimeAt } from '../timeline/uptimes.ts';
@@ -42,8 +43,10 @@ export function* ghostsAt(context: CheckContext, channel: CheckedChannel, time: 
   const { convergenceMs = 0, detectionMs = 0 } = channel.bounds;
   const observers = [...context.facts.correctAtEnd(channel.name).keys()];
   const retentions = new Map<string, Pick<RetainedGhost, 'step' | 'hasLeft' | 'retentionMs' | 'boundMs'>>();
+  const byzantine = copiedMembers(context.plan);
   for (const ghost of entries.source.ghostsAt(time, observers, upAtEnd(context.timeline))) {
-    const { id, status } = ghost;
+    const { id, status, subject = '' } = ghost;
+    if (byzantine.has(subject)) continue;
     const retention = entryOf(retentions, `${status} ${id}`, () => {
       const step = lastStepOn(ghost, entries, context);
       const hasLeft = isKnownToHaveLeft(ghost, observers, channel, context);

@@ -72,7 +72,12 @@ class TwinRun extends TestHistory {
     this.add({ type: 'effects', time: 40_100 * MS, counts: { 'byzantine-1': [100, this.packets] } }).end(40_100);
     const adapter = completeAdapter({ ...ADAPTER, ...fields }, 'kv.mjs');
     const claims = adapter.claims.map((one) => (isStrict ? { ...one, isStrict } : one));
-    const plan: Plan = { ...this.plan, systemData: { isCompared: true }, tracksProcesses: true };
+    const plan: Plan = {
+      ...this.plan,
+      systemData: { isCompared: true },
+      tracksProcesses: true,
+      checksRefutation: true,
+    };
     const protocols = [Object.create(adapter, { claims: { value: claims } })];
     const analyzer = createAnalyzer(plan, 'netns', { protocols, checkers });
     const timeOf = (line: object): number => ('time' in line ? Number(line.time) : 0);
@@ -161,11 +166,34 @@ describe('within the tolerance', () => {
   });
 });
 
+it.each([
+  [0, 11_000, 'valid'],
+  [0, 20_000, 'invalid'],
+  [1, 11_000, 'invalid'],
+] as const)(
+  'with maxByzantine %i, an accusation from 3 s to %i ms makes refutation %s',
+  (maxByzantine, untilMs, verdict) => {
+    const run = new TwinRun();
+    const mark = (atMs: number, observer: string, subject: string, status: 'alive' | 'dead') =>
+      run.observe(atMs, observer, 'kv', { kind: 'status', subject, subjectLife: 1, status, incarnation: 0 });
+    for (const observer of MEMBERS) for (const subject of MEMBERS) mark(1, observer, subject, 'alive');
+    mark(3000, 'n4', 'n2', 'dead');
+    mark(untilMs, 'n4', 'n2', 'alive');
+    expect(run.analyze({ maxByzantine })[verdict]).toContain('refutation');
+  },
+);
+
 describe('processes', () => {
   it('lets the Byzantine member exit, and stay listed', () => {
     const result = new TwinRun().exit(5000, 'n1').analyze();
     expect(result).toMatchObject({ ...CLEAN, amounts: { unready_members: [0, 3] } });
     expect(result.byzantine?.processes[0]).toMatchObject({ name: 'n1', exit: { atMs: 5000 } });
+  });
+
+  it('lets the cluster shut down only the Byzantine member', () => {
+    const reason = 'ended by its own cluster: name conflict';
+    expect(new TwinRun().exit(5000, 'n1', reason).analyze()).toMatchObject(CLEAN);
+    expect(new TwinRun().exit(5000, 'n2', reason).analyze().invalid).toContain('survival');
   });
 
   it('counts its exit before the fault, and that of a correct member', () => {

@@ -78,7 +78,7 @@ export function exemptionsOf(context: CheckContext, channel: CheckedChannel, cla
  */
 function silenceExemptions({ plan, timeline }: CheckContext, property: PropertyName): Exemption[] {
   return [...timeline.silences]
-    .filter(([member]) => property === 'ghosts' || !copiedMembers(plan).has(member))
+    .filter(([member]) => !copiedMembers(plan).has(member))
     .filter(([, { wasUp }]) => (wasUp ? definitionOf(property).checks === 'views' : property === 'ghosts'))
     .map(([member, { since }]) => ({ why: `${member} did not respond`, members: [member], fromMs: since / 1e6 }));
 }

@@ -6,10 +6,11 @@
 
 import type { CheckContext, Checker, CountedAmount } from '../../../harness/facts/checker.ts';
 import { ghostsAt, quietSince, type RetainedGhost, tracksGhosts } from '../../../harness/facts/membership/ghosts.ts';
-import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
+import { crashesOf, upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { groupByForm } from '../../../harness/facts/violations.ts';
 import { type CheckedChannel, MAX_RETENTION_MS } from '../../../harness/model/claims/channel-claims.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
+import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import {
   formatDuration,
@@ -71,6 +72,10 @@ function checkGhosts(context: CheckContext, channel: CheckedChannel): readonly P
   const departed = countDeparted(context, channel, time);
   const ghosts = [...ghostsAt(context, channel, time)];
   if (ghosts.length === 0 && (departed === 0 || claimed === undefined)) return [];
+  // The entries of Byzantine members are ignored, so their departure is no evidence.
+  const copied = copiedMembers(plan);
+  if (ghosts.length === 0 && copied.size > 0 && crashesOf(timeline).every(({ member }) => copied.has(member)))
+    return [];
   const claim = claimed ?? unclaimed(channel);
   const incomplete = whyIncomplete(context);
   if (incomplete !== undefined) return [conclude(claim, { ...NOTHING_CHECKED, inapplicable: incomplete })];
