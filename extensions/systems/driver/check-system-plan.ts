@@ -3,9 +3,11 @@
  * its runs.
  */
 
+import { findProgram } from '../../../harness/clusters/requirements.ts';
 import { conditionsOf } from '../../../harness/model/claims/conditions.ts';
 import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
 import type { Plan, PlannedConfig } from '../../../harness/model/plan.ts';
+import { outsiderNamesOf } from '../../../harness/model/plans/outsiders.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
 import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import { checkKeys } from '../../../harness/subjects/unknown-keys.ts';
@@ -18,6 +20,21 @@ export function checkSystemPlan(plan: Plan, system: SystemWith<'core' | 'configI
   for (const config of [channel?.config, channel?.upgrade?.config]) checkConfig(config, system);
   if (channel === undefined) return;
   checkKeys(system.name, 'bounds()', system.bounds(channel.settings, conditionsOf(plan, where ?? 'local')), 'warn');
+}
+
+/** Throws a UserError for a dependency that could not start. */
+export function checkDependencies(plan: Plan, { dependsOn = {} }: SystemWith<'preparation'>, hasImages: boolean): void {
+  const taken = [...plan.members.map(({ name }) => name), ...outsiderNamesOf(plan)];
+  for (const [name, { program, image }] of Object.entries(dependsOn)) {
+    if (taken.includes(name))
+      throw new UserError('a dependency has the name of a member', name, 'rename it in dependsOn');
+    if (hasImages && image !== undefined) continue;
+    if (program === '')
+      throw new UserError(`the dependency ${name} runs only in its image`, image, 'use --cluster docker');
+    if (findProgram(process.env, program) !== undefined) continue;
+    const hint = 'install it, or run its image from dependsOn with --cluster docker';
+    throw new UnavailableError(`the program of the dependency ${name} is not installed`, program, hint);
+  }
 }
 
 /** What kingpin, Go's flag package and mapstructure say about an option that the program lacks. */

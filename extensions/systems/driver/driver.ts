@@ -18,7 +18,7 @@ import { V8_FLAGS } from '../../../harness/cli/v8-flags.ts';
 import type { ProxyCommand, SettingsReport } from '../../../harness/clusters/common/backend.ts';
 import { NO_TRAFFIC, TrafficCounter } from '../../../harness/clusters/common/member-traffic.ts';
 import { HUB } from '../../../harness/clusters/netns/star-topology.ts';
-import type { Member } from '../../../harness/model/system.ts';
+import type { Dependency, Member } from '../../../harness/model/system.ts';
 import { connectRemoteAdapter } from '../../../harness/subjects/adapter/adapter-rpc-client.ts';
 import { listenTcpProxy } from '../../../harness/subjects/adapter/tcp-proxy.ts';
 import { sendConsoleToStderr } from '../../../harness/subjects/protocols/console-to-stderr.ts';
@@ -26,6 +26,7 @@ import { LineSplitter } from '../../../harness/util/line-splitter.ts';
 import { addSecrets } from '../../../harness/util/mask.ts';
 import { localShell } from '../../../nemesis/linux/shell.ts';
 import { loadSystem, systems } from '../registry.ts';
+import { awaitDependency, type DependencyCommand, type DependencyReport } from './await-dependency.ts';
 import { BlockingMonitor } from './blocking-monitor.ts';
 import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts';
 import { type AdapterOutput, ReportWriter } from './driver-lines.ts';
@@ -68,6 +69,7 @@ type ClusterCommand =
   | SettingsCommand
   | DataDirectoriesCommand
   | ClientCheckCommand
+  | DependencyCommand
   | ProxyCommand
   | RejoinCommand
   | NameServerCommand
@@ -135,6 +137,7 @@ function send(
     | RejoinResponse
     | PreloadResponse
     | StopResponse
+    | DependencyReport
     | NameServerReport,
 ): void {
   writer.add(line);
@@ -200,7 +203,8 @@ async function countTraffic(originNs: bigint): Promise<void> {
 }
 
 /** In a container, the driver does not have the controller's environment, and learns secrets only from these. */
-function membersIn(command: DriverCommand | ClusterCommand): readonly Member[] {
+function membersIn(command: DriverCommand | ClusterCommand): readonly Partial<Member>[] {
+  if ('awaitDependency' in command) return [command.awaitDependency];
   if ('watch' in command) return command.watch;
   if ('settingsOf' in command) return command.settingsOf;
   return 'boot' in command && command.member !== undefined ? [command.member] : [];
@@ -220,6 +224,12 @@ process.stdin.on('data', (chunk: string) => {
     if ('proxySocket' in command) listenTcpProxy(command.proxySocket);
     else if ('settingsOf' in command) void reportSettings(command.settingsOf);
     else if ('dataDirectoriesOf' in command) void reportDataDirectories(command.dataDirectoriesOf);
+    else if ('awaitDependency' in command)
+      void awaitDependency(
+        system.dependsOn?.[command.awaitDependency.name] as Dependency,
+        command.awaitDependency,
+        send,
+      );
     else if ('rejoin' in command) void rejoinAndReport(command.rejoin);
     else if ('checkClients' in command) void driver.checkClients(command.checkClients).then(send);
     else if ('preload' in command) void driver.preload(command.preload);

@@ -4,14 +4,14 @@
  */
 
 import type { ClusterFlags } from '../../../harness/app/cluster-registry.ts';
-import type { Backend, NewBuild, OpenBackend } from '../../../harness/clusters/common/backend.ts';
+import type { Backend, NewBuild, OpenBackend, SystemPackage } from '../../../harness/clusters/common/backend.ts';
 import { createOpenReal } from '../../../harness/clusters/common/open-real.ts';
 import { netnsBackend } from '../../../harness/clusters/netns/netns.ts';
 import { hasProgram } from '../../../harness/clusters/requirements.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
 import type { OpenCluster } from '../../../harness/model/cluster.ts';
 import { StartError, UnavailableError } from '../../../harness/model/errors.ts';
-import type { Access, AnySystem } from '../../../harness/model/system.ts';
+import type { Access, AnySystem, Member } from '../../../harness/model/system.ts';
 import { samplePreparation } from '../../../harness/model/systems/sample-member.ts';
 import { installationOf, startupOf } from '../../../harness/model/systems/system-capabilities.ts';
 import { isDiscovery } from '../../../nemesis/discovery.ts';
@@ -19,7 +19,8 @@ import { localShell, type RunningProgram } from '../../../nemesis/linux/shell.ts
 import { operatorStepOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
 import { commandOf } from '../member-command.ts';
 import { type Prepared, prepareClusters } from '../prepare-cluster.ts';
-import { checkSystemPlan, startFailure } from './check-system-plan.ts';
+import { checkDependencies, checkSystemPlan, startFailure } from './check-system-plan.ts';
+import { dependencyPackagesOf } from './dependency-launcher.ts';
 import { SystemLauncher } from './system-programs.ts';
 import { formTimeoutMs } from './timeouts.ts';
 
@@ -45,17 +46,25 @@ export function createOpenSystem(
   openBackend: OpenBackend = netnsBackend(),
   { hasImages = false, attached, newBuild, onPrepared }: SystemOptions = {},
 ): OpenCluster {
+  const packageOf = ({ own: prepared }: Prepared): SystemPackage => {
+    const complete = (sample: Member): Member => ({
+      ...sample,
+      ...samplePreparation(system, sample.address),
+      prepared,
+    });
+    return {
+      ...installationOf(system),
+      newBuild,
+      command: (sample) => commandOf(system, complete(sample)),
+      dependencies: attached === undefined ? dependencyPackagesOf(system, complete) : [],
+    };
+  };
   const openWith = (prepared: Prepared) =>
     createOpenReal(openBackend, {
       startDeadlineMs: formTimeoutMs(system),
       // By default members start one at a time, so that each can join the earlier ones.
       startConcurrency: startupOf(system).startsTogether && attached === undefined ? Number.POSITIVE_INFINITY : 1,
-      system: {
-        ...installationOf(system),
-        newBuild,
-        command: (member) =>
-          commandOf(system, { ...member, ...samplePreparation(system, member.address), prepared: prepared.own }),
-      },
+      system: packageOf(prepared),
       async createLauncher(backend, { plan, directory }) {
         checkInjectable(plan.faults, backend);
         const driver = (await backend.startDriver?.(systemArg)) ?? startLocalDriver(systemArg);
@@ -79,6 +88,7 @@ export function createOpenSystem(
     if (!hasImages && attached === undefined && !hasProgram(process.env, system.program)) {
       throw new UnavailableError(`the program ${system.program} is not installed`, undefined, system.install);
     }
+    if (attached === undefined) checkDependencies(options.plan, system, hasImages);
     const prepared = attached === undefined ? await prepareClusters(system, options.plan) : {};
     onPrepared?.(prepared.own);
     try {

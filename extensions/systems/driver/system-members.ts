@@ -16,7 +16,7 @@ import { type Outsider, outsidersOf } from '../../../harness/model/plans/outside
 import { channelAt } from '../../../harness/model/plans/upgrade.ts';
 import { formatExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import type { Access, AnySystem, Member, MemberCommand } from '../../../harness/model/system.ts';
-import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
+import { dependencyNamesOf, type SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import { toAdapterMember } from '../../../harness/subjects/adapter/adapter-member.ts';
 import { mask } from '../../../harness/util/mask.ts';
 import type { AddedMember } from '../../../impl/protocol.ts';
@@ -46,7 +46,7 @@ export interface MemberStart {
 export class SystemMembers {
   readonly seeds: SystemSeeds;
   readonly #plan: Plan;
-  readonly #system: SystemWith<'core' | 'formation' | 'administration' | 'guarantees'>;
+  readonly #system: SystemWith<'core' | 'preparation' | 'formation' | 'administration' | 'guarantees'>;
   readonly #addresses: Addresses;
   readonly #access: Access | undefined;
   readonly #prepared: Prepared;
@@ -60,7 +60,7 @@ export class SystemMembers {
 
   constructor(
     plan: Plan,
-    system: SystemWith<'core' | 'formation' | 'administration' | 'guarantees'>,
+    system: SystemWith<'core' | 'preparation' | 'formation' | 'administration' | 'guarantees'>,
     addresses: Addresses,
     access?: Access,
     prepared: Prepared = {},
@@ -143,14 +143,23 @@ export class SystemMembers {
       return { name: member.name, address, ...remote };
     });
     const { settings, config, options } = this.#channelOf(name) ?? {};
-    if (this.#outsiders.get(name)?.kind === 'foreign') {
+    // Only members that hearsay did not start have `access`.
+    const servers = access === undefined ? dependencyNamesOf(this.#system) : [];
+    const shared = {
+      config: config?.lines,
+      prepared: this.#prepared.own,
+      ...(servers.length > 0 && {
+        dependencies: Object.fromEntries(servers.map((each) => [each, this.#addresses.addressOf(each).host])),
+      }),
+    };
+    const isForeign = this.#outsiders.get(name)?.kind === 'foreign';
+    if (isForeign || servers.includes(name)) {
       const alone = { members: [{ name, address: this.#addresses.addressOf(name).host }] };
       return {
         ...toAdapterMember(alone, name, settings, access),
-        config: config?.lines,
-        prepared: this.#prepared.foreign?.get(name),
+        ...shared,
         isBack: false,
-        isForeign: true,
+        ...(isForeign && { isForeign, prepared: this.#prepared.foreign?.get(name) }),
       };
     }
     const member = toAdapterMember({ members }, name, settings, access);
@@ -158,8 +167,7 @@ export class SystemMembers {
     return {
       ...member,
       others: member.others.filter((other) => !this.#absent.has(other.name)),
-      config: config?.lines,
-      prepared: this.#prepared.own,
+      ...shared,
       ...(options && { options }),
       isBack: isRestart,
       ...(added && { isAdded: true, replaces: added.replaces }),

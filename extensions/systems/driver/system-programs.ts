@@ -22,7 +22,9 @@ import { names } from '../../../harness/util/format.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { toUserError } from '../adapter-errors.ts';
 import type { Prepared } from '../prepare-cluster.ts';
+import type { DependencyReport } from './await-dependency.ts';
 import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts';
+import { DependencyLauncher } from './dependency-launcher.ts';
 import { accessHintOf } from './describe-error.ts';
 import type { StopResponse } from './driver.ts';
 import { onReport } from './driver-lines.ts';
@@ -33,7 +35,13 @@ import type { RejoinCommand, RejoinResponse } from './rejoin.ts';
 import type { DriverCommand, DriverReport } from './run-driver.ts';
 import { explainExit, SystemMembers } from './system-members.ts';
 
-type DriverMessage = DriverReport | PreloadResponse | NameServerReport | ClientCheckResponse | StopResponse;
+type DriverMessage =
+  | DriverReport
+  | DependencyReport
+  | PreloadResponse
+  | NameServerReport
+  | ClientCheckResponse
+  | StopResponse;
 
 /** How long an exit waits for the driver's last reports of the process. */
 const LAST_REPORTS_TIMEOUT_MS = 2000;
@@ -69,6 +77,7 @@ export class SystemLauncher implements Launcher {
   /** By boot, for processes that have exited: gets the driver's last reports, and then its response to `stop`. */
   readonly #exited = new Map<string, Pick<MemberEvents, 'report'> & { done(): void }>();
   readonly #members: SystemMembers;
+  readonly #dependencies: DependencyLauncher;
   /** The events of each member's latest boot. */
   readonly #latestEvents = new Map<string, MemberEvents>();
   #onServingNames: () => void = () => undefined;
@@ -81,8 +90,10 @@ export class SystemLauncher implements Launcher {
     this.#context = context;
     this.#driver = context.driver;
     this.#members = new SystemMembers(context.plan, context.system, context.backend, context.access, context.prepared);
+    this.#dependencies = new DependencyLauncher(context);
     onReport(this.#driver, (message: DriverMessage) => {
       if ('boot' in message) return this.#onBootReport(message);
+      if ('dependency' in message) return this.#dependencies.onReport(message);
       if ('stopped' in message) return this.#exited.get(message.stopped)?.done();
       if ('servesNames' in message) return this.#onServingNames();
       if ('lookedUp' in message)
@@ -117,6 +128,9 @@ export class SystemLauncher implements Launcher {
   launch(launch: Launch, events: MemberEvents): MemberHandle {
     const { system, backend, directory } = this.#context;
     const { member: name, life, boot } = launch;
+    const [, dependency] = Object.entries(system.dependsOn ?? {}).find(([key]) => key === name) ?? [];
+    if (dependency !== undefined)
+      return this.#dependencies.launch(launch, dependency, this.#members.memberOf(name, false), events);
     const newBuild = launch.version === 'new' ? this.#context.newBuild : undefined;
     const { member, command, seedFault, registration } = this.#members.launch(launch);
     const log = join(directory, 'members', `${name}.log`);

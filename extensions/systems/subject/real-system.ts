@@ -11,6 +11,7 @@ import {
   binaryInputs,
   commandInputs,
   containerInputs,
+  dependencyInputs,
   unidentified,
 } from '../../../harness/app/subjects/identity/build-inputs.ts';
 import { resolveNewBuild } from '../../../harness/app/subjects/new-build.ts';
@@ -162,6 +163,7 @@ export function managedSystem(
               ...imagesOf(location.image, newBuild).map((name) => ({ type: 'image' as const, name, ...location })),
               ...containerInputs(system, plan),
             ]),
+        ...dependencyInputs(system, plan),
         ...adapterInputs(systemSpec),
       ],
     },

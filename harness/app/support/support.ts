@@ -7,7 +7,7 @@ import type { Support, Unsupported } from '../../model/support/capabilities.ts';
 import { obstaclesOf } from '../../model/support/obstacles.ts';
 import type { Obstacle } from '../../model/support/refusal.ts';
 import { subjectName, subjectSupport } from '../../model/support/subject-support.ts';
-import type { SystemWith } from '../../model/systems/system-capabilities.ts';
+import { dependencyNamesOf, type SystemWith } from '../../model/systems/system-capabilities.ts';
 import { type ClusterName, clustersFor } from '../cluster-registry.ts';
 import type { Subject } from '../subjects/subject.ts';
 
@@ -82,6 +82,13 @@ function missingBinary({ kind, only, flags }: Subject, cluster: ClusterName): Ob
 export function whyNotOn(cluster: ClusterName, plan: Plan, subject: Subject): string | undefined {
   const library = libraryOf(plan, subject);
   if (library !== undefined && cluster !== 'sim') return `${library.name} runs only in the simulator`;
+  if (
+    cluster === 'kubernetes' &&
+    subject.kind !== 'attached' &&
+    subject.only &&
+    dependencyNamesOf(subject.only).length > 0
+  )
+    return "the servers in the adapter's dependsOn cannot be started in Kubernetes";
   if (subject.clusters.includes(cluster) || missingImage(subject, cluster).length > 0) return undefined;
   if (cluster === 'sim' && subject.simulation.counterpart !== undefined) return subject.simulation.whyNot;
   if (subject.only === undefined) return '--image needs --system, or --cluster kubernetes';

@@ -27,8 +27,8 @@ export class MemberSupervisor {
   constructor(run: RunState, changes: FaultChanges) {
     this.#run = run;
     this.#changes = changes;
-    const { plan } = run.setup;
-    for (const name of [...plan.members.map((member) => member.name), ...outsiderNamesOf(plan)]) {
+    const { plan, dependencies } = run.setup;
+    for (const name of [...plan.members.map((member) => member.name), ...outsiderNamesOf(plan, dependencies)]) {
       this.#slots.set(name, { name, address: undefined, boot: undefined, pendingStart: undefined });
     }
   }
@@ -176,6 +176,14 @@ export class MemberSupervisor {
     slot.boot = undefined;
     const reason = boot.exitReason ?? boot.failure?.reason ?? exitStatus;
     boot.ready(boot.failure ?? { reason, portInUse: undefined, infraError });
+    if (
+      infraError !== undefined &&
+      !run.isShuttingDown &&
+      run.setup.dependencies?.some(({ name }) => name === slot.name)
+    ) {
+      for (const other of this.boots) other.ready({ reason, infraError });
+      run.end(infraError);
+    }
     // A process that exits before it was started does not count as a boot; the member's start spawns a new one.
     if (run.isShuttingDown || !boot.started) return;
     if (boot.exitReason === undefined && boot.failure?.portInUse !== undefined) {

@@ -1,7 +1,9 @@
 /** The state that all parts of a real cluster share during one run, and the ways in which the run ends. */
+
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { ClusterEvents, ClusterOptions } from '../../model/cluster.ts';
 import type { Plan } from '../../model/plan.ts';
+import type { Dependencies } from '../../model/plans/outsiders.ts';
 import { Effects } from '../../model/recorded/effects.ts';
 import { SeenBatches } from './batch-dedup.ts';
 import type { Deployment } from './deployment.ts';
@@ -10,6 +12,7 @@ import { RunClock } from './run-clock.ts';
 
 export interface RealSetup {
   readonly plan: Plan;
+  readonly dependencies?: Dependencies | undefined;
   readonly events: ClusterEvents;
   readonly deployment: Deployment;
   readonly guard: GuardianClient;

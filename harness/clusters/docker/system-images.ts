@@ -14,7 +14,9 @@ export const SPARE_ADDRESS_OFFSET = 100;
 const MAX_SYSTEM_MEMBERS = 90;
 
 /** The images of an upgrade's two sides. They are the same unless it has a new build. */
-export type SystemImages = Readonly<Record<Version, SystemImage>>;
+export type SystemImages = Readonly<Record<Version, SystemImage>> & {
+  readonly dependencies: ReadonlyMap<string, SystemImage>;
+};
 
 /** Returns the system's images for each host. On failure, the caller must remove the objects with the run's label. */
 export async function prepareSystemImages(
@@ -22,7 +24,7 @@ export async function prepareSystemImages(
   { plan, run, hosts }: { plan: Plan; run: string; hosts: readonly RunHost[] },
   idOf: ImageResolver,
 ): Promise<ReadonlyMap<RunHost, SystemImages>> {
-  const maxMembers = MAX_SYSTEM_MEMBERS - outsidersOf(plan).length;
+  const maxMembers = MAX_SYSTEM_MEMBERS - outsidersOf(plan, request.system.dependencies).length;
   if (plan.members.length > maxMembers) {
     const hint = `use at most ${maxMembers}`;
     throw new UserError('too many members for a real system in Docker', String(plan.members.length), hint);
@@ -40,7 +42,13 @@ export async function prepareSystemImages(
       return ensureSystemImage(host.engine, { ...each, id }, { plan, run });
     };
     const old = await ensure(request);
-    images.set(host, { old, new: upgrade === undefined ? old : await ensure(upgrade) });
+    const dependencies = new Map<string, SystemImage>();
+    for (const each of system.dependencies ?? [])
+      dependencies.set(
+        each.name,
+        await ensure({ system: each, image: each.image, option: `dependsOn.${each.name}.image` }),
+      );
+    images.set(host, { dependencies, old, new: upgrade === undefined ? old : await ensure(upgrade) });
   }
   return images;
 }

@@ -1,5 +1,5 @@
 /**
- * The processes that a plan starts outside its roster. Each has a name, an address, a directory and a log as a member
+ * The processes that a run starts outside its roster. Each has a name, an address, a directory and a log as a member
  * does, but no fault targets it and no claim covers it.
  */
 import { copyNameOf, runsCopies } from '../../../nemesis/copies.ts';
@@ -10,25 +10,30 @@ import { foreignNamesOf } from './foreign-members.ts';
 
 export interface Outsider {
   readonly name: string;
-  readonly kind: 'foreign' | 'twin' | 'clone';
+  readonly kind: 'foreign' | 'twin' | 'clone' | 'dependency';
   /** For a twin or a clone: the member that it is a copy of. */
   readonly original?: string;
 }
 
 export type PlanOfOutsiders = Pick<Plan, 'faults'>;
 
-export function outsidersOf(plan: PlanOfOutsiders): Outsider[] {
+/** They come from the adapter, so a plan does not list them. */
+export type Dependencies = readonly { readonly name: string }[];
+
+export function outsidersOf(plan: PlanOfOutsiders, dependencies: Dependencies = []): Outsider[] {
   const foreign = foreignNamesOf(plan).map((name): Outsider => ({ name, kind: 'foreign' }));
   const copies = plan.faults
     .filter(runsCopies)
     .flatMap((fault) =>
       fault.targets.map((original) => ({ name: copyNameOf(fault, original), kind: fault.type, original })),
     );
+  const servers = dependencies.map(({ name }): Outsider => ({ name, kind: 'dependency' }));
   // A copy has the same name in every window.
-  return [...new Map([...foreign, ...copies].map((one) => [one.name, one])).values()];
+  return [...new Map([...foreign, ...copies, ...servers].map((one) => [one.name, one])).values()];
 }
 
-export const outsiderNamesOf = (plan: PlanOfOutsiders): string[] => outsidersOf(plan).map(({ name }) => name);
+export const outsiderNamesOf = (plan: PlanOfOutsiders, dependencies?: Dependencies): string[] =>
+  outsidersOf(plan, dependencies).map(({ name }) => name);
 
 /**
  * Extends the active faults to the copies that run. A partition treats a copy as it treats the copy's first peer. Other

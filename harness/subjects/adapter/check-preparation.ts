@@ -1,8 +1,10 @@
 /** Validates the fields of an adapter's `preparation`. */
 import { UserError, unknownName } from '../../model/errors.ts';
-import { PROTOCOL_PATTERN } from '../../model/plans/plan-limits.ts';
 import type { Dependency } from '../../model/system.ts';
 import type { SystemWith } from '../../model/systems/system-capabilities.ts';
+
+/** It is also the name of a host, an image and a log. */
+const NAME = /^[a-z]([a-z\d-]{0,30}[a-z\d])?$/;
 
 const isText = (value: unknown): boolean => typeof value === 'string';
 const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null && !Array.isArray(value);
@@ -30,8 +32,8 @@ export function checkPreparation({ prepareCluster, dependsOn = {} }: SystemWith<
   }
   const known = Object.keys(FIELDS);
   for (const [name, dependency] of Object.entries(dependsOn)) {
-    if (!PROTOCOL_PATTERN.test(name)) {
-      const what = "a dependency's name may contain only lowercase letters, digits and hyphens";
+    if (!NAME.test(name)) {
+      const what = "a dependency's name must have up to 32 lowercase letters, digits and hyphens";
       throw new UserError(what, name, 'use a name such as database');
     }
     const unknown = Object.keys(dependency).find((key) => !known.includes(key));

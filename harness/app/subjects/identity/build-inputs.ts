@@ -10,7 +10,7 @@ import { isProgramProtocol } from '../../../clusters/sim/program-environment.ts'
 import type { Plan } from '../../../model/plan.ts';
 import type { Upgradable } from '../../../model/plans/upgrade.ts';
 import type { BuildPart } from '../../../model/recorded/build.ts';
-import type { GoSource, MemberCommand } from '../../../model/system.ts';
+import type { AnySystem, GoSource, MemberCommand } from '../../../model/system.ts';
 import { sampleMember, samplePreparation } from '../../../model/systems/sample-member.ts';
 import type { Installation, SystemWith } from '../../../model/systems/system-capabilities.ts';
 import { mask } from '../../../util/mask.ts';
@@ -114,7 +114,7 @@ export const adapterInputs = (spec: string): BuildInput[] =>
  * copies.
  */
 export function commandInputs(
-  system: SystemWith<'core' | 'preparation'>,
+  system: SystemWith<'preparation'> & Pick<AnySystem, 'command'>,
   plan: Plan,
   { isIsolated = false } = {},
 ): BuildInput[] {
@@ -138,6 +138,19 @@ export function commandInputs(
 
 export function containerInputs(system: SystemWith<'core' | 'installation'>, plan: Plan): BuildInput[] {
   return [{ type: 'configuration', text: system.program }, ...commandInputs(system, plan, { isIsolated: true })];
+}
+
+/** Returns each dependency's command and the files that it names. Only members have an input of the kind `binary`. */
+export function dependencyInputs(system: SystemWith<'preparation'>, plan: Plan): BuildInput[] {
+  return Object.entries(system.dependsOn ?? {}).flatMap(([name, dependency]): BuildInput[] => {
+    const command: AnySystem['command'] = (member) =>
+      dependency.command({ ...member, ...samplePreparation(system, member.address), name });
+    const { image, program } = dependency;
+    return [
+      ...namedInputs([image ?? '', program], (word) => image === undefined && isAbsolute(word)),
+      ...commandInputs({ name: system.name, command }, plan),
+    ];
+  });
 }
 
 export function binaryInputs({ program, dataFolders }: Installation, newBuild: NewBuild | undefined): BuildInput[] {

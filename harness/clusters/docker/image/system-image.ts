@@ -22,6 +22,8 @@ export interface SystemImageRequest {
   readonly image: string | undefined;
   /** Of that image, if its name has been resolved. */
   readonly id?: string | undefined;
+  /** Where the user names the image, for hints. */
+  readonly option?: string;
 }
 
 export interface SystemImage {
@@ -41,7 +43,7 @@ const CODE = /\.([cm]?[jt]s|py|rb|jar)$/;
  */
 export async function ensureSystemImage(
   engine: Docker,
-  { system, image, id = image }: SystemImageRequest,
+  { system, image, id = image, option = '--image' }: SystemImageRequest,
   { plan, run }: { readonly plan: Plan; readonly run: string },
 ): Promise<SystemImage> {
   if (image !== undefined && id !== undefined) {
@@ -55,7 +57,7 @@ export async function ensureSystemImage(
     }
     throw new UnavailableError('the image was not found on the Docker engine', image, `run docker pull ${image}`);
   }
-  const program = findLocalProgram(system);
+  const program = findLocalProgram(system, process.env, option);
   // Keep both paths: some programs locate files relative to their real path, and others dispatch on argv[0].
   const name = join('/usr/bin', basename(system.program));
   const links = new Map(name === program ? [] : [[name, program]]);
@@ -144,21 +146,22 @@ export async function findProgramInImage(
 export function findLocalProgram(
   { name, program, install }: Installation,
   environment: EnvironmentVariables = process.env,
+  option = '--image',
 ): string {
   if (process.platform !== 'linux') {
     const message = `cannot build an image of ${name}: the local executable is not a Linux binary`;
-    throw new UnavailableError(message, process.platform, 'specify an image that contains it with --image');
+    throw new UnavailableError(message, process.platform, `specify an image that contains it with ${option}`);
   }
   const found = findProgram(environment, program);
   if (found === undefined)
     throw new UnavailableError(
       `the program ${program} is not installed`,
       undefined,
-      `${install}, or specify an image with --image`,
+      `${install}, or specify an image with ${option}`,
     );
   if (readFileSync(found).subarray(0, 2).toString() !== '#!') return realpathSync(found);
   const message = `cannot build an image of ${name}: its executable is a script that needs other files`;
-  throw new UnavailableError(message, found, 'remove --cluster docker, or specify an image with --image');
+  throw new UnavailableError(message, found, `remove --cluster docker, or specify an image with ${option}`);
 }
 
 function filesBelow(dir: string): string[] {
