@@ -1,6 +1,7 @@
 /** Keeps the rules for the running twins and clones in every namespace, and counts the packets exchanged with them. */
 import { packetsOf, type RunningCopy, twinBatch } from '../../../nemesis/linux/twin-rules.ts';
 import { type EffectCounts, Effects } from '../../model/recorded/effects.ts';
+import { dropConnections } from './host-failures.ts';
 import type { Namespace } from './kernel-faults.ts';
 
 type HostNamespace = Pick<Namespace, 'shell' | 'lost'>;
@@ -33,6 +34,11 @@ export class CopyNetwork {
     this.#started.push(started);
     this.#running.set(copy.name, started);
     await this.refresh();
+    const { shared, peers } = copy;
+    if (shared === undefined) return;
+    // A connection that is idle or backing off would outlive the switch, and its peer may reject the twin until it ends.
+    const namespaces = peers.flatMap((peer) => this.#namespaces.get(peer) ?? []);
+    await Promise.all(namespaces.map(({ shell }) => dropConnections(shell, shared, 'dst')));
   }
 
   async disconnect(name: string): Promise<void> {

@@ -83,9 +83,13 @@ export class HostFailures {
 }
 
 /**
- * Drops the TCP connections that a killed member left in its namespace, as a reboot does. A kernel without
- * CONFIG_INET_DIAG_DESTROY keeps them, and may send their FINs after the restart.
+ * Drops a namespace's TCP connections from or to an address, such as those that a killed member left, as a reboot does.
+ * A kernel without CONFIG_INET_DIAG_DESTROY keeps them, and may send their FINs after the restart.
  */
-export async function dropConnections(shell: NamespaceShell, address: string): Promise<void> {
-  await shell.run(['ss', '--kill', '--tcp', 'src', address], '').catch(() => undefined);
+export async function dropConnections(
+  shell: NamespaceShell,
+  address: string,
+  end: 'src' | 'dst' = 'src',
+): Promise<void> {
+  await shell.run(['ss', '--kill', '--tcp', end, address], '').catch(() => undefined);
 }

@@ -144,6 +144,7 @@ for (const [where, why, backendOf, twinTags, tags] of [
       await Promise.all([start('n1-twin').prepared, start('n2-twin').prepared]);
       await talks({ n1: 'n2 n3', n3: 'n1 n2 n4', n4: 'n1-twin n2-twin n3', 'n1-twin': 'n2-twin n4' });
       await shows('n1-twin', { starts: 'n1;n1-twin;', isConsistent: true, address: cluster.addressOf('n1') });
+      await shows('n4', { idle: { [cluster.addressOf('n1')]: 'n1-twin' } });
       await shows('n1', { starts: 'n1;' });
 
       await kill('n4');

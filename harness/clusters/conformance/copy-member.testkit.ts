@@ -45,13 +45,21 @@ function dial(peer: string): void {
     dial(peer);
   }, TICK_MS);
 }
-for (const peer of peers.split(',')) dial(peer);
+
+/** By address: who answered on a connection that has been idle since. */
+const idle: Record<string, string> = {};
+function dialOnce(peer: string): void {
+  const client = connect(PORT, peer).on('error', () => {});
+  client.on('data', (text) => (idle[peer] = String(text).trim()));
+  client.on('close', () => setTimeout(dialOnce, TICK_MS, peer)).write('?');
+}
+for (const peer of peers.split(',')) for (const open of [dial, dialOnce]) open(peer);
 
 setInterval(() => {
   tick++;
   const recent = (seen: Map<string, number>) => [...seen].flatMap(([who, at]) => (tick - at < MEMORY_TICKS ? who : []));
   const [udp, tcp] = [recent(heard.udp).sort(), recent(heard.tcp).sort()];
   const address = networkInterfaces().eth0?.[0]?.address;
-  const status = { udp, tcp, address, isConsistent, starts: read('starts'), nowMs: Date.now() };
+  const status = { udp, tcp, idle, address, isConsistent, starts: read('starts'), nowMs: Date.now() };
   process.stdout.write(`${JSON.stringify(status)}\n`);
 }, TICK_MS);
