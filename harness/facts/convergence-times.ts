@@ -6,6 +6,7 @@ import { isMutation } from '../model/workload.ts';
 import type { CheckContext } from './checker.ts';
 import { isRecord } from './data-fields.ts';
 import { OK } from './operations.ts';
+import { unreadableMembers } from './resumed-service.ts';
 import { wrongViewIntervals } from './view-errors.ts';
 
 /**
@@ -125,7 +126,9 @@ function stateLosses({ facts, timeline }: CheckContext, channel: string): { lost
   });
 }
 
-function byPolls({ facts, timeline }: CheckContext, channel: string): ConvergenceTime {
+function byPolls(context: CheckContext, channel: string): ConvergenceTime {
+  const { facts, timeline } = context;
+  if (unreadableMembers(context).length > 0) return () => [Infinity, Infinity];
   const { equalAt, unequal } = facts.convergenceOf(channel);
   const views = [...(facts.polls.get(channel)?.views.values() ?? [])];
   const isEmpty = views.length > 0 && views.every((view) => isRecord(view) && Object.keys(view).length === 0);

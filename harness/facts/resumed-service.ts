@@ -64,8 +64,13 @@ export function resumedService(
 /** Returns the same from the history's probes. */
 export function resumedAtEnd(context: CheckContext): ResumedService {
   const { plan, timeline } = context;
-  return resumedService(plan, probedPaths(context), [...upAtEnd(timeline).keys()], timeline.healedAt ?? 0);
+  const paths = context.facts.copies === undefined ? [] : probedPaths(context);
+  return resumedService(plan, paths, [...upAtEnd(timeline).keys()], timeline.healedAt ?? 0);
 }
+
+/** Returns the correct members that serve no reads any more. Polls cannot see how their data differs. */
+export const unreadableMembers = (context: CheckContext): readonly string[] =>
+  resumedAtEnd(context).unserved.find(({ f }) => f === 'read')?.members ?? [];
 
 function probedPaths({ plan, facts, timeline: { finalAt = 0 } }: CheckContext): ProbedPath[] {
   return [...groupBy(facts.probes, ({ member, f, key }) => `${member} ${f} ${key}`).values()].map((lines) => {

@@ -51,10 +51,10 @@ export function runOverview(model: ReportModel, charts: ChartRegistry): Markup {
   const [slos, checked] = [sloPanel(summary.slos), [propertiesPanel(summary), faultsPanel(summary)]];
   // The side column holds the SLOs if there are any, and has no room for more.
   const hasSlos = summary.slos.length > 0;
-  return html`<div class="overview"><div>${byzantinePanel(summary)}${recoveryPanel(summary)}${bandwidthPanel(model, charts)}${latency}${hasSlos && html`<div class="halves">${checked}</div>`}</div><div class="side">${!hasSlos && checked}${slos}</div></div>`;
+  return html`<div class="overview"><div>${recoveryPanel(summary)}${bandwidthPanel(model, charts)}${latency}${hasSlos && html`<div class="halves">${checked}</div>`}</div><div class="side">${!hasSlos && checked}${slos}</div></div>`;
 }
 
-function byzantinePanel({ byzantine }: RunSummary): Markup | undefined {
+export function byzantineSection({ byzantine }: RunSummary): Markup | undefined {
   if (byzantine === undefined) return undefined;
   const { rule, table, remarks } = byzantine;
   return html`<section id="byzantine"><h2>Byzantine members</h2><p>${rule}</p>${htmlTable(table)}${remarks.map((text) => html`<p class="note">${text}</p>`)}</section>`;

@@ -62,9 +62,11 @@ function peersByProcess({ faults }: PlanWithoutOps, correct: readonly string[]):
 }
 
 function ruleOf(plan: PlanWithoutOps, tolerated: number): string {
-  const count = tolerated === 0 ? 'no Byzantine member' : plural(tolerated, 'Byzantine member');
-  const claim = `The system claims to tolerate ${count} among ${plan.members.length}`;
+  const claim =
+    tolerated === 0
+      ? 'The system does not claim to tolerate Byzantine members'
+      : `The system claims to tolerate ${plural(tolerated, 'Byzantine member')} among ${plan.members.length}`;
   return copiedMembers(plan).size <= tolerated
     ? `${claim}, so all its claims must hold for the correct members throughout.`
-    : `${claim}. The correct members must still survive, converge and serve again after the heal. Data that they lose fails a run only with --strict.`;
+    : `${claim}. The correct members must still survive, converge and serve again after the heal. With --strict, lost data fails the run too.`;
 }

@@ -8,7 +8,7 @@
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import { fieldsOf } from '../../../harness/facts/data-fields.ts';
 import { Polls, type ViewConvergence } from '../../../harness/facts/polls.ts';
-import { resumedAtEnd } from '../../../harness/facts/resumed-service.ts';
+import { unreadableMembers } from '../../../harness/facts/resumed-service.ts';
 import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { explainedBy } from '../../../harness/facts/violations.ts';
 import { canonicalJson } from '../../../harness/model/canonical-json.ts';
@@ -225,8 +225,8 @@ class ViewComparison {
       return this.#withBound(`${this.#viewError.what} ${when}${this.#after(this.#finalTime)}`);
     const lost = unplannedLosses(this.#context).filter((name) => !this.#expected.isExempt(name));
     if (lost.length > 0) return `${names(lost)} crashed`;
-    const unread = resumedAtEnd(this.#context).unserved.find(({ f }) => f === 'read');
-    if (unread !== undefined) return `the data of ${names(unread.members)} could not be read, and so not compared`;
+    const unread = unreadableMembers(this.#context);
+    if (unread.length > 0) return `the data of ${names(unread)} could not be read, so it was not compared`;
     if (this.#isEmpty && this.#channel.role === 'map') return 'all views are equal but empty';
     const isUnread = this.#channel.role === 'membership' && this.#agreedView === undefined;
     return isUnread ? 'no view was read in full, so their correctness is unknown' : undefined;
