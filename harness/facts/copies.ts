@@ -1,5 +1,5 @@
 /** What each process acknowledged in a real system with Byzantine members, and how much of that was lost. */
-import { groupBy } from '../../impl/primitives/entries.ts';
+import { entryOf, groupBy } from '../../impl/primitives/entries.ts';
 import { maxByzantineOf } from '../model/claims/tolerance.ts';
 import type { HistoryLine, InvokeLine } from '../model/history.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
@@ -25,6 +25,7 @@ export class CopyLog {
   /** By process: the ids of its writes and broadcasts. */
   readonly #sent: ReadonlyMap<string, number[]>;
   readonly #exits = new Map<string, ProcessOutcome['exit']>();
+  readonly #upAtMs = new Map<string, number>();
   readonly #byzantine: ReadonlySet<string>;
 
   constructor(plan: PlanWithoutOps) {
@@ -35,6 +36,7 @@ export class CopyLog {
 
   line(line: HistoryLine): void {
     if (line.type === 'invoke' && isMutation(line.f)) this.#sent.get(processOf(line))?.push(line.op);
+    if (line.type === 'outsider' && line.event === 'up') entryOf(this.#upAtMs, line.name, () => line.time / NS_PER_MS);
     if ((line.type !== 'member' && line.type !== 'outsider') || line.event !== 'crash') return;
     const name = line.type === 'member' ? line.member : line.name;
     const { isUnexpected, cause } = parseExitReason(line.reason);
@@ -60,6 +62,7 @@ export class CopyLog {
         sent: sent.length,
         acknowledged: acknowledged.length,
         ...(isObserved && { lost }),
+        ...(this.#upAtMs.has(name) && { upAtMs: this.#upAtMs.get(name) }),
         ...(exit && { exit }),
       };
     });

@@ -218,6 +218,8 @@ export interface ProcessOutcome {
   readonly acknowledged: number;
   /** Of the acknowledged ones, those that a correct member lacks at the end. Undefined if that was not observed. */
   readonly lost?: number | undefined;
+  /** For a copy: when it first responded, if it did. */
+  readonly upAtMs?: number | undefined;
   /** For a Byzantine member or a copy that exited by itself. */
   readonly exit?: { readonly atMs: number; readonly reason: string } | undefined;
 }

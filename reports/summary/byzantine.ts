@@ -5,7 +5,8 @@ import type { ByzantineOutcome } from '../../harness/model/verdict.ts';
 import { formatNumber, names, plural, seconds } from '../../harness/util/format.ts';
 import { NS_PER_MS } from '../../harness/util/time-units.ts';
 import { entryOf } from '../../impl/primitives/entries.ts';
-import { copyNameOf, isCopyFault } from '../../nemesis/copies.ts';
+import { copyNameOf, isCopyFault, runsCopies } from '../../nemesis/copies.ts';
+import { isPartitionFault } from '../../nemesis/registry.ts';
 import type { TableRow } from '../table.ts';
 import type { ByzantineSummary } from './model.ts';
 
@@ -38,7 +39,7 @@ export function byzantineSummary(plan: PlanWithoutOps, { tolerated, processes }:
       columns: [{ text: 'reached by' }, ...(hasLoad ? ['sent', 'acknowledged', 'lost'] : [])],
       rows: [...rows, ...(hasLoad ? [rowOf('correct members', '', correct)] : [])],
     },
-    remarks: [...(hasLoad ? [LEGEND] : []), ...exits],
+    remarks: [...(hasLoad ? [LEGEND] : []), ...exits, ...lateStarts(plan, processes)],
   };
 }
 
@@ -59,6 +60,20 @@ function peersByProcess({ faults }: PlanWithoutOps, correct: readonly string[]):
     }
   }
   return found;
+}
+
+/** Names the copies that took more than half of their fault, or of a partition during it, to respond. */
+function lateStarts({ faults }: PlanWithoutOps, processes: ByzantineOutcome['processes']): string[] {
+  const fault = faults.find(runsCopies);
+  if (fault === undefined) return [];
+  const windows = [...faults.filter(isPartitionFault).filter(({ untilMs }) => untilMs > fault.atMs), fault];
+  return processes.flatMap(({ name, upAtMs, exit }) => {
+    if (!fault.targets.some((target) => copyNameOf(fault, target) === name)) return [];
+    if (upAtMs === undefined) return exit === undefined ? `${name} never responded; see members/${name}.log.` : [];
+    const missed = windows.find(({ atMs, untilMs }) => upAtMs > (Math.max(atMs, fault.atMs) + untilMs) / 2);
+    if (missed === undefined) return [];
+    return `${name} first responded at ${seconds(upAtMs * NS_PER_MS)}, and so missed most of ${missed.id}; try a longer --time.`;
+  });
 }
 
 function ruleOf(plan: PlanWithoutOps, tolerated: number): string {

@@ -97,6 +97,7 @@ export function createVerdictSchema(z: typeof Zod) {
     sent: count,
     acknowledged: count,
     lost: count.optional(),
+    upAtMs: z.number().optional(),
     exit: z.strictObject({ atMs: z.number(), reason: z.string() }).optional(),
   });
   const serving = z.strictObject({

@@ -196,6 +196,16 @@ describe('processes', () => {
     expect(new TwinRun().exit(5000, 'n2', reason).analyze().invalid).toContain('survival');
   });
 
+  it.each([
+    [2500, false],
+    [9000, true],
+  ])('remarks on a copy that is up at %i ms: %s', (atMs, isLate) => {
+    const { plan, byzantine } = new TwinRun()
+      .add({ type: 'outsider', time: atMs * MS, name: 'n1-twin', event: 'up' })
+      .analyze();
+    expect(byzantine && byzantineSummary(plan, byzantine).remarks.join().includes('n1-twin')).toBe(isLate);
+  });
+
   it('counts its exit before the fault, and that of a correct member', () => {
     expect(new TwinRun().exit(1000, 'n1').analyze().invalid).toContain('no-crash');
     expect(new TwinRun().exit(5000, 'n2').analyze().invalid).toContain('no-crash');
