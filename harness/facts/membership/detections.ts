@@ -23,7 +23,10 @@ export interface CrashDetection {
 }
 
 export function detectionsOf(source: MembershipSource): CrashDetection[] {
-  return source.views.crashes().map((crash) => detectionOf(source, crash));
+  return source.views
+    .crashes()
+    .filter(({ member }) => !source.copied?.has(member))
+    .map((crash) => detectionOf(source, crash));
 }
 
 function detectionOf(source: MembershipSource, crash: Crash): CrashDetection {

@@ -12,6 +12,8 @@ export interface MembershipSource {
   readonly separations: Separations;
   /** Left out as observers, and as subjects of suspicions: they need not follow the protocol. */
   readonly byzantine: ReadonlySet<string>;
+  /** A real system's Byzantine members. Their exits are no crashes to detect. */
+  readonly copied?: ReadonlySet<string>;
   /** Set to leave out the time and the mistakes that these stalls can explain. */
   readonly stalls?: Stalls | undefined;
 }

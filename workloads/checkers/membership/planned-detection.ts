@@ -69,6 +69,8 @@ export function whyNoDetectionRequired(
       if (hasRequiredObserver(plan, byzantineMembers, target, times)) return undefined;
     }
   }
+  if (!isPlanned && channel.isSystem && byzantineMembers.size > 0 && plan.faults.some(needsDetection))
+    return 'only Byzantine members crash';
   if (!isPlanned) return 'no crash planned';
   const bound = `the detection bound is ${formatDuration(boundMs)}`;
   if (isDue) return `${bound}, and no observer of the crashed member was up that long`;
