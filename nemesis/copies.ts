@@ -17,7 +17,7 @@ export interface RunningCopyFault<Type extends string = 'twin' | 'clone'> extend
   readonly type: Type;
   readonly channel: string;
   /**
-   * The honest members on the copies' side. They reach the twins instead of the originals, and a partition treats the
+   * The correct members on the copies' side. They reach the twins instead of the originals, and a partition treats the
    * copies as it treats the first of them.
    */
   readonly peers: readonly string[];
@@ -88,11 +88,11 @@ export function planCopies(
       `write one of ${COPY_BEHAVIOURS.join(', ')}`,
     );
   const type = behaviours[random.int(behaviours.length)] as CopyBehaviour;
-  const honest = members.filter((name) => !targets.includes(name));
+  const correct = members.filter((name) => !targets.includes(name));
   return windows.map((window) => {
     if (type === 'stale') return { type, targets, channel, ...restartWithin(window) };
-    const peers = random.sample(honest, 1 + random.int(Math.max(1, honest.length - 1)));
-    return { type, targets, channel, peers: honest.filter((name) => peers.includes(name)), ...window };
+    const peers = random.sample(correct, 1 + random.int(Math.max(1, correct.length - 1)));
+    return { type, targets, channel, peers: correct.filter((name) => peers.includes(name)), ...window };
   });
 }
 

@@ -53,13 +53,13 @@ function conflictOf(
   if (isPermanent(other) && other.atMs < span.untilMs) return refuse('which another fault removes');
   if (addedBy([other]).size > 0 && other.untilMs > span.atMs) return refuse('which has not been added by then');
   // A gated fault may start later than planned.
-  if (!overlap(span, other.after === undefined ? other : { ...other, untilMs: Infinity })) return undefined;
-  if (isStale(fault) && losesState(other)) return refuse('whose state another fault deletes meanwhile');
+  const isMeanwhile = overlap(span, other.after === undefined ? other : { ...other, untilMs: Infinity });
+  if (isStale(fault) && isMeanwhile && losesState(other)) return refuse('whose state another fault deletes meanwhile');
   const movesAtReturn = endsProcesses(other) && channels.some(({ settings }) => settings.newAddressAtReturn === true);
   if (fault.type !== 'twin' || !(changesAddress(other) || movesAtReturn)) return undefined;
   return {
     what: `cannot share the address of ${target}, which another fault changes`,
-    hint: 'use a clone, as in --byzantine 1:clone',
+    hint: `use a clone, as in --byzantine 1:clone${flagOf(other) === '--rollout' ? ', or --rollout same-address' : ''}`,
   };
 }
 

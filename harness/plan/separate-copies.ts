@@ -5,7 +5,7 @@ import { blockedLinksOf, PARTITION_SHAPES, type PartitionFault } from '../../nem
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { containsLink, type LinkBlock, overlap } from '../model/fault.ts';
 
-/** With few honest members, a shape may never leave one on each side. */
+/** With few correct members, a shape may never leave one on each side. */
 const MAX_DRAWS = 100;
 
 /**
@@ -31,19 +31,19 @@ export function separateCopies(
 }
 
 /**
- * All originals take the place of the first, and the honest members that it cannot reach are the copies' peers. A shape
- * is drawn again until the originals keep an honest member too.
+ * All originals take the place of the first, and the correct members that it cannot reach are the copies' peers. A shape
+ * is drawn again until the originals keep a correct member too.
  */
 function sidesOf(partition: PartitionFault, { targets }: RunningCopyFault, members: readonly string[], random: Random) {
   const [first = ''] = targets;
-  const honest = members.filter((name) => !targets.includes(name));
+  const correct = members.filter((name) => !targets.includes(name));
   const peersOf = (cuts: readonly LinkBlock[]): string[] =>
-    honest.filter((name) => containsLink(cuts, first, name) || containsLink(cuts, name, first));
+    correct.filter((name) => containsLink(cuts, first, name) || containsLink(cuts, name, first));
   const shape = PARTITION_SHAPES.find((known) => known === partition.shape);
   let { cuts } = partition;
   for (let draw = 0; shape !== undefined && draw < MAX_DRAWS; draw++) {
     const count = peersOf(cuts).length;
-    if (count > 0 && count < Math.max(2, honest.length)) break;
+    if (count > 0 && count < Math.max(2, correct.length)) break;
     cuts = blockedLinksOf(shape, members, random);
   }
   const gather = (side: readonly string[]) =>

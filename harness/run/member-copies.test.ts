@@ -65,6 +65,14 @@ it("records a copy's broadcasts as its member's, and nothing of its view", () =>
   expect(run.linesOf('observe')).toMatchObject([{ member: 'n1', kind: 'broadcast' }]);
 });
 
+it('waits after the heal while a view lists a copy under another name', () => {
+  const run = directedRun({ plan: { faults: [twin(200, 1000)] } });
+  run.observe(300, 'n2', marks('198.18.1.5', 'alive'));
+  run.observe(4000, 'n2', marks('198.18.1.5', 'dead'));
+  run.complete();
+  expect(run.finalReads().map((ms) => Math.floor(ms / 1000))).toEqual([4]);
+});
+
 it('restores a saved directory once, and does not count the restart itself as an effect', () => {
   const faults: PlannedFault[] = [
     { id: 'old', type: 'stale', ...target, ageMs: 300, atMs: 400, untilMs: 500 },

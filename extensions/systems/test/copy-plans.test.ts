@@ -87,6 +87,7 @@ it('draws a target that can be copied', () => {
 
 it.each<[FaultFlags, string]>([
   [{ byzantine: '1:forge' }, 'twin, clone, stale'],
+  [{ byzantine: 'n4', rollout: true }, '--rollout same-address'],
   [{ byzantine: '4' }, '--byzantine 1'],
   [{ byzantine: 'n1', replace: 'n1' }, '--replace'],
   [{ byzantine: 'n1:clone', 'disk-full': 'n1' }, '--disk-full'],
