@@ -207,6 +207,19 @@ const runOf = (faults: readonly PlannedFault[], counts: EffectCounts) =>
 const resultOf = (run: Scenario) => run.finish(30_000).property(createFaultEffectChecker, 'fault-effect');
 const ALL_DOWN = 'all members that the faults target were down';
 
+test('a twin without effect is not excused because its original was down', () => {
+  const twin: PlannedFault = {
+    id: 'byzantine-1',
+    type: 'twin',
+    targets: ['n1'],
+    peers: ['n2'],
+    channel: 'p',
+    ...window,
+  };
+  const run = runOf([KILL, twin], { 'kill-1': [1, 1] }).member('n1', 1000, 'crash');
+  expect(resultOf(run)).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining('byzantine-1') });
+});
+
 describe('the reason', () => {
   const MTU: PlannedFault = { id: 'mtu-1', type: 'mtu', links: 'all', bytes: 500, ...window };
   const PAUSE: PlannedFault = { id: 'pause-1', type: 'pause', targets: ['n1', 'n2'], ...window };

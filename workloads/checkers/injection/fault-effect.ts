@@ -18,6 +18,7 @@ import { describePeak, type EffectCounts, stayedBelowLimit } from '../../../harn
 import { missingEvidence } from '../../../harness/model/results/evidence.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatNumber, names, plural } from '../../../harness/util/format.ts';
+import { isCopyFault } from '../../../nemesis/copies.ts';
 import { hitsColdStart, isDiscovery } from '../../../nemesis/discovery.ts';
 import { byzantineBehaviourOf, effectOf, isPermanent, kindOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { stepEffectOf } from './step-effect.ts';
@@ -106,6 +107,8 @@ function missedTarget(fault: PlannedFault, counts: EffectCounts | undefined, tim
 
 /** Returns whether all of a fault's targets, or one end of each of its links, were down while it was active. */
 function wereTargetsDown(fault: PlannedFault, timeline: Timeline): boolean {
+  // A copy runs without its original, and a stale restart takes its target down itself.
+  if (isCopyFault(fault)) return false;
   const wasDown = (name: string): boolean => wasDownDuring(fault, name, timeline);
   const links = linksOf(fault);
   if (links === undefined) return targetsOf(fault).length > 0 && targetsOf(fault).every(wasDown);
