@@ -3,14 +3,8 @@ import type { Claim } from '../../../impl/protocol.ts';
 
 type DerivedClaim<Settings> = Claim<Settings> & { readonly isDerived?: true };
 
-const DEFAULT = {
-  statement:
-    'a running member that was suspected, marked dead or dropped is listed as alive again once it is reachable',
-  source: 'its claim of convergence',
-};
-
-export const isAboutSuspicions = ({ property }: Pick<Claim, 'property'>): boolean =>
-  property === 'refutation' || property === 'reinstatement';
+const STATEMENT =
+  'a running member that was suspected, marked dead or dropped is listed as alive again once it is reachable';
 
 /** Whether `refutationFrom` made the claim. It then says nothing about how a member refutes a suspicion. */
 export const isDerived = (claim: DerivedClaim<unknown>): boolean => claim.isDerived === true;
@@ -26,8 +20,10 @@ export function refutationFrom<Settings>(
   return { ...convergence, ...details, property: 'refutation', isDerived: true };
 }
 
+/** Adds refutation unless the claims mention it. A claim of reinstatement says the same, so it takes precedence. */
 export function withRefutation(claims: readonly Claim[]): readonly Claim[] {
-  const convergence = claims.find(({ property, strength }) => property === 'convergence' && strength !== 'none');
-  if (convergence === undefined || claims.some(isAboutSuspicions)) return claims;
-  return [...claims, refutationFrom(convergence, DEFAULT)];
+  const find = (name: Claim['property']) => claims.find(({ property }) => property === name);
+  const basis = find('reinstatement') ?? find('convergence');
+  if (basis === undefined || basis.strength === 'none' || find('refutation') !== undefined) return claims;
+  return [...claims, refutationFrom(basis, { statement: STATEMENT, source: `its claim of ${basis.property}` })];
 }

@@ -41,7 +41,8 @@ class SystemRun extends Scenario {
     this.finish(endMs);
     return [createRefutationChecker, createReinstatementChecker]
       .flatMap((one) => this.check(one))
-      .map(discountStalls)[0];
+      .map(discountStalls)
+      .at(-1);
   }
 }
 

@@ -9,7 +9,7 @@ import type { CheckContext, Checker, EvidenceWatch } from '../../../harness/fact
 import { type SuspicionPeriod, staleViewLines, type ViewLog } from '../../../harness/facts/views.ts';
 import { mergeForms } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { isAboutSuspicions, isDerived } from '../../../harness/model/claims/refutation-claim.ts';
+import { isDerived } from '../../../harness/model/claims/refutation-claim.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import { VIEW_EVERY_MS } from '../../../harness/model/plan.ts';
 import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
@@ -54,7 +54,7 @@ export function createPolledChecker(
 export function watchSuspicions(context: CheckContext): EvidenceWatch | undefined {
   const channel = context.plan.checksRefutation && systemOf(context);
   if (channel === undefined || (channel.converges && declaredClaim(channel, 'convergence'))) return undefined;
-  const claims = channel.claims.filter(isAboutSuspicions);
+  const claims = channel.claims.filter(({ property }) => property === 'refutation' || property === 'reinstatement');
   if (!claims.some(({ property }) => isGuaranteedAtEnd(context, channel, property))) return undefined;
   return {
     reason: 'suspicions',
