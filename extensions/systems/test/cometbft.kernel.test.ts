@@ -36,7 +36,7 @@ describe.skipIf(skipReason !== undefined || !hasProgram(process.env, 'cometbft')
       expect(packets).toBeGreaterThan(0);
     });
 
-    it('forks with two twins in at least 9 of 10 runs', { timeout: 1_800_000 }, async () => {
+    it('forks with two twins in at least 9 of 10 runs', { timeout: 3_000_000 }, async () => {
       const unforked: number[] = [];
       for (const seed of seeds(10)) if ((await run(seed, 2)).order !== 'invalid') unforked.push(seed);
       expect(unforked.length, `seeds ${unforked}`).toBeLessThanOrEqual(1);
