@@ -13,15 +13,12 @@ import type { DependencyCommand, DependencyReport } from './await-dependency.ts'
 const commandOfDependency = (name: string, dependency: Dependency, host: Member) =>
   commandOf({ name, command: (given) => dependency.command(given) }, { ...host, name }, 'dependency');
 
-/** Returns what backends need in order to install the dependencies. `complete` adds the preparation to a sample. */
-export function dependencyPackagesOf(
-  system: SystemWith<'preparation'>,
-  complete: (sample: Member) => Member,
-): DependencyPackage[] {
+/** Returns what backends need in order to install the dependencies. `sample` is a member of the prepared cluster. */
+export function dependencyPackagesOf(system: SystemWith<'preparation'>, sample: Member): DependencyPackage[] {
   return Object.entries(system.dependsOn ?? {}).map(([name, dependency]) => ({
     ...installationOf({ ...dependency, name, install: `install it for the dependency ${name}` }),
     image: dependency.image,
-    command: (sample) => commandOfDependency(name, dependency, complete(sample)),
+    command: () => commandOfDependency(name, dependency, sample),
   }));
 }
 

@@ -11,8 +11,9 @@ import { hasProgram } from '../../../harness/clusters/requirements.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
 import type { OpenCluster } from '../../../harness/model/cluster.ts';
 import { StartError, UnavailableError } from '../../../harness/model/errors.ts';
+import type { Plan } from '../../../harness/model/plan.ts';
 import type { Access, AnySystem, Member } from '../../../harness/model/system.ts';
-import { samplePreparation } from '../../../harness/model/systems/sample-member.ts';
+import { sampleMember, samplePreparation } from '../../../harness/model/systems/sample-member.ts';
 import { installationOf, startupOf } from '../../../harness/model/systems/system-capabilities.ts';
 import { isDiscovery } from '../../../nemesis/discovery.ts';
 import { localShell, type RunningProgram } from '../../../nemesis/linux/shell.ts';
@@ -46,7 +47,7 @@ export function createOpenSystem(
   openBackend: OpenBackend = netnsBackend(),
   { hasImages = false, attached, newBuild, onPrepared }: SystemOptions = {},
 ): OpenCluster {
-  const packageOf = ({ own: prepared }: Prepared): SystemPackage => {
+  const packageOf = (plan: Plan, { own: prepared }: Prepared): SystemPackage => {
     const complete = (sample: Member): Member => ({
       ...sample,
       ...samplePreparation(system, sample.address),
@@ -56,15 +57,16 @@ export function createOpenSystem(
       ...installationOf(system),
       newBuild,
       command: (sample) => commandOf(system, complete(sample)),
-      dependencies: attached === undefined ? dependencyPackagesOf(system, complete) : [],
+      dependencies:
+        attached === undefined ? dependencyPackagesOf(system, complete(sampleMember(plan, system.name))) : [],
     };
   };
-  const openWith = (prepared: Prepared) =>
+  const openWith = (systemPackage: SystemPackage, prepared: Prepared) =>
     createOpenReal(openBackend, {
       startDeadlineMs: formTimeoutMs(system),
       // By default members start one at a time, so that each can join the earlier ones.
       startConcurrency: startupOf(system).startsTogether && attached === undefined ? Number.POSITIVE_INFINITY : 1,
-      system: packageOf(prepared),
+      system: systemPackage,
       async createLauncher(backend, { plan, directory }) {
         checkInjectable(plan.faults, backend);
         const driver = (await backend.startDriver?.(systemArg)) ?? startLocalDriver(systemArg);
@@ -92,7 +94,7 @@ export function createOpenSystem(
     const prepared = attached === undefined ? await prepareClusters(system, options.plan) : {};
     onPrepared?.(prepared.own);
     try {
-      return await openWith(prepared)(options);
+      return await openWith(packageOf(options.plan, prepared), prepared)(options);
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
       if (attached !== undefined) {
