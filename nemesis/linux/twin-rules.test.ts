@@ -8,7 +8,6 @@ it("refuses twins with the kernel's reason and the options that it needs", async
   const error = await probeTwinRules(load, true).catch((thrown: unknown) => thrown);
   expect(error).toBeInstanceOf(UnavailableError);
   expect(error).toMatchObject({
-    message: expect.stringContaining('not supported)'),
-    hint: expect.stringContaining('NFT_NAT'),
+    message: expect.stringMatching(/not supported\).*NFT_NAT/),
   });
 });
