@@ -13,7 +13,7 @@ const OPTIONS = { timeout: 300_000 };
 async function runnerOf(...common: readonly string[]) {
   const runs = await SystemTestRunner.create();
   onTestFinished(() => runs.end());
-  return (...flags: readonly string[]) => runs.run(...common, '--time', '14s', '--seed', '1', ...flags);
+  return (...flags: readonly string[]) => runs.run(...common, '--time', '14s', ...flags);
 }
 
 it.skipIf(noEtcd !== undefined)('one twin across a partition splits etcd', OPTIONS, async () => {
