@@ -72,7 +72,7 @@ const stale: FaultKind<StaleFault> = {
   byzantineBehaviour: ({ channel }) => ({ channel, behaviour: 'stale' }),
 };
 
-export const COPY_KINDS = [runningCopy('twin', '#c2185b'), runningCopy('clone', '#ad4fa0'), stale] as const;
+export const COPY_KINDS = [runningCopy('twin', '#d1477a'), runningCopy('clone', '#ad4fa0'), stale] as const;
 
 /** Plans one fault for each window. All targets have the same behaviour, so that their copies can collude. */
 export function planCopies(

@@ -6,6 +6,7 @@ import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createDirectory, emptyDirectory, removeFile } from '../../host/directories.ts';
+import { environmentFor } from '../../host/environment.ts';
 
 export interface DirectorySize {
   /** The space that the files take, without their holes. */
@@ -50,7 +51,7 @@ export const directoryMethods = {
     // A member that has not started yet has no directory.
     for (const path of [from, to]) createDirectory(path);
     emptyDirectory(to);
-    const options = { env: { PATH: process.env.PATH }, detached: true };
+    const options = { ...environmentFor('command'), detached: true };
     const cp = spawn('cp', ['-a', '--sparse=always', `${from}/.`, to], options);
     const [[code], said] = await Promise.all([once(cp, 'close'), text(cp.stderr)]);
     if (code !== 0) throw new Error(said.split('\n')[0] || 'cp was killed');
