@@ -13,7 +13,7 @@ export default {
   workloads: ['broadcast'],
   broadcast: 'total-order',
   settings: {
-    flaw: choice('a seeded bug', 'none', 'reorder', 'rewrite', 'replay', 'fork', 'duplicate', 'loss'),
+    flaw: choice('a seeded bug', 'none', 'reorder', 'rewrite', 'replay', 'fork', 'duplicate', 'loss', 'halt'),
     client: choice('how deliveries are read', 'poll', 'replay', 'resume'),
   },
   bounds: () => ({ deliveryMs: 3000 }),

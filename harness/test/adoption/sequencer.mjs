@@ -52,7 +52,7 @@ async function serve(request, response) {
 
 createServer((request, response) => serve(request, response).catch(() => response.destroy())).listen(8080);
 
-while (!isLeader) {
+while (!isLeader && !(FLAW === 'halt' && log.length > 20)) {
   try {
     for (const value of await (await askLeader('/log', `${log.length}`)).json()) append(value);
   } catch {

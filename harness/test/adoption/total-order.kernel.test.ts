@@ -35,6 +35,24 @@ describe.skipIf(skipReason !== undefined).concurrent('a sequencer', { timeout: 1
     expect(output).not.toContain('never reached');
   });
 
+  it('must deliver again after a twin that it does not tolerate', SLOW, async ({ expect }) => {
+    const withTwin = (flaw: string) =>
+      nemesis(
+        'reliable-sequencer-adapter.mjs',
+        '--time',
+        '8s',
+        '--byzantine',
+        'n2',
+        '--members',
+        '4',
+        '--set',
+        `sequencer.flaw=${flaw}`,
+      );
+    const [correct, halted] = [await withTwin('none'), await withTwin('halt')];
+    expect(correct.code, correct.output).toBe(EXIT.ok);
+    expect(halted.verdict().properties.find(({ name }) => name === 'coverage')?.verdict, halted.output).toBe('invalid');
+  });
+
   for (const [flaw, client, faults, violation] of [
     ['reorder', 'replay', [], 'total-order/reordered'],
     ['rewrite', 'poll', [], 'total-order/reordered'],

@@ -1,0 +1,3 @@
+import sequencer from './sequencer-adapter.mjs';
+
+export default { ...sequencer, workloads: ['reliable-broadcast'] };
