@@ -4,7 +4,7 @@ import { maxByzantineOf } from '../model/claims/tolerance.ts';
 import type { HistoryLine, InvokeLine } from '../model/history.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
 import { copiedMembers } from '../model/plans/copied-members.ts';
-import { outsidersOf } from '../model/plans/outsiders.ts';
+import { nonMembersOf } from '../model/plans/non-members.ts';
 import { describeExitReason, parseExitReason } from '../model/recorded/exit-reason.ts';
 import type { ByzantineOutcome, ProcessOutcome, PropertyResult } from '../model/verdict.ts';
 import { isMutation } from '../model/workload.ts';
@@ -29,15 +29,16 @@ export class CopyLog {
   readonly #byzantine: ReadonlySet<string>;
 
   constructor(plan: PlanWithoutOps) {
-    const copies = outsidersOf(plan).filter(({ original }) => original !== undefined);
+    const copies = nonMembersOf(plan).filter(({ original }) => original !== undefined);
     this.#byzantine = new Set([...copiedMembers(plan), ...copies.map(({ name }) => name)]);
     this.#sent = new Map([...plan.members, ...copies].map(({ name }) => [name, []]));
   }
 
   line(line: HistoryLine): void {
     if (line.type === 'invoke' && isMutation(line.f)) this.#sent.get(processOf(line))?.push(line.op);
-    if (line.type === 'outsider' && line.event === 'up') entryOf(this.#upAtMs, line.name, () => line.time / NS_PER_MS);
-    if ((line.type !== 'member' && line.type !== 'outsider') || line.event !== 'crash') return;
+    if (line.type === 'non-member' && line.event === 'up')
+      entryOf(this.#upAtMs, line.name, () => line.time / NS_PER_MS);
+    if ((line.type !== 'member' && line.type !== 'non-member') || line.event !== 'crash') return;
     const name = line.type === 'member' ? line.member : line.name;
     const { isUnexpected, cause } = parseExitReason(line.reason);
     if (!this.#byzantine.has(name) || (line.type === 'member' && !isUnexpected && cause !== 'downed')) return;

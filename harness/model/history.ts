@@ -13,7 +13,7 @@ import type { EffectCounts } from './recorded/effects.ts';
 
 export const HISTORY_FORMAT = 'hearsay-history';
 /**
- * Version 3 adds `process` lines, version 4 `usage` lines, and version 5 `outsider` lines, the faults that copy
+ * Version 3 adds `process` lines, version 4 `usage` lines, and version 5 `non-member` lines, the faults that copy
  * members, `redeliver` and `relist`. A history has the lowest version that it can, so that earlier releases can read
  * it.
  */
@@ -173,8 +173,8 @@ export interface ForeignLine {
  * An event of a process outside the roster, other than a foreign member. `start`: it was launched. `up`: it responded.
  * `crash`: it exited by itself. `stop`: hearsay ended it.
  */
-export interface OutsiderLine {
-  readonly type: 'outsider';
+export interface NonMemberLine {
+  readonly type: 'non-member';
   readonly time: number;
   readonly name: string;
   readonly event: 'start' | 'up' | 'crash' | 'stop';
@@ -380,7 +380,7 @@ export type HistoryLine =
   | MemberLine
   | ProcessLine
   | ForeignLine
-  | OutsiderLine
+  | NonMemberLine
   | PhaseLine
   | TrafficLine
   | EffectsLine

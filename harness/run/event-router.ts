@@ -26,9 +26,9 @@ export class EventRouter implements ClusterEvents {
   }
 
   up(member: string, life: number, boot: number, time: number): void {
-    const { outsiders, foreign, members, quiescence, cluster } = this.#run;
-    if (outsiders.has(member)) {
-      outsiders.up(member, time);
+    const { nonMembers, foreign, members, quiescence, cluster } = this.#run;
+    if (nonMembers.has(member)) {
+      nonMembers.up(member, time);
       if (foreign.has(member)) foreign.up(member, time);
       return;
     }
@@ -49,10 +49,10 @@ export class EventRouter implements ClusterEvents {
   }
 
   down(member: string, life: number, time: number, expected: boolean, reason: string): void {
-    const { outsiders, members } = this.#run;
-    if (outsiders.has(member)) {
+    const { nonMembers, members } = this.#run;
+    if (nonMembers.has(member)) {
       this.#load.clients?.memberDown(member, time);
-      outsiders.down(member, time, reason);
+      nonMembers.down(member, time, reason);
       return;
     }
     if (!members.down(member, life, time, expected, reason)) return;
@@ -66,11 +66,11 @@ export class EventRouter implements ClusterEvents {
   }
 
   probed(member: string, isReady: boolean, time: number): void {
-    if (!this.#run.outsiders.has(member)) this.#readiness.probed(member, isReady, time);
+    if (!this.#run.nonMembers.has(member)) this.#readiness.probed(member, isReady, time);
   }
 
   process(member: string, report: ProcessReport): void {
-    if (this.#run.outsiders.has(member)) return;
+    if (this.#run.nonMembers.has(member)) return;
     // Members fail requests while the cluster shuts down.
     if (this.#run.phase !== 'done' || report.type === 'state') this.#run.members.processes?.report(member, report);
   }
@@ -94,8 +94,8 @@ export class EventRouter implements ClusterEvents {
   observe(member: string, life: number, channel: string, observation: Observation, time: number): void {
     const run = this.#run;
     if (run.foreign.observe(member, observation, time)) return;
-    if (run.outsiders.has(member)) {
-      const original = run.outsiders.originalOf(member);
+    if (run.nonMembers.has(member)) {
+      const original = run.nonMembers.originalOf(member);
       // What a copy publishes is a broadcast of its member, which the others may deliver.
       if (original !== undefined && observation.kind === 'broadcast')
         this.observe(original, life, channel, observation, time);
@@ -126,11 +126,11 @@ export class EventRouter implements ClusterEvents {
 
   traffic(line: TrafficLine): void {
     if (this.#run.foreign.has(line.member)) this.#run.foreign.traffic(line);
-    else if (!this.#run.outsiders.has(line.member)) this.#recordWithStalls(line);
+    else if (!this.#run.nonMembers.has(line.member)) this.#recordWithStalls(line);
   }
 
   usage(line: UsageLine): void {
-    if (!this.#run.outsiders.has(line.member)) this.#run.record(line);
+    if (!this.#run.nonMembers.has(line.member)) this.#run.record(line);
   }
 
   paused(member: string, time: number): void {
@@ -138,7 +138,7 @@ export class EventRouter implements ClusterEvents {
   }
 
   lateness(line: LatenessLine): void {
-    if (line.member === undefined || !this.#run.outsiders.has(line.member)) this.#recordWithStalls(line);
+    if (line.member === undefined || !this.#run.nonMembers.has(line.member)) this.#recordWithStalls(line);
   }
 
   #recordWithStalls(line: TrafficLine | LatenessLine): void {

@@ -5,7 +5,7 @@ import type { Cluster } from '../model/cluster.ts';
 import type { HistoryLine, TrafficLine } from '../model/history.ts';
 import { fakeClock, MS, marks } from './fakes.testkit.ts';
 import { ForeignClusters } from './foreign-clusters.ts';
-import { Outsiders } from './outsiders.ts';
+import { NonMembers } from './non-members.ts';
 
 const NAME = 'foreign-1';
 
@@ -16,8 +16,8 @@ function scenario() {
   const [lines, calls]: [HistoryLine[], string[]] = [[], []];
   const clock = fakeClock();
   const record = (line: HistoryLine) => void lines.push(line);
-  const outsiders = new Outsiders({ faults: [fault] }, record);
-  const foreign = new ForeignClusters({ faults: [fault] }, record, outsiders);
+  const nonMembers = new NonMembers({ faults: [fault] }, record);
+  const foreign = new ForeignClusters({ faults: [fault] }, record, nonMembers);
   const cluster: Partial<Cluster> = {
     ...clock,
     start: (name, _life, _boot, _restore, options) => void calls.push(`start ${name} ${options?.address}`),
@@ -25,22 +25,22 @@ function scenario() {
     poll: (name) => void calls.push(`poll ${name} ${clock.now() / MS}`),
     addressOf: () => 'a',
   };
-  outsiders.begin(cluster as Cluster);
+  nonMembers.begin(cluster as Cluster);
   foreign.begin(cluster as Cluster);
   foreign.start('a');
-  outsiders.up(NAME, 10);
+  nonMembers.up(NAME, 10);
   foreign.up(NAME, 10);
-  return { foreign, outsiders, lines, calls, clock };
+  return { foreign, nonMembers, lines, calls, clock };
 }
 
 it('starts the planned foreign members in order, polls them while they run, and kills them at the end', () => {
-  const { foreign, outsiders, lines, calls, clock } = scenario();
+  const { foreign, nonMembers, lines, calls, clock } = scenario();
   for (const address of ['b', 'c']) foreign.start(address);
   clock.runUntil(2500);
-  outsiders.down(NAME, 20, 'exit 1');
+  nonMembers.down(NAME, 20, 'exit 1');
   clock.runUntil(5000);
-  outsiders.stopAll();
-  outsiders.down('foreign-2', 30, 'killed');
+  nonMembers.stopAll();
+  nonMembers.down('foreign-2', 30, 'killed');
   expect(calls).toEqual([
     'start foreign-1 a',
     'start foreign-2 b',

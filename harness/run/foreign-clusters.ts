@@ -4,7 +4,7 @@ import type { Cluster } from '../model/cluster.ts';
 import type { ForeignLine, HistorySink, TrafficLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
 import { foreignNamesOf } from '../model/plans/foreign-members.ts';
-import type { Outsiders } from './outsiders.ts';
+import type { NonMembers } from './non-members.ts';
 
 const POLL_EVERY_NS = 1e9;
 /** The options of a TCP SYN count as this many bytes of payload. */
@@ -21,13 +21,13 @@ interface ForeignMember {
 export class ForeignClusters {
   readonly #members = new Map<string, ForeignMember>();
   readonly #record: HistorySink;
-  readonly #outsiders: Outsiders;
+  readonly #nonMembers: NonMembers;
   /** The pairs of observer and subject that have been recorded. */
   readonly #listings = new Set<string>();
   #cluster: Cluster | undefined;
 
-  constructor(plan: Pick<Plan, 'faults'>, record: HistorySink, outsiders: Outsiders) {
-    this.#outsiders = outsiders;
+  constructor(plan: Pick<Plan, 'faults'>, record: HistorySink, nonMembers: NonMembers) {
+    this.#nonMembers = nonMembers;
     this.#record = record;
     for (const name of foreignNamesOf(plan)) this.#members.set(name, { address: undefined, received: 0, recorded: 0 });
   }
@@ -45,7 +45,7 @@ export class ForeignClusters {
     const [name, member] = [...this.#members].find(([, unused]) => unused.address === undefined) ?? [];
     if (name === undefined || member === undefined) return;
     member.address = address;
-    this.#outsiders.start(name, { address });
+    this.#nonMembers.start(name, { address });
   }
 
   up(name: string, time: number): void {
@@ -85,7 +85,7 @@ export class ForeignClusters {
 
   #pollLater(name: string): void {
     this.#cluster?.at(this.#cluster.now() + POLL_EVERY_NS, () => {
-      if (!this.#outsiders.isUp(name)) return;
+      if (!this.#nonMembers.isUp(name)) return;
       this.#cluster?.poll(name, 0, false);
       this.#pollLater(name);
     });

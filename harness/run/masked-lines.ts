@@ -51,7 +51,7 @@ export function withMasks({ members, channels, faults }: Plan, record: HistorySi
         if (line.kind === 'deliver' && !someText([line.origin, line.value], hasSecret)) return line;
         return maskData(line);
       case 'member':
-      case 'outsider':
+      case 'non-member':
       case 'foreign': {
         if (line.reason === undefined) return line;
         const reason = parseExitReason(line.reason);

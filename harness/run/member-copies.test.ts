@@ -13,7 +13,7 @@ const twin = (atMs: number, untilMs: number): PlannedFault => ({
   atMs,
   untilMs,
 });
-const eventsOf = (run: DirectedRun) => run.linesOf('outsider').map(({ time, event }) => `${time / MS} ${event}`);
+const eventsOf = (run: DirectedRun) => run.linesOf('non-member').map(({ time, event }) => `${time / MS} ${event}`);
 
 /** Operations are sent on time, and answered 50 ms later. */
 function runWithDriver(plan: NonNullable<RunSetup['plan']>): DirectedRun {

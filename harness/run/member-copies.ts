@@ -4,16 +4,16 @@ import type { PlannedFault } from '../../nemesis/registry.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import type { MemberLives } from './member-lifecycle.ts';
-import type { Outsiders } from './outsiders.ts';
+import type { NonMembers } from './non-members.ts';
 
 export class MemberCopies {
-  readonly #outsiders: Outsiders;
+  readonly #nonMembers: NonMembers;
   readonly #members: MemberLives;
   /** By original: its copy, and how many requests for the member there were since that came up. */
   readonly #running = new Map<string, { readonly name: string; requests: number }>();
 
-  constructor(outsiders: Outsiders, members: MemberLives) {
-    this.#outsiders = outsiders;
+  constructor(nonMembers: NonMembers, members: MemberLives) {
+    this.#nonMembers = nonMembers;
     this.#members = members;
   }
 
@@ -26,7 +26,7 @@ export class MemberCopies {
   changeFaults(expiring: readonly PlannedFault[], starting: readonly PlannedFault[]): void {
     for (const fault of expiring.filter(runsCopies)) {
       for (const target of fault.targets) {
-        this.#outsiders.stop(copyNameOf(fault, target));
+        this.#nonMembers.stop(copyNameOf(fault, target));
         this.#running.delete(target);
       }
     }
@@ -34,7 +34,7 @@ export class MemberCopies {
       for (const target of fault.targets) {
         const name = copyNameOf(fault, target);
         this.#running.set(target, { name, requests: 0 });
-        this.#outsiders.start(name, { version: this.#members.versionOf(target) }, this.#members.lifeOf(target));
+        this.#nonMembers.start(name, { version: this.#members.versionOf(target) }, this.#members.lifeOf(target));
       }
     }
   }
@@ -42,6 +42,6 @@ export class MemberCopies {
   /** Returns the copy that gets the next request for a member. It gets every second one, as behind a load balancer. */
   route(member: string): string | undefined {
     const copy = this.#running.get(member);
-    return copy !== undefined && this.#outsiders.isUp(copy.name) && copy.requests++ % 2 === 0 ? copy.name : undefined;
+    return copy !== undefined && this.#nonMembers.isUp(copy.name) && copy.requests++ % 2 === 0 ? copy.name : undefined;
   }
 }

@@ -9,7 +9,7 @@ import { NS_PER_MS } from '../util/time-units.ts';
 import { ForeignClusters } from './foreign-clusters.ts';
 import { MemberCopies } from './member-copies.ts';
 import { MemberLives } from './member-lifecycle.ts';
-import { Outsiders } from './outsiders.ts';
+import { NonMembers } from './non-members.ts';
 import type { WaitReason } from './phases/wait-conditions.ts';
 import type { QuiescenceDetector } from './quiescence.ts';
 
@@ -32,7 +32,7 @@ export class RunState {
   /** Those reported so far, whoever caused them. The history's facts learn of them too late for a deadline. */
   readonly stalls = new Stalls();
   readonly members: MemberLives;
-  readonly outsiders: Outsiders;
+  readonly nonMembers: NonMembers;
   readonly copies: MemberCopies;
   readonly foreign: ForeignClusters;
 
@@ -40,10 +40,10 @@ export class RunState {
     this.plan = plan;
     this.record = record;
     this.quiescence = quiescence;
-    this.outsiders = new Outsiders(plan, record);
-    this.foreign = new ForeignClusters(plan, record, this.outsiders);
+    this.nonMembers = new NonMembers(plan, record);
+    this.foreign = new ForeignClusters(plan, record, this.nonMembers);
     this.members = new MemberLives(plan, record, this.activeFaults, (address) => this.foreign.start(address));
-    this.copies = new MemberCopies(this.outsiders, this.members);
+    this.copies = new MemberCopies(this.nonMembers, this.members);
   }
 
   /** In ns since the start of the run. */

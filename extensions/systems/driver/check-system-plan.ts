@@ -7,7 +7,7 @@ import { findProgram } from '../../../harness/clusters/requirements.ts';
 import { conditionsOf } from '../../../harness/model/claims/conditions.ts';
 import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
 import type { Plan, PlannedConfig } from '../../../harness/model/plan.ts';
-import { outsiderNamesOf } from '../../../harness/model/plans/outsiders.ts';
+import { nonMemberNamesOf } from '../../../harness/model/plans/non-members.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
 import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import { checkKeys } from '../../../harness/subjects/unknown-keys.ts';
@@ -24,7 +24,7 @@ export function checkSystemPlan(plan: Plan, system: SystemWith<'core' | 'configI
 
 /** Throws a UserError for a dependency that could not start. */
 export function checkDependencies(plan: Plan, { dependsOn = {} }: SystemWith<'preparation'>, hasImages: boolean): void {
-  const taken = [...plan.members.map(({ name }) => name), ...outsiderNamesOf(plan)];
+  const taken = [...plan.members.map(({ name }) => name), ...nonMemberNamesOf(plan)];
   for (const [name, { program, image }] of Object.entries(dependsOn)) {
     if (taken.includes(name))
       throw new UserError('a dependency has the name of a member', name, 'rename it in dependsOn');

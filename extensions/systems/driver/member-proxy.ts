@@ -114,7 +114,7 @@ export interface MemberProxyOptions {
   /** Set if the plan has broadcasts. */
   readonly deliveries?: DeliveryReporter | undefined;
   /** The process is outside the roster, so writes are not read back from it. */
-  readonly isOutsider?: boolean | undefined;
+  readonly isNonMember?: boolean | undefined;
   /** Members of other clusters. Their statuses are reported, but they count neither for agreement nor for readiness. */
   readonly foreign?: ReadonlySet<string> | undefined;
   /**
@@ -193,7 +193,7 @@ export class MemberProxy {
         this.#options.report({ type: 'up', time: this.#countedUntil });
         this.#reportReadiness();
         this.#reportChanges();
-        if (this.#options.isOutsider !== true) this.#data.start();
+        if (this.#options.isNonMember !== true) this.#data.start();
         this.#options.deliveries?.start({
           now: () => this.#now(),
           observe: (time, observation) => this.#observe(time, observation),

@@ -299,7 +299,7 @@ export class RunDriver {
       probeKeys: this.#probeKeys,
       entries: new EntryReporter({ member, isAttached, subjects: this.#entrySubjects, foreign }),
       foreign,
-      isOutsider: copy !== undefined || member.isForeign,
+      isNonMember: copy !== undefined || member.isForeign,
       ...(member.isForeign === true && { alias: lastHolder }),
     });
     this.proxies.set(boot, proxy);

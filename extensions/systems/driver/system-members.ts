@@ -11,8 +11,8 @@ import { SEEDS } from '../../../harness/model/claims/conditions.ts';
 import type { Version } from '../../../harness/model/nemesis.ts';
 import type { Plan, PlannedChannel } from '../../../harness/model/plan.ts';
 import { addedMembers } from '../../../harness/model/plans/added-members.ts';
+import { type NonMember, nonMembersOf } from '../../../harness/model/plans/non-members.ts';
 import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
-import { type Outsider, outsidersOf } from '../../../harness/model/plans/outsiders.ts';
 import { channelAt } from '../../../harness/model/plans/upgrade.ts';
 import { formatExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import type { Access, AnySystem, Member, MemberCommand } from '../../../harness/model/system.ts';
@@ -51,7 +51,7 @@ export class SystemMembers {
   readonly #access: Access | undefined;
   readonly #prepared: Prepared;
   readonly #startSteps: StartSteps;
-  readonly #outsiders: ReadonlyMap<string, Outsider>;
+  readonly #nonMembers: ReadonlyMap<string, NonMember>;
   readonly #added: readonly AddedMember[];
   /** The members that did not exist at the latest launch. */
   #absent: ReadonlySet<string>;
@@ -70,7 +70,7 @@ export class SystemMembers {
     this.#addresses = addresses;
     this.#access = access;
     this.#prepared = prepared;
-    this.#outsiders = new Map(outsidersOf(plan).map((one) => [one.name, one]));
+    this.#nonMembers = new Map(nonMembersOf(plan).map((one) => [one.name, one]));
     this.#added = addedMembers(plan);
     this.#absent = new Set(this.#added.map(({ name }) => name));
     this.#startSteps = new StartSteps(system);
@@ -79,7 +79,7 @@ export class SystemMembers {
 
   /** Call once for each process, before it starts. Throws a UserError if the adapter's `command` fails. */
   launch({ member: name, life, restore, version = 'old', options, activeFaults }: Launch): MemberStart {
-    const { kind, original } = this.#outsiders.get(name) ?? {};
+    const { kind, original } = this.#nonMembers.get(name) ?? {};
     if (original !== undefined) return this.#launchCopy(name, original, kind === 'twin', life);
     this.#absent = new Set(options?.absent ?? this.#absent);
     this.#versions.set(name, version);
@@ -152,7 +152,7 @@ export class SystemMembers {
         dependencies: Object.fromEntries(servers.map((each) => [each, this.#addresses.addressOf(each).host])),
       }),
     };
-    const isForeign = this.#outsiders.get(name)?.kind === 'foreign';
+    const isForeign = this.#nonMembers.get(name)?.kind === 'foreign';
     if (isForeign || servers.includes(name)) {
       const alone = { members: [{ name, address: this.#addresses.addressOf(name).host }] };
       return {

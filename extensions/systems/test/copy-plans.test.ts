@@ -4,7 +4,7 @@ import { PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import { callCli } from '../../../harness/cli/call-cli.testkit.ts';
 import { containsLink, linksOf } from '../../../harness/model/fault.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import { outsiderNamesOf, withRunningCopies } from '../../../harness/model/plans/outsiders.ts';
+import { nonMemberNamesOf, withRunningCopies } from '../../../harness/model/plans/non-members.ts';
 import { userErrorMessage } from '../../../harness/model/user-error.testkit.ts';
 import { EXIT } from '../../../harness/model/verdict.ts';
 import { checkPlan } from '../../../harness/plan/check-plan.ts';
@@ -34,7 +34,7 @@ it.each(['halves', 'majority', 'one', 'random'])(
   (partition) => {
     for (const seed of SEEDS) {
       const plan = planOf({ byzantine: 'n1,n2', partition }, { seed, faultEveryMs: 4000 });
-      expect(outsiderNamesOf(plan)).toEqual(['n1-twin', 'n2-twin']);
+      expect(nonMemberNamesOf(plan)).toEqual(['n1-twin', 'n2-twin']);
       for (const { atMs, peers } of plan.faults.filter(runsCopies)) {
         const [split] = withRunningCopies(plan.faults.filter((fault) => fault.atMs === atMs));
         const sides = split?.cuts?.map(({ from }) => from.join()).sort();
@@ -80,7 +80,7 @@ it('restarts a stale member halfway through the window, and avoids one that is d
 
 it('draws a target that can be copied', () => {
   for (const seed of SEEDS)
-    expect(outsiderNamesOf(planOf({ byzantine: '1', replace: 'n1,n2', 'disk-full': 'n3' }, { seed }))).toEqual([
+    expect(nonMemberNamesOf(planOf({ byzantine: '1', replace: 'n1,n2', 'disk-full': 'n3' }, { seed }))).toEqual([
       'n4-twin',
     ]);
 });

@@ -6,7 +6,7 @@ import { copyNameOf, isCopyFault, runsCopies } from '../../../nemesis/copies.ts'
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { InvariantError, UnavailableError, UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
-import { type Outsider, outsidersOf } from '../../model/plans/outsiders.ts';
+import { type NonMember, nonMembersOf } from '../../model/plans/non-members.ts';
 import { type EffectCounts, Effects } from '../../model/recorded/effects.ts';
 import { formatNumber } from '../../util/format.ts';
 import type { MemberTask } from './backend.ts';
@@ -39,7 +39,7 @@ export function copiedMembersOf({ faults }: Plan): string[] {
 export class MemberCopies implements FaultInjector {
   readonly network: CopyNetwork;
   readonly #options: CopyOptions;
-  readonly #outsiders: ReadonlyMap<string, Outsider>;
+  readonly #nonMembers: ReadonlyMap<string, NonMember>;
   readonly #effects = new Effects();
   readonly #processes = new Map<string, MemberHandle>();
   readonly #stopped = new Set<string>();
@@ -53,19 +53,19 @@ export class MemberCopies implements FaultInjector {
   constructor(options: CopyOptions) {
     const { plan, addresses } = options;
     this.#options = options;
-    this.#outsiders = new Map(outsidersOf(plan).map((outsider) => [outsider.name, outsider]));
+    this.#nonMembers = new Map(nonMembersOf(plan).map((nonMember) => [nonMember.name, nonMember]));
     const members = plan.members.map(({ name }) => name);
     this.network = new CopyNetwork(members, addresses);
   }
 
   /** Returns undefined unless `name` is a twin or a clone. */
   originalOf(name: string): string | undefined {
-    return this.#outsiders.get(name)?.original;
+    return this.#nonMembers.get(name)?.original;
   }
 
   /** Returns the address that a twin shares with its original, or undefined for any other process. */
   sharedAddressOf(name: string): string | undefined {
-    const { kind, original = name } = this.#outsiders.get(name) ?? {};
+    const { kind, original = name } = this.#nonMembers.get(name) ?? {};
     return kind === 'twin' ? this.#options.addressOf(original) : undefined;
   }
 

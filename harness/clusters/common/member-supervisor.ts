@@ -5,7 +5,7 @@
 import type { StartOptions } from '../../model/cluster.ts';
 import { InvariantError, UnavailableError } from '../../model/errors.ts';
 import { directoryOf, needsKeys, privateKeyOf } from '../../model/plans/keys.ts';
-import { outsiderNamesOf } from '../../model/plans/outsiders.ts';
+import { nonMemberNamesOf } from '../../model/plans/non-members.ts';
 import { neighboursOf } from '../../model/plans/overlay.ts';
 import { type Discovery, seedsOf } from '../../model/plans/seeds.ts';
 import { channelAt, firstVersionOf } from '../../model/plans/upgrade.ts';
@@ -28,7 +28,7 @@ export class MemberSupervisor {
     this.#run = run;
     this.#changes = changes;
     const { plan, dependencies } = run.setup;
-    for (const name of [...plan.members.map((member) => member.name), ...outsiderNamesOf(plan, dependencies)]) {
+    for (const name of [...plan.members.map((member) => member.name), ...nonMemberNamesOf(plan, dependencies)]) {
       this.#slots.set(name, { name, address: undefined, boot: undefined, pendingStart: undefined });
     }
   }

@@ -3,7 +3,7 @@
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { ClusterEvents, ClusterOptions } from '../../model/cluster.ts';
 import type { Plan } from '../../model/plan.ts';
-import type { Dependencies } from '../../model/plans/outsiders.ts';
+import type { Dependencies } from '../../model/plans/non-members.ts';
 import { Effects } from '../../model/recorded/effects.ts';
 import { SeenBatches } from './batch-dedup.ts';
 import type { Deployment } from './deployment.ts';

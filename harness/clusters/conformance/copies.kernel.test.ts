@@ -9,7 +9,7 @@ import { createDirectory } from '../../host/directories.ts';
 import { MemberFiles } from '../../host/member-files.ts';
 import { readText } from '../../host/process-stat.ts';
 import { Scratch } from '../../host/scratch.ts';
-import { withRunningCopies } from '../../model/plans/outsiders.ts';
+import { withRunningCopies } from '../../model/plans/non-members.ts';
 import { sampleMember } from '../../model/systems/sample-member.ts';
 import type { OpenBackend } from '../common/backend.ts';
 import { bundleProgram, planOf, ROOT, until } from '../common/context.testkit.ts';

@@ -3,7 +3,7 @@
 import { UserError } from '../../model/errors.ts';
 import type { Version } from '../../model/nemesis.ts';
 import type { Plan } from '../../model/plan.ts';
-import { outsidersOf } from '../../model/plans/outsiders.ts';
+import { nonMembersOf } from '../../model/plans/non-members.ts';
 import type { RunHost } from './hosts/run-hosts.ts';
 import type { ImageResolver } from './image/image-ids.ts';
 import { ensureSystemImage, type SystemImage, type SystemImageRequest } from './image/system-image.ts';
@@ -24,7 +24,7 @@ export async function prepareSystemImages(
   { plan, run, hosts }: { plan: Plan; run: string; hosts: readonly RunHost[] },
   idOf: ImageResolver,
 ): Promise<ReadonlyMap<RunHost, SystemImages>> {
-  const maxMembers = MAX_SYSTEM_MEMBERS - outsidersOf(plan, request.system.dependencies).length;
+  const maxMembers = MAX_SYSTEM_MEMBERS - nonMembersOf(plan, request.system.dependencies).length;
   if (plan.members.length > maxMembers) {
     const hint = `use at most ${maxMembers}`;
     throw new UserError('too many members for a real system in Docker', String(plan.members.length), hint);

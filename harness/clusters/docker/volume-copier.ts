@@ -2,7 +2,7 @@
 import { runsCopies } from '../../../nemesis/copies.ts';
 import { probeTwinRules } from '../../../nemesis/linux/twin-rules.ts';
 import type { Plan } from '../../model/plan.ts';
-import { outsidersOf } from '../../model/plans/outsiders.ts';
+import { nonMembersOf } from '../../model/plans/non-members.ts';
 import type { DirectoryMethods } from '../common/directory-copy.ts';
 import { copiedMembersOf } from '../common/member-copies.ts';
 import { ExecShell } from './engine/exec-shell.ts';
@@ -23,7 +23,7 @@ export async function startCopiers(plan: Plan, hosts: readonly RunHost[], run: s
   for (const [index, { name: member }] of plan.members.entries()) {
     if (!copiedMembersOf(plan).includes(member)) continue;
     const { engine, image } = hostOf(hosts, index);
-    const copies = outsidersOf(plan).flatMap(({ name, original }) => (original === member ? name : []));
+    const copies = nonMembersOf(plan).flatMap(({ name, original }) => (original === member ? name : []));
     const { agent, container } = await startHelper(engine, {
       image,
       run,

@@ -201,7 +201,7 @@ describe('processes', () => {
     [9000, true],
   ])('remarks on a copy that is up at %i ms: %s', (atMs, isLate) => {
     const { plan, byzantine } = new TwinRun()
-      .add({ type: 'outsider', time: atMs * MS, name: 'n1-twin', event: 'up' })
+      .add({ type: 'non-member', time: atMs * MS, name: 'n1-twin', event: 'up' })
       .analyze();
     expect(byzantine && byzantineSummary(plan, byzantine).remarks.join().includes('n1-twin')).toBe(isLate);
   });

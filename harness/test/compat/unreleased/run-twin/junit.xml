@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <testsuites name="hearsay" tests="10" failures="0" errors="0" skipped="6" time="5.132">
 <testsuite name="hearsay seed 1 on netns" tests="10" failures="0" errors="0" skipped="6" time="5.132">
-<properties><property name="seed" value="1"/><property name="cluster" value="netns"/><property name="exitCode" value="0"/><property name="historyHash" value="a5b7fce23d2a341545bf43431443b3b5fc05edf39c6203493cea3ceba748bea1"/><property name="faults" value="twin reached by n2"/><property name="hearsay" value="0.7.0"/></properties>
+<properties><property name="seed" value="1"/><property name="cluster" value="netns"/><property name="exitCode" value="0"/><property name="historyHash" value="13944c16a9f56010f5c4d875bd9758214b10dc3aaf5acaa5649ceb40e36e029a"/><property name="faults" value="twin reached by n2"/><property name="hearsay" value="0.7.0"/></properties>
 <testcase classname="hearsay.property" name="convergence [serf]"><system-out>all 2 views equal and correct at the end; bound: 31.1 s</system-out></testcase>
 <testcase classname="hearsay.property" name="lost-writes [serf]"><skipped message="the plan has no writes for this protocol"/></testcase>
 <testcase classname="hearsay.property" name="phantom-values [serf]"><skipped message="the plan has no writes for this protocol"/></testcase>

@@ -1,28 +1,28 @@
 /**
- * Starts and stops the processes outside the roster (model/plans/outsiders.ts), and records that. Their events never
+ * Starts and stops the processes outside the roster (model/plans/non-members.ts), and records that. Their events never
  * become lines of members, so the rest of the run and its analysis do not see them.
  */
 import type { Cluster, StartOptions } from '../model/cluster.ts';
 import { invariant } from '../model/errors.ts';
-import type { HistorySink, OutsiderLine } from '../model/history.ts';
-import { type Outsider, outsidersOf, type PlanOfOutsiders } from '../model/plans/outsiders.ts';
+import type { HistorySink, NonMemberLine } from '../model/history.ts';
+import { type NonMember, nonMembersOf, type PlanOfNonMembers } from '../model/plans/non-members.ts';
 import type { LifecycleState } from './members/member.ts';
 
-interface Process extends Outsider {
+interface Process extends NonMember {
   state: LifecycleState;
   boot: number;
   /** A start that waits for the previous process to exit. */
   next?: (() => void) | undefined;
 }
 
-export class Outsiders {
+export class NonMembers {
   readonly #processes: ReadonlyMap<string, Process>;
   readonly #record: HistorySink;
   /** Undefined before the run, and once it is being stopped. */
   #cluster: Cluster | undefined;
 
-  constructor(plan: PlanOfOutsiders, record: HistorySink) {
-    this.#processes = new Map(outsidersOf(plan).map((one) => [one.name, { ...one, state: 'down', boot: 0 }]));
+  constructor(plan: PlanOfNonMembers, record: HistorySink) {
+    this.#processes = new Map(nonMembersOf(plan).map((one) => [one.name, { ...one, state: 'down', boot: 0 }]));
     this.#record = record;
   }
 
@@ -88,12 +88,12 @@ export class Outsiders {
 
   /** A foreign member has lines of its own, which histories of every version can hold. */
   #write(
-    { name, kind }: Outsider,
+    { name, kind }: NonMember,
     time: number,
-    event: OutsiderLine['event'],
-    details: Pick<OutsiderLine, 'address' | 'reason'> = {},
+    event: NonMemberLine['event'],
+    details: Pick<NonMemberLine, 'address' | 'reason'> = {},
   ): void {
-    if (kind !== 'foreign') this.#record({ type: 'outsider', time, name, event, ...details });
+    if (kind !== 'foreign') this.#record({ type: 'non-member', time, name, event, ...details });
     else if (event === 'up' || event === 'crash')
       this.#record({ type: 'foreign', time, member: name, event, ...details });
   }

@@ -8,32 +8,32 @@ import { linksOf, withLinks } from '../fault.ts';
 import type { Plan } from '../plan.ts';
 import { foreignNamesOf } from './foreign-members.ts';
 
-export interface Outsider {
+export interface NonMember {
   readonly name: string;
   readonly kind: 'foreign' | 'twin' | 'clone' | 'dependency';
   /** For a twin or a clone: the member that it is a copy of. */
   readonly original?: string;
 }
 
-export type PlanOfOutsiders = Pick<Plan, 'faults'>;
+export type PlanOfNonMembers = Pick<Plan, 'faults'>;
 
 /** They come from the adapter, so a plan does not list them. */
 export type Dependencies = readonly { readonly name: string }[];
 
-export function outsidersOf(plan: PlanOfOutsiders, dependencies: Dependencies = []): Outsider[] {
-  const foreign = foreignNamesOf(plan).map((name): Outsider => ({ name, kind: 'foreign' }));
+export function nonMembersOf(plan: PlanOfNonMembers, dependencies: Dependencies = []): NonMember[] {
+  const foreign = foreignNamesOf(plan).map((name): NonMember => ({ name, kind: 'foreign' }));
   const copies = plan.faults
     .filter(runsCopies)
     .flatMap((fault) =>
       fault.targets.map((original) => ({ name: copyNameOf(fault, original), kind: fault.type, original })),
     );
-  const servers = dependencies.map(({ name }): Outsider => ({ name, kind: 'dependency' }));
+  const servers = dependencies.map(({ name }): NonMember => ({ name, kind: 'dependency' }));
   // A copy has the same name in every window.
   return [...new Map([...foreign, ...copies, ...servers].map((one) => [one.name, one])).values()];
 }
 
-export const outsiderNamesOf = (plan: PlanOfOutsiders, dependencies?: Dependencies): string[] =>
-  outsidersOf(plan, dependencies).map(({ name }) => name);
+export const nonMemberNamesOf = (plan: PlanOfNonMembers, dependencies?: Dependencies): string[] =>
+  nonMembersOf(plan, dependencies).map(({ name }) => name);
 
 /**
  * Extends the active faults to the copies that run. A partition treats a copy as it treats the copy's first peer. Other
