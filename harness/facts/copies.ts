@@ -1,5 +1,6 @@
 /** What each process acknowledged in a real system with Byzantine members, and how much of that was lost. */
 import { entryOf, groupBy } from '../../impl/primitives/entries.ts';
+import type { CheckedChannel, FallbackClaim } from '../model/claims/channel-claims.ts';
 import { maxByzantineOf } from '../model/claims/tolerance.ts';
 import type { HistoryLine, InvokeLine } from '../model/history.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
@@ -52,7 +53,7 @@ export class CopyLog {
       details?.lostBy === undefined || judged === 0 ? [] : [fieldsOf(details.lostBy)],
     );
     const isObserved = timeline.finalAt !== undefined && ofWrites.length + facts.broadcasts.size > 0;
-    const undelivered = undeliveredOperations(context);
+    const undelivered = undeliveredOperations(context, (channel) => facts.correctAtEnd(channel).keys());
     const processes = [...this.#sent].map(([name, sent]): ProcessOutcome => {
       const acknowledged = sent.filter((op) => facts.operations.outcome.get(op) === OK);
       const lostWrites = ofWrites.reduce((sum, lostBy) => sum + Number(lostBy[name] ?? 0), 0);
@@ -75,11 +76,22 @@ export class CopyLog {
   }
 }
 
+/** With `--strict`, what Byzantine members acknowledged must be delivered too, unless the system tolerates them. */
+export function requiresByzantineBroadcasts({ plan, conditions }: CheckContext, channel: CheckedChannel): boolean {
+  return (
+    channel.claims.some(({ property, isStrict }: FallbackClaim) => property === 'broadcast-safety' && isStrict) &&
+    copiedMembers(plan).size > maxByzantineOf(channel, channel.plan.settings, conditions.n)
+  );
+}
+
 /** Returns the broadcasts that a correct member, other than their origin, has not delivered. */
-function undeliveredOperations({ facts }: CheckContext): Set<number> {
+export function undeliveredOperations(
+  { facts }: CheckContext,
+  correctOn: (channel: string) => Iterable<string>,
+): Set<number> {
   const undelivered = new Set<number>();
   for (const [channel, log] of facts.broadcasts) {
-    const receivers = [...facts.correctAtEnd(channel).keys()].flatMap((name) => log.memberIndex.get(name) ?? []);
+    const receivers = [...correctOn(channel)].flatMap((name) => log.memberIndex.get(name) ?? []);
     for (let slot = 0; slot < log.operations; slot++) {
       const [instance, origin] = [log.opInstance.get(slot), log.opMember.get(slot)];
       if (instance >= 0 && receivers.some((member) => member !== origin && !log.everDelivered.has(instance, member)))

@@ -36,7 +36,7 @@ export function byzantineSummary(plan: PlanWithoutOps, { tolerated, processes }:
     rule: ruleOf(plan, tolerated),
     table: {
       title: 'process',
-      columns: [{ text: 'reached by' }, ...(hasLoad ? ['sent', 'acknowledged', 'lost'] : [])],
+      columns: [{ text: 'reachable by' }, ...(hasLoad ? ['sent', 'acknowledged', 'lost'] : [])],
       rows: [...rows, ...(hasLoad ? [rowOf('correct members', '', correct)] : [])],
     },
     remarks: [...(hasLoad ? [LEGEND] : []), ...exits, ...lateStarts(plan, processes)],

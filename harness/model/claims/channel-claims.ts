@@ -133,7 +133,7 @@ export function checkedChannels(
       plan.checksRefutation && isSystem(protocol) && role === 'membership' && converges
         ? withRefutation(all)
         : all.filter((claim) => !isDerived(claim));
-    const claims = inThisPlan(withLostWrites(plan, guarantees.claims)).map(withMaskedReason);
+    const claims = inThisPlan(withLostBroadcasts(plan, withLostWrites(plan, guarantees.claims))).map(withMaskedReason);
     const boundsUnder = (subset: Conditions): Bounds => guarantees.bounds(channel.settings, subset);
     const bounds = boundsUnder(conditions);
     const next = newSideOf(channel, protocol);
@@ -187,6 +187,21 @@ function withLostWrites(plan: Plan, claims: readonly FallbackClaim[]): readonly 
     statement: 'no acknowledged write is lost; fails a run only with --strict',
     source: `${DEFAULT_CLAIM_SOURCE} with Byzantine members`,
     ...(claims[0]?.isStrict ? { isStrict: true } : { beyond: () => 'the adapter does not claim this' }),
+  };
+  return [...claims, claim];
+}
+
+/** With `--strict`, the broadcasts that a system loses to Byzantine members fail the run, whatever it claims. */
+function withLostBroadcasts(plan: Plan, claims: readonly FallbackClaim[]): readonly FallbackClaim[] {
+  const isNeeded =
+    claims.some(({ property, isStrict }) => property === 'delivery' && isStrict) && copiedMembers(plan).size > 0;
+  if (!isNeeded || claims.some(({ property }) => property === 'broadcast-safety')) return claims;
+  const claim: FallbackClaim = {
+    property: 'broadcast-safety',
+    strength: 'guaranteed',
+    statement: 'no acknowledged broadcast is lost',
+    source: `${DEFAULT_CLAIM_SOURCE} with Byzantine members and --strict`,
+    isStrict: true,
   };
   return [...claims, claim];
 }

@@ -47,6 +47,15 @@ describe.skipIf(skipReason !== undefined).concurrent('a bus without views or cla
     expect(namesOf(verdict(), 'invalid')).toEqual(violated);
   });
 
+  it('fails for what it loses to a twin only with --strict', { tags: ['slow'], timeout: 240_000 }, async ({
+    expect,
+  }) => {
+    const withTwin = (...flags: string[]) => nemesis('bus-adapter.mjs', '--time', '8s', '--byzantine', '1', ...flags);
+    const [plain, strict] = await Promise.all([withTwin(), withTwin('--strict')]);
+    expect(plain.code, plain.output).toBe(EXIT.ok);
+    expect(namesOf(strict.verdict(), 'invalid'), strict.output).toContain('broadcast-safety');
+  });
+
   it('may lose messages during faults', async ({ expect }) => {
     const { code, output, verdict } = await nemesis('bus-adapter.mjs', '--time', '8s', '--partition', '--kill');
     expect(code, output).toBe(EXIT.ok);

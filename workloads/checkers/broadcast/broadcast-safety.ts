@@ -14,6 +14,7 @@
 
 import type { BroadcastLog } from '../../../harness/facts/broadcasts.ts';
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
+import { requiresByzantineBroadcasts } from '../../../harness/facts/copies.ts';
 import { FAIL } from '../../../harness/facts/operations.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
 import { UNKNOWN_ORIGIN } from '../../../harness/model/claims/broadcast-claims.ts';
@@ -141,6 +142,7 @@ class SafetyChecker {
       ...downtimes(timeline, new Set(required.map((member) => log.member(member)))),
     ]);
     const clock = new BoundClock([], () => Infinity, disturbed);
+    const obliging = requiresByzantineBroadcasts(context, this.#channel) ? conditions.byzantine : [];
     let pending = 0;
     let checked = 0;
     for (let instance = 0; instance < log.instances; instance++) {
@@ -149,7 +151,7 @@ class SafetyChecker {
       const delivered = log.firstValue.get(instance) >= 0;
       const isOriginCorrect = this.#isCorrect(origin);
       if ((isOriginCorrect || origin === UNKNOWN_ORIGIN) && delivered) this.#checkIntegrity(instance, slot);
-      const accepted = isOriginCorrect && slot >= 0 && log.opOutcome.get(slot) !== FAIL;
+      const accepted = (isOriginCorrect || obliging.includes(origin)) && slot >= 0 && log.opOutcome.get(slot) !== FAIL;
       // The log of a real system also has the deliveries of members that lose their state, which oblige nobody.
       const obliges =
         delivered && this.#correct.some((isCorrect, i) => isCorrect && log.everDelivered.has(instance, i));
