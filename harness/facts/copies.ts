@@ -1,20 +1,15 @@
 /** What each process acknowledged in a real system with Byzantine members, and how much of that was lost. */
-import { entryOf, groupBy } from '../../impl/primitives/entries.ts';
+import { groupBy } from '../../impl/primitives/entries.ts';
 import type { CheckedChannel, FallbackClaim } from '../model/claims/channel-claims.ts';
 import { maxByzantineOf } from '../model/claims/tolerance.ts';
-import type { HistoryLine, InvokeLine } from '../model/history.ts';
+import type { InvokeLine } from '../model/history.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
 import { copiedMembers } from '../model/plans/copied-members.ts';
-import { nonMembersOf } from '../model/plans/non-members.ts';
-import { describeExitReason, parseExitReason } from '../model/recorded/exit-reason.ts';
 import type { ByzantineOutcome, ProcessOutcome, PropertyResult } from '../model/verdict.ts';
-import { isMutation } from '../model/workload.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
 import type { CheckContext } from './checker.ts';
+import { type CopyLog, processOf } from './copy-log.ts';
 import { fieldsOf } from './data-fields.ts';
 import { OK } from './operations.ts';
-
-const processOf = ({ member, copy }: InvokeLine): string => copy ?? member;
 
 /** Returns the `details` in which a checker says who acknowledged the writes that it found lost. */
 export function lostByProcess(plan: PlanWithoutOps, lost: readonly InvokeLine[]): PropertyResult['details'] {
@@ -22,58 +17,37 @@ export function lostByProcess(plan: PlanWithoutOps, lost: readonly InvokeLine[])
   return { lostBy: Object.fromEntries([...groupBy(lost, processOf)].map(([name, { length }]) => [name, length])) };
 }
 
-export class CopyLog {
-  /** By process: the ids of its writes and broadcasts. */
-  readonly #sent: ReadonlyMap<string, number[]>;
-  readonly #exits = new Map<string, ProcessOutcome['exit']>();
-  readonly #upAtMs = new Map<string, number>();
-  readonly #byzantine: ReadonlySet<string>;
-
-  constructor(plan: PlanWithoutOps) {
-    const copies = nonMembersOf(plan).filter(({ original }) => original !== undefined);
-    this.#byzantine = new Set([...copiedMembers(plan), ...copies.map(({ name }) => name)]);
-    this.#sent = new Map([...plan.members, ...copies].map(({ name }) => [name, []]));
-  }
-
-  line(line: HistoryLine): void {
-    if (line.type === 'invoke' && isMutation(line.f)) this.#sent.get(processOf(line))?.push(line.op);
-    if (line.type === 'non-member' && line.event === 'up')
-      entryOf(this.#upAtMs, line.name, () => line.time / NS_PER_MS);
-    if ((line.type !== 'member' && line.type !== 'non-member') || line.event !== 'crash') return;
-    const name = line.type === 'member' ? line.member : line.name;
-    const { isUnexpected, cause } = parseExitReason(line.reason);
-    if (!this.#byzantine.has(name) || (line.type === 'member' && !isUnexpected && cause !== 'downed')) return;
-    this.#exits.set(name, { atMs: line.time / NS_PER_MS, reason: describeExitReason(line.reason ?? 'reason unknown') });
-  }
-
-  summary(context: CheckContext, properties: readonly PropertyResult[]): ByzantineOutcome {
-    const { channels, conditions, facts, timeline } = context;
-    // A result that leaves out the exempt writes has no losses of its own.
-    const ofWrites = properties.flatMap(({ details, judged }) =>
-      details?.lostBy === undefined || judged === 0 ? [] : [fieldsOf(details.lostBy)],
-    );
-    const isObserved = timeline.finalAt !== undefined && ofWrites.length + facts.broadcasts.size > 0;
-    const undelivered = undeliveredOperations(context, (channel) => facts.correctAtEnd(channel).keys());
-    const processes = [...this.#sent].map(([name, sent]): ProcessOutcome => {
-      const acknowledged = sent.filter((op) => facts.operations.outcome.get(op) === OK);
-      const lostWrites = ofWrites.reduce((sum, lostBy) => sum + Number(lostBy[name] ?? 0), 0);
-      const lost = lostWrites + acknowledged.filter((op) => undelivered.has(op)).length;
-      const exit = this.#exits.get(name);
-      return {
-        name,
-        sent: sent.length,
-        acknowledged: acknowledged.length,
-        ...(isObserved && { lost }),
-        ...(this.#upAtMs.has(name) && { upAtMs: this.#upAtMs.get(name) }),
-        ...(exit && { exit }),
-      };
-    });
-    const tolerated = Math.min(
-      conditions.n,
-      ...channels.map((one) => maxByzantineOf(one, one.plan.settings, conditions.n)),
-    );
-    return { tolerated, processes };
-  }
+export function byzantineOutcome(
+  log: CopyLog,
+  context: CheckContext,
+  properties: readonly PropertyResult[],
+): ByzantineOutcome {
+  const { channels, conditions, facts, timeline } = context;
+  // A result that leaves out the exempt writes has no losses of its own.
+  const ofWrites = properties.flatMap(({ details, judged }) =>
+    details?.lostBy === undefined || judged === 0 ? [] : [fieldsOf(details.lostBy)],
+  );
+  const isObserved = timeline.finalAt !== undefined && ofWrites.length + facts.broadcasts.size > 0;
+  const undelivered = undeliveredOperations(context, (channel) => facts.correctAtEnd(channel).keys());
+  const processes = [...log.sent].map(([name, sent]): ProcessOutcome => {
+    const acknowledged = sent.filter((op) => facts.operations.outcome.get(op) === OK);
+    const lostWrites = ofWrites.reduce((sum, lostBy) => sum + Number(lostBy[name] ?? 0), 0);
+    const lost = lostWrites + acknowledged.filter((op) => undelivered.has(op)).length;
+    const exit = log.exits.get(name);
+    return {
+      name,
+      sent: sent.length,
+      acknowledged: acknowledged.length,
+      ...(isObserved && { lost }),
+      ...(log.upAtMs.has(name) && { upAtMs: log.upAtMs.get(name) }),
+      ...(exit && { exit }),
+    };
+  });
+  const tolerated = Math.min(
+    conditions.n,
+    ...channels.map((one) => maxByzantineOf(one, one.plan.settings, conditions.n)),
+  );
+  return { tolerated, processes };
 }
 
 /** With `--strict`, what Byzantine members acknowledged must be delivered too, unless the system tolerates them. */

@@ -7,6 +7,7 @@ import { MAX_DATAGRAM_BYTES } from '../../impl/wire/frame.ts';
 import { byzantineOn } from '../../nemesis/registry.ts';
 import { type CheckContext, type Checker, type LineKind, lineKindOf, type NamedChecker } from '../facts/checker.ts';
 import { clientsOf } from '../facts/clients.ts';
+import { byzantineOutcome } from '../facts/copies.ts';
 import { Facts } from '../facts/facts.ts';
 import { membershipAnomalies } from '../facts/membership-anomalies.ts';
 import { measureLoad } from '../facts/metrics/load.ts';
@@ -177,7 +178,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...measurements,
         ...(clients === undefined ? {} : { clients }),
         ...(serving === undefined ? {} : { serving }),
-        ...(facts.copies && { byzantine: facts.copies.summary(context, properties) }),
+        ...(facts.copies && { byzantine: byzantineOutcome(facts.copies, context, properties) }),
         ...(members === undefined ? {} : { members }),
         ...(withoutGuarantees.length === 0 ? {} : { unpromised: withoutGuarantees }),
         ...(caveats.length === 0 ? {} : { caveats }),
