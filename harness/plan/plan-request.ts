@@ -5,6 +5,7 @@ import type { NemesisContext, RequestedNemesis } from '../model/nemesis.ts';
 import type { Scenario } from '../model/plans/scenario.ts';
 import type { Stratum } from './fault-shift.ts';
 import type { Region, RegionLatencies } from './regions.ts';
+import type { RequestedUplink } from './uplinks.ts';
 
 export type Profile = 'quick' | 'default';
 
@@ -72,6 +73,10 @@ export interface PlanRequest {
   readonly scenario?: Scenario | undefined;
   /** The regions that members are in. Defaults to a single location. */
   readonly regions?: readonly Region[] | undefined;
-  /** Round-trip times between regions. Defaults to published cloud latencies. */
+  /** Members are n1, n2, ... in every region, since adapters and programs rely on these names. */
+  readonly keepsNames?: true | undefined;
+  /** Round-trip times between regions, by default published cloud latencies. Without regions, that of all pairs. */
   readonly between?: RegionLatencies | undefined;
+  readonly uplinks?: readonly RequestedUplink[] | undefined;
+  readonly congestionControl?: string | undefined;
 }

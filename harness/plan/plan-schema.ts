@@ -140,7 +140,26 @@ export function createPlanSchema(z: typeof Zod) {
       awaitsCompleteEpoch: z.literal(true).optional(),
       hasFinalBroadcasts: z.literal(true).optional(),
     }),
-    network: z.strictObject({ latencyMs: linkMs, jitterMs: linkMs, links: perMember(baseLink).optional() }),
+    network: z.strictObject({
+      latencyMs: linkMs,
+      jitterMs: linkMs,
+      links: perMember(baseLink).optional(),
+      regions: perMember(z.strictObject({ name, members: names })).optional(),
+      uplinks: perMember(
+        z.strictObject({
+          members: names,
+          bitsPerSecond: z.number().min(1000).max(1e12),
+          at: z
+            .string()
+            .regex(/^[\w%.,-]+$/, { error: 'targets, such as 30% or n1,n3' })
+            .optional(),
+        }),
+      ).optional(),
+      congestionControl: z
+        .string()
+        .regex(/^[a-z][a-z0-9_]{0,14}$/, { error: 'a name such as cubic' })
+        .optional(),
+    }),
     idle: z
       .strictObject({
         timeoutMs: timeMs,

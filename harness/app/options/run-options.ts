@@ -7,6 +7,7 @@ import { parseMessageSize } from '../../model/plans/message-size.ts';
 import { parsePreload } from '../../model/plans/preload.ts';
 import { parseInteger } from '../../model/units.ts';
 import { parseBetween, parseRegions } from '../../plan/regions.ts';
+import { collectUplink } from '../../plan/uplinks.ts';
 import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
 import { parseCluster } from '../cluster-registry.ts';
 import { builtinSystems, canonicalSystemName } from '../subjects/builtin-systems.ts';
@@ -117,7 +118,13 @@ export const OPTION_GROUPS = {
     rtt: parsed(
       '<duration|pairs>',
       parseBetween,
-      'round trip between regions: 80ms, or us/eu=75ms,... (default: measured values for cloud regions such as east-us)',
+      'round trip between regions, or else between all members: 80ms, or us/eu=75ms,... (default: measured values for cloud regions such as east-us)',
+      ['planning', 'startCluster', 'names'],
+    ),
+    uplink: repeated(
+      '<rate>',
+      collectUplink,
+      'cap all that a member sends to its peers: 50mbit, "10mbit at 30%"; repeatable',
       ['planning', 'startCluster', 'names'],
     ),
     preformed: toggle('skip the join phase (swim, consul)', ['planning', 'startCluster']),

@@ -20,10 +20,15 @@ export function blocksByLink(blocks: readonly BaseLink[]): (from: string, to: st
     from === to ? [] : sides.flatMap((side) => (side.from.has(from) && side.to.has(to) ? [side.index] : []));
 }
 
-export function baseDelayOf(plan: Pick<Plan, 'network'>, from: string, to: string): BaseDelay {
+/** Returns a function that gives the delay of a directed link. A twin or a clone has the links of its original. */
+export function baseDelays(plan: Pick<Plan, 'network'>): (from: string, to: string) => BaseDelay {
   const blocks = plan.network.links ?? [];
-  return sumOf(blocks, blocksByLink(blocks)(from, to));
+  const blocksOf = blocksByLink(blocks);
+  return (from, to) => sumOf(blocks, blocksOf(from, to));
 }
+
+export const baseDelayOf = (plan: Pick<Plan, 'network'>, from: string, to: string): BaseDelay =>
+  baseDelays(plan)(from, to);
 
 function sumOf(blocks: readonly BaseLink[], indexes: readonly number[]): BaseDelay {
   let meanMs = 0;
