@@ -191,6 +191,17 @@ export interface PhaseLine {
 
 export type MessageCount = readonly [messages: number, bytes: number];
 export type StreamCount = readonly [messages: number, segments: number];
+/** `bytes` is the payload, and `wireBytes` includes the IP, UDP and TCP headers. */
+export type PairCount = readonly [packets: number, bytes: number, wireBytes: number];
+
+/** What a member sent to other members, by receiver. One that got nothing has no entry. */
+export interface SentTo {
+  /** In ns, if it is not the interval of the line. The pairs of a large real system are read every few seconds. */
+  readonly interval?: readonly [since: number, until: number] | undefined;
+  readonly members?: { readonly [member: string]: PairCount } | undefined;
+  /** Takes the place of `members` in a cluster that has too many pairs to store. */
+  readonly regions?: { readonly [region: string]: PairCount } | undefined;
+}
 
 /** A member's traffic since its previous traffic line. Written about once a second and when its process stops. */
 export interface TrafficLine {
@@ -207,6 +218,8 @@ export interface TrafficLine {
    * Those of `sent` and `received` that went over TCP. Undefined if none did, for real systems, and in older histories.
    */
   readonly streamed?: Readonly<Record<'sent' | 'received', { readonly [kind: string]: StreamCount }>> | undefined;
+  /** Undefined where traffic is not counted by pair, and on the lines between two such counts. */
+  readonly sentTo?: SentTo | undefined;
   /** On a member's first line, while the cluster bootstraps: the time and size of its first messages, in order. */
   readonly firstSends?: readonly (readonly [time: number, bytes: number])[] | undefined;
   /**
