@@ -27,7 +27,16 @@ export interface Design {
   readonly hasLongerWarmUp: boolean;
 }
 
+/** Why the point in question did not run, and what it would take. */
+export interface Stop {
+  readonly limit: 'cpu' | 'memory' | 'time' | 'backend' | 'start';
+  readonly point: Point;
+  readonly needs: { readonly cores: number; readonly memoryBytes: number; readonly runMs: number };
+  readonly host: { readonly cores: number; readonly memoryBytes: number };
+}
+
 export interface Sampled {
+  readonly stop?: Stop | undefined;
   readonly runs: readonly MeasuredRun[];
   readonly reference: Load;
   /** A point with a rate and a size of its own, on which the model of the load is tested. */

@@ -25,6 +25,8 @@ import {
 } from './rows.ts';
 import { MODELS } from './validation-data.ts';
 
+export type { Decline };
+
 export const MEAN = {
   sent: 'wire_bytes_per_member_second',
   received: 'received_wire_bytes_per_member_second',
@@ -113,6 +115,27 @@ export class Estimates {
   /** The runs under this load. */
   get rows(): Capacity['rows'] {
     return this.model?.rows.filter((row) => isSameLoad(row, this.load)) ?? this.capacity.rows;
+  }
+
+  get sampled() {
+    return this.model?.sampled;
+  }
+
+  /** The runs under every load. */
+  get allRows(): readonly (Capacity['rows'][number] & Load)[] {
+    return this.model?.rows ?? this.capacity.rows.map((row) => ({ ...row, ...this.load }));
+  }
+
+  get isFullMesh(): boolean {
+    return (this.valueAt(this.largestRun, 'peers_per_member')?.value ?? 0) >= 0.9 * (this.largestRun - 1);
+  }
+
+  saturatedAt(members: number) {
+    return this.model?.saturatedAt({ ...this.load, members });
+  }
+
+  fitted(members: number, figure: string): Prediction | undefined {
+    return this.model?.fit(figure)?.at({ ...this.load, members });
   }
 
   under(load: Load): Estimates {
