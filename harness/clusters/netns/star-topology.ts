@@ -92,14 +92,14 @@ export function memberBatch(index: number): string {
 
 /**
  * Returns a command prefix that first switches the member's namespace to `address` and removes the others of
- * `configured`.
+ * `configured`. The default route keeps its congestion control.
  */
 export function moveTo(address: string, configured: readonly string[]): string[] {
   const removed = configured.filter((candidate) => candidate !== address);
   const script = `(
   PATH=$PATH:/usr/sbin:/sbin
   ip addr add ${address}/32 dev ${DEVICE} 2> /dev/null
-  ip route replace default via ${HUB} dev ${DEVICE} src ${address}
+  ip route replace default via ${HUB} dev ${DEVICE} src ${address} $(ip route show default | grep -o 'congctl .*')
   for old in ${removed.join(' ')}; do ip addr del $old/32 dev ${DEVICE} 2> /dev/null; done
 )
 exec "$@"`;
