@@ -4,6 +4,7 @@ import { Scratch } from '../../harness/host/scratch.ts';
 import type { Plan } from '../../harness/model/plan.ts';
 import { addedMembers } from '../../harness/model/plans/added-members.ts';
 import { foreignNamesOf } from '../../harness/model/plans/foreign-members.ts';
+import { regionByMember } from '../../harness/model/plans/network.ts';
 import type { NewCluster } from '../../harness/model/system.ts';
 import type { SystemWith } from '../../harness/model/systems/system-capabilities.ts';
 import { addSecrets } from '../../harness/util/mask.ts';
@@ -26,9 +27,11 @@ export async function prepareClusters(system: Preparing, plan: Plan): Promise<Pr
   const { settings, config } = plan.channels.find(({ protocol }) => protocol === system.name) ?? {};
   const shared = { settings, config: config?.lines, program: system.program };
   const added = new Set(addedMembers(plan).map(({ name }) => name));
+  const regions = regionByMember(plan);
   const members = plan.members.map(({ name }, place) => ({
     name,
     place,
+    ...(regions.has(name) && { region: regions.get(name) }),
     ...(added.has(name) && { isAdded: true as const }),
   }));
   const own = await prepare(system, { ...shared, members });

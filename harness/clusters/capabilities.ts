@@ -14,11 +14,11 @@ interface BackendCapabilities extends Partial<Record<SubjectKind, readonly Capab
 
 const BASIC = ['packets', 'kill', 'pause', 'operator'] as const;
 /** Possible wherever hearsay starts and configures the members. */
-const MANAGED = [...BASIC, 'leave', 'add', 'remove', 'upgrade', 'preload'] as const;
+const MANAGED = [...BASIC, 'leave', 'add', 'remove', 'upgrade', 'preload', 'network'] as const;
 const SEEDS = ['seeds', 'seed-lookups'] as const;
 const ADDRESSES = ['new-address', 'reused-address', 'foreign-member'] as const;
 /** What hearsay's member program can inject into itself. */
-const IN_PROCESS = ['wall-clock', 'timers', 'blocked-io', 'disk', 'byzantine', 'link-latency', ...SEEDS] as const;
+const IN_PROCESS = ['wall-clock', 'timers', 'blocked-io', 'disk', 'byzantine', 'link-jitter', ...SEEDS] as const;
 
 const PROCESSES = [...MANAGED, ...IN_PROCESS, 'cpu', 'new-build'] as const;
 const SIMULATED = [...PROCESSES, 'host-failure', ...ADDRESSES] as const;
@@ -47,7 +47,7 @@ const BACKENDS = {
   netns: { protocols: [...PROCESSES, 'host-failure'], system: [...SYSTEM, ...RESOURCES, 'copies'] },
   local: {
     protocols: PROCESSES,
-    program: ['packets', 'kill', 'pause', 'remove', 'blocked-io', 'byzantine', 'preload'],
+    program: ['packets', 'kill', 'pause', 'remove', 'blocked-io', 'byzantine', 'preload', 'network', 'link-jitter'],
   },
   sim: { protocols: [...SIMULATED, ...GO_MACHINE], program: SIMULATED, system: [...SYSTEM, ...GO_MACHINE, 'disk'] },
   kubernetes: {

@@ -1,8 +1,13 @@
 import { describe, expect, it } from 'vitest';
+import { groupBy } from '../../impl/primitives/entries.ts';
 import type { BaseLink } from '../model/plan.ts';
 import { baseDelayOf, maxBaseLatencyMs } from '../model/plans/base-links.ts';
 import { userErrorMessage } from '../model/user-error.testkit.ts';
+import { regionOf } from '../util/member-names.ts';
 import { linksBetween, membersIn, parseBetween, parseRegions } from './regions.ts';
+
+const placed = (names: readonly string[]) =>
+  [...groupBy(names, (name) => regionOf(name) ?? '')].map(([name, members]) => ({ name, members }));
 
 function delay(links: readonly BaseLink[], from: string, to: string): number {
   return baseDelayOf({ network: { latencyMs: 0, jitterMs: 0, links } }, from, to).meanMs;
@@ -23,7 +28,7 @@ describe('regions', () => {
   it('gives a link half the round-trip time between its regions, and no delay within a region', () => {
     const regions = parseRegions('us,eu,asia');
     const members = membersIn(regions, 6);
-    const links = linksBetween(regions, parseBetween('us/eu=75ms, asia/us=170ms, eu/asia=180ms'), members);
+    const links = linksBetween(placed(members), parseBetween('us/eu=75ms, asia/us=170ms, eu/asia=180ms'));
     expect(delay(links, 'us-1', 'eu-2')).toBe(37.5);
     expect(delay(links, 'eu-2', 'us-1')).toBe(37.5);
     expect(delay(links, 'us-1', 'asia-1')).toBe(85);
@@ -37,15 +42,13 @@ describe('regions', () => {
 
   it('knows the latencies between cloud regions, and requires --between for others', () => {
     const members = ['east-us-1', 'north-europe-1'];
-    const links = linksBetween(parseRegions('east-us,north-europe'), undefined, members);
+    const links = linksBetween(placed(members), undefined);
     expect(delay(links, 'north-europe-1', 'east-us-1')).toBe(37);
-    expect(
-      userErrorMessage(() => linksBetween(parseRegions('us,eu'), undefined, ['us-1', 'eu-1'])),
-    ).toMatchInlineSnapshot(
+    expect(userErrorMessage(() => linksBetween(placed(['us-1', 'eu-1']), undefined))).toMatchInlineSnapshot(
       `"the round-trip time between these regions is unknown (given: us, eu); add --rtt 80ms (round trip), or use cloud regions with known latencies: east-us, west-us, brazil-south, north-europe, central-india, southeast-asia, japan-east, australia-east"`,
     );
     expect(
-      userErrorMessage(() => linksBetween(parseRegions('us,eu'), parseBetween('us/asia=1ms'), []), 'asia'),
+      userErrorMessage(() => linksBetween(placed(['us-1', 'eu-1']), parseBetween('us/asia=1ms')), 'asia'),
     ).toMatchInlineSnapshot(`"--rtt names an unknown region (given: asia); regions are us, eu"`);
   });
 

@@ -11,13 +11,14 @@ import { SEEDS } from '../../../harness/model/claims/conditions.ts';
 import type { Version } from '../../../harness/model/nemesis.ts';
 import type { Plan, PlannedChannel } from '../../../harness/model/plan.ts';
 import { addedMembers } from '../../../harness/model/plans/added-members.ts';
+import { regionByMember } from '../../../harness/model/plans/network.ts';
 import { type NonMember, nonMembersOf } from '../../../harness/model/plans/non-members.ts';
 import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
 import { channelAt } from '../../../harness/model/plans/upgrade.ts';
 import { formatExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import type { Access, AnySystem, Member, MemberCommand } from '../../../harness/model/system.ts';
 import { dependencyNamesOf, type SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
-import { toAdapterMember } from '../../../harness/subjects/adapter/adapter-member.ts';
+import { toAdapterMember, withRegions } from '../../../harness/subjects/adapter/adapter-member.ts';
 import { mask } from '../../../harness/util/mask.ts';
 import type { AddedMember } from '../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
@@ -53,6 +54,7 @@ export class SystemMembers {
   readonly #startSteps: StartSteps;
   readonly #nonMembers: ReadonlyMap<string, NonMember>;
   readonly #added: readonly AddedMember[];
+  readonly #regions: ReadonlyMap<string, string>;
   /** The members that did not exist at the latest launch. */
   #absent: ReadonlySet<string>;
   /** The version of each member's latest process. */
@@ -71,6 +73,7 @@ export class SystemMembers {
     this.#access = access;
     this.#prepared = prepared;
     this.#nonMembers = new Map(nonMembersOf(plan).map((one) => [one.name, one]));
+    this.#regions = regionByMember(plan);
     this.#added = addedMembers(plan);
     this.#absent = new Set(this.#added.map(({ name }) => name));
     this.#startSteps = new StartSteps(system);
@@ -108,7 +111,11 @@ export class SystemMembers {
   #registrationOf(member: Member, life: number): Omit<DriverCommand, 'boot'> {
     return {
       member,
-      absent: [...this.#absent].map((other) => ({ name: other, address: this.#addresses.addressOf(other).host })),
+      absent: [...this.#absent].map((other) => ({
+        name: other,
+        address: this.#addresses.addressOf(other).host,
+        ...(this.#regions.has(other) && { region: this.#regions.get(other) }),
+      })),
       life,
       viewEveryMs: this.#plan.viewEveryMs,
       data: this.#plan.systemData && { ...this.#plan.systemData, healAtMs: this.#plan.closing.healAtMs },
@@ -162,7 +169,7 @@ export class SystemMembers {
         ...(isForeign && { isForeign, prepared: this.#prepared.foreign?.get(name) }),
       };
     }
-    const member = toAdapterMember({ members }, name, settings, access);
+    const member = withRegions(toAdapterMember({ members }, name, settings, access), this.#regions);
     const added = this.#added.find((candidate) => candidate.name === name);
     return {
       ...member,

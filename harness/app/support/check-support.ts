@@ -83,6 +83,13 @@ function unusedOn(cluster: ClusterName, subject: Subject, { port, dockerHost }: 
   ];
 }
 
+const PLAN_FIELDS = new Map([
+  ['--preload', 'preload'],
+  ['--regions', 'network.regions and network.links'],
+  ['--rtt', 'network.links'],
+  ['--uplink', 'network.uplinks'],
+]);
+
 /**
  * Names faults by their IDs. Several of one flag may depend on each other, so they are named together, as `rollout-*`.
  */
@@ -91,8 +98,7 @@ function inPlanFile(obstacles: readonly Obstacle[], { faults }: Plan): Obstacle[
   for (const fault of faults) addTo(byOrigin, originOf(fault), fault.id);
   return obstacles.map((obstacle) => {
     const { fault: id, given } = obstacle;
-    if (id === undefined || !given.startsWith('--'))
-      return given === '--preload' ? { ...obstacle, given: 'preload' } : obstacle;
+    if (id === undefined || !given.startsWith('--')) return { ...obstacle, given: PLAN_FIELDS.get(given) ?? given };
     const origin = originOf({ id });
     const isSeries = origin !== id && given === `--${origin}` && (byOrigin.get(origin)?.length ?? 0) > 1;
     return { ...obstacle, given: isSeries ? `${origin}-*` : id, fix: undefined };

@@ -28,6 +28,8 @@ export interface Member<Settings = unknown> extends Access {
   readonly name: string;
   /** The member's zero-based index in the plan's member list, for systems whose first members are servers or seeds. */
   readonly place: number;
+  /** The member's region, if the run has `--regions`. Each of `others` has its own. */
+  readonly region?: string | undefined;
   /**
    * The member's IPv4 address; all its ports are free for the member to use. It changes when the member is replaced,
    * and on every restart if the adapter defines the setting `newAddressAtReturn` (see serf.ts) and it is on.
@@ -45,7 +47,12 @@ export interface Member<Settings = unknown> extends Access {
    * The other members in plan order, at their current addresses. Use some of them as seeds; any of them may be down.
    * Members that were removed or are yet to be added are left out, except in `connect`, so that a view can name them.
    */
-  readonly others: readonly { readonly name: string; readonly address: string; readonly port?: number | undefined }[];
+  readonly others: readonly {
+    readonly name: string;
+    readonly address: string;
+    readonly port?: number | undefined;
+    readonly region?: string | undefined;
+  }[];
   /**
    * In `command`: the members to join through. They are the first three `others`, unless a `discovery` fault makes them
    * wrong.

@@ -15,7 +15,7 @@ export interface PreparationCapability<Settings> {
 /** It has no addresses, because faults change them. */
 export interface NewCluster<Settings = unknown> extends Pick<Member<Settings>, 'settings' | 'config' | 'isForeign'> {
   /** In plan order, including those that are added during the run. */
-  readonly members: readonly Pick<Member, 'name' | 'place' | 'isAdded'>[];
+  readonly members: readonly Pick<Member, 'name' | 'place' | 'region' | 'isAdded'>[];
   /** The adapter's `program`, or the value of `--binary`. */
   readonly program: string;
   /** An empty, private directory for the output of a tool. It is removed when `prepareCluster` has finished. */

@@ -29,7 +29,8 @@ export const CAPABILITIES = {
   'foreign-member': 'members of another cluster',
   upgrade: 'upgrades',
   'new-build': 'an upgrade to another image, binary or module',
-  'link-latency': 'per-link latency',
+  network: 'regions, round trips or uplinks',
+  'link-jitter': 'jitter on the links of a plan',
   preload: 'preloaded keys',
 } as const;
 

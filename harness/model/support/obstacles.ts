@@ -1,6 +1,7 @@
 /** Compares what a plan needs with what is supported. */
 import { flagOf, needsOf, nemesisOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import type { Plan } from '../plan.ts';
+import { regionsOf } from '../plans/network.ts';
 import type { Capability, Support } from './capabilities.ts';
 import type { Obstacle } from './refusal.ts';
 
@@ -11,6 +12,7 @@ export function obstaclesOf({ faults, channels, network, preload }: Plan, suppor
     return missing === undefined ? [] : [{ reason: missing.reason, given, fix }];
   };
   const hasNewBuild = channels.some(({ upgrade }) => upgrade?.needsBuild === true);
+  const hasRegions = regionsOf({ network }).length > 0;
   const moving = channels.find(({ settings }) => settings.newAddressAtReturn === true);
   return [
     ...faults.flatMap((fault) => obstacleOf(fault, support) ?? []),
@@ -21,7 +23,10 @@ export function obstaclesOf({ faults, channels, network, preload }: Plan, suppor
       'newAddressAtReturn=true',
       `write --set ${moving?.name}.newAddressAtReturn=false`,
     ),
-    ...check(network.links !== undefined, 'link-latency', 'network.links'),
+    ...check(hasRegions, 'network', '--regions'),
+    ...check(network.links !== undefined && !hasRegions, 'network', '--rtt'),
+    ...check(network.uplinks !== undefined, 'network', '--uplink'),
+    ...check(network.links?.some(({ jitterMs }) => jitterMs > 0) === true, 'link-jitter', 'network.links'),
     ...check(preload !== undefined, 'preload', '--preload'),
   ];
 }

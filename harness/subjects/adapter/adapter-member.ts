@@ -20,3 +20,10 @@ export function toAdapterMember(
   const { address = '', port, prefix, ifRefused, among } = self ?? {};
   return { name, place: index, address, port, prefix, ifRefused, among, others, settings, ...access, isBack: true };
 }
+
+/** Adds the regions of the member and of the others, if the run has any. */
+export function withRegions(member: Member, regions: ReadonlyMap<string, string>): Member {
+  if (regions.size === 0) return member;
+  const others = member.others.map((other) => ({ ...other, region: regions.get(other.name) }));
+  return { ...member, region: regions.get(member.name), others };
+}
