@@ -2,6 +2,7 @@
 
 import type { PropertyName } from '../../impl/properties/catalogue.ts';
 import type { Data } from '../../impl/protocol.ts';
+import type { InjectorLimit } from './recorded/injector.ts';
 import type { Contention, CpuWait } from './recorded/overload.ts';
 import type { Expectation } from './results/expectation.ts';
 import type { Bounds, Measurements } from './results/measurements.ts';
@@ -317,6 +318,8 @@ export interface MembershipAnomalies {
 export interface Backlog {
   /** Whose limit it is. */
   readonly limit: 'service' | 'host' | 'hearsay';
+  /** Set if hearsay's limit is that of its packet queue, and not that of its clients. */
+  readonly isInjector?: true | undefined;
   /** What operations wait for: to be sent, for their response, or to reach the other members. */
   readonly stage: 'send' | 'response' | 'propagation';
   readonly workload: string;
@@ -354,6 +357,8 @@ export interface RunVerdict extends Measurements {
   readonly isOverloaded?: true | undefined;
   /** Set if the members themselves overloaded the host. */
   readonly contention?: Contention | undefined;
+  /** Set if the members sent more packets than hearsay could delay or filter in time. */
+  readonly injectorLimit?: InjectorLimit | undefined;
   /** Without what the members caused. Undefined in the simulator, and in older verdicts. */
   readonly cpuWait?: CpuWait | undefined;
   /** Names the run's longest stall, without a full stop. Undefined if there was none. */
