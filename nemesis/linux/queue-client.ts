@@ -1,6 +1,9 @@
 /** Client for the NFQUEUE program (queue.ts). */
+import { posix } from 'node:path';
 import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
-import type { QueueCommand } from './queue.ts';
+import type { InjectorReport } from '../../harness/model/recorded/injector.ts';
+import { QUEUE_NUMBER } from './packet-filter.ts';
+import type { QueueCommand, QueueOutput } from './queue.ts';
 import { CommandError, type NamespaceShell, type RunningProgram } from './shell.ts';
 
 export class QueueProgram {
@@ -9,10 +12,21 @@ export class QueueProgram {
   readonly #pendingResponses: ((counts: EffectCounts) => void)[] = [];
   #isStopping = false;
 
-  constructor(shell: NamespaceShell, command: readonly string[], onFailure: (error: Error) => void) {
+  /** `command` ends with the path of queue.js, beside which lies queue.pl. */
+  constructor(
+    shell: NamespaceShell,
+    command: readonly string[],
+    onFailure: (error: Error) => void,
+    onReport?: (report: InjectorReport) => void,
+  ) {
     this.#command = command;
-    this.#program = shell.start(command);
-    this.#program.onLine((line) => this.#pendingResponses.shift()?.(JSON.parse(line) as EffectCounts));
+    const opener = posix.join(command.at(-1) ?? '', '../queue.pl');
+    this.#program = shell.start(['perl', opener, String(QUEUE_NUMBER), ...command]);
+    this.#program.onLine((line) => {
+      const output = JSON.parse(line) as QueueOutput;
+      if ('report' in output) onReport?.(output.report);
+      else this.#pendingResponses.shift()?.(output.effects);
+    });
     void this.#program.ended.then((output) => {
       if (!this.#isStopping) onFailure(new CommandError(command, output || 'it has ended'));
     });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { EventQueue } from '../../../../harness/clusters/sim/event-queue.ts';
 import type { KernelPacket } from '../../../../harness/clusters/sim/opaque-message.ts';
 import { parseIp, SimAddresses } from '../../../../harness/clusters/sim/sim-addresses.ts';
 import { Effects } from '../../../../harness/model/recorded/effects.ts';
+import { EventQueue } from '../../../../harness/util/event-queue.ts';
 import { split } from '../../../../harness/util/rng.ts';
 import { NAME_SERVER, SimNetwork } from './sim-network.ts';
 import { ERRNO, LOOPBACK_IP } from './socket.ts';
