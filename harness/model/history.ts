@@ -218,6 +218,8 @@ export interface TrafficLine {
    * Those of `sent` and `received` that went over TCP. Undefined if none did, for real systems, and in older histories.
    */
   readonly streamed?: Readonly<Record<'sent' | 'received', { readonly [kind: string]: StreamCount }>> | undefined;
+  /** How many of a real system's UDP packets were IP fragments other than a datagram's first. Undefined if none was. */
+  readonly fragments?: Readonly<Record<'sent' | 'received', number>> | undefined;
   /** Undefined where traffic is not counted by pair, and on the lines between two such counts. */
   readonly sentTo?: SentTo | undefined;
   /** On a member's first line, while the cluster bootstraps: the time and size of its first messages, in order. */

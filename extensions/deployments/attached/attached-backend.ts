@@ -95,7 +95,9 @@ export class AttachedBackend implements Backend {
       expected: plan.faults,
       companions: new Map(endpoints.map(({ name }) => [name, clientAddressesOf(name)])),
     });
-    this.#traffic = new SystemTrafficMeter(system.name, `{ ${driver.addresses.join(', ')} }`, addresses);
+    this.#traffic = new SystemTrafficMeter(system.name, `{ ${driver.addresses.join(', ')} }`, addresses, {
+      countsPairs: false,
+    });
   }
 
   /** Prepares the network namespaces of all members, and of the client containers that are partitioned with them. */

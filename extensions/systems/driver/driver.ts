@@ -11,12 +11,13 @@
 
 import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { format } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { V8_FLAGS } from '../../../harness/cli/v8-flags.ts';
 import type { ProxyCommand, SettingsReport } from '../../../harness/clusters/common/backend.ts';
 import { NO_TRAFFIC, TrafficCounter } from '../../../harness/clusters/common/member-traffic.ts';
+import { HubPairCounter } from '../../../harness/clusters/common/pair-counts.ts';
 import { HUB } from '../../../harness/clusters/netns/star-topology.ts';
 import type { Dependency, Member } from '../../../harness/model/system.ts';
 import { connectRemoteAdapter } from '../../../harness/subjects/adapter/adapter-rpc-client.ts';
@@ -117,6 +118,8 @@ const driver = new RunDriver({
 });
 const scheduler = new OperationScheduler(driver, send);
 const nameServer = new NameServer((lookedUp, fault) => send({ lookedUp, fault }));
+const isCounted = mode !== 'remote' && !isAttached;
+const pairCounter = isCounted ? new HubPairCounter(localShell(), HUB) : undefined;
 let trafficCounter: TrafficCounter | undefined;
 
 /**
@@ -144,7 +147,8 @@ function send(
 }
 
 function handleBootCommand(driverCommand: DriverCommand): void {
-  const { boot, command } = driverCommand;
+  const { boot, command, member, copy } = driverCommand;
+  if (member !== undefined) void pairCounter?.started(copy ?? member.name, member.address);
   driver.handle(driverCommand);
   if (command !== undefined) scheduler.handle(boot, command);
   if (command?.type === 'stop') send({ stopped: boot });
@@ -173,10 +177,11 @@ async function rejoinAndReport(all: readonly Member[]): Promise<void> {
 }
 
 const MAX_COUNTER_QUERIES = 4;
+/** Counts by pair that take longer to read go into a later traffic line. */
+const PAIRS_WAIT_MS = 20;
 
 /** Reports the traffic between members, from the start of the run (`originNs`) until the driver exits. */
 async function countTraffic(originNs: bigint): Promise<void> {
-  const isCounted = mode !== 'remote' && !isAttached;
   if (isCounted) trafficCounter = new TrafficCounter(localShell(), 'hub', HUB);
   const counter = trafficCounter ?? {
     take: async () => ({ trafficOf: () => NO_TRAFFIC, atNs: process.hrtime.bigint() }),
@@ -184,9 +189,12 @@ async function countTraffic(originNs: bigint): Promise<void> {
   const stalls = blocking.start(() => Number(process.hrtime.bigint() - originNs));
   let since: number | undefined;
   for (;;) {
+    const pairsRead = pairCounter?.tick(originNs);
     const counted = await counter.take(MAX_COUNTER_QUERIES);
     if (counted === undefined) return stalls.close();
     const { trafficOf, atNs } = counted;
+    await Promise.race([pairsRead, sleep(PAIRS_WAIT_MS)]);
+    const sentBy = pairCounter?.take();
     // If the driver was stopped, its timers fire before it handles SIGCONT.
     await nextTurn();
     // Nothing is reported for the first reading, so its wait counts towards the second.
@@ -195,10 +203,11 @@ async function countTraffic(originNs: bigint): Promise<void> {
     for (const proxy of driver.proxies.values()) {
       if (!isCounted) proxy.reportTraffic(trafficOf, delays);
       // The first reading installs the counters, so nothing is known about the time before it.
-      else if (since !== undefined) proxy.reportTraffic(trafficOf, delays, { since, time });
+      else if (since !== undefined)
+        proxy.reportTraffic(trafficOf, delays, { since, time, sentTo: sentBy?.(proxy.member) });
     }
     since = time;
-    await new Promise((resolve) => setTimeout(resolve, COUNT_EVERY_MS));
+    await sleep(COUNT_EVERY_MS);
   }
 }
 

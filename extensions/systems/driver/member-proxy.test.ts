@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { until } from '../../../harness/clusters/common/context.testkit.ts';
 import type { MemberReport } from '../../../harness/clusters/common/control.ts';
-import { type MemberTraffic, parseTotals, TrafficCounter } from '../../../harness/clusters/common/member-traffic.ts';
+import { parseCounters } from '../../../harness/clusters/common/counter-table.ts';
+import { type MemberTraffic, TrafficCounter } from '../../../harness/clusters/common/member-traffic.ts';
 import type { MemberClient, MemberView } from '../../../harness/model/system.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { changesBetween, comparableView, keyPrefixOf, MemberProxy, nameProblem } from './member-proxy.ts';
@@ -57,9 +58,9 @@ it('parses nft counters into payload bytes, excluding headers', () => {
   // In an image, nft knows IP protocols only by number.
   const elem = [element('198.18.1.1', 17, 2, 256), element('198.18.1.2', 'tcp', 3, 156)];
   const nftables = [{ metainfo: { version: '1.0.6' } }, { set: { name: 'sent', elem } }, { set: { name: 'received' } }];
-  expect([...parseTotals(JSON.stringify({ nftables }))]).toEqual([
-    ['sent 198.18.1.1 udp', [2, 200]],
-    ['sent 198.18.1.2 tcp', [3, 0]],
+  expect(parseCounters(JSON.stringify({ nftables }))).toEqual([
+    { set: 'sent', addresses: ['198.18.1.1'], protocol: 'udp', packets: 2, bytes: 200, wireBytes: 256 },
+    { set: 'sent', addresses: ['198.18.1.2'], protocol: 'tcp', packets: 3, bytes: 0, wireBytes: 156 },
   ]);
 });
 

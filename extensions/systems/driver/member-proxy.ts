@@ -226,14 +226,14 @@ export class MemberProxy {
    * Reports traffic since the last call; `trafficOf` returns it by address. `delays` are what held up the driver
    * in that time. They are attributed to the member, because all observations of the member pass through the driver.
    *
-   * `counted` is the interval of the counts, if the driver takes them itself. A restarted member's traffic is then
+   * `counted` has the interval and the pairs, if the driver counts them itself. A restarted member's traffic is then
    * reported even before the member is up, because it contacts its peers before it responds. Such lines have no CPU
    * wait.
    */
   reportTraffic(
     trafficOf: (address: string) => MemberTraffic,
     delays: Pick<TrafficLine, 'lateMs' | 'blocked'>,
-    counted?: Pick<TrafficLine, 'since' | 'time'>,
+    counted?: Pick<TrafficLine, 'since' | 'time' | 'sentTo'>,
   ): void {
     const { since, time } = counted ?? { since: this.#countedUntil, time: this.#now() };
     if (since === undefined) return;
@@ -241,7 +241,7 @@ export class MemberProxy {
     if (isUp) this.#countedUntil = time;
     const { member, address, life, channel, report } = this.#options;
     const clocks = { wallAheadMs: 0, monotonicMs: (time - since) / 1e6, ...(isUp && delays) };
-    const counts = { ...toHistoryCounts(trafficOf(address), channel), dropped: {} };
+    const counts = { ...toHistoryCounts(trafficOf(address), channel), sentTo: counted?.sentTo, dropped: {} };
     report({ type: 'traffic', line: { type: 'traffic', time, member, life, since, ...counts, ...clocks } });
   }
 

@@ -3,11 +3,12 @@
  * or in each member's network namespace. The driver's own traffic is excluded. Without nft, a run has no traffic
  * metrics.
  */
-import type { NamespaceShell, RunningProgram } from '../../../nemesis/linux/shell.ts';
-import type { MessageCount } from '../../model/history.ts';
-import { HEADER_BYTES } from '../../model/recorded/packet-headers.ts';
+import { entryOf } from '../../../impl/primitives/entries.ts';
+import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
+import type { MessageCount, TrafficLine } from '../../model/history.ts';
+import { CounterGains, CounterTable, type SetCounter } from './counter-table.ts';
+import { PAIR_SET, pairRules } from './pair-counts.ts';
 
-const TABLE = 'ip hearsay_traffic';
 const SET = 'type ipv4_addr . inet_proto; size 65536; flags dynamic;';
 /**
  * Netfilter hooks to count at. The hub (router namespace) forwards packets; a member is their source or destination.
@@ -23,21 +24,33 @@ const HOOKS = {
  */
 function rulesOf(location: keyof typeof HOOKS, driver: string): string {
   const { sent, sentInterface, received, receivedInterface } = HOOKS[location];
-  // Delete any table left by an earlier run, which would count packets twice.
-  return `add table ${TABLE}
-delete table ${TABLE}
-table ${TABLE} {
-  set sent { ${SET} }
-  set received { ${SET} }
-  chain sent { type filter hook ${sent} priority -310;
-    ${sentInterface} != lo ip daddr != ${driver} update @sent { ip saddr . meta l4proto counter }; }
-  chain received { type filter hook ${received} priority 310;
-    ${receivedInterface} != lo ip saddr != ${driver} update @received { ip daddr . meta l4proto counter }; }
-}
+  const count = (set: string, hook: string, match: string, address: string): string => {
+    const update = (name: string): string => `update @${name} { ip ${address} . meta l4proto counter }`;
+    // A member counts datagrams before it fragments them and after it reassembles them, so only the hub sees fragments.
+    return `set ${set} { ${SET} }
+set ${set}_fragments { ${SET} }
+chain ${set} { type filter hook ${hook};
+  ${match} ${update(set)};
+  ip frag-off & 0x1fff != 0 ${match} ${update(`${set}_fragments`)}; }
 `;
+  };
+  return (
+    count(
+      'sent',
+      `${sent} priority -310`,
+      `${sentInterface} != lo iifname != "detour-in" ip daddr != ${driver}`,
+      'saddr',
+    ) +
+    count(
+      'received',
+      `${received} priority 310`,
+      `${receivedInterface} != lo oifname != "detour-out" ip saddr != ${driver}`,
+      'daddr',
+    )
+  );
 }
 
-export interface MemberTraffic {
+export interface MemberTraffic extends Pick<TrafficLine, 'fragments'> {
   readonly sent: { readonly [protocol: string]: MessageCount };
   readonly received: { readonly [protocol: string]: MessageCount };
 }
@@ -60,153 +73,58 @@ export function addTraffic(base: MemberTraffic = NO_TRAFFIC, more: MemberTraffic
  * Renames the counts to the history's message kinds: `<channel>.udp` and `<channel>.tcp`, where `channel` is the
  * system's name.
  */
-export function toHistoryCounts({ sent, received }: MemberTraffic, channel: string): MemberTraffic {
+export function toHistoryCounts({ sent, received, ...rest }: MemberTraffic, channel: string): MemberTraffic {
   const prefixed = (counts: MemberTraffic['sent']): MemberTraffic['sent'] =>
     Object.fromEntries(Object.entries(counts).map(([protocol, count]) => [`${channel}.${protocol}`, count]));
-  return { sent: prefixed(sent), received: prefixed(received) };
-}
-
-/** Packet count and payload bytes, keyed by direction, address and protocol, such as `sent 198.18.1.1 udp`. */
-type TrafficTotals = ReadonlyMap<string, MessageCount>;
-
-/**
- * Prints the counters for each input line. The loop lasts the whole run, because forking from a large Node process is
- * slow.
- */
-const QUERY_LOOP = `PATH=$PATH:/usr/sbin:/sbin; while read -r line; do nft -j list table ${TABLE} || exit; done`;
-const QUERY_TIMEOUT_MS = 5000;
-/** Two readings that each took this long give the rate of the second between them to within 8%. */
-const PRECISE_QUERY_NS = 80_000_000n;
-
-/** The counters were read at some time between a query and its response. */
-interface Reading {
-  readonly totals: TrafficTotals;
-  readonly askedAtNs: bigint;
-  readonly tookNs: bigint;
+  return { sent: prefixed(sent), received: prefixed(received), ...rest };
 }
 
 export interface CountedTraffic {
   readonly trafficOf: (address: string) => MemberTraffic;
+  /** What arrived from each sender. Empty unless the counter has `countsPairs`. */
+  readonly pairs: readonly SetCounter[];
   /** When the counters were read, by `process.hrtime`. */
   readonly atNs: bigint;
 }
 
 export class TrafficCounter {
-  readonly #shell: NamespaceShell;
-  readonly #rules: string;
-  #program: RunningProgram | undefined;
-  #last: TrafficTotals = new Map();
-  #hasRules = false;
-  /** The latest query. Queries run one after the other. */
-  #queried: Promise<unknown> = Promise.resolve();
+  readonly #table: CounterTable;
+  readonly #gains = new CounterGains();
 
   /** `shell` runs commands in the router namespace (`hub`) or in a member's. `driver` is the driver's address. */
-  constructor(shell: NamespaceShell, location: 'hub' | 'member', driver: string) {
-    this.#shell = shell;
-    this.#rules = rulesOf(location, driver);
+  constructor(shell: NamespaceShell, location: 'hub' | 'member', driver: string, { countsPairs = false } = {}) {
+    const rules = rulesOf(location, driver) + (countsPairs ? pairRules(driver) : '');
+    this.#table = new CounterTable(shell, 'hearsay_traffic', rules);
   }
 
-  /**
-   * Returns the traffic since the last call, or undefined if nft does not work here. A slow query leaves the time of
-   * its counts uncertain, so the fastest of up to `maxQueries` is used.
-   */
+  /** Returns the traffic since the last call, or undefined if nft does not work here. */
   async take(maxQueries = 1): Promise<CountedTraffic | undefined> {
-    const shell = this.#shell;
-    try {
-      if (!this.#hasRules) await shell.run(['nft', '-f', '-'], this.#rules);
-      this.#hasRules = true;
-      const { totals: after, askedAtNs, tookNs } = await this.#read(maxQueries);
-      const before = this.#last;
-      this.#last = after;
-      const since = (direction: string, address: string): { readonly [protocol: string]: MessageCount } =>
-        Object.fromEntries(
-          Object.keys(HEADER_BYTES).flatMap((protocol) => {
-            const key = `${direction} ${address} ${protocol}`;
-            const [packets, bytes] = after.get(key) ?? [0, 0];
-            const [packetsBefore, bytesBefore] = before.get(key) ?? [0, 0];
-            // The payload total can shrink if all packets were shorter than HEADER_BYTES.
-            const payload = Math.max(0, bytes - bytesBefore);
-            return packets === packetsBefore ? [] : [[protocol, [packets - packetsBefore, payload]]];
-          }),
-        );
+    const reading = await this.#table.read(maxQueries);
+    if (reading === undefined) return undefined;
+    const gains = this.#gains.of(reading.counters);
+    const counts = new Map<string, Record<string, MessageCount>>();
+    for (const { set, addresses, protocol, packets, bytes } of gains)
+      entryOf(counts, `${set} ${addresses}`, (): Record<string, MessageCount> => ({}))[protocol] = [packets, bytes];
+    const trafficOf = (address: string): MemberTraffic => {
+      const of = (set: string) => counts.get(`${set} ${address}`) ?? {};
+      const [sent = 0, received = 0] = ['sent_fragments', 'received_fragments'].map((set) => of(set).udp?.[0]);
       return {
-        trafficOf: (address) => ({ sent: since('sent', address), received: since('received', address) }),
-        atNs: askedAtNs + tookNs / 2n,
+        sent: of('sent'),
+        received: of('received'),
+        ...(sent + received > 0 && { fragments: { sent, received } }),
       };
-    } catch {
-      return undefined;
-    }
+    };
+    return { trafficOf, pairs: gains.filter(({ set }) => set === PAIR_SET), atNs: reading.atNs };
   }
 
   /** Leaves an address's traffic so far out of the next `take`, because it was another member's. Never rejects. */
   async discard(address: string): Promise<void> {
-    const reading = this.#hasRules ? await this.#read(1).catch(() => undefined) : undefined;
-    const totals = reading?.totals ?? [];
-    this.#last = new Map([...this.#last, ...[...totals].filter(([key]) => key.includes(` ${address} `))]);
+    const { counters = [] } = (await this.#table.read()) ?? {};
+    this.#gains.of(counters.filter(({ addresses }) => addresses.includes(address)));
   }
 
-  #read(maxQueries: number): Promise<Reading> {
-    const reading = this.#queried.then(() => this.#fastestOf(maxQueries));
-    this.#queried = reading.catch(() => undefined);
-    return reading;
+  /** Leaves the rules in place. Never rejects. */
+  close(): Promise<void> {
+    return this.#table.close();
   }
-
-  async #fastestOf(maxQueries: number): Promise<Reading> {
-    const askedAtNs = process.hrtime.bigint();
-    const text = await this.#queryCounters();
-    const tookNs = process.hrtime.bigint() - askedAtNs;
-    const next = tookNs > PRECISE_QUERY_NS && maxQueries > 1 ? await this.#fastestOf(maxQueries - 1) : undefined;
-    return next !== undefined && next.tookNs < tookNs ? next : { totals: parseTotals(text), askedAtNs, tookNs };
-  }
-
-  /** Stops the query loop and leaves the rules in place. Never rejects. */
-  async close(): Promise<void> {
-    await this.#program?.stop();
-  }
-
-  /** Reads the counters. Calls must not overlap. Rejects if the namespace is gone. */
-  async #queryCounters(): Promise<string> {
-    this.#program ??= this.#shell.start(['sh', '-c', QUERY_LOOP]);
-    const program = this.#program;
-    let timer: NodeJS.Timeout | undefined;
-    const response = new Promise<string>((resolve, reject) => {
-      program.onLine(resolve);
-      void program.ended.then((output) => reject(new Error(output)));
-      timer = setTimeout(() => reject(new Error('the query timed out')), QUERY_TIMEOUT_MS);
-    });
-    program.write('');
-    return response.finally(() => clearTimeout(timer));
-  }
-}
-
-interface NftSetElement {
-  readonly elem: {
-    readonly val: { readonly concat: readonly [string, string | number] };
-    readonly counter: { readonly packets: number; readonly bytes: number };
-  };
-}
-
-interface NftObject {
-  readonly set?: { readonly name: string; readonly elem?: readonly NftSetElement[] };
-}
-
-/** nft prints protocol numbers if there is no /etc/protocols, as in an image. */
-const PROTOCOL_NAMES: Readonly<Record<string | number, string>> = { 6: 'tcp', 17: 'udp' };
-
-/** Parses the output of `nft -j list table`. */
-export function parseTotals(text: string): TrafficTotals {
-  const { nftables } = JSON.parse(text) as { readonly nftables: readonly NftObject[] };
-  const totals = new Map<string, MessageCount>();
-  for (const { set } of nftables) {
-    for (const { elem } of set?.elem ?? []) {
-      const [address, rawProtocol] = elem.val.concat;
-      const protocol = PROTOCOL_NAMES[rawProtocol] ?? rawProtocol;
-      const { packets, bytes } = elem.counter;
-      const header = protocol === 'udp' || protocol === 'tcp' ? HEADER_BYTES[protocol] : 20;
-      // Negative after many short packets. Only differences are used, so raising it to 0 would hide later payload.
-      const payload = bytes - packets * header;
-      totals.set(`${set?.name} ${address} ${protocol}`, [packets, payload]);
-    }
-  }
-  return totals;
 }
