@@ -8,7 +8,14 @@ import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultDefinition, FaultWithoutId, NemesisContext } from '../harness/model/nemesis.ts';
 import { singleArgument } from './arguments.ts';
 import { COPY_BEHAVIOURS, planCopies } from './copies.ts';
-import { chooseVictims, describeTargets, parseTargets, TARGETS_HELP, type TargetSpec } from './targets.ts';
+import {
+  chooseVictims,
+  describeTargets,
+  expandRegions,
+  parseTargets,
+  TARGETS_HELP,
+  type TargetSpec,
+} from './targets.ts';
 
 export interface ByzantineFault extends MemberFault {
   readonly type: 'byzantine';
@@ -118,7 +125,12 @@ export const byzantine: FaultDefinition<ByzantineFault, ByzantineArgument> = {
 function chooseMembers(argument: ByzantineArgument, context: NemesisContext): string[] {
   const n = context.members.length;
   // Use the same members and behaviours in every window: a change would count as an additional Byzantine member.
-  const byzantineMembers = chooseVictims(argument.targets, context.members, context.random, '--byzantine');
+  const byzantineMembers = chooseVictims(
+    expandRegions(argument.targets, context),
+    context.members,
+    context.random,
+    '--byzantine',
+  );
   if (byzantineMembers.length >= n) {
     const what = `--byzantine makes ${byzantineMembers.length} of ${n} members Byzantine, so no correct member is left`;
     throw new UserError(what, describeTargets(argument.targets), 'write fewer, such as --byzantine 1');

@@ -8,7 +8,7 @@ import type { FaultKind, NemesisContext, RequestedNemesis, TimeWindow } from '..
 import { Refusal } from '../harness/model/support/refusal.ts';
 import { parseDuration } from '../harness/model/units.ts';
 import { formatDuration } from '../harness/util/format.ts';
-import { chooseVictims, parseTargets, type TargetSpec } from './targets.ts';
+import { chooseVictims, expandRegions, parseTargets, type TargetSpec } from './targets.ts';
 
 const MODES = ['empty', 'late', 'stale', 'failing', 'founder'] as const;
 export type DiscoveryMode = (typeof MODES)[number];
@@ -81,7 +81,7 @@ export const discovery: FaultKind<DiscoveryFault> & RequestedNemesis<DiscoveryFa
       type: 'discovery',
       mode,
       ...(mode === 'late' && { delayMs: delayMs ?? DEFAULT_DELAY_MS }),
-      targets: chooseVictims(targets, members, random, FLAG),
+      targets: chooseVictims(expandRegions(targets, context), members, random, FLAG),
       ...window,
     }));
   },

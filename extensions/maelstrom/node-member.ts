@@ -5,6 +5,7 @@ import type { Launch, MemberEvents, MemberHandle } from '../../harness/clusters/
 import { errorLineOfLog, MemberProcess } from '../../harness/clusters/common/member-process.ts';
 import { RunQueueMonitor } from '../../harness/clusters/common/run-queue-monitor.ts';
 import { digestOf } from '../../harness/model/canonical-json.ts';
+import type { TrafficLine } from '../../harness/model/history.ts';
 import type { RealClock } from './clock.ts';
 import { nodes } from './declaration.ts';
 import type { Receiver } from './directory.ts';
@@ -186,22 +187,20 @@ export class NodeMember implements MemberHandle, Receiver {
     const counts = (kinds: Map<string, KindTraffic>) =>
       Object.fromEntries([...kinds].map(([kind, total]) => [`${nodes.name}.${kind}`, total]));
     const monotonicMs = (time - this.#since) / 1e6;
-    this.#events.report({
+    const line: TrafficLine = {
       type: 'traffic',
-      line: {
-        type: 'traffic',
-        time,
-        member,
-        life,
-        since: this.#since,
-        dropped: {},
-        wallAheadMs: 0,
-        sent: counts(this.#sent),
-        received: counts(this.#received),
-        monotonicMs,
-        lateMs: this.#cpuWait.take(monotonicMs),
-      },
-    });
+      time,
+      member,
+      life,
+      since: this.#since,
+      dropped: {},
+      wallAheadMs: 0,
+      sent: counts(this.#sent),
+      received: counts(this.#received),
+      monotonicMs,
+      lateMs: this.#cpuWait.take(monotonicMs),
+    };
+    this.#events.report({ type: 'traffic', line: this.#shared.router.uplinks.get(member)?.addTo(line) ?? line });
     this.#sent = new Map();
     this.#received = new Map();
     this.#since = time;

@@ -33,7 +33,7 @@ export function createOpenNodes(
       const shellCommand = program;
       const common = createSharedContext(plan);
       const clock = new RealClock();
-      const router = new Router(plan.seed, common.directory, clock);
+      const router = new Router(plan, common.directory, clock);
       const cgroups = new UsageCgroups(guard);
       return {
         faults: router,

@@ -5,8 +5,11 @@
 
 import type { FaultInjector } from '../../harness/clusters/common/deployment.ts';
 import { linksOf, targetsOf } from '../../harness/model/fault.ts';
+import type { Plan } from '../../harness/model/plan.ts';
 import { type EffectCounts, Effects } from '../../harness/model/recorded/effects.ts';
+import { BaseLatency } from '../../harness/shaping/base-latency.ts';
 import { LinkShaper } from '../../harness/shaping/shaper.ts';
+import { createUplinks, type Uplink } from '../../harness/shaping/uplink.ts';
 import { stringifyExact } from '../../harness/util/exact-json.ts';
 import { split } from '../../harness/util/rng.ts';
 import type { ActiveBehaviour, BehaviourContext } from '../../impl/protocol.ts';
@@ -57,6 +60,9 @@ function isMessageFault(fault: PlannedFault): boolean {
 }
 
 export class Router implements FaultInjector {
+  readonly uplinks: ReadonlyMap<string, Uplink>;
+  readonly #baseLatency: BaseLatency;
+  #sentCount = 0;
   readonly #clock: Clock;
   readonly #directory: Directory;
   readonly #recorded: RoutedMessage[] = [];
@@ -67,7 +73,9 @@ export class Router implements FaultInjector {
   readonly #shaper: LinkShaper;
   #byzantineMembers: ReadonlyMap<string, ByzantineMember> = new Map();
 
-  constructor(seed: string, directory: Directory, clock: Clock) {
+  constructor({ seed, network }: Pick<Plan, 'seed' | 'network'>, directory: Directory, clock: Clock) {
+    this.uplinks = createUplinks({ network });
+    this.#baseLatency = new BaseLatency(seed, network.links);
     this.#clock = clock;
     this.#directory = directory;
     this.#services = createServices(split(seed, 'services'));
@@ -131,7 +139,7 @@ export class Router implements FaultInjector {
     }
     for (const outgoing of this.#applyBehaviour(message, sender)) {
       const sendAt = this.#shaper.blockedUntilNs(sender.name, this.#clock.now());
-      this.#at(sendAt, () => this.#transmit(outgoing, bytes, sender));
+      this.#at(sendAt, () => this.#enqueue(outgoing, bytes, sender));
     }
   }
 
@@ -146,6 +154,13 @@ export class Router implements FaultInjector {
     tally.seen++;
     if (outgoing.length !== 1 || outgoing[0] !== message) tally.affected++;
     return outgoing;
+  }
+
+  #enqueue(message: MaelstromMessage, bytes: number, sender: Sender): void {
+    const isToPeer = this.#directory.isNode(message.dest) && message.dest !== sender.name;
+    const uplink = isToPeer ? this.uplinks.get(sender.name) : undefined;
+    const leftAt = uplink === undefined ? this.#clock.now() : uplink.send(bytes, 'udp', this.#clock.now());
+    if (leftAt !== undefined) this.#at(leftAt, () => this.#transmit(message, bytes, sender));
   }
 
   #transmit(message: MaelstromMessage, bytes: number, sender: Sender): void {
@@ -172,8 +187,9 @@ export class Router implements FaultInjector {
       const responder = { name: dest, isReading: false };
       this.#transmit({ src: dest, dest: src, body: response }, stringifyExact(response).length, responder);
     };
+    const arriveAt = sentAt + this.#baseLatency.sampleNs(from, dest, this.#sentCount++) + delayNs;
     for (let copy = 0; copy < copies; copy++) {
-      this.#at(sentAt + delayNs, () => this.#at(this.#shaper.blockedUntilNs(dest, this.#clock.now()), deliver));
+      this.#at(arriveAt, () => this.#at(this.#shaper.blockedUntilNs(dest, this.#clock.now()), deliver));
     }
   }
 

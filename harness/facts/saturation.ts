@@ -115,10 +115,12 @@ function findSaturated(context: CheckContext, stages: Stages, all: Ops, interval
     const isOwn = stage === 'send' || sendDelay >= OWN_DELAY_FRACTION * (growth.last - growth.first);
     // The host is the limit if the time that a process waited for a CPU would have sufficed for the excess.
     const isHost = context.timeline.host.allStalls.lost(from, until) >= growth.excess * (until - from);
+    const fullUplinks = context.timeline.uplinks.limiting(from, until);
     const found: Found = {
       limit: isHost ? 'host' : isOwn ? 'hearsay' : 'service',
       stage,
       ...(members && { members }),
+      ...(fullUplinks.length > 0 && { fullUplinks }),
       ...(faults.length > 0 && { faults }),
       fromMs: from / NS_PER_MS,
       untilMs: until / NS_PER_MS,

@@ -228,6 +228,8 @@ export interface TrafficLine {
    * Messages dropped on arrival or before sending, by reason: malformed, foreign, corrupted, oversized, to-itself, ...
    */
   readonly dropped: { readonly [reason: string]: number };
+  /** The longest time that a message needed to leave the member's uplink. Undefined where the kernel caps it. */
+  readonly uplinkWaitMs?: number | undefined;
   /** How far the member's wall clock was ahead of the controller's at `time`. */
   readonly wallAheadMs: number;
   /** Time that passed on the member's own monotonic clock during the interval. */

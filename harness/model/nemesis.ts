@@ -175,6 +175,8 @@ export interface RolloutDefaults {
 
 export interface NemesisContext {
   readonly members: readonly string[];
+  /** Each member's region. By default, the prefix of a name such as `eu-3`. */
+  readonly regions?: ReadonlyMap<string, string> | undefined;
   /** The channel of the real system that members run, if any. */
   readonly system?: string | undefined;
   /** End of load, ms. */

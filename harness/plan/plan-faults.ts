@@ -19,6 +19,7 @@ import { split } from '../util/rng.ts';
 import { mayPreventCopy } from './check-copies.ts';
 import { type AttackTarget, defaultAttacks } from './default-attacks.ts';
 import { faultWindows, type PlannedWindow } from './fault-windows.ts';
+import { regionsFor } from './plan-network.ts';
 import type { PlanRequest, RequestedFault } from './plan-request.ts';
 import { separateCopies } from './separate-copies.ts';
 
@@ -70,6 +71,8 @@ export function planFaults(
   const initial = members.map((member) => member.name);
   /** The initial members, and those that the nemeses planned so far add. */
   const everyone = [...initial];
+  const steps: PlannedFault[] = [];
+  let regions = regionsFor(request, initial, steps);
   const planIn = (
     { nemesis, argument, at }: RequestedFault,
     windows: readonly PlannedWindow[],
@@ -83,6 +86,7 @@ export function planFaults(
         nemesis.family === 'partition' || nemesis.family === 'link' || nemesis.followsStarts === true
           ? [...everyone]
           : initial,
+      regions,
       system: systemAmong(protocols)?.name,
       takenNames: everyone,
       starts,
@@ -118,6 +122,8 @@ export function planFaults(
       checkFaultCount(windows.length * (fault.nemesis.deployment?.steps(fault.argument, initial.length) ?? 1));
       const planned = planIn(fault, windows);
       everyone.push(...addedBy(planned).keys());
+      steps.push(...planned);
+      regions = regionsFor(request, initial, steps);
       return planned;
     });
   const scheduled = requested

@@ -3,7 +3,7 @@ import type { AddedMember } from '../../impl/protocol.ts';
 import { UserError } from '../model/errors.ts';
 import type { BaseLink, Plan, PlannedNetwork, PlannedRegion } from '../model/plan.ts';
 import { addedMembers } from '../model/plans/added-members.ts';
-import { regionsOf } from '../model/plans/network.ts';
+import { regionByMember, regionsOf } from '../model/plans/network.ts';
 import { regionOf } from '../util/member-names.ts';
 import { split } from '../util/rng.ts';
 import type { PlanRequest } from './plan-request.ts';
@@ -29,6 +29,17 @@ export function planNetwork(request: PlanRequest, roster: Pick<Plan, 'members' |
   };
 }
 
+/** Returns the regions of the initial members and of those that these faults add, for the targets of other faults. */
+export function regionsFor(
+  request: PlanRequest,
+  initial: readonly string[],
+  faults: Plan['faults'],
+): ReadonlyMap<string, string> | undefined {
+  if (request.regions === undefined) return undefined;
+  const regions = placeMembers(request, initial, addedMembers({ members: [], faults }));
+  return regionByMember({ network: { ...LAN, regions } });
+}
+
 /** Returns whether members are named after their regions, as in `eu-3`. */
 export const namesByRegion = ({ keepsNames, names, scenario }: PlanRequest): boolean =>
   (keepsNames ?? names ?? scenario) === undefined;
@@ -37,10 +48,10 @@ export const namesByRegion = ({ keepsNames, names, scenario }: PlanRequest): boo
  * Fills the regions with the members in order. A replacement is in the region of the member that it replaces, and any
  * other added member in the region that has grown least.
  */
-export function placeMembers(
+function placeMembers(
   request: PlanRequest,
   initial: readonly string[],
-  added: readonly AddedMember[] = [],
+  added: readonly AddedMember[],
 ): PlannedRegion[] | undefined {
   if (request.regions === undefined) return undefined;
   const places = membersIn(request.regions, initial.length).map(regionOf);

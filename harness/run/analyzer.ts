@@ -171,7 +171,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
       const configReadBack = facts.config.readBack;
       const overrun = properties
         .flatMap(({ verdict, witness }) => (verdict === 'unknown' && witness?.stall) || [])
-        .find((explanation) => !stalls.blocking.gave(explanation));
+        .find((explanation) => !stalls.blocking.gave(explanation) && !timeline.uplinks.gave(explanation));
       const stalledMs = stalls.long.reduce((sum, [from, to]) => sum + Math.min(to, timeline.lastTime) - from, 0) / 1e6;
       return {
         properties,

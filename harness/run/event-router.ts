@@ -2,6 +2,7 @@
 import type { Data, Observation, Outcome } from '../../impl/protocol.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
 import { stallsIn } from '../facts/timeline/stalls.ts';
+import { uplinkWaitIn } from '../facts/timeline/uplinks.ts';
 import type { ClusterEvents, ProcessReport } from '../model/cluster.ts';
 import type { ClocksLine, LatenessLine, ObserveLine, TrafficLine, UsageLine } from '../model/history.ts';
 import type { FaultInjector } from './fault-injector.ts';
@@ -143,6 +144,8 @@ export class EventRouter implements ClusterEvents {
 
   #recordWithStalls(line: TrafficLine | LatenessLine): void {
     this.#run.record(line);
+    const wait = line.type === 'traffic' ? uplinkWaitIn(line, this.#run.uplinks.get(line.member)) : undefined;
+    if (wait !== undefined) this.#run.stalls.add(wait);
     // The simulator measures no lateness.
     if (line.lateMs === undefined) return;
     const hasDriver = this.#run.quiescence.context.channels.some(({ isSystem }) => isSystem);

@@ -5,6 +5,7 @@ import { Stalls } from '../facts/timeline/stalls.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { HistorySink } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
+import { uplinkByMember } from '../model/plans/network.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import { ForeignClusters } from './foreign-clusters.ts';
 import { MemberCopies } from './member-copies.ts';
@@ -31,6 +32,8 @@ export class RunState {
   readonly activeFaults = new Map<string, PlannedFault>();
   /** Those reported so far, whoever caused them. The history's facts learn of them too late for a deadline. */
   readonly stalls = new Stalls();
+  /** In bit/s, by member. Waits for them postpone deadlines, as stalls do. */
+  readonly uplinks: ReadonlyMap<string, number>;
   readonly members: MemberLives;
   readonly nonMembers: NonMembers;
   readonly copies: MemberCopies;
@@ -38,6 +41,7 @@ export class RunState {
 
   constructor(plan: Plan, record: HistorySink, quiescence: QuiescenceDetector) {
     this.plan = plan;
+    this.uplinks = uplinkByMember(this.plan);
     this.record = record;
     this.quiescence = quiescence;
     this.nonMembers = new NonMembers(plan, record);

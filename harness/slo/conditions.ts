@@ -7,6 +7,7 @@ import { kindOf, type PlannedFault } from '../../nemesis/registry.ts';
 import { UserError } from '../model/errors.ts';
 import { linksOf } from '../model/fault.ts';
 import { nominalTimes, type Plan, type PlanWithoutOps } from '../model/plan.ts';
+import { describeNetwork } from '../model/plans/describe-network.ts';
 import { describePreload } from '../model/plans/preload.ts';
 import { describeRoleTargets } from '../model/plans/role-targets.ts';
 import { plural } from '../util/format.ts';
@@ -29,6 +30,7 @@ export function loadAndFaultsOf(plan: PlanWithoutOps): Record<string, string> {
     load: load.sort().join(' + ') || 'none',
     ...Object.fromEntries(faults),
     ...(plan.preload && { preload: describePreload(plan.preload.keys) }),
+    ...describeNetwork(plan),
     ...(latencies.size > 0 && { 'link latency': `${[...latencies].sort((a, b) => a - b).join(', ')} ms` }),
   };
 }
@@ -120,6 +122,9 @@ function setupDifference(before: RunConditions, after: RunConditions): string | 
 
 function detailDifference({ conditions: a }: RunConditions, { conditions: b }: RunConditions): string | undefined {
   if (a === undefined || b === undefined) return undefined;
-  const differing = Object.keys({ ...a, ...b }).filter((name) => a[name] !== b[name]);
+  // Summaries of earlier releases describe regions and round trips only by their link latencies.
+  const isEarlier = [a, b].some((side) => side['link latency'] !== undefined && side.RTT === undefined);
+  const ignored = isEarlier ? ['RTT', 'regions'] : a.RTT === b.RTT ? [] : ['link latency', 'regions'];
+  const differing = Object.keys({ ...a, ...b }).filter((name) => a[name] !== b[name] && !ignored.includes(name));
   return differing.map((name) => `${name}: ${a[name] ?? 'none'} → ${b[name] ?? 'none'}`).join('; ') || undefined;
 }

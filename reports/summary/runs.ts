@@ -4,6 +4,7 @@
  */
 
 import { formatReading } from '../../harness/facts/metrics/format-metric.ts';
+import { networkHeading } from '../../harness/model/plans/describe-network.ts';
 import { worstExit } from '../../harness/model/results/exit-code.ts';
 import { describeExpectation, expectedPhrase } from '../../harness/model/results/expectation.ts';
 import { byHarm, harmOfViolation, titleOf } from '../../harness/model/results/harm.ts';
@@ -103,9 +104,9 @@ const countDiscarded = ({ discarded = [] }: Summary, { comparison }: RunsContext
   discarded.length + (comparison?.discardedBefore ?? 0);
 
 /** Splits `7 members, 20 s, sim; partition; loss 10 %` into its parts. */
-function conditionsOf({ ran }: Summary): string[] {
+function conditionsOf({ ran, conditions }: Summary): string[] {
   const [cluster = '', ...faults] = ran.split('; ');
-  return [...cluster.split(', '), ...faults];
+  return [...cluster.split(', '), ...networkHeading(conditions), ...faults];
 }
 
 /** Formats the range of a value over the runs: `1.15-1.57 s`, or `1.15 s to > 12 s` if it is censored in a run. */

@@ -2,6 +2,7 @@
 import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import { linksOf, targetsOf } from '../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../harness/model/plan.ts';
+import { describeNetwork, networkHeading } from '../../harness/model/plans/describe-network.ts';
 import { describeMessageSize } from '../../harness/model/plans/message-size.ts';
 import { describeRoleTargets } from '../../harness/model/plans/role-targets.ts';
 import { describeUpgrade } from '../../harness/model/plans/upgrade.ts';
@@ -20,6 +21,7 @@ export function setupOf(plan: PlanWithoutOps, verdict: RunVerdict, version: stri
   const conditions = [plural(plan.members.length, 'member'), verdict.cluster, formatDuration(plan.closing.healAtMs)];
   const size = describeMessageSize(plan);
   if (size !== undefined) conditions.push(`${size} messages`);
+  conditions.push(...networkHeading(describeNetwork(plan)));
   const tested = [version ?? [], describeUpgrade(plan) ?? []].flat();
   return { subject: names.join(', '), conditions, version: tested.length === 0 ? undefined : tested.join('; ') };
 }

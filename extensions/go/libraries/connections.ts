@@ -106,7 +106,8 @@ export class SimSocket {
       return;
     }
     this.#local.send(peer.#local.name, segment);
-    this.#env.at(this.#env.now() + waitNs, () => this.#transmit(segment, Math.min(2 * waitNs, MAX_RTO_NS)));
+    const leftAt = this.#env.now() + this.#env.uplinkBacklogNs(this.#local.name);
+    this.#env.at(leftAt + waitNs, () => this.#transmit(segment, Math.min(2 * waitNs, MAX_RTO_NS)));
   }
 
   /** `holder` returns the member that has the dialled address, if any. */

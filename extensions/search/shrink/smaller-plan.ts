@@ -67,10 +67,15 @@ export function withMembers(plan: Plan, names: ReadonlySet<string>, successor?: 
 }
 
 /**
- * Restricts the overlay and the static links to these members. A member left without neighbours makes the plan invalid.
+ * Restricts the overlay and the network to these members. A member left without neighbours makes the plan invalid.
  */
 function restrictTopology({ overlay, network }: Plan, names: ReadonlySet<string>): Pick<Plan, 'network' | 'overlay'> {
-  const { links, ...defaults } = network;
+  const { links, regions, uplinks, ...defaults } = network;
+  const restrict = <Group extends { readonly members: readonly string[] }>(groups: readonly Group[] = []): Group[] =>
+    groups
+      .map((group) => ({ ...group, members: group.members.filter((name) => names.has(name)) }))
+      .filter(({ members }) => members.length > 0);
+  const [keptRegions, keptUplinks] = [restrict(regions), restrict(uplinks)];
   const blocks = (links ?? []).flatMap((link) => {
     const block = restrictBlock(link, names);
     return hasLink(block) ? [{ ...link, ...block }] : [];
@@ -79,7 +84,12 @@ function restrictTopology({ overlay, network }: Plan, names: ReadonlySet<string>
     ?.filter(({ member }) => names.has(member))
     .map(({ member, knows }) => ({ member, knows: knows.filter((name) => names.has(name)) }));
   return {
-    network: blocks.length === 0 ? defaults : { ...defaults, links: blocks },
+    network: {
+      ...defaults,
+      ...(blocks.length > 0 && { links: blocks }),
+      ...(keptRegions.length > 0 && { regions: keptRegions }),
+      ...(keptUplinks.length > 0 && { uplinks: keptUplinks }),
+    },
     ...(views === undefined ? {} : { overlay: views }),
   };
 }

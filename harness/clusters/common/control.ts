@@ -28,6 +28,8 @@ export interface InitCommand {
    * Latencies that the member adds to outgoing datagrams. Undefined if there are none, or if the network applies them.
    */
   readonly baseLinks?: readonly BaseLink[] | undefined;
+  /** The cap on all that the member sends to its peers. */
+  readonly uplinkBitsPerSecond?: number | undefined;
   readonly channels: readonly PlannedChannel[];
   /** The member runs the new version of an upgrade, whose protocols may have settings that the plan lacks. */
   readonly isNewVersion?: boolean | undefined;

@@ -5,6 +5,7 @@
 import type { StartOptions } from '../../model/cluster.ts';
 import { InvariantError, UnavailableError } from '../../model/errors.ts';
 import { directoryOf, needsKeys, privateKeyOf } from '../../model/plans/keys.ts';
+import { uplinkByMember } from '../../model/plans/network.ts';
 import { nonMemberNamesOf } from '../../model/plans/non-members.ts';
 import { neighboursOf } from '../../model/plans/overlay.ts';
 import { type Discovery, seedsOf } from '../../model/plans/seeds.ts';
@@ -140,6 +141,7 @@ export class MemberSupervisor {
       hasFormed: plan.hasFormed,
       neighbours: neighboursOf(plan, slot.name),
       baseLinks: plan.network.links,
+      uplinkBitsPerSecond: uplinkByMember(plan).get(member),
       channels: plan.channels,
       seed: plan.seed,
       cluster,

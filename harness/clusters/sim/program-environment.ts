@@ -38,6 +38,8 @@ export interface ProgramRunContext extends Pick<Cluster, 'now' | 'at'> {
   pass(from: string, to: string, bytes: number, arrive: () => void): void;
   /** Sends a packet over the link between two members, whether or not their processes run. */
   transmit(from: string, to: string, packet: KernelPacket): void;
+  /** Returns how long the member's uplink needs for what it holds. TCP retransmits nothing that has yet to leave. */
+  uplinkBacklogNs(member: string): number;
   /** Reads a member's wall clock, with fractions of a millisecond. */
   wallMs(member: string): number;
   /** Returns whether the member's process is running, paused or not. */

@@ -14,8 +14,10 @@ import {
 } from '../../../impl/wire/frame.ts';
 import { InvariantError, UserError } from '../../model/errors.ts';
 import type { MessageTransit, Version } from '../../model/nemesis.ts';
+import { regionsOf } from '../../model/plans/network.ts';
 import { BaseLatency } from '../../shaping/base-latency.ts';
 import { type Link, LinkShaper, newLink } from '../../shaping/shaper.ts';
+import { createUplinks, type Uplink } from '../../shaping/uplink.ts';
 import { hash32, randomAt, streamKeyOf } from '../../util/rng.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import { MessageSizes } from './message-sizes.ts';
@@ -71,6 +73,7 @@ interface TransportEnvironment {
 
 export class SimTransport {
   readonly shaper: LinkShaper;
+  readonly uplinks: ReadonlyMap<string, Uplink>;
   readonly #sim: TransportEnvironment['sim'];
   readonly #queue: TransportEnvironment['queue'];
   readonly #addresses: SimAddresses;
@@ -87,6 +90,8 @@ export class SimTransport {
   readonly #latencyNs: number;
   readonly #jitterNs: number;
   readonly #baseLatency: BaseLatency;
+  /** Off where members are named after their regions, because stored runs of such plans must replay unchanged. */
+  readonly #delaysHandshakes: boolean;
   /** Set only in a cluster that starts already bootstrapped. Otherwise members keep all their links. */
   readonly #sparseLinks: SparseLinks | undefined;
   readonly #sizes = new MessageSizes();
@@ -94,6 +99,7 @@ export class SimTransport {
   constructor({ sim, queue, addresses, hosts, channels }: TransportEnvironment, options: TransportOptions) {
     const { plan } = sim;
     this.shaper = new LinkShaper(plan.seed, sim.faultEffects);
+    this.uplinks = createUplinks(plan);
     this.#sim = sim;
     this.#queue = queue;
     this.#addresses = addresses;
@@ -107,6 +113,8 @@ export class SimTransport {
     this.#latencyNs = Math.round(plan.network.latencyMs * NS_PER_MS);
     this.#jitterNs = Math.round(plan.network.jitterMs * NS_PER_MS);
     this.#baseLatency = new BaseLatency(plan.seed, plan.network.links, plan.hasFormed !== true);
+    this.#delaysHandshakes =
+      (plan.network.regions ?? plan.network.uplinks) !== undefined || regionsOf(plan).length === 0;
     this.#sparseLinks = plan.hasFormed === true ? new SparseLinks(hosts.size) : undefined;
   }
 
@@ -153,8 +161,23 @@ export class SimTransport {
     const wire = isEncoded ? this.#encode(host, to, channel, message) : undefined;
     const packet = this.#packet(host, link, channel, message, { wire, countedAs, bytes, sequence, stream: false });
     const departAt = this.shaper.blockedUntilNs(host.name, this.#sim.now());
-    if (departAt > this.#sim.now()) this.#sim.at(departAt, this.#transmit.bind(this, packet));
-    else this.#transmit(packet);
+    if (departAt > this.#sim.now()) this.#sim.at(departAt, this.#enqueue.bind(this, packet));
+    else this.#enqueue(packet);
+  }
+
+  /** A packet passes its sender's uplink first, and then meets the faults of its link. */
+  #enqueue(packet: SimPacket): void {
+    const uplink = this.uplinks.size === 0 ? undefined : this.uplinks.get(packet.from.name);
+    if (uplink === undefined) this.#depart(packet);
+    else {
+      const leftAt = uplink.send(packet.bytes, packet.stream || packet.isSegment ? 'tcp' : 'udp', this.#sim.now());
+      if (leftAt !== undefined) this.#sim.at(leftAt, this.#depart.bind(this, packet));
+    }
+  }
+
+  #depart(packet: SimPacket): void {
+    if (!packet.stream) this.#transmit(packet);
+    else if (packet.from.boot === packet.fromBoot) this.#tryStream(packet, 1);
   }
 
   #bytesOf(host: SimMember, channel: number, message: unknown): number {
@@ -176,7 +199,8 @@ export class SimTransport {
       const { isCorrupt, isLost, delayNs, copies } = this.shaper.shape(from, to, bytes, this.#sim.now());
       if (isLost || isCorrupt) return;
       const read = (): void => this.#sim.at(this.shaper.blockedUntilNs(to, this.#sim.now()), arrive);
-      for (let copy = 0; copy < copies; copy++) this.#sim.at(this.#sim.now() + this.#latencyNs + delayNs, read);
+      const latencyNs = this.#latencyNs + (this.#delaysHandshakes ? this.#baseLatency.sampleNs(from, to, 0) : 0);
+      for (let copy = 0; copy < copies; copy++) this.#sim.at(this.#sim.now() + latencyNs + delayNs, read);
     });
   }
 
@@ -187,7 +211,7 @@ export class SimTransport {
     const countedAs = this.#countsTraffic ? this.#sim.kinds.numberOf(channel, message) : 0;
     const wire = this.#codec ? JSON.stringify(message) : undefined;
     const sequence = host.nextStream();
-    this.#tryStream(this.#packet(host, link, channel, message, { wire, countedAs, bytes, sequence, stream: true }), 1);
+    this.#enqueue(this.#packet(host, link, channel, message, { wire, countedAs, bytes, sequence, stream: true }));
   }
 
   #packet(

@@ -83,6 +83,10 @@ export class Stalls {
     return stalls;
   }
 
+  get all(): readonly Stall[] {
+    return this.#all.all;
+  }
+
   get isEmpty(): boolean {
     return this.#all.all.length === 0;
   }

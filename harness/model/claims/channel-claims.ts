@@ -18,6 +18,7 @@ import { copiedMembers } from '../plans/copied-members.ts';
 import { newSideOf } from '../plans/upgrade.ts';
 import { dataCaveats } from '../systems/system-data.ts';
 import { declarationOf, isProgram, isSystem } from './declarations.ts';
+import { boundsOnNetwork } from './network-bounds.ts';
 import { isDerived, withRefutation } from './refutation-claim.ts';
 import { guaranteesOf } from './weaker-claims.ts';
 
@@ -134,7 +135,7 @@ export function checkedChannels(
         ? withRefutation(all)
         : all.filter((claim) => !isDerived(claim));
     const claims = inThisPlan(withLostBroadcasts(plan, withLostWrites(plan, guarantees.claims))).map(withMaskedReason);
-    const boundsUnder = (subset: Conditions): Bounds => guarantees.bounds(channel.settings, subset);
+    const boundsUnder = boundsOnNetwork(plan, channel, protocol);
     const bounds = boundsUnder(conditions);
     const next = newSideOf(channel, protocol);
     const retentionMs: CheckedChannel['retentionMs'] =

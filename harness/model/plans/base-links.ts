@@ -42,10 +42,21 @@ function sumOf(blocks: readonly BaseLink[], indexes: readonly number[]): BaseDel
 }
 
 /** Returns the highest fault-free latency that the plan adds to any link, in ms. */
-export function maxBaseLatencyMs({ network, members }: Pick<Plan, 'network' | 'members'>): number {
+export function maxBaseLatencyMs(plan: Pick<Plan, 'network' | 'members'>): number {
+  const delayOf = baseDelays(plan);
+  return Math.max(0, ...distinctPairs(plan).map(([from, to]) => delayOf(from, to).maxMs));
+}
+
+/** Returns the mean round trips that the plan adds to some pair, in ascending order and without 0. */
+export function roundTripsMs(plan: Pick<Plan, 'network' | 'members'>): number[] {
+  const delayOf = baseDelays(plan);
+  const all = distinctPairs(plan).map(([a, b]) => delayOf(a, b).meanMs + delayOf(b, a).meanMs);
+  return [...new Set(all)].filter((ms) => ms > 0).sort((a, b) => a - b);
+}
+
+/** Members in the same blocks have identical links, so two of each such group are enough. */
+function distinctPairs({ network, members }: Pick<Plan, 'network' | 'members'>): (readonly [string, string])[] {
   const blocks = network.links ?? [];
-  const blocksOf = blocksByLink(blocks);
-  // Members in the same blocks have identical links, so two of each such group are enough.
   const groups = new Map<string, string[]>();
   const sides = blocks.flatMap(({ from, to }) => [new Set(from), new Set(to)]);
   for (const { name } of members) {
@@ -55,6 +66,5 @@ export function maxBaseLatencyMs({ network, members }: Pick<Plan, 'network' | 'm
     else if (group.length === 1) group.push(name);
   }
   const names = [...groups.values()].flat();
-  const delays = names.flatMap((from) => names.map((to) => sumOf(blocks, blocksOf(from, to)).maxMs));
-  return Math.max(0, ...delays);
+  return names.flatMap((from) => names.map((to) => [from, to] as const));
 }

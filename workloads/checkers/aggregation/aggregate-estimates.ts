@@ -67,7 +67,7 @@ function findingsOutside(
         `No epoch completed on all members within ${formatDuration(lateMs)} of the heal (bound: ${formatDuration(channel.bounds.convergenceMs ?? 0)}).`,
       () => [],
       undefined,
-      context.timeline.stalls.explainDelay(since, since + lateMs * 1e6, channel.bounds.convergenceMs ?? 0),
+      context.timeline.delays.explainDelay(since, since + lateMs * 1e6, channel.bounds.convergenceMs ?? 0),
     );
   }
   const errorFraction =

@@ -63,5 +63,5 @@ export function explainFailure(
   // A blocked driver can make a request time out, but cannot make a member refuse it.
   const mayBeBlocked = ended?.type !== 'fail' && until - from >= LONG_LAG_MS * NS_PER_MS;
   const blocking = mayBeBlocked ? timeline.stalls.blocking.explain(from, until, LONG_LAG_MS) : undefined;
-  return timeline.stalls.explainEvent(from, until) ?? blocking;
+  return timeline.delays.explainEvent(from, until) ?? blocking;
 }

@@ -128,7 +128,7 @@ function findMissedFailovers(
       );
       const observerEnd = uptimeAt(timeline, before.member, deadline)?.until ?? Infinity;
       const until = Math.min(replaced?.time ?? Infinity, crash.until, observerEnd, timeline.lastTime);
-      addMiss(crash, before, deadline, clock.explainMiss(timeline.stalls, crash.at, until, failoverMs));
+      addMiss(crash, before, deadline, clock.explainMiss(timeline.delays, crash.at, until, failoverMs));
     }
   }
   const within = `within ${formatDuration(longestMs)}`;
@@ -215,7 +215,7 @@ function checkNeedlessFailover(
       {
         members: [before, line.owner],
         time: line.time,
-        stall: timeline.stalls.explainEvent(since, line.time, failoverMs),
+        stall: timeline.delays.explainEvent(since, line.time, failoverMs),
       },
       () =>
         `At ${formatTimestamp(line.time)} ${line.owner} had taken over ${line.part} from ${before}, which was up and which ` +

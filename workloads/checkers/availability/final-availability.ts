@@ -103,7 +103,7 @@ function checkChannel(context: CheckContext, channel: CheckedChannel, reads: Fin
       ({ form }) => form,
       ({ text }) => ({ summary: `At ${formatTimestamp(finalAt)}, ${text}.`, lines }),
       ({ since: wrongSince = finalAt }) =>
-        explainWrongState(timeline.stalls, { since: faultFreeSince(context), wrongSince, until: finalAt }, boundMs),
+        explainWrongState(timeline.delays, { since: faultFreeSince(context), wrongSince, until: finalAt }, boundMs),
     ),
   });
 }

@@ -106,7 +106,7 @@ function checkReadiness(context: CheckContext, channel: CheckedChannel): readonl
         };
       },
       ({ unreadySince: wrongSince = since }) =>
-        explainWrongState(timeline.stalls, { since, wrongSince, until: timeline.lastTime }, boundMs),
+        explainWrongState(timeline.delays, { since, wrongSince, until: timeline.lastTime }, boundMs),
     );
     const whyUndecided = first && `${unreadyText}, and ${whyAllowed ?? 'the run ended before the bound'}`;
     return {

@@ -97,8 +97,8 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
     const lastEnd = (intervals: Intervals): number => intervals.findLast(([, end]) => end <= at)?.[1] ?? 0;
     const since = lastEnd(events);
     return (
-      timeline.stalls.explainEvent(at - backInServiceMsAt(at) * NS_PER_MS, at) ??
-      timeline.stalls.explainDelay(since, at, (lastEnd(recovering) - since) / NS_PER_MS)
+      timeline.delays.explainEvent(at - backInServiceMsAt(at) * NS_PER_MS, at) ??
+      timeline.delays.explainDelay(since, at, (lastEnd(recovering) - since) / NS_PER_MS)
     );
   };
   const addFailure = (op: number): void => {

@@ -167,7 +167,7 @@ class SafetyChecker {
         pending++;
         continue;
       }
-      const stall = clock.explainMiss(timeline.stalls, since, endAt, boundNs / 1e6);
+      const stall = clock.explainMiss(timeline.delays, since, endAt, boundNs / 1e6);
       const memberNames = names(undelivered.map((member) => log.member(member)));
       const lines = () => [slot < 0 ? undefined : log.invokeLine(slot), log.firstLine(instance)];
       if (accepted && !lost.includes(origin)) {

@@ -224,7 +224,7 @@ class ConsensusChecker {
           `Termination: instance ${number} was never decided by ${names(undecided)}; ${dueLine.member} ${what} at ${formatTimestamp(dueSince)}.`,
         () => [{ ...dueLine } as Data],
         undefined,
-        context.timeline.stalls.explainDelay(Math.max(faultFreeFrom, dueSince), endAt, boundNs / 1e6),
+        context.timeline.delays.explainDelay(Math.max(faultFreeFrom, dueSince), endAt, boundNs / 1e6),
       );
     }
     return conclude(claimed, {

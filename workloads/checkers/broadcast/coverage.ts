@@ -38,7 +38,7 @@ const SPREAD_NS = 1e9;
 export function checkCoverage(context: CheckContext, channel: CheckedChannel, log: BroadcastLog): MaybeResult {
   const claimed = claimOf(context, channel, 'coverage');
   if (claimed === undefined) return undefined;
-  const { stalls } = context.timeline;
+  const stalls = context.timeline.delays;
   const result = testCoverage(context, channel, log, claimed, undefined);
   if (result.verdict !== 'invalid' || stalls.long.length === 0) return result;
   // Stalls explain the violation unless the broadcasts that they did not disturb show it too.

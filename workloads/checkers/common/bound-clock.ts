@@ -6,6 +6,7 @@
 
 import type { Stalls } from '../../../harness/facts/timeline/stalls.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { MIN_HOPS } from '../../../harness/model/claims/network-bounds.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { attemptsNeeded, combinedDelayMs, combinedLossRate } from '../../../impl/primitives/effects.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
@@ -17,8 +18,6 @@ import { isMild, spansOf } from './mild-faults.ts';
 
 /** The messages of an indirect probe, all of which must arrive. */
 const PROBE_MESSAGES = 4;
-/** The consecutive messages that are allowed for where a bound does not depend on latency. */
-const MIN_HOPS = 10;
 
 /** Returns the factor by which faults widen a bound: Infinity if they are severe. */
 export type Widening = (effects: readonly FaultEffect[]) => number;

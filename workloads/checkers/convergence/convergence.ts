@@ -179,7 +179,7 @@ class ViewComparison {
   }
 
   #overdueMiss(one: Divergence): Miss {
-    const stall = this.#context.timeline.stalls.explainDelay(one.from, one.until, this.#boundMs ?? Infinity);
+    const stall = this.#context.timeline.delays.explainDelay(one.from, one.until, this.#boundMs ?? Infinity);
     return {
       form: !this.#isEqual && one === this.#divergences.last ? undefined : 'late',
       reason: this.#describe(one),
@@ -191,7 +191,7 @@ class ViewComparison {
   #wrongViewMiss(): Miss | undefined {
     const [error, until] = [this.#viewError, this.#finalTime];
     if (error === undefined || !this.#isOverdue(until)) return undefined;
-    const { stalls } = this.#context.timeline;
+    const stalls = this.#context.timeline.delays;
     const wrongSince = stalls.isEmpty ? until : (error.since ?? this.#divergences.wrongSince(until) ?? until);
     const stall = explainWrongState(stalls, { since: this.#since, wrongSince, until }, this.#boundMs ?? Infinity);
     return { form: undefined, reason: `${error.what} ${this.#after(until)}`, witness: withStall(error.witness, stall) };

@@ -83,7 +83,7 @@ export class Divergences {
   /** Stalls explain flapping if it would have been too rare without those they can cause, or too short without them. */
   findFlapping(): Flapping | undefined {
     if (!this.#hasLateDivergence) return undefined;
-    const { stalls } = this.#context.timeline;
+    const stalls = this.#context.timeline.delays;
     const all = [...this.#polled, ...this.#findUnpolled()]
       .filter((one) => one.from <= one.until && !this.#isOverdue(one))
       .sort((a, b) => a.from - b.from);

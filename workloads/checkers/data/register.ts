@@ -164,7 +164,7 @@ function findLostWrites(context: CheckContext, history: RegisterHistory, exempti
       },
       () => [log.invokeLine(slot), log.completionLine(slot), log.finalLine(laggard[key] ?? -1, key)],
       undefined,
-      isLostEverywhere ? undefined : timeline.stalls.explainDelay(since, finalViews.earliest, boundNs / 1e6),
+      isLostEverywhere ? undefined : timeline.delays.explainDelay(since, finalViews.earliest, boundNs / 1e6),
     );
   }
   for (let key = 0; key < keys; key++) {

@@ -327,7 +327,7 @@ class NodesChecker {
       violations: isEarly ? 0 : violations.count,
       // While views still differ, a missing value may be in flight, so it counts as late rather than lost.
       isLate: property === 'lost-writes' && context.facts.convergenceOf(this.#channel.name).equalAt === undefined,
-      stall: context.timeline.stalls.explainDelay(healedAt, finalAt, convergenceMs),
+      stall: context.timeline.delays.explainDelay(healedAt, finalAt, convergenceMs),
       witness: violations.witness,
       forms: violations.forms,
       details: exempt.length === 0 ? reasons.details : { goneWithNodes: exempt.length },

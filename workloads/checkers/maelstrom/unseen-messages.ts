@@ -51,7 +51,7 @@ export function withUnseenMessages(
   const faultFreeAt = faultFreeSince(context) - conditions.schedulingMs * 1e6;
   const [since, finalAt] = [Math.max(timeline.healedAt ?? 0, faultFreeAt), timeline.finalAt ?? 0];
   const isEarly = finalAt - since < convergenceMs * 1e6;
-  const forms = explainedBy(timeline.stalls.explainDelay(since, finalAt, convergenceMs), unseen.forms);
+  const forms = explainedBy(timeline.delays.explainDelay(since, finalAt, convergenceMs), unseen.forms);
   if (findings.violations > 0 && !isEarly) return { ...findings, forms: [...(findings.forms ?? []), ...forms] };
   return isEarly
     ? { ...findings, inapplicable: undefined, missing: `${reason}, but the run ended before the bound (${bound})` }

@@ -68,7 +68,7 @@ function checkAccuracy(
       () => `${member} marked ${subject} dead at ${formatTimestamp(time)}, but both were up and connected.`,
       () => [statusLineOf(member, subject, dead)],
       undefined,
-      timeline.stalls.explainEvent(time - graceNs, time, channel.bounds.detectionMs),
+      timeline.delays.explainEvent(time - graceNs, time, channel.bounds.detectionMs),
     );
   }
   const until = timeline.finalAt ?? timeline.lastTime;

@@ -217,7 +217,7 @@ export class CorrectionChecker {
           `${observer} ${last === undefined ? 'does not list it' : `${viewVerb} ${this.#formatEntry(last)}`}.`,
         () => (last === undefined ? [] : [statusLineOf(observer, subject, last)]),
         undefined,
-        clockOf(observer, subject).explainMiss(timeline.stalls, from, timeline.lastTime, boundMs),
+        clockOf(observer, subject).explainMiss(timeline.delays, from, timeline.lastTime, boundMs),
       );
     }
   }

@@ -56,7 +56,7 @@ export function correctionOf(
     if (deadline > Math.min(subjectEnd, observerEnd)) continue;
     if (retractedAt !== undefined && retractedAt <= deadline) break;
     const stall = clock.explainMiss(
-      timeline.stalls,
+      timeline.delays,
       from,
       Math.min(retractedAt ?? Infinity, subjectEnd, observerEnd),
       boundMs,

@@ -122,7 +122,7 @@ function checkDetection(context: CheckContext, channel: CheckedChannel, input: D
       else if (isDue) {
         required.push(observer);
         const pendingUntil = Math.min(detectedAt ?? Infinity, until, crash.until);
-        const stall = clockOf(observer).explainMiss(timeline.stalls, crash.at, pendingUntil, boundMs);
+        const stall = clockOf(observer).explainMiss(timeline.delays, crash.at, pendingUntil, boundMs);
         misses.push({ observer, detectedAt, entries, start, deadline, stall });
       } else notDue.undetected++;
     }

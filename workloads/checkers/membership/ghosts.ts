@@ -114,7 +114,7 @@ function findOverdue(
       overdue,
       (ghost) => formOf(context, ghost, running),
       (one, group) => witnessOf(one, group, time),
-      ({ boundMs }) => timeline.stalls.explainDelay(time - elapsedMs * NS_PER_MS, time, boundMs),
+      ({ boundMs }) => timeline.delays.explainDelay(time - elapsedMs * NS_PER_MS, time, boundMs),
     ),
     missing: whySilent,
     inapplicable: observers.size === 0 ? 'no correct member was up at the end' : inapplicable,

@@ -82,7 +82,7 @@ function findMissedLeaves(context: CheckContext, channel: CheckedChannel, exempt
           `${member} left at ${formatTimestamp(leftAt)}${joining}, but ${observer} marked it dead at ${formatTimestamp(first.time)}.`,
         () => [statusLineOf(observer, member, first)],
         undefined,
-        timeline.stalls.explainEvent(leftAt, until, channel.bounds.detectionMs),
+        timeline.delays.explainEvent(leftAt, until, channel.bounds.detectionMs),
       );
     }
   }

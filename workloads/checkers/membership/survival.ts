@@ -69,7 +69,7 @@ function checkSurvival(context: CheckContext, channel: CheckedChannel, evictions
     lines: group as unknown as Data[],
   });
   const stallOf = ({ time }: MemberLine) =>
-    timeline.stalls.explainEvent(decidedAt(time, evictions, timeline) - windowNs, time, channel.bounds.detectionMs);
+    timeline.delays.explainEvent(decidedAt(time, evictions, timeline) - windowNs, time, channel.bounds.detectionMs);
   return conclude(
     { ...claimed, exemptions: forbidden.length > 0 ? NO_EXEMPTIONS : exemptions },
     {

@@ -13,7 +13,8 @@ type Protocol = 'tcp' | 'udp';
 type Bound = TcpListener | UdpSocket;
 
 /** What a host needs from the network. */
-export interface Uplink extends Pick<PacketPort, 'followsLinux' | 'now' | 'after' | 'isLossy' | 'isDown' | 'send'> {
+export interface Uplink
+  extends Pick<PacketPort, 'followsLinux' | 'now' | 'after' | 'isLossy' | 'isDown' | 'backlogNs' | 'send'> {
   /** The host's current address. */
   ip(): number;
 }
@@ -25,6 +26,7 @@ export class SimHost implements PacketPort {
   readonly after: PacketPort['after'];
   readonly isLossy: PacketPort['isLossy'];
   readonly isDown: PacketPort['isDown'];
+  readonly backlogNs: PacketPort['backlogNs'];
   readonly send: PacketPort['send'];
   /** By port. Sockets can share one if they are bound to different addresses. */
   readonly #bound = { tcp: new Map<number, Bound[]>(), udp: new Map<number, Bound[]>() };
@@ -37,6 +39,7 @@ export class SimHost implements PacketPort {
     this.after = uplink.after;
     this.isLossy = uplink.isLossy;
     this.isDown = uplink.isDown;
+    this.backlogNs = uplink.backlogNs;
     this.send = uplink.send;
   }
 

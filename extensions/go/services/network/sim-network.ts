@@ -23,7 +23,7 @@ const LOCAL_LATENCY_NS = 20_000;
 
 export type NetworkContext = Pick<
   ProgramRunContext,
-  'now' | 'at' | 'addresses' | 'transmit' | 'faultEffects' | 'failedHosts'
+  'now' | 'at' | 'addresses' | 'transmit' | 'uplinkBacklogNs' | 'faultEffects' | 'failedHosts'
 >;
 
 export interface NetworkOptions {
@@ -102,6 +102,7 @@ export class SimNetwork {
       after,
       isLossy,
       isDown,
+      backlogNs: () => (member === undefined ? 0 : env.uplinkBacklogNs(member)),
       send,
       followsLinux: this.#options.followsLinux === true,
     });

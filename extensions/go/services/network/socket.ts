@@ -55,6 +55,8 @@ export interface PacketPort {
   isLossy(to: number): boolean;
   /** Whether the host has failed, and sends nothing to other members. */
   isDown(): boolean;
+  /** Returns how long the packets that the host has sent still wait for its uplink. */
+  backlogNs(): number;
   /** Sends a packet, which may be lost, delayed or duplicated. `arrive` runs on the host that then has the address. */
   send(
     from: number,

@@ -332,7 +332,7 @@ export class TcpSocket implements Socket {
     if (!this.#isLossy) return;
     const timer = ++this.#timer;
     this.#isTimerSet = true;
-    this.#host.after(delayNs, () => timer === this.#timer && this.#onTimer(isForGap));
+    this.#host.after(delayNs + this.#host.backlogNs(), () => timer === this.#timer && this.#onTimer(isForGap));
   }
 
   #onTimer(isForGap: boolean): void {
