@@ -320,6 +320,8 @@ export interface Backlog {
   readonly limit: 'service' | 'host' | 'hearsay';
   /** Set if hearsay's limit is that of its packet queue, and not that of its clients. */
   readonly isInjector?: true | undefined;
+  /** The members whose uplinks were full meanwhile. Undefined if there were none. */
+  readonly fullUplinks?: readonly string[] | undefined;
   /** What operations wait for: to be sent, for their response, or to reach the other members. */
   readonly stage: 'send' | 'response' | 'propagation';
   readonly workload: string;

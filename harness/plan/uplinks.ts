@@ -83,7 +83,10 @@ function byTargetName(
   const known = new Set([...members, ...regionNames]);
   const named = new Map<string, RequestedUplink>();
   for (const uplink of requested) {
-    for (const name of uplink.at?.type === 'names' ? uplink.at.names : []) {
+    for (const given of uplink.at?.type === 'names' ? uplink.at.names : []) {
+      // As in the targets of faults, n1 is the first member even if it is named after its region.
+      const numbered = regions.length === 0 ? undefined : members[Number(/^n(\d+)$/.exec(given)?.[1]) - 1];
+      const name = known.has(given) ? given : (numbered ?? given);
       if (!known.has(name)) {
         const others = regions.length === 0 ? TARGETS_HINT : `regions are ${regionNames.join(', ')}`;
         const hint = `members are ${nameList(members)}; ${others}`;

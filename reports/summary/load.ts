@@ -27,7 +27,10 @@ export function ratesText(run: Measurements, hasFaults: boolean): string | undef
 export function backlogFindings(backlog: Backlog | undefined, where = ''): Finding[] {
   if (backlog === undefined) return [];
   const { limit, stage, workload, members, faults, isCapped } = backlog;
-  const [whose, advice] = LIMITS[limit];
+  const [whose, advice] =
+    limit === 'service' && backlog.fullUplinks
+      ? [`the uplink of ${names(backlog.fullUplinks)}`, 'Raise --uplink, or send fewer or smaller copies.']
+      : LIMITS[limit];
   const [offered, carried] = [backlog.offeredPerSecond, backlog.carriedPerSecond].map(formatNumber);
   const [first, last] = [backlog.firstMs, backlog.lastMs].map(formatDuration);
   const of = members === undefined ? '' : ` for operations sent to ${names(members)}`;

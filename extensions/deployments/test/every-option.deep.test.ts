@@ -84,6 +84,7 @@ const SHARED = {
   rate: '0.5/s',
   regions: 2,
   rtt: '33ms',
+  uplink: '7mbit',
   runs: 2,
   parallel: 2,
   set: { 'redis.nodeTimeoutMs': 1234 },
@@ -124,7 +125,6 @@ const RUN: Samples<RunOptions> = {
 };
 /** Options that modify others are tried alone, and together with those. */
 const COMPANIONS: Readonly<Record<string, RunOptions>> = {
-  rtt: { regions: 2 },
   restartWithoutState: { kill: 1 },
   grace: { rollout: true },
   upgradeTo: { rollout: true },

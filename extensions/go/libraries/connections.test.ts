@@ -12,6 +12,7 @@ const MS = 1e6;
 /** A fake network with 1 ms latency that can be partitioned, and a clock that the test advances. */
 class FakeNetwork implements SocketContext {
   isPartitioned = false;
+  readonly uplinkBacklogNs = () => 0;
   readonly failedHosts = new Set<string>();
   #now = 0;
   readonly #due: { readonly time: number; readonly callback: () => void }[] = [];

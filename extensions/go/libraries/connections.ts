@@ -6,7 +6,7 @@
 import type { ProgramRunContext } from '../../../harness/clusters/sim/program-environment.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 
-export type SocketContext = Pick<ProgramRunContext, 'now' | 'at' | 'pass' | 'failedHosts'>;
+export type SocketContext = Pick<ProgramRunContext, 'now' | 'at' | 'pass' | 'uplinkBacklogNs' | 'failedHosts'>;
 
 /** Linux retransmits a SYN after 1, 3, 7, 15 and 31 s. */
 const SYN_RETRY_NS = 1000 * NS_PER_MS;

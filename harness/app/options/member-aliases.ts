@@ -1,5 +1,6 @@
 import { addTo } from '../../../impl/primitives/entries.ts';
 import type { RequestedFault } from '../../plan/plan-request.ts';
+import { membersIn, type Region } from '../../plan/regions.ts';
 
 /** By lower-case name. A service with several containers stands for all of them. */
 export type MemberAliases = ReadonlyMap<string, readonly string[]>;
@@ -24,6 +25,16 @@ export function aliasesOf(
     }
   for (const taken of [...ambiguous, ...roles, ...members.map(({ name }) => name)]) byAlias.delete(taken);
   return byAlias;
+}
+
+/** Lets n1 stand for the first member where members are named after regions, so that a scenario suits any network. */
+export function numberedAliases(regions: readonly Region[] | undefined, nodes: number): MemberAliases | undefined {
+  if (regions === undefined) return undefined;
+  const members = membersIn(regions, nodes).map((name, index) => ({ name, aliases: [`n${index + 1}`] }));
+  return aliasesOf(
+    members,
+    regions.map(({ name }) => name),
+  );
 }
 
 export const expandAliases = (names: readonly string[], aliases: MemberAliases | undefined): string[] => [

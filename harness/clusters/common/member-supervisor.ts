@@ -141,7 +141,7 @@ export class MemberSupervisor {
       hasFormed: plan.hasFormed,
       neighbours: neighboursOf(plan, slot.name),
       baseLinks: plan.network.links,
-      uplinkBitsPerSecond: uplinkByMember(plan).get(member),
+      uplinkBitsPerSecond: uplinkByMember(plan).get(slot.name),
       channels: plan.channels,
       seed: plan.seed,
       cluster,

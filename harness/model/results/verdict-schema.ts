@@ -153,6 +153,7 @@ export function createVerdictSchema(z: typeof Zod) {
   });
   const backlog = z.strictObject({
     limit: z.enum(['service', 'host', 'hearsay']),
+    fullUplinks: z.array(z.string()).optional(),
     stage: z.enum(['send', 'response', 'propagation']),
     workload: z.string(),
     members: z.array(z.string()).optional(),

@@ -19,6 +19,7 @@ class Pair {
   sentBytes = 0;
   readonly addresses = new SimAddresses(['a', 'b']);
   readonly faultEffects = new Effects();
+  readonly uplinkBacklogNs = () => 0;
   readonly failedHosts = new Set<string>();
   readonly network;
   readonly a;
