@@ -3,12 +3,14 @@
  * parser also knows the names of protocols and workloads. Strict validators refuse keywords that are not in the
  * standard.
  */
+
 import { METRICS } from '../facts/metrics/catalogue.ts';
 import type { MetricSpec } from '../facts/metrics/declaration.ts';
+import { UNITS } from '../model/quantities.ts';
 import { STATISTICS } from '../model/results/measurements.ts';
 import { PHASES, scopesOf } from './scope.ts';
 import { UNKNOWN_RUNS } from './slo-file.ts';
-import { OPERATORS, UNITS } from './threshold.ts';
+import { OPERATORS } from './threshold.ts';
 
 interface ThresholdSchema {
   readonly type: 'string';

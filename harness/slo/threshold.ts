@@ -1,5 +1,7 @@
 /** Parses thresholds such as `< 2000`, `<= 2s`, `< 5 %` and `<= 10kB`. */
+
 import type { MetricSpec } from '../facts/metrics/declaration.ts';
+import { scaleOf, UNITS } from '../model/quantities.ts';
 
 export const OPERATORS = ['<', '<=', '>', '>='] as const;
 export type Operator = (typeof OPERATORS)[number];
@@ -9,32 +11,6 @@ export interface Threshold {
   /** In the metric's own unit. */
   readonly value: number;
 }
-
-const BYTE_UNITS = { B: 1, kB: 1000, MB: 1e6, KiB: 1024, MiB: 1024 ** 2 };
-
-/** The units that a threshold may use, as multiples of the metric's own unit, which is the default. */
-export const UNITS: Readonly<Record<MetricSpec['unit'], Readonly<Record<string, number>>>> = {
-  ms: { us: 0.001, ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000 },
-  bytes: { ...BYTE_UNITS, GB: 1e9, GiB: 1024 ** 3 },
-  'bytes/s': {
-    ...BYTE_UNITS,
-    'B/s': 1,
-    'kB/s': 1000,
-    'MB/s': 1e6,
-    'KiB/s': 1024,
-    'MiB/s': 1024 ** 2,
-    'MB/min': 1e6 / 60,
-    'MB/h': 1e6 / 3600,
-  },
-  'messages/s': { '/s': 1, '/min': 1 / 60 },
-  '1/s': { '/s': 1, '/min': 1 / 60, '/h': 1 / 3600 },
-  '1/h': { '/h': 1, '/min': 60, '/day': 1 / 24 },
-  // Kubernetes writes a thousandth of a core as `m`, and `top` a hundredth as `%`.
-  cores: { cores: 1, core: 1, m: 0.001, '%': 0.01 },
-  share: { '%': 0.01 },
-  count: {},
-  ratio: {},
-};
 
 /** What is wrong with a threshold, and how to write it instead. */
 export interface ThresholdProblem {
@@ -52,10 +28,10 @@ export function parseThreshold(text: string, unit: MetricSpec['unit']): Threshol
     return { what: `invalid operator ${operator}`, hint: `use one of ${OPERATORS.join(', ')}: "${example}"` };
   }
   if (digits === undefined) return { what: 'no number after the operator', hint: `write it as "${example}"` };
-  const units = UNITS[unit];
-  const scale = suffix === '' ? 1 : Object.hasOwn(units, suffix) ? units[suffix] : undefined;
-  if (scale === undefined) {
-    const known = Object.keys(units);
+  const scale = suffix === '' ? 1 : scaleOf(suffix, unit);
+  if (Number.isNaN(scale)) {
+    // A bandwidth may leave out `/s`, which would double the list.
+    const known = Object.keys(UNITS[unit]).filter((name) => !(`${name}/s` in UNITS[unit]));
     const hint = known.length === 0 ? 'write a bare number' : `use ${known.join(', ')} or a bare number in ${unit}`;
     return { what: `invalid unit ${suffix} for a metric in ${unit}`, hint };
   }

@@ -2,11 +2,12 @@
  * Finds misspelt keys in what a user's `command()` and `bounds()` return. Nothing else would, because nearly all keys
  * are optional.
  */
-import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+
 import type { AnyDeclaration, Bounds } from '../../impl/protocol.ts';
 import { excerpt, UserError } from '../model/errors.ts';
 import type { MemberCommand } from '../model/system.ts';
 import { didYouMean } from '../util/did-you-mean.ts';
+import { warnOnce } from '../util/warn-once.ts';
 
 const KEYS = {
   'command()': { args: true, environment: true, files: true, initialFiles: true, copies: true } satisfies Record<
@@ -50,12 +51,4 @@ export function checkedBounds(declaration: AnyDeclaration, action: OnUnknownKey)
     checkKeys(declaration.name, 'bounds()', bounds, action);
     return bounds;
   };
-}
-
-/** Worker threads inherit the environment data, so they do not repeat what was printed before they started. */
-function warnOnce(text: string): void {
-  const key = `hearsay warning: ${text}`;
-  if (getEnvironmentData(key) === true) return;
-  setEnvironmentData(key, true);
-  process.stderr.write(`warning: ${text}\n`);
 }

@@ -1,19 +1,11 @@
 /** `--preload`: how much shared state there is before the first fault. */
+
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import { isSystem } from '../claims/declarations.ts';
 import { UserError } from '../errors.ts';
+import { scaleOf, splitQuantity } from '../quantities.ts';
 
 export const PRELOAD_VALUE_BYTES = 512;
-/** As in memberlist's limit of 20 MB, units are powers of two. */
-const UNITS: Readonly<Record<string, number>> = {
-  b: 1,
-  kb: 2 ** 10,
-  kib: 2 ** 10,
-  mb: 2 ** 20,
-  mib: 2 ** 20,
-  gb: 2 ** 30,
-  gib: 2 ** 30,
-};
 export const MAX_PRELOAD_KEYS = (64 * 2 ** 20) / PRELOAD_VALUE_BYTES;
 
 /** Describes a number of keys with the size of their values: `2,048 keys (1 MB)`. */
@@ -25,8 +17,10 @@ export function describePreload(keys: number): string {
 
 /** Parses a number of keys, or the total size of their values. Returns the number of keys. */
 export function parsePreload(text: string): number {
-  const [, count, size, unit = ''] = /^(?:(\d+)|(\d+(?:\.\d+)?)\s*([a-z]+))$/.exec(text.trim().toLowerCase()) ?? [];
-  const keys = Number(count ?? Math.ceil((Number(size) * (UNITS[unit] ?? Number.NaN)) / PRELOAD_VALUE_BYTES));
+  const [number, unit] = splitQuantity(text);
+  // As in memberlist's limit of 20 MB, units are powers of two.
+  const bytes = number * scaleOf(unit.replace(/^([kmg])b$/i, '$1iB'), 'bytes');
+  const keys = /^\d+$/.test(text.trim()) ? number : Math.ceil(bytes / PRELOAD_VALUE_BYTES);
   if (keys >= 1 && keys <= MAX_PRELOAD_KEYS) return keys;
   const hint = `write a number of keys, or a size such as 20MB, up to ${describePreload(MAX_PRELOAD_KEYS)}`;
   throw new UserError(Number.isNaN(keys) ? '--preload is not a size' : '--preload is out of range', text, hint);
