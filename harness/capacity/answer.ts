@@ -1,11 +1,11 @@
 /** The one table that answers what was asked. */
+
 import { specOfName } from '../facts/metrics/format-metric.ts';
 import { displayUnit, formatNumber } from '../util/format.ts';
 import { type CapacityTable, type Cell, cellOf, DECLINED, totalCell } from './cells.ts';
 import { CPU, DETECTION, type Estimates, MEAN, MEMORY, PEAK } from './estimates.ts';
 import { type Load, pointText, roundTo, valuesOf } from './load.ts';
-import { crossRegionMembers } from './request.ts';
-import { phaseOf } from './rows.ts';
+import { COPIES, CROSS_REGION, phaseOf } from './rows.ts';
 import { heaviest, type Study } from './study.ts';
 import { dataWorkloads } from './system-plan.ts';
 
@@ -39,6 +39,8 @@ export function headlinesOf(estimates: Estimates, members: number): Headline[] {
     ...latencies,
     { figure: DETECTION, name: 'detection', label: 'all detect a crash' },
     { figure: PEAK.sent, name: 'peak', label: 'peak sent by one member' },
+    { figure: COPIES, name: 'copies', label: 'copies per member and message' },
+    { figure: CROSS_REGION.wire, name: 'between regions', label: 'traffic between regions' },
   ].filter(({ figure }) => has(figure));
 }
 
@@ -51,22 +53,21 @@ function estimateAt(estimates: Estimates, members: number, figure: string) {
   if (estimate === undefined) return undefined;
   if ('declined' in estimate) return { members, figure, scope: '', declined: estimate.declined };
   const isSingle = estimate.basis !== 'extrapolated' && estimates.capacity.sizes.every(({ runs }) => runs === 1);
-  const fitted = isSingle ? estimates.model?.fit(figure)?.at({ ...estimates.load, members }) : undefined;
+  const fitted = isSingle ? estimates.fitted(members, figure) : undefined;
   const ends = [...estimate.between, ...(fitted ? [fitted.low, fitted.high] : [])];
   return { ...estimate, between: [Math.min(...ends), Math.max(...ends)] as const };
 }
 
 /** Has a row for each metric. */
-function singleAnswer({ request: { regions } }: Study, estimates: Estimates, members: number): CapacityTable {
+function singleAnswer(estimates: Estimates, members: number): CapacityTable {
   const rows = headlinesOf(estimates, members).map(({ label, figure }) => ({
     label,
     figure,
-    cell: cellOf(estimateAt(estimates, members, figure)),
+    cell:
+      figure === CROSS_REGION.wire
+        ? totalCell(estimateAt(estimates, members, figure), members)
+        : cellOf(estimateAt(estimates, members, figure)),
   }));
-  if (regions !== undefined) {
-    const cell = totalCell(estimates.at(members, MEAN.sent), crossRegionMembers(regions, members));
-    rows.push({ label: 'traffic between regions', figure: MEAN.sent, cell });
-  }
   const words = (head: string, read: (figure: string) => string | undefined) =>
     ({
       head,
@@ -127,5 +128,5 @@ function severalAnswers(study: Study, sizes: readonly number[]): CapacityTable {
 
 export function answerTable(study: Study, sizes: readonly number[]): CapacityTable {
   const isSingle = sizes.length * study.byLoad.length === 1;
-  return isSingle ? singleAnswer(study, heaviest(study), sizes[0] ?? 0) : severalAnswers(study, sizes);
+  return isSingle ? singleAnswer(heaviest(study), sizes[0] ?? 0) : severalAnswers(study, sizes);
 }

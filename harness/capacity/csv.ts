@@ -1,8 +1,9 @@
 /** Formats capacity results as CSV: a line per metric at each size that was run, and one per extrapolated value. */
+
 import { csvLine } from '../util/csv.ts';
 import { type Estimates, MEAN, payloadOf } from './estimates.ts';
-import { type CapacityRequest, crossRegionMembers } from './request.ts';
-import { type Basis, type CapacityRow, isCensored, phaseOf, type RowStatistic, rowsOf } from './rows.ts';
+import type { CapacityRequest } from './request.ts';
+import { type Basis, type CapacityRow, CROSS_REGION, isCensored, phaseOf, type RowStatistic, rowsOf } from './rows.ts';
 import type { Study } from './study.ts';
 import { verdictOn } from './validation.ts';
 
@@ -29,25 +30,20 @@ function cellOf(row: CsvRow, statistic: RowStatistic): string | number | null {
   return isCensored(row, statistic) ? `>${rounded(value)}` : value;
 }
 
-/** Returns the traffic of the whole cluster and between regions. */
-function totalsOf({ regions }: CapacityRequest, estimates: Estimates, members: number): CsvRow[] {
-  const senders = { of_all: members, ...(regions && { between_regions: crossRegionMembers(regions, members) }) };
-  return [payloadOf(MEAN.sent), MEAN.sent].flatMap((source) => {
+/** The traffic of the whole cluster and between regions, each with the mean that it sums. */
+const TOTALS = {
+  bytes_per_second_of_all: payloadOf(MEAN.sent),
+  bytes_per_second_between_regions: CROSS_REGION.payload,
+  wire_bytes_per_second_of_all: MEAN.sent,
+  wire_bytes_per_second_between_regions: CROSS_REGION.wire,
+};
+
+function totalsOf(estimates: Estimates, members: number): CsvRow[] {
+  return Object.entries(TOTALS).flatMap(([figure, source]) => {
     const mean = estimates.valueAt(members, source);
     if (mean === undefined) return [];
-    return Object.entries(senders).map(([name, count]) => ({
-      members,
-      scope: '',
-      unit: 'bytes/s',
-      runs: 0,
-      expected: null,
-      basis: mean.basis,
-      source,
-      figure: source.replace('_member_second', `_second_${name}`),
-      median: count * mean.value,
-      min: count * mean.between[0],
-      max: count * mean.between[1],
-    }));
+    const [median = 0, min = 0, max = 0] = [mean.value, ...mean.between].map((each) => members * each);
+    return { ...mean, figure, source, unit: 'bytes/s', runs: 0, expected: null, median, min, max };
   });
 }
 
@@ -79,6 +75,7 @@ function linesOf(request: CapacityRequest, estimates: Estimates, sizes: readonly
     ['rate_per_second', () => estimates.load.ratePerSecond ?? null],
     ['message_bytes', () => estimates.load.messageBytes ?? null],
     ['phase', (row) => phaseOf(row) ?? null],
+    ['preload_keys', () => estimates.load.preloadKeys ?? null],
   ];
   const extrapolated = estimates.all(sizes).flatMap((estimate): CsvRow | CsvRow[] => {
     const { members, scope, figure } = estimate;
@@ -88,7 +85,7 @@ function linesOf(request: CapacityRequest, estimates: Estimates, sizes: readonly
       members,
       scope,
       figure,
-      unit: rowsOf(estimates.model ?? capacity, figure, scope)[0]?.unit ?? '',
+      unit: rowsOf({ rows: estimates.allRows }, figure, scope)[0]?.unit ?? '',
       runs: 0,
       expected: null,
       ...(estimate.between && { min: estimate.between[0], max: estimate.between[1] }),
@@ -96,11 +93,7 @@ function linesOf(request: CapacityRequest, estimates: Estimates, sizes: readonly
     if ('declined' in estimate) return { ...line, basis: 'declined', note: estimate.declined };
     return { ...line, basis: estimate.basis, median: estimate.value };
   });
-  const rows = [
-    ...estimates.rows,
-    ...extrapolated,
-    ...sizes.flatMap((members) => totalsOf(request, estimates, members)),
-  ];
+  const rows = [...estimates.rows, ...extrapolated, ...sizes.flatMap((members) => totalsOf(estimates, members))];
   return [columns.map(([name]) => name), ...rows.map((row) => columns.map(([, read]) => rounded(read(row))))].map(
     csvLine,
   );

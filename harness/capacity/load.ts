@@ -1,4 +1,4 @@
-/** The axes of a capacity question: members, rate and message size. */
+/** The axes of a capacity question: members, rate, message size and the size of the state. */
 import { bytesText } from '../model/units.ts';
 import { formatNumber, plural } from '../util/format.ts';
 
@@ -7,16 +7,22 @@ export interface Load {
   readonly ratePerSecond?: number | undefined;
   /** Undefined for values of a few bytes. */
   readonly messageBytes?: number | undefined;
+  /** The keys that are stored before the run. */
+  readonly preloadKeys?: number | undefined;
 }
 
 export interface Point extends Load {
   readonly members: number;
 }
 
-export const loadOf = ({ ratePerSecond, messageBytes }: Load) => ({ ratePerSecond, messageBytes });
+export const loadOf = ({ ratePerSecond, messageBytes, preloadKeys }: Load) => ({
+  ratePerSecond,
+  messageBytes,
+  preloadKeys,
+});
 
 export const isSameLoad = (a: Load, b: Load): boolean =>
-  a.ratePerSecond === b.ratePerSecond && a.messageBytes === b.messageBytes;
+  a.ratePerSecond === b.ratePerSecond && a.messageBytes === b.messageBytes && a.preloadKeys === b.preloadKeys;
 
 export const isSamePoint = (a: Point, b: Point): boolean => a.members === b.members && isSameLoad(a, b);
 
@@ -36,11 +42,13 @@ export const pointText = ({
   members,
   ratePerSecond,
   messageBytes,
+  preloadKeys,
 }: Load & { readonly members?: number | undefined }): string =>
   [
     members && plural(members, 'member'),
     ratePerSecond && rateText(ratePerSecond),
     messageBytes && bytesText(messageBytes),
+    preloadKeys && `${preloadKeys.toLocaleString('en')} ${preloadKeys === 1 ? 'key' : 'keys'}`,
   ]
     .filter(Boolean)
     .join(', ');

@@ -68,13 +68,14 @@ export async function prepareSystem(name: string, given: CapacityOptions, { prot
   const seed = options.seed ?? earlierSeed ?? generateSeed();
   const request = requestOf(options, seed, subject, version1 !== undefined);
   const target = await resolvePlacement(subject, { cluster, dockerHost }, Math.max(...request.members), log);
-  const { profile, set, workload, time, expect } = options;
+  const { profile, set, workload, time, expect, regions, rtt, uplink } = options;
+  const network = { regions, rtt, uplink, members: request.asked[0] };
   const setup = {
     subject,
     config,
     expect,
     version1,
-    options: { profile, set, workload, time, faults: lossFaults(request.loss) },
+    options: { profile, set, workload, time, ...network, faults: lossFaults(request.loss) },
   };
   const planAt = (members = 0) =>
     systemPlan(setup, { ...loadOf(request), members, kind: 'crash' }, `${seed}-1`, 1).plan;

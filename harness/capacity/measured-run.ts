@@ -8,12 +8,13 @@ import { createAnalyzer } from '../run/analyzer.ts';
 import { readHistory } from '../run/store/history-file.ts';
 import { FILES } from '../run/store/store.ts';
 import { withExpectedFailures } from '../slo/expected-failures.ts';
+import { loadLimitOf } from './load-limit.ts';
 import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
 import type { Trial } from './rate-search.ts';
 import type { CapacityRun } from './rows.ts';
 import { dataWorkloads, type PhasedPlan, type RunSpec, type SystemPhases, type SystemSetup } from './system-plan.ts';
 
-export interface MeasuredRun extends CapacityRun, Pick<Trial, 'backlog' | 'isOverloaded' | 'stall'> {
+export interface MeasuredRun extends CapacityRun, Pick<Trial, 'backlog' | 'isOverloaded' | 'stall' | 'uplink'> {
   readonly spec: RunSpec;
   readonly phases: SystemPhases;
   /** Whether the traffic kept its level during the steady state. */
@@ -63,17 +64,22 @@ export function measureStored(
   // The cluster formed before the run began.
   const { forming_ms: _, ...metrics } = run.metrics;
   const { seed, members, channels, workloads } = plan;
-  return {
+  const evidence = {
     ...run,
+    ...traffic.steadyLoad(),
+    // Each member of a deployment has its own host, so waiting for each other distorts the answer too.
+    isOverloaded: lackedCpu(run) || undefined,
+    backlog: run.backlog && run.backlog.fromMs < untilMs ? run.backlog : undefined,
+  };
+  return {
+    ...evidence,
     ...stored,
     seed,
     phases,
     metrics,
     plan: { members, channels, workloads },
     verdict: combineVerdicts(run.properties),
-    // Each member of a deployment has its own host, so waiting for each other distorts the answer too.
-    isOverloaded: lackedCpu(run) || undefined,
-    backlog: run.backlog && run.backlog.fromMs < untilMs ? run.backlog : undefined,
+    limit: loadLimitOf(evidence),
     isSteady: isLevel(bytesBySecond, dataWorkloads(options.workload).length > 0 ? MIN_ERRORS : 0),
   };
 }

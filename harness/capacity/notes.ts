@@ -1,5 +1,3 @@
-/** What a reader must know to use capacity's tables. */
-import { crossRegionFraction } from '../plan/regions.ts';
 import { formatDuration, formatNumber, percent, plural } from '../util/format.ts';
 import { type Estimates, MEAN } from './estimates.ts';
 import { type CapacityRequest, loadMs } from './request.ts';
@@ -53,7 +51,7 @@ export function capacityNotes(request: CapacityRequest, estimates: Estimates, si
     [
       'Regions',
       regions &&
-        `${percent(crossRegionFraction(regions))} of a large cluster's traffic crosses regions, both directions together. This is computed for one gossip pool whose members choose peers uniformly`,
+        'the traffic between regions is that of the whole cluster, in both directions, as counted by sender and receiver',
     ],
     ['Sawtooth', bandwidthDropNote(estimates)],
   ];

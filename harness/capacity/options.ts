@@ -33,7 +33,10 @@ export const DEFAULTS = {
   systemRuns: 3,
 } as const;
 
-type LoadOptions = Pick<PlanOptions, 'time' | 'protocol' | 'profile' | 'set' | 'workload' | 'seed' | 'regions' | 'rtt'>;
+type LoadOptions = Pick<
+  PlanOptions,
+  'time' | 'protocol' | 'profile' | 'set' | 'workload' | 'seed' | 'regions' | 'rtt' | 'uplink'
+>;
 
 export interface CapacityOptions extends LoadOptions, Pick<BackendOptions, 'cluster' | 'dockerHost'> {
   readonly expect?: CapacityRequest['expect'];
@@ -42,7 +45,8 @@ export interface CapacityOptions extends LoadOptions, Pick<BackendOptions, 'clus
   readonly image?: string | undefined;
   readonly config?: string | undefined;
   readonly context?: string | undefined;
-  /** Both ascending. */
+  /** These three are ascending. */
+  readonly preload?: readonly number[] | undefined;
   readonly rate?: readonly number[] | undefined;
   readonly messageSize?: readonly number[] | undefined;
   readonly find?: 'rate' | undefined;
@@ -67,10 +71,11 @@ export interface CapacityOptions extends LoadOptions, Pick<BackendOptions, 'clus
 
 const MODES = ['validate', 'maxDetection', 'maxBandwidth'] as const;
 const CONFLICTS = [
-  ['system', [...MODES, 'protocol', 'rtt']],
+  ['system', [...MODES, 'protocol']],
   ['slo', MODES],
   ['find', MODES],
   ['fit', ['validate']],
+  ['validate', ['uplink', 'preload']],
 ] as const;
 
 /** Throws a UserError for flags that exclude each other, or would have no effect. */
@@ -85,7 +90,7 @@ export function checkConflicts(options: CapacityOptions): void {
     if (other !== undefined)
       throw new UserError(`${flagOf(key)} cannot be combined with this flag`, flagOf(other), 'leave one of them out');
   }
-  if (MODES.some(isGiven) && (options.rate?.[1] ?? options.messageSize?.[1]) !== undefined)
+  if (MODES.some(isGiven) && (options.rate?.[1] ?? options.messageSize?.[1] ?? options.preload?.[1]) !== undefined)
     throw new UserError(
       'a list of loads cannot be combined with this flag',
       flagOf(MODES.find(isGiven) ?? ''),
@@ -106,13 +111,15 @@ export function checkConflicts(options: CapacityOptions): void {
 }
 
 /**
- * A rate or a message size implies a workload. A workload's default rate can depend on the size of the cluster, so that
+ * A rate, a size or a state implies a workload. A workload's default rate can depend on the size of the cluster, so that
  * of the size in question is used for all. Throws a UserError.
  */
 export function withSystemLoad(options: CapacityOptions, { only, choices }: SystemSubject): CapacityOptions {
-  const { rate, messageSize, find, members = DEFAULTS.systemMembers } = options;
-  const implied = SIZED_WORKLOADS.find((name) => only.workloads.includes(name)) ?? dataWorkloads(only.workloads)[0];
-  const needsLoad = (rate ?? messageSize ?? find) !== undefined || !only.workloads.includes('membership');
+  const { rate, messageSize, preload, find, members = DEFAULTS.systemMembers } = options;
+  const implied =
+    (preload ? ['register'] : SIZED_WORKLOADS).find((name) => only.workloads.includes(name)) ??
+    dataWorkloads(only.workloads)[0];
+  const needsLoad = (rate ?? messageSize ?? preload ?? find) !== undefined || !only.workloads.includes('membership');
   const workload = options.workload ?? (needsLoad && implied !== undefined ? [implied] : undefined);
   const loaded = choices.workloads.filter(({ name }) => dataWorkloads(workload).includes(name));
   if (find !== undefined && dataWorkloads(workload).length === 0)
@@ -157,8 +164,10 @@ export function requestOf(
   checkBetween(options.regions, options.rtt);
   const isLoaded = !isVersion1 && dataWorkloads(options.workload).length > 0;
   const sizes = sizesOf(options, system, isLoaded);
-  const loads = (options.rate ?? [undefined]).flatMap((ratePerSecond) =>
-    (options.messageSize ?? [undefined]).map((messageBytes) => ({ ratePerSecond, messageBytes })),
+  const loads = (options.preload ?? [undefined]).flatMap((preloadKeys) =>
+    (options.rate ?? [undefined]).flatMap((ratePerSecond) =>
+      (options.messageSize ?? [undefined]).map((messageBytes) => ({ ratePerSecond, messageBytes, preloadKeys })),
+    ),
   );
   // A fit takes its scatter from all points together.
   const hasManyPoints = isLoaded && (sizes.members.length * loads.length >= MIN_SIZES || options.find !== undefined);
@@ -189,6 +198,7 @@ export function requestOf(
     loss: options.loss ?? 0,
     regions: options.regions,
     between: options.rtt,
+    uplinks: options.uplink,
     seeds,
     timeMs: options.time,
     protocols: system === undefined ? (options.protocol ?? parseProtocols('suite')) : [system.only.name],
@@ -197,6 +207,7 @@ export function requestOf(
     workloads: options.workload,
     ratePerSecond: options.rate?.at(-1),
     messageBytes: options.messageSize?.at(-1),
+    preloadKeys: options.preload?.at(-1),
     loads: loads.length > 1 ? loads : undefined,
     overrides: options.set ?? [],
     expect: options.expect,

@@ -1,9 +1,13 @@
 /** Parsers for the options that `capacity` does not share with a run. Invalid input throws a UserError. */
+
 import { parseCluster } from '../app/cluster-registry.ts';
 import { listOf, oneOf, parseLoadRate } from '../app/options/parse-options.ts';
 import { UserError } from '../model/errors.ts';
 import { parseMessageSize } from '../model/plans/message-size.ts';
+import { parsePreload } from '../model/plans/preload.ts';
+import { splitQuantity } from '../model/quantities.ts';
 import { parseFraction, parseInteger } from '../model/units.ts';
+import { warnOnce } from '../util/warn-once.ts';
 import { roundTo, valuesOf } from './load.ts';
 import { MAX_SIZE } from './request.ts';
 import { parseUpperThreshold } from './settings-search.ts';
@@ -24,31 +28,65 @@ function parseSizes(text: string, flag: string): readonly number[] {
 const MAX_VALUES = 8;
 const RANGE_VALUES = 5;
 
-/** Parses `10/s,50/s`, or a range such as `10..200/s`. A bare number has the unit of the last value. */
-function parseAxis(text: string, flag: string, parse: (text: string) => number): readonly number[] {
-  const isRange = text.includes('..');
-  const parts = listOf(flag, (part) => part)(text.replace('..', ','));
-  if (parts.slice(1).some((part) => /^0\d/.test(part)))
-    throw new UserError(`${flag} has a comma inside a number`, text, 'write 1000, not 1,000');
-  if (parts.length > (isRange ? 2 : MAX_VALUES))
-    throw new UserError(`${flag} has too many values`, text, `write one range, or up to ${MAX_VALUES} values`);
-  const unit = /^[\d.]+(.*)/.exec(parts.at(-1) ?? '')?.[1] ?? '';
-  const values = valuesOf(parts, (part) => parse(/^[\d.]+$/.test(part) ? part + unit : part));
-  const [low = 0, high = low] = values;
-  const steps = Array.from({ length: isRange ? RANGE_VALUES - 2 : 0 }, (_, index) =>
-    roundTo(2, low * (high / low) ** ((index + 1) / (RANGE_VALUES - 1))),
-  );
-  return valuesOf([...values, ...steps.filter((step) => step > low && step < high)], (value) => value);
+/** Parses `10/s,50/s`, or a range such as `10..200/s`. A bare number has the last value's unit, unless it is a count. */
+const axisOf =
+  (parse: (text: string) => number, isCount = false) =>
+  (text: string, flag: string): readonly number[] => {
+    const isRange = text.includes('..');
+    const parts = listOf(flag, (part) => part)(text.replace('..', ','));
+    if (parts.slice(1).some((part) => /^0\d/.test(part)))
+      throw new UserError(`${flag} has a comma inside a number`, text, 'write 1000, not 1,000');
+    if (parts.length > (isRange ? 2 : MAX_VALUES))
+      throw new UserError(`${flag} has too many values`, text, `write one range, or up to ${MAX_VALUES} values`);
+    // The `k` of `500,1k/s` belongs to its number.
+    const unit = !isCount ? splitQuantity(parts.at(-1) ?? '')[1].replace(/^k\//i, '/') : '';
+    const values = valuesOf(parts, (part) => parse(/^[\d.]+$/.test(part) ? part + unit : part));
+    const [low = 0, high = low] = values;
+    const steps = Array.from({ length: isRange ? RANGE_VALUES - 2 : 0 }, (_, index) =>
+      roundTo(2, low * (high / low) ** ((index + 1) / (RANGE_VALUES - 1))),
+    );
+    return valuesOf(
+      [...values, ...steps.filter((step) => step > low && step < high && (!isCount || Number.isInteger(step)))],
+      (value) => value,
+    );
+  };
+
+/** Warns if a list has a second valid reading: `1,200/s` as one number, or `200,1kB` with 200 bytes. */
+function withWarning(flag: string, parse: (text: string, flag: string) => readonly number[], unit = '') {
+  const readingOf = (text: string): string | undefined => {
+    try {
+      return parse(text, flag)
+        .map((value) => value + unit)
+        .join(', ');
+    } catch {
+      return undefined;
+    }
+  };
+  return (text: string): readonly number[] => {
+    const [values, reading] = [parse(text, flag), readingOf(text)];
+    const joined = text.replace(/(?<![\d.])(\d{1,3}),(\d{3})(?!\d)/g, '$1$2');
+    const inBytes = unit === 'B' ? text.replace(/(?<=\d)(?=,|\.\.)/g, unit) : text;
+    const other = [joined, inBytes].find((each) => (readingOf(each) ?? reading) !== reading);
+    if (other !== undefined) warnOnce(`${flag} ${text} is read as "${reading}"; if you mean ${other}, write that`);
+    return values;
+  };
+}
+
+function parseLoss(text: string): number {
+  const loss = parseFraction(text, '--loss');
+  if (loss === 1) throw new UserError('--loss drops every packet', text, 'write 1% for one packet in a hundred');
+  return loss;
 }
 
 export const CAPACITY_PARSERS = {
-  members: (text: string) => parseSizes(text, '--members'),
-  fit: (text: string) => parseSizes(text, '--fit'),
-  rate: (text: string) => parseAxis(text, '--rate', parseLoadRate),
-  messageSize: (text: string) => parseAxis(text, '--message-size', parseMessageSize),
+  members: withWarning('--members', parseSizes),
+  fit: withWarning('--fit', parseSizes),
+  rate: withWarning('--rate', axisOf(parseLoadRate), '/s'),
+  messageSize: withWarning('--message-size', axisOf(parseMessageSize), 'B'),
+  preload: withWarning('--preload', axisOf(parsePreload, true)),
   find: oneOf('--find', ['rate'] as const),
   cluster: parseCluster,
-  loss: (text: string) => parseFraction(text, '--loss'),
+  loss: parseLoss,
   runs: (text: string) => parseInteger(text, '--runs', 1, MAX_RUNS),
   maxDetection: (text: string) => parseUpperThreshold(text, '--max-detection', 'ms'),
   maxBandwidth: (text: string) => parseUpperThreshold(text, '--max-bandwidth', 'bytes/s'),
@@ -69,6 +107,7 @@ export const SHARED_WITH_RUN = [
   'dockerHost',
   'regions',
   'rtt',
+  'uplink',
   'parallel',
   'seed',
 ] as const;

@@ -11,12 +11,14 @@ import { resourcesBetween } from '../facts/metrics/resources.ts';
 import type { HistorySink } from '../model/history.ts';
 import { type Bounds, type Measurements, splitStatistic } from '../model/results/measurements.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
-import { PEAK_EVENTS, PHASE_SCOPES, type Phase, RESOURCES, scopedName } from './rows.ts';
+import { CROSS_REGION, PEAK_EVENTS, PHASE_SCOPES, type Phase, RESOURCES, scopedName } from './rows.ts';
+import { type SteadyLoad, SteadyState } from './steady-state.ts';
 
 /** The values of these for the whole run would mix its phases. */
 const MIXED_KEYS = [
   ...LATENCY_METRICS,
   ...Object.keys(RESOURCES),
+  ...Object.values(CROSS_REGION),
   meanKey('messages'),
   ...BYTE_COUNTS.flatMap((count) => [meanKey, busiestKey, peakKey].map((key) => key(count))),
 ];
@@ -37,6 +39,7 @@ export class PhaseTraffic {
   readonly #latencyWindows: PhaseWindows;
   readonly #logs = new Map<string, BandwidthLog>();
   #context: CheckContext | undefined;
+  #steady: SteadyState | undefined;
 
   /**
    * A traffic line belongs to the phase in which it ends, so the line that spans an event counts for that event. An
@@ -50,6 +53,7 @@ export class PhaseTraffic {
   /** Pass this as the `watch` option of a run. */
   readonly watch = (context: CheckContext): HistorySink => {
     this.#context = context;
+    this.#steady = this.#windows.steady && new SteadyState(context, this.#windows.steady);
     const channels = context.channels.map(({ name }) => name);
     const phases = Object.entries(this.#windows).map(([phase, [fromMs, untilMs]]) => {
       const log = new BandwidthLog(context.timeline, channels, () => 0);
@@ -62,10 +66,15 @@ export class PhaseTraffic {
       return phase && PHASE_SCOPES[phase[0] as Phase];
     };
     return (line) => {
+      this.#steady?.add(line);
       if (line.type === 'traffic')
         phases.find(({ from, until }) => line.time > from && line.time <= until)?.log.add(line);
     };
   };
+
+  steadyLoad(): SteadyLoad | undefined {
+    return this.#steady?.load();
+  }
 
   /** Returns the phases that have traffic lines. */
   phases(): ByPhase<PhaseRates> {
@@ -78,14 +87,24 @@ export class PhaseTraffic {
         log?.flush();
         if (!log?.scopes.has('')) return [];
         const resources = resourcesBetween(context, fromMs * NS_PER_MS, untilMs * NS_PER_MS);
-        return [[phase, { resources, ...(isCounted ? ratesOf(log) : { means: {}, peaks: {} }) }]];
+        return [
+          [
+            phase,
+            {
+              resources,
+              ...(isCounted
+                ? ratesOf(log, phase === 'steady' ? this.#steady?.metrics(log) : {})
+                : { means: {}, peaks: {} }),
+            },
+          ],
+        ];
       }),
     );
   }
 }
 
-function ratesOf({ scopes, kinds }: BandwidthLog): Omit<PhaseRates, 'resources'> {
-  const means: Record<string, number> = {};
+function ratesOf({ scopes, kinds }: BandwidthLog, others: PhaseRates['means'] = {}): Omit<PhaseRates, 'resources'> {
+  const means = { ...others };
   const peaks: Record<string, readonly [number, number]> = {};
   for (const [scope, traffic] of scopes) {
     if (scope === 'idle' || scope.startsWith('during:')) continue;

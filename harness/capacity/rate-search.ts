@@ -1,13 +1,14 @@
 /** `capacity --find rate`: the highest rate that meets the SLOs without a growing backlog. */
+
 import { formatReading } from '../facts/metrics/format-metric.ts';
 import type { Plan } from '../model/plan.ts';
-import { describeLag } from '../model/results/lag.ts';
 import { type Reading, readMetric } from '../model/results/measurements.ts';
-import type { PropertyResult, SloEvaluation, SloInput } from '../model/verdict.ts';
+import type { PropertyResult, SloEvaluation } from '../model/verdict.ts';
 import { doubtAbout, prepareSlos } from '../slo/evaluate.ts';
 import type { Slo } from '../slo/slo-file.ts';
 import { percent } from '../util/format.ts';
-import { type Point, rateText, roundTo } from './load.ts';
+import { type Point, roundTo } from './load.ts';
+import { HOST_LIMIT, type LoadEvidence, type LoadLimit, loadLimitOf, MIN_CARRIED, outsideLimit } from './load-limit.ts';
 import type { RunSpec } from './system-plan.ts';
 
 const FIRST_RATE = 20;
@@ -17,21 +18,18 @@ const GROWTH = 3;
 const PRECISION = { limit: 1.05, bound: 1.4 } as const;
 /** Just above the limit, a backlog grows too slowly to show in a short run. So the answer stays below it. */
 const MARGIN = 0.95;
-/** A service that sheds its excess load has no backlog. */
-const MIN_CARRIED = 0.95;
+/** The utilization of an uplink that the answer aims for, the range that will do, and one that shows the limit. */
+const UPLINK = { aim: 0.935, min: 0.91, max: 0.955, over: 1.05 } as const;
 
 /** A run without a crash. */
-export interface Trial extends SloInput {
+export interface Trial extends LoadEvidence {
   readonly plan: Plan;
   readonly properties?: readonly PropertyResult[] | undefined;
-  readonly isOverloaded?: true | undefined;
 }
 
-export interface RateLimit {
+export interface RateLimit extends Omit<LoadLimit, 'by'> {
   /** `unknown`: the run gave no evidence either way. */
-  readonly by: 'slo' | 'service' | 'host' | 'hearsay' | 'unknown';
-  readonly reason: string;
-  readonly carriedPerSecond?: number | undefined;
+  readonly by: LoadLimit['by'] | 'slo' | 'unknown';
 }
 
 export type TrialSpec = Pick<RunSpec, 'kind' | 'isRepeat'> & { readonly ratePerSecond: number };
@@ -40,6 +38,8 @@ interface Tried {
   readonly ratePerSecond: number;
   /** Undefined if the rate passed. */
   readonly limit: RateLimit | undefined;
+  /** That of the fullest uplink. */
+  readonly utilization?: number | undefined;
 }
 
 export interface RateAnswer extends Omit<Point, 'ratePerSecond'> {
@@ -60,22 +60,13 @@ export interface RateAnswer extends Omit<Point, 'ratePerSecond'> {
 export const isCoarse = (reading: Reading | undefined): boolean =>
   reading !== undefined && Number.isFinite(reading.high) && reading.low < reading.high / 2;
 
-const isOwn = ({ by }: RateLimit): boolean => by === 'slo' || by === 'service';
+const isOwn = ({ by }: RateLimit): boolean => by === 'slo' || by === 'service' || by === 'uplink';
 
 function limitOf(trial: Trial, { slos }: SloEvaluation, given: readonly Slo[]): RateLimit | undefined {
-  const { backlog, properties = [], isOverloaded, plan, fromPlan } = trial;
-  const blocked = fromPlan?.lag.by === 'adapter' ? describeLag(fromPlan.lag).cause : undefined;
-  const host = { by: 'host', reason: 'this machine could not keep up' } as const;
-  if (backlog?.limit === 'hearsay') return { by: 'hearsay', reason: blocked ?? 'hearsay could not keep up' };
-  const blame = (limit: RateLimit): RateLimit => (isOverloaded ? host : limit);
-  if (backlog !== undefined) {
-    const { carriedPerSecond } = backlog;
-    return blame({
-      by: 'service',
-      reason: `a backlog grew in the service, which carried ${rateText(carriedPerSecond)}`,
-      carriedPerSecond,
-    });
-  }
+  const { properties = [], plan } = trial;
+  const overload = loadLimitOf(trial);
+  if (overload !== undefined) return overload;
+  const blame = (limit: RateLimit): RateLimit => outsideLimit(trial) ?? limit;
   const violated = properties.find(({ verdict }) => verdict === 'invalid');
   if (violated !== undefined) return { by: 'service', reason: `${violated.name} was violated: ${violated.reason}` };
   for (const { name, ratePerSecond } of plan.workloads) {
@@ -91,7 +82,7 @@ function limitOf(trial: Trial, { slos }: SloEvaluation, given: readonly Slo[]): 
     if (reading === undefined) return { by: 'unknown', reason: `${metric} is unknown: ${reason}` };
     const slo = given.find(({ name, text }) => name === metric && text === threshold);
     const cause = slo && doubtAbout(slo, trial)?.cause;
-    if (cause === 'stall') return host;
+    if (cause === 'stall') return HOST_LIMIT;
     const found = `${metric} was ${formatReading(metric, reading)}`;
     if (status === 'missed') return blame({ by: 'slo', reason: `${found}, and its SLO is ${threshold}` });
     if (cause === 'lag') return blame({ by: 'hearsay', reason: `${found}, but ${reason}` });
@@ -103,7 +94,7 @@ function limitOf(trial: Trial, { slos }: SloEvaluation, given: readonly Slo[]): 
 
 /** `run` resolves to why it gave no result, if so. */
 export async function findRate(
-  { members, messageBytes, ratePerSecond: first = FIRST_RATE }: Point,
+  { members, messageBytes, preloadKeys, ratePerSecond: first = FIRST_RATE }: Point,
   slos: readonly Slo[],
   run: (spec: TrialSpec) => Promise<Trial | string>,
   maxRate = MAX_RATE,
@@ -131,17 +122,22 @@ export async function findRate(
     }
     // Other work can stall the host at any rate, so the host is the limit only once it has failed twice in a row.
     if (limit?.by === 'host' && failed?.by !== 'host' && !isRepeat) return passes({ ...spec, isRepeat: true });
-    trials.push({ ratePerSecond, limit });
+    trials.push({
+      ratePerSecond,
+      limit,
+      utilization: typeof trial === 'string' ? undefined : trial.uplink?.utilization,
+    });
     failed = limit === undefined ? failed : { ...limit, ratePerSecond };
     return limit === undefined;
   };
   let low = 0;
-  for (let rate: number | undefined = first; rate !== undefined && hasResults; rate = nextRate(low, failed, maxRate))
+  for (let rate: number | undefined = first; rate !== undefined && hasResults; rate = nextRate(trials, failed, maxRate))
     if (await passes({ ratePerSecond: rate, kind: 'steady' })) low = rate;
   let highest = low;
   if (low > 0 && failed !== undefined) {
     // Throughput may collapse under overload, so what was carried then lowers the answer only so far.
-    highest = roundTo(3, MARGIN * Math.min(low, Math.max(failed.carriedPerSecond ?? low, 0.9 * low)));
+    if (!isAtUplinkLimit(trials, failed))
+      highest = roundTo(3, MARGIN * Math.min(low, Math.max(failed.carriedPerSecond ?? low, 0.9 * low)));
     const isConfirmed = () => passes({ ratePerSecond: highest, kind: 'confirmation' });
     for (let step = MARGIN; highest >= MIN_RATE && hasResults && !(await isConfirmed()); step *= step)
       highest = roundTo(3, step * highest);
@@ -152,6 +148,7 @@ export async function findRate(
   return {
     members,
     messageBytes,
+    preloadKeys,
     highestRatePerSecond,
     isUntested,
     isLowerBound: !isOwn(limit),
@@ -161,11 +158,33 @@ export async function findRate(
   };
 }
 
-/** `low` is the highest rate that passed, or 0. */
-function nextRate(low: number, failed: RateAnswer['limit'] | undefined, maxRate: number): number | undefined {
-  if (failed === undefined) return low < maxRate ? Math.min(maxRate, roundTo(3, GROWTH * low)) : undefined;
+/** Returns the rate at which the fullest uplink would have this utilization, from the last two rates that passed. */
+function rateAtUtilization(trials: readonly Tried[], wanted: number): number {
+  const [last, before] = trials.filter(({ limit }) => limit === undefined).reverse();
+  const { ratePerSecond = 0, utilization = 0 } = last ?? {};
+  const slope = (utilization - (before?.utilization ?? 0)) / (ratePerSecond - (before?.ratePerSecond ?? 0));
+  return slope > 0 ? ratePerSecond + (wanted - utilization) / slope : Infinity;
+}
+
+/** The highest rate that passed already leaves the uplink a margin, and no more than that. */
+function isAtUplinkLimit(trials: readonly Tried[], failed: RateLimit | undefined): boolean {
+  const { utilization = 0 } = trials.findLast(({ limit }) => limit === undefined) ?? {};
+  return failed?.by === 'uplink' && utilization >= UPLINK.min && utilization <= UPLINK.max;
+}
+
+function nextRate(
+  trials: readonly Tried[],
+  failed: RateAnswer['limit'] | undefined,
+  maxRate: number,
+): number | undefined {
+  const { ratePerSecond: low = 0, utilization = 0 } = trials.findLast(({ limit }) => limit === undefined) ?? {};
+  const aimed = rateAtUtilization(trials, utilization < UPLINK.min ? UPLINK.aim : UPLINK.over);
+  if (failed === undefined)
+    return low < maxRate ? Math.min(maxRate, roundTo(3, Math.min(aimed, GROWTH * low))) : undefined;
+  if (isAtUplinkLimit(trials, failed)) return undefined;
   const high = failed.ratePerSecond;
   if (high <= low * PRECISION[isOwn(failed) ? 'limit' : 'bound']) return undefined;
+  if (failed.by === 'uplink' && aimed < high / 1.02) return roundTo(3, aimed);
   // What a saturated service carried is near its limit, so the rates on either side of that come first.
   const guesses = [0.98, 1.025, 1.075].map((factor) => factor * (failed.carriedPerSecond ?? 0));
   const guess = guesses.find((rate) => rate > Math.max(MIN_RATE, 1.02 * low) && rate < high / 1.1);

@@ -5,8 +5,8 @@ import type { ClusterName } from '../app/cluster-registry.ts';
 import { formatCommand } from '../app/execution/artifacts.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
 import type { ScopedExpectation } from '../model/results/expectation.ts';
-import type { Profile, SettingOverride } from '../plan/plan-request.ts';
-import { betweenText, crossRegionFraction, type Region, type RegionLatencies, regionsText } from '../plan/regions.ts';
+import type { PlanRequest, Profile, SettingOverride } from '../plan/plan-request.ts';
+import { betweenText, type Region, type RegionLatencies, regionsText } from '../plan/regions.ts';
 import { percent } from '../util/format.ts';
 import { maskSetting } from '../util/mask.ts';
 import { shellQuote } from '../util/shell-quote.ts';
@@ -18,7 +18,7 @@ import type { SystemPhases } from './system-plan.ts';
 export const MAX_SIMULATED_SIZE = 100;
 export const MAX_SIZE = 10_000;
 
-export interface CapacityRequest {
+export interface CapacityRequest extends Pick<PlanRequest, 'uplinks' | 'congestionControl'> {
   /** Set if a real system runs in place of the simulator. `protocols` then holds its name. */
   readonly system?: {
     readonly build: string;
@@ -49,10 +49,11 @@ export interface CapacityRequest {
   readonly regions?: readonly Region[] | undefined;
   readonly between?: RegionLatencies | undefined;
   readonly workloads: readonly string[] | undefined;
-  /** These two are of the heaviest load. */
+  /** These three are of the heaviest load. */
+  readonly preloadKeys?: number | undefined;
   readonly ratePerSecond: number | undefined;
   readonly messageBytes?: number | undefined;
-  /** Every rate with every message size, ascending. Undefined for a single load. */
+  /** Every rate with every message size and state, ascending. Undefined for a single load. */
   readonly loads?: readonly Load[] | undefined;
   readonly overrides: readonly SettingOverride[];
   /** The expected failures of hearsay.yaml. */
@@ -87,18 +88,28 @@ export const hasProfiles = ({ settings }: { readonly settings: object }): boolea
 
 const profileName = (profile: Profile): string => (profile === 'default' ? 'production' : profile);
 
-/** Returns the command that reproduces the measurements. `request.asked` holds the requested cluster sizes. */
-export function capacityCommand(request: CapacityRequest, loaded: ProtocolSet): string {
-  const { loss, regions, between, seeds, timeMs, protocols, profile, workloads, overrides } = request;
-  const listOf = (axis: keyof Load, unit: string): string | undefined =>
-    valuesOf(loadsOf(request), (load) => load[axis])
-      .map((value) => value + unit)
-      .join(',') || undefined;
-  const flags: readonly (readonly [string, string | undefined])[] = [
-    ['members', request.asked.join(',') || undefined],
-    ['loss', loss === 0 ? undefined : String(loss)],
+const networkFlags = ({ regions, between, uplinks = [], congestionControl }: CapacityRequest) =>
+  [
     ['regions', regions && regionsText(regions)],
     ['rtt', between === undefined ? undefined : betweenText(between)],
+    ...uplinks.map(({ text }) => ['uplink', text] as const),
+    ['congestion-control', congestionControl],
+  ] as const;
+
+const listText = (values: readonly number[], unit = '') => values.map((value) => value + unit).join() || undefined;
+
+/** Returns the command that reproduces the measurements. `request.asked` holds the requested cluster sizes. */
+export function capacityCommand(request: CapacityRequest, loaded: ProtocolSet): string {
+  const { loss, seeds, timeMs, protocols, profile, workloads, overrides } = request;
+  const listOf = (axis: keyof Load, unit: string): string | undefined =>
+    listText(
+      valuesOf(loadsOf(request), (load) => load[axis]),
+      unit,
+    );
+  const flags: readonly (readonly [string, string | undefined])[] = [
+    ['members', listText(request.asked)],
+    ['loss', loss === 0 ? undefined : String(loss)],
+    ...networkFlags(request),
     ['runs', String(seeds.length)],
     ['time', timeMs === undefined ? undefined : timeMs % 1000 === 0 ? `${timeMs / 1000}s` : `${timeMs}ms`],
     ['protocol', request.system ? undefined : protocols.join(',')],
@@ -106,6 +117,7 @@ export function capacityCommand(request: CapacityRequest, loaded: ProtocolSet): 
     ['workload', workloads?.join(',')],
     ['rate', listOf('ratePerSecond', '/s')],
     ['message-size', listOf('messageBytes', 'B')],
+    ['preload', listOf('preloadKeys', '')],
     ...overrides.map(({ protocol, key, text }) => ['set', `${protocol}.${key}=${maskSetting(key, text)}`] as const),
     ['seed', baseSeed(seeds)],
   ];
@@ -114,7 +126,7 @@ export function capacityCommand(request: CapacityRequest, loaded: ProtocolSet): 
 }
 
 export function describeCapacity(request: CapacityRequest): string {
-  const { seeds, members, protocols, profile, loss, regions, system, workloads, overrides } = request;
+  const { seeds, members, protocols, profile, loss, system, workloads, overrides } = request;
   const times = [...new Set(members.map((nodes) => loadMs(request, nodes) / 1000))];
   const load = times.length < 2 ? times.join() : `${Math.min(...times)} to ${Math.max(...times)}`;
   const names = seeds.length === 1 ? `seed ${seeds[0]}` : `${seeds.length} seeds from ${baseSeed(seeds)}`;
@@ -123,19 +135,11 @@ export function describeCapacity(request: CapacityRequest): string {
     ...(system?.config === undefined ? [] : [system.config]),
     ...(request.hasProfiles === false ? [] : [`${profileName(profile)} timeouts`]),
     ...overrides.map(({ protocol, key, text }) => `${protocol}.${key}=${maskSetting(key, text)}`),
-    ...(regions === undefined ? [] : [`regions ${regionsText(regions)}`]),
+    ...networkFlags(request).flatMap(([name, value]) => (value === undefined ? [] : `${name} ${value}`)),
     system === undefined ? `${load} s of load` : workloads === undefined ? 'idle' : `load: ${workloads.join(', ')}`,
     loss === 0 ? 'no packet loss' : `${percent(loss)} packet loss`,
     names,
   ].join(' · ');
-}
-
-/**
- * Returns how many members' worth of traffic crosses regions. A member sends nothing to itself, which matters in a
- * small cluster.
- */
-export function crossRegionMembers(regions: readonly Region[], members: number): number {
-  return members * Math.min(1, (crossRegionFraction(regions) * members) / (members - 1));
 }
 
 export const isSimulated = ({ system }: Pick<CapacityRequest, 'system'>): boolean =>

@@ -12,12 +12,15 @@ import {
 } from '../model/results/measurements.ts';
 import type { PropertyResult } from '../model/verdict.ts';
 import { meanOf, median, quantile } from '../util/statistics.ts';
+import type { LoadLimit } from './load-limit.ts';
 import type { ScalingPoint } from './scaling-model.ts';
 
 export interface CapacityRun extends Measurements {
   /** Where a system ran. */
   readonly cluster?: string;
   readonly seed: string;
+  /** Set if the steady state did not carry its load. */
+  readonly limit?: LoadLimit | undefined;
   readonly plan: Pick<Plan, 'members' | 'channels' | 'workloads'>;
   readonly verdict: 'valid' | 'invalid' | 'unknown';
   readonly properties?: readonly PropertyResult[] | undefined;
@@ -149,6 +152,15 @@ const BANDWIDTH_VARIANTS = [
   ]),
 ];
 
+/** The payload that the mean member sends, divided by that of all broadcasts and writes. It needs a message size. */
+export const COPIES = 'copies_per_message';
+/** The mean number of members to which a member sends more than control traffic. */
+export const PEERS = 'peers_per_member';
+export const CROSS_REGION = {
+  payload: 'cross_region_bytes_per_member_second',
+  wire: 'cross_region_wire_bytes_per_member_second',
+} as const;
+
 export const RESOURCES = { cpu_cores: 'cores', busiest_cpu_cores: 'cores', memory_bytes: 'bytes' } as const;
 
 /** Whether the metric also has a value for each phase. */
@@ -172,7 +184,9 @@ const CAPACITY_METRICS: readonly CapacityMetricSpec[] = [
   { metric: 'operation_ms', scope: 'workload', ...LATENCY },
   { metric: 'bytes_per_member_second', ...BANDWIDTH },
   { metric: 'peak_bytes_per_second', ...BANDWIDTH },
-  ...BANDWIDTH_VARIANTS.map((metric) => ({ metric, ...BANDWIDTH })),
+  ...[...BANDWIDTH_VARIANTS, ...Object.values(CROSS_REGION)].map((metric) => ({ metric, ...BANDWIDTH })),
+  { metric: COPIES, scope: 'channel', unit: 'ratio', quantiles: [] },
+  { metric: PEERS, scope: 'channel', unit: 'count', quantiles: [] },
   { metric: 'messages_per_member_second', scope: 'channel', unit: 'messages/s', quantiles: [] },
   ...Object.entries(RESOURCES).map(([metric, unit]) => ({ metric, unit, scope: 'channel', quantiles: [] }) as const),
   { metric: 'forming_ms', scope: 'channel', unit: 'ms', quantiles: [] },

@@ -14,11 +14,12 @@ import { meanKey, peakKey } from '../facts/metrics/declarations/bandwidth.ts';
 import { runExperiment } from '../gates/runner/experiment.ts';
 import { InterruptedError } from '../model/errors.ts';
 import type { Plan } from '../model/plan.ts';
+import { maxPreloadKeys } from '../model/plans/preload.ts';
 import { type Measurements, readMetric } from '../model/results/measurements.ts';
 import { combineVerdicts } from '../model/verdict.ts';
 import { makePlan } from '../plan/make-plan.ts';
+import { checkMessageSize, whyNoValues } from '../plan/message-size.ts';
 import type { PlanRequest, RequestedFault } from '../plan/plan-request.ts';
-import { scaledTo } from '../plan/regions.ts';
 import { runPlanSync } from '../run/run-plan.ts';
 import { withExpectedFailures } from '../slo/expected-failures.ts';
 import { rerunIfStalled } from '../subjects/watchdog/watchdog.ts';
@@ -27,6 +28,8 @@ import { median } from '../util/statistics.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import { withCrash } from './crash.ts';
 import { pointText } from './load.ts';
+import { loadLimitOf } from './load-limit.ts';
+import { networkAt, withEvenLoad } from './network.ts';
 import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
 import type { Trial } from './rate-search.ts';
 import { type CapacityRequest, loadMs, MAX_SIMULATED_SIZE } from './request.ts';
@@ -56,9 +59,11 @@ export function lossFaults(loss: number): RequestedFault[] {
  * Builds one plan. Plans are built on demand because all of them together may not fit in memory. Throws a UserError.
  */
 export function simulatedPlan(request: SimulatedRequest, nodes: number, seed: string, protocols: ProtocolSet): Plan {
-  const regions = request.regions && scaledTo(request.regions, nodes);
+  const { regions, uplink: uplinks } = networkAt({ ...request, uplink: request.uplinks }, nodes, request.asked[0]);
   const [faults, timeMs] = [lossFaults(request.loss), loadMs(request, nodes)];
-  return makePlan({ ...request, regions, faults, nodes, seed, timeMs }, protocols.catalog);
+  const plan = makePlan({ ...request, regions, uplinks, faults, nodes, seed, timeMs }, protocols.catalog);
+  checkMessageSize(plan, protocols.catalog.protocols);
+  return withEvenLoad(plan, [timeMs / 2, timeMs]);
 }
 
 type Windows = ConstructorParameters<typeof PhaseTraffic>[0];
@@ -68,7 +73,7 @@ function simulate(plan: Plan, protocols: ProtocolSet, windows: Windows) {
     const traffic = new PhaseTraffic(windows);
     const [open, deps] = [createOpenSim(protocols.byName), protocols.analyzerDeps];
     const run = runPlanSync({ plan, cluster: 'sim', open, deps, pollLoad: false, watch: traffic.watch });
-    return { ...run, phases: traffic.phases() };
+    return { ...run, ...traffic.steadyLoad(), phases: traffic.phases() };
   });
 }
 
@@ -124,9 +129,13 @@ function simulateDetection(plan: Plan, atMs: number, protocols: ProtocolSet): Me
   return { metrics, metricBounds };
 }
 
-function withOnly(protocols: readonly string[], request: CapacityRequest): CapacityRequest {
+/** Keeps the message size and the state only if one of these protocols has a use for them. */
+function withOnly(protocols: readonly string[], request: CapacityRequest, { byName }: ProtocolSet): CapacityRequest {
   const overrides = request.overrides.filter(({ protocol }) => protocols.includes(protocol));
-  return { ...request, protocols, workloads: undefined, overrides };
+  const kept = protocols.flatMap((name) => byName.get(name) ?? []);
+  const messageBytes = whyNoValues(kept) === undefined ? request.messageBytes : undefined;
+  const preloadKeys = kept.some((each) => maxPreloadKeys(each) > 0) ? request.preloadKeys : undefined;
+  return { ...request, protocols, workloads: undefined, overrides, messageBytes, preloadKeys };
 }
 
 /** Only membership protocols take part. Returns undefined if there is none. */
@@ -138,7 +147,7 @@ function detectionRuns(
   const detectors = request.protocols.filter((name) => protocols.byName.get(name)?.role === 'membership');
   if (detectors.length === 0) return undefined;
   const atMs = CRASH_AT_MS[request.profile];
-  const adjusted = { ...withOnly(detectors, request), timeMs: 2 * atMs };
+  const adjusted = { ...withOnly(detectors, request, protocols), timeMs: 2 * atMs };
   return crashSeeds(seed).map((each) => {
     const plan = simulatedPlan(adjusted, members.length, each, protocols);
     return rerunIfStalled(() => simulateDetection(plan, atMs, protocols));
@@ -199,7 +208,7 @@ function* preformedMeans(request: CapacityRequest, protocols: ProtocolSet, { log
       const windows = seeds.map((_, at): Windows => ({ steady: [(at + 1) * windowMs, (at + 2) * windowMs] }));
       const timeMs = (seeds.length + 1) * windowMs;
       const plan = simulatedPlan(
-        { ...withOnly(able, request), timeMs, hasFormed: true },
+        { ...withOnly(able, request, protocols), timeMs, hasFormed: true },
         members,
         seeds[0] ?? '',
         protocols,
@@ -236,7 +245,15 @@ function simulateSeed(request: CapacityRequest, plan: Plan, protocols: ProtocolS
   });
   const crashes = detectionRuns(request, plan, protocols);
   const { seed, members, channels, workloads } = plan;
-  return { seed, plan: { members, channels, workloads }, properties: run.properties, metrics, metricBounds, crashes };
+  return {
+    seed,
+    plan: { members, channels, workloads },
+    properties: run.properties,
+    metrics,
+    metricBounds,
+    crashes,
+    limit: loadLimitOf(run),
+  };
 }
 
 async function throwIfAborted({ signal }: SimulationOptions): Promise<void> {

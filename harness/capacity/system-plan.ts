@@ -13,6 +13,7 @@ import { withDeadline } from '../plan/make-plan.ts';
 import { withReadBack } from '../plan/read-back.ts';
 import { withCrash } from './crash.ts';
 import type { Point } from './load.ts';
+import { networkAt, withEvenLoad } from './network.ts';
 import type { PhaseWindows } from './phase-traffic.ts';
 
 /**
@@ -33,8 +34,14 @@ export interface SystemSetup {
   readonly config: SystemConfig | undefined;
   /** The expected failures of hearsay.yaml. */
   readonly expect?: readonly ScopedExpectation[] | undefined;
-  /** `time` is the duration of the steady state. Without `workload`, clients only read views. */
-  readonly options: Pick<PlanOptions, 'profile' | 'set' | 'workload' | 'time' | 'faults'>;
+  /**
+   * `time` is the duration of the steady state, and `members` the smallest size in question. Without `workload`,
+   * clients only read views.
+   */
+  readonly options: Pick<
+    PlanOptions,
+    'profile' | 'set' | 'workload' | 'time' | 'faults' | 'members' | 'regions' | 'rtt' | 'uplink'
+  >;
   /** An SLO needs the propagation of writes, even if the system's writes are not read back by default. */
   readonly timesWrites?: boolean | undefined;
   /** Set to resume a directory of version 1, whose runs have fixed times. It has the text of a stored plan, if any. */
@@ -73,13 +80,22 @@ function loadPlan(setup: SystemSetup, point: Point, seed: string, time: number):
   const { subject, config, options, version1 } = setup;
   const views = subject.only.workloads.filter((name) => name === 'membership');
   const workload = [...views, ...dataWorkloads(options.workload)];
-  const load = { members: point.members, rate: point.ratePerSecond, messageSize: point.messageBytes };
+  const load = {
+    members: point.members,
+    rate: point.ratePerSecond,
+    messageSize: point.messageBytes,
+    preload: point.preloadKeys,
+  };
   // No fault of these runs causes a false suspicion, and a directory resumes only with the plans that it has.
   const {
     probes: _,
     checksRefutation: __,
     ...plan
-  } = planFromOptions(subject, { ...options, ...load, seed, workload, time }, { config });
+  } = planFromOptions(
+    subject,
+    { ...options, ...load, ...networkAt(options, point.members, options.members), seed, workload, time },
+    { config },
+  );
   const polled = { ...plan, viewEveryMs: VIEW_EVERY_MS, closing: { ...plan.closing, pollEveryMs: 2 * VIEW_EVERY_MS } };
   if (version1 !== undefined || workload.length === views.length) return polled;
   return withFewViewReads(setup.timesWrites ? withReadBack(polled) : polled, Math.ceil(load.rate ?? 1));
@@ -131,7 +147,11 @@ function phasesOf(
 export function systemPlan(setup: SystemSetup, spec: RunSpec, seed: string, run: number): PhasedPlan {
   const { subject, config, options, version1 } = setup;
   const set = [...(config?.overrides ?? []), ...(options.set ?? [])];
-  const windowMs = sharedWindowMs(subject, { ...options, members: spec.members }, [set]);
+  const windowMs = sharedWindowMs(
+    subject,
+    { ...options, ...networkAt(options, spec.members, options.members), members: spec.members },
+    [set],
+  );
   const sample = withCrash(loadPlan(setup, spec, seed, 3000), 1000, 2000);
   const phases = phasesOf(setup, spec, windowMs, sample);
   const { timerMs, warmUpMs, steadyMs, downMs, restartMs } = phases;
@@ -145,7 +165,7 @@ export function systemPlan(setup: SystemSetup, spec: RunSpec, seed: string, run:
   const atMs = timedUntilMs + (version1 ? 0 : GAP_MS + shiftMs);
   const [backMs, endMs] = [atMs + downMs, atMs + downMs + restartMs];
   const hasCrash = spec.kind === 'crash';
-  let plan = loadPlan(setup, spec, seed, hasCrash ? endMs : timedUntilMs + GAP_MS);
+  let plan = withEvenLoad(loadPlan(setup, spec, seed, hasCrash ? endMs : timedUntilMs + GAP_MS), [fromMs, untilMs]);
   if (readsBack && plan.systemData) plan = { ...plan, systemData: { ...plan.systemData, readsFromMs: untilMs } };
   plan = withDeadline(hasCrash ? withCrash(plan, atMs, backMs) : plan, [subject.only]);
   const events = hasCrash ? ({ crash: [atMs, backMs], restart: [backMs, endMs] } as const) : {};

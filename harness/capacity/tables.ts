@@ -1,4 +1,5 @@
 /** The tables of `capacity`: estimates by cluster size, the test of the fits, and the SLOs. */
+
 import { BYTE_COUNTS } from '../facts/bandwidth.ts';
 import { busiestKey } from '../facts/metrics/declarations/bandwidth.ts';
 import { formatReading } from '../facts/metrics/format-metric.ts';
@@ -20,8 +21,8 @@ import { CPU, DETECTION, type Estimates, HEADLINE_LATENCIES, MEAN, MEMORY, PEAK,
 import type { HoldOut } from './extrapolation.ts';
 import type { SloAnswer } from './largest-cluster.ts';
 import { pointText } from './load.ts';
-import { type CapacityRequest, crossRegionMembers } from './request.ts';
-import { PEAK_EVENTS, PHASE_SCOPES, rowsOf } from './rows.ts';
+import type { CapacityRequest } from './request.ts';
+import { COPIES, CROSS_REGION, PEAK_EVENTS, PEERS, PHASE_SCOPES, rowsOf } from './rows.ts';
 import { limitsOf, verdictOn } from './validation.ts';
 
 const MESSAGE_RATE = 'messages_per_member_second';
@@ -94,16 +95,13 @@ export function sizeTables(request: CapacityRequest, estimates: Estimates, sizes
     build.column('payload sent', payloadOf(sent)),
   ];
   const events = sizes.map((members) => estimates.peakEvent(members, PEAK.sent)).map((text) => text && { text });
-  const total = (head: string, sendersOf: (members: number) => number): Column => ({
-    head,
-    isMain: true,
-    cells: sizes.map((members) => totalCell(estimates.at(members, MEAN.sent), sendersOf(members))),
-  });
-  const { regions } = request;
-  const totals = [
-    total('wire sent', (members) => members),
-    ...(regions ? [total('between regions', (members) => crossRegionMembers(regions, members))] : []),
-  ];
+  const totals = Object.entries({ 'wire sent': MEAN.sent, 'between regions': CROSS_REGION.wire }).map(
+    ([head, figure]) => ({
+      head,
+      isMain: true,
+      cells: sizes.map((members) => totalCell(estimates.at(members, figure), members)),
+    }),
+  );
   const parts = partsOf(request, estimates).map((scope) => build.column(scope, MEAN.sent, { scope }));
   const latencies = HEADLINE_LATENCIES.filter((figure) =>
     rowsOf(estimates.capacity, figure).some(({ max }) => max > 0),
@@ -141,6 +139,10 @@ export function sizeTables(request: CapacityRequest, estimates: Estimates, sizes
         TESTED_UNDER_LOAD.map(([head, figure]) => build.column(head, figure, { scope: PHASE_SCOPES[phase] })),
       ),
     ),
+    ...build.table('Fanout of a member', undefined, [
+      build.column('copies per message', COPIES, { isMain: true }),
+      build.column('peers', PEERS),
+    ]),
     ...build.table('Whole cluster', undefined, totals),
     ...build.table('Wire mean by protocol', undefined, parts),
     ...build.table('Bootstrap, all at once', undefined, bootstrap),
@@ -173,7 +175,7 @@ const TESTED = [
 /** How well the fits predict the points that they have not seen. */
 export function holdOutTables(estimates: Estimates): CapacityTable[] {
   const tests = TESTED.flatMap(([label, figure]) =>
-    estimates.testsOf(figure).map((test) => ({ label, figure, ...estimates.model?.sampled.reference, ...test })),
+    estimates.testsOf(figure).map((test) => ({ label, figure, ...estimates.sampled?.reference, ...test })),
   );
   return [...new Set(tests.map(pointText))].flatMap((point) =>
     holdOutTable(

@@ -14,19 +14,27 @@ import { HEARSAY_VERSION } from '../model/version.ts';
 import { checkedOptions, readBoolean, readOptions } from './read-options.ts';
 import type { CapacityOptions, CapacityResult } from './types.ts';
 
-const OWN_NAMES = ['members', 'fit', 'loss', 'runs', 'cluster', 'exact', 'rate', 'messageSize', 'find'] as const;
+const OWN_NAMES = [
+  'members',
+  'fit',
+  'loss',
+  'runs',
+  'cluster',
+  'exact',
+  'rate',
+  'messageSize',
+  'preload',
+  'find',
+] as const;
 const NAMES = [...SHARED_WITH_RUN, ...OWN_NAMES, 'slo', 'out'] satisfies (keyof CapacityOptions)[];
 
 const parsed = <T>(value: unknown, parse: (text: string) => T): T | undefined =>
-  value === undefined ? undefined : parse(String(value));
+  value === undefined ? undefined : parse([value].flat().join(', '));
 
 /** Rejects with a UserError. */
 export async function readCapacityOptions(given: CapacityOptions) {
-  const { members, fit, loss, runs, cluster, exact, rate, messageSize, find, protocol, ...shared } = checkedOptions(
-    given,
-    'capacity',
-    NAMES,
-  );
+  const { members, fit, loss, runs, cluster, exact, rate, messageSize, preload, find, protocol, ...shared } =
+    checkedOptions(given, 'capacity', NAMES);
   const { protocols, names } = await loadProtocols([protocol ?? []].flat().map(String), process.env);
   const options = {
     ...readOptions({ ...shared, protocol: protocol && names }),
@@ -34,6 +42,7 @@ export async function readCapacityOptions(given: CapacityOptions) {
     fit: parsed(fit, PARSERS.fit),
     rate: parsed(rate, PARSERS.rate),
     messageSize: parsed(messageSize, PARSERS.messageSize),
+    preload: parsed(preload, PARSERS.preload),
     find: parsed(find, PARSERS.find),
     loss: parsed(loss, PARSERS.loss),
     runs: parsed(runs, PARSERS.runs),

@@ -19,7 +19,7 @@ const workloadsOn = (workloads: readonly PlannedWorkload[], { name }: PlannedCha
   sizedAmong(workloads.filter(({ channel }) => channel === name).map((workload) => workload.name));
 
 /** Returns why no value can have a size, or undefined if one can. */
-function whyNoValues(protocols: readonly AnyDeclaration[]): string | undefined {
+export function whyNoValues(protocols: readonly AnyDeclaration[]): string | undefined {
   if (protocols.some(({ name }) => name === MAELSTROM_PROTOCOL)) return "Maelstrom's workloads send numbers";
   if (protocols.some(({ workloads }) => sizedAmong(workloads).length > 0)) return undefined;
   return `it is only for the workloads ${listed(SIZED_WORKLOADS)}`;

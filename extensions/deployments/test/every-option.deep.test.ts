@@ -251,7 +251,6 @@ async function preparedCapacity(given: CapacityOptions) {
   return [
     [plan, request.members, request.seeds, request.flags, target.dockerHosts],
     request.asked,
-    request.regions,
     slos,
     setup.subject.flags,
     options.parallel,
@@ -267,6 +266,7 @@ const CAPACITY: Samples<CapacityOptions> = {
   fit: [6, 8, 10, 14],
   exact: true,
   messageSize: '1kB',
+  preload: 200,
   find: 'rate',
   context: 'other',
   dockerHost: otherEngine.host,

@@ -83,7 +83,10 @@ function parseAs(option: Option, value: unknown): unknown {
 /** Returns one argument for each time that the flag would be given. */
 function argumentsOf({ long = '' }: Option, value: unknown): readonly string[] {
   if (long === '--set') return Object.entries(value as object).map((setting) => setting.join('='));
-  return ['--upgrade-to', '--docker-host'].includes(long) ? [value].flat().map(String) : [String(value)];
+  // The space keeps `[2, 500]` from looking like a number with a thousands separator.
+  return ['--upgrade-to', '--docker-host', '--uplink'].includes(long)
+    ? [value].flat().map(String)
+    : [[value].flat().join(', ')];
 }
 
 function mergeSettings(...lists: readonly unknown[]): SettingOverride[] | undefined {

@@ -52,7 +52,7 @@ function ownOptions<Name extends string>(
   return (Object.keys(parsers) as Name[]).map((name) => ({
     name,
     type: types[name] ?? 'text',
-    check: (value) => void parsers[name](String(value)),
+    check: (value) => void parsers[name]([value].flat().join(', ')),
   }));
 }
 
@@ -71,7 +71,14 @@ const RUN_OPTIONS = OPTION_NAMES.filter((name) => name !== 'signal' && !hasTag(n
 
 const CAPACITY_OPTIONS = [
   ...SHARED_WITH_RUN.map(runOption),
-  ...ownOptions(CAPACITY_PARSERS, { members: 'list', fit: 'list', rate: 'list', messageSize: 'list', runs: 'integer' }),
+  ...ownOptions(CAPACITY_PARSERS, {
+    members: 'list',
+    fit: 'list',
+    rate: 'list',
+    messageSize: 'list',
+    preload: 'list',
+    runs: 'integer',
+  }),
   booleanOption('exact'),
 ];
 
