@@ -132,6 +132,11 @@ export type Observation =
     }
   /** The shared state was filled with `stored` of the plan's preloaded keys. `refused`: why there are not more. */
   | { readonly kind: 'preload'; readonly stored: number; readonly refused?: string | undefined }
+  /**
+   * A member that had lost its state returned all `keys` preloaded keys that were read. It came to do so between the
+   * times `after` and `by`, in ns.
+   */
+  | { readonly kind: 'caught-up'; readonly keys: number; readonly after: number; readonly by: number }
   /** A broadcast was accepted at its origin, as instance `sequence` of this origin's life. */
   | { readonly kind: 'broadcast'; readonly operation: number; readonly sequence: number }
   /** A broadcast was delivered to the member's application. */

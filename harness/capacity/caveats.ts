@@ -1,18 +1,23 @@
 /** What changes how far a reader can rely on capacity's answer, and what to run for a value that it lacks. */
 
 import { addTo } from '../../impl/primitives/entries.ts';
+import { isTooFewFor } from '../../reports/summary/values.ts';
+import { MAX_KEYS } from '../../workloads/register.ts';
 import { maxMembersOn } from '../app/cluster-registry.ts';
+import { describePreload } from '../model/plans/preload.ts';
 import { describeExpectation } from '../model/results/expectation.ts';
 import { causesFirst, titleOf } from '../model/results/harm.ts';
 import { readMetric } from '../model/results/measurements.ts';
-import { formatChange, formatNumber, listed, plural } from '../util/format.ts';
+import { formatChange, formatDuration, formatNumber, listed, plural } from '../util/format.ts';
 import type { Headline } from './answer.ts';
 import { type Caveat, cellOf, exact } from './cells.ts';
+import type { Stop } from './design.ts';
+import type { Decline } from './estimates.ts';
 import { CPU, MAX_PEAK_REACH, MEAN, MEMORY } from './estimates.ts';
-import { isSameLoad, pointText, rateText } from './load.ts';
-import type { Decline } from './load-model.ts';
+import { isSameLoad, pointText, rateText, valuesOf } from './load.ts';
+import { megabitsText } from './load-limit.ts';
 import { isCoarse } from './rate-search.ts';
-import { capacityCommand } from './request.ts';
+import { capacityCommand, loadsOf } from './request.ts';
 import { heaviest, type Study } from './study.ts';
 import { aspectOf, limitsOf, validationRows, verdictOn } from './validation.ts';
 
@@ -50,21 +55,72 @@ export function failuresOf({ runs, failed = [] }: Study): string[] {
   return [...findings.slice(0, 1), ...lost.slice(0, 1)];
 }
 
+/** Names the size of a store's state, and what a new member needs to get it. */
+export function stateOf({ request, runs, catchUp = [] }: Study): string[] {
+  if (catchUp.length === 0 && !runs[0]?.plan.workloads.some(({ name }) => name === 'register')) return [];
+  const preloaded = valuesOf(loadsOf(request), (load) => load.preloadKeys).map(describePreload);
+  const state =
+    preloaded.length > 0
+      ? `the state is ${listed(preloaded, 'or')}, and up to ${MAX_KEYS} keys that clients write`
+      : `the state is only the keys that clients write, at most ${MAX_KEYS}${catchUp.length > 0 ? '; set its size with --preload' : ''}`;
+  const needs = catchUp.map(({ members, preloadKeys, isComplete, ms, wireBytes }) => {
+    const [who, what] = [`a new member among ${members}`, describePreload(preloadKeys)];
+    const cost = `${formatDuration(ms[1])} and ${exact(MEMORY, wireBytes[1])} received`;
+    return `${who} ${isComplete ? 'caught up with' : 'still lacked some of'} ${what} after ${cost}`;
+  });
+  return [state, ...(needs.length > 0 ? needs : ["a new member's catch-up was not measured"])];
+}
+
+/** Says where the members would need more than their uplink, if they do. A system's own runs are declined for that. */
+export function uplinkExcessOf(
+  { request: { uplinks = [], asked, system }, byLoad }: Study,
+  members: number,
+): string | undefined {
+  const slowest = Math.min(...uplinks.map(({ bitsPerSecond }) => bitsPerSecond));
+  for (const size of asked.length > 0 ? asked : [members]) {
+    for (const estimates of byLoad) {
+      const at = (members: number): string => `with ${pointText({ ...estimates.load, members })}`;
+      const full = estimates.capacity.runs.find(
+        ({ limit, plan }) => limit?.by === 'uplink' && plan.members.length <= size,
+      );
+      if (full && system === undefined)
+        return `${at(full.plan.members.length)}, ${full.limit?.reason}, so the load was not carried`;
+      const mean = estimates.valueAt(size, MEAN.sent);
+      if (mean?.basis !== 'extrapolated' || 8 * mean.between[1] <= slowest) continue;
+      const need =
+        8 * mean.value > slowest
+          ? `needs ~${megabitsText(8 * mean.value)}`
+          : `may need ${megabitsText(8 * mean.between[1])}`;
+      return `${at(size)}, a member ${need}, more than the uplink of ${megabitsText(slowest)}; the estimates assume that it suffices`;
+    }
+  }
+  return undefined;
+}
+
+function stopText({ limit, point, needs, host }: Stop): string {
+  const size = ({ cores, memoryBytes }: Stop['host']) =>
+    `${plural(Math.ceil(cores), 'core')} and ${exact(MEMORY, memoryBytes)}`;
+  const reason = {
+    cpu: `this machine has ${size(host)}`,
+    memory: `this machine has ${size(host)}`,
+    time: 'the time for a default answer ran out',
+    backend: 'this backend cannot run so many members',
+    start: 'the cluster did not start',
+  }[limit];
+  return `running ${pointText(point)} takes about ${size(needs)}, but ${reason}`;
+}
+
 /** Returns the command that gives the declined values, if more runs can. */
 export function nextStepOf(
   study: Study,
   declines: readonly Decline[],
   members: number,
-): { text: string; command?: string } | undefined {
-  const { request, out, protocols, runMsAt, failed = [], byLoad } = study;
-  const { largestRun, runBasis, model, load } = heaviest(study);
+): { text: string; command: string } | undefined {
+  const { request, out, protocols, runMsAt, byLoad } = study;
+  const estimates = heaviest(study);
+  const { largestRun, runBasis, sampled } = estimates;
   if (declines.every(({ cause }) => cause === 'incomplete')) return undefined;
-  const propose = (
-    what: string,
-    change: Partial<typeof request>,
-    more: readonly string[],
-    sizes: readonly number[],
-  ) => {
+  const propose = (what: string, more: readonly string[], sizes: readonly number[], change = {}) => {
     const own = ['--fit', '--find', '--slo'];
     const kept = (request.flags ?? []).filter(
       (flag, at, all) => flag !== '--exact' && !own.includes(flag) && !own.includes(all[at - 1] ?? ''),
@@ -75,44 +131,32 @@ export function nextStepOf(
     const command = capacityCommand({ ...request, asked: [members], ...change, flags }, protocols);
     return { text: `the command below ${what}, in about ${formatNumber(minutes)} min`, command };
   };
-  const { backlog } = model?.saturatedAt({ ...load, members }) ?? {};
+  const { by } = estimates.saturatedAt(members)?.limit ?? {};
   // A larger cluster may carry what the measured ones did not, as a sharded store does.
-  if (backlog?.limit === 'service' && members <= largestRun) {
+  if ((by === 'service' || by === 'uplink') && members <= largestRun) {
     const change = { ratePerSecond: undefined, loads: undefined };
     return study.rate
       ? undefined
-      : propose('finds the highest rate', change, ['--find', 'rate'], Array(6).fill(members));
+      : propose('finds the highest rate', ['--find', 'rate'], Array(6).fill(members), change);
   }
-  const isHostFull =
-    failed.length > 0 ||
-    declines.some(({ cause }) => cause === 'host') ||
-    (backlog ? backlog.limit !== 'service' : !isSameLoad(load, model?.sampled.reference ?? load));
-  const where = isHostFull ? ' on a larger machine or with --cluster kubernetes' : '';
-  const max = maxMembersOn(request.system?.cluster ?? 'sim');
-  if (members <= Math.min(max, EXACT_REACH * largestRun))
-    return propose(
-      `measures that${where}`,
-      {},
-      ['--exact'],
-      byLoad.map(() => members),
-    );
-  const added = Math.min(max, Math.ceil(members / MAX_PEAK_REACH[runBasis]), EXACT_REACH * largestRun);
-  if (added <= largestRun) return { text: `no larger size can run here; use --cluster kubernetes` };
-  const sizes = out === undefined ? [...request.members, added] : Array(model?.sampled.check ? 3 : 1).fill(added);
-  return propose(
-    `fits up to ${added} members${where}`,
-    {},
-    ['--fit', [...new Set([...request.members, added])].join()],
-    sizes,
-  );
+  // The same command cannot do better on this machine, and another remark says what it would take.
+  if ((sampled?.stop && sampled.stop.limit !== 'time') || declines.some(({ cause }) => cause === 'host'))
+    return undefined;
+  const max = Math.min(maxMembersOn(request.system?.cluster ?? 'sim'), EXACT_REACH * largestRun);
+  if (members <= max) return propose('measures that', ['--exact'], Array(byLoad.length).fill(members));
+  const added = Math.min(max, Math.ceil(members / MAX_PEAK_REACH[runBasis]));
+  const fit = [...request.members, added];
+  return added > largestRun
+    ? propose(`fits up to ${added} members`, ['--fit', fit.join()], out ? [added] : fit)
+    : undefined;
 }
 
 /** In the order of their importance. */
 export function caveatsOf(study: Study, headlines: readonly Headline[], members: number): Caveat[] {
   const { request } = study;
   const estimates = heaviest(study);
-  const { model, load, largestRun, capacity } = estimates;
-  const { reference = load, runs = [] } = model?.sampled ?? {};
+  const { sampled, load, largestRun, capacity } = estimates;
+  const { reference = load, runs = [] } = sampled ?? {};
   const largest = runs.findLast(({ spec }) => spec.members === largestRun && isSameLoad(spec, reference));
   const valueFor = (figure: string): number => estimates.valueAt(members, figure)?.value ?? Number.NaN;
   const measured = (name: string): number => (largest && readMetric(largest, name)?.value) ?? 0;
@@ -142,15 +186,27 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
   const polled = headlines.find(
     ({ figure }) => largest && figure.endsWith('.p50') && isCoarse(readMetric(largest, figure)),
   );
+  const lastRun = largest ?? capacity.runs.at(-1);
+  const rare = headlines.flatMap(({ figure, name }) => {
+    const { count = Infinity } = (lastRun && figure.endsWith('.p99') && readMetric(lastRun, figure)) || {};
+    return isTooFewFor('p99', count) && valueFor(figure) > 0 ? `${name} of ${count}` : [];
+  });
   const warnings = [
     ...(capacity.expectations ?? []).map((each) => each.checked > 0 && `known failure: ${describeExpectation(each)}`),
     ...(request.system?.caveats ?? []),
     headlines[0]?.figure !== MEAN.sent && 'no packets were counted; install nftables, and check with hearsay doctor',
-    !isSameLoad(load, reference) &&
+    sampled?.stop && stopText(sampled.stop),
+    (reference.ratePerSecond ?? 0) < (load.ratePerSecond ?? 0) &&
       valueFor(MEAN.sent) > 0 &&
-      `this machine ran only ${rateText(reference.ratePerSecond ?? 0)}; the estimates assume that the service carries the rest`,
-    polled &&
-      `dissemination times are upper bounds, because members are polled${polled.figure.startsWith('broadcast') ? '; for exact ones, add onDelivery() to the adapter' : ''}`,
+      `the rate was lowered to ${rateText(reference.ratePerSecond ?? 0)}; the estimates assume that the service carries the rest`,
+    sampled &&
+      members > largestRun &&
+      estimates.isFullMesh &&
+      `${largestRun} members were still a full mesh, so the intervals cover both a fanout that stops there and one that keeps growing`,
+    largest?.isPolled
+      ? 'deliveries() is polled, which inflates CPU, memory and dissemination times; add onDelivery() to the adapter'
+      : polled && `${polled.name.replace(' p50', '')} times are upper bounds, because members are polled`,
+    rare.length > 0 && `too few samples, so a p99 is only a run's maximum (${listed(rare)}); raise --time`,
     busiest.length > 0 && `the load is uneven: the busiest member needs ${listed(busiest)}`,
     growth * DOUBLING_SECONDS > valueFor(MEMORY) &&
       `memory was still growing by ${exact(MEMORY_GROWTH, growth)}; raise --time to see where it ends`,
@@ -165,14 +221,17 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
       `~ is estimated from runs of ${capacity.sizes[0]?.members} to ${largestRun} members, with a 95 % prediction interval`,
     request.asked.length * study.byLoad.length > 1 &&
       'costs are per member, in the steady state; intervals are in brackets',
-    model &&
+    sampled &&
       request.ratePerSecond !== undefined &&
       `a rate counts the operations of the whole cluster${request.workloads?.includes('register') ? ', of which about two thirds write or delete' : ''}`,
     hasLatency &&
       estimates.runBasis === 'measured' &&
       request.system?.cluster !== 'kubernetes' &&
-      'times are of members that share one machine, without the delay of a network',
-    !hasLatency && `no messages were sent; for their cost and latency, add ${model ? '--rate' : 'rumor to --protocol'}`,
+      (request.regions ?? request.between) === undefined &&
+      'times are without the delay of a network; add --rtt or --regions',
+    !hasLatency &&
+      request.ratePerSecond === undefined &&
+      `no messages were sent; for their cost and latency, add ${sampled ? '--rate' : 'rumor to --protocol'}`,
     estimates.runBasis === 'simulated' && 'a simulation measures no CPU or memory; a real cluster does (--system)',
   ];
   const caveats = (texts: readonly unknown[], isWarning: boolean): Caveat[] =>

@@ -4,9 +4,14 @@
  */
 import type { Plan } from '../model/plan.ts';
 
-/** Returns the plan with a crash of its last member, which restarts with its state at `untilMs`. */
-export function withCrash(plan: Plan, atMs: number, untilMs: number): Plan {
+/** Returns the plan with a crash of its last member, which restarts at `untilMs`. */
+export function withCrash(
+  plan: Plan,
+  atMs: number,
+  untilMs: number,
+  restart: 'with-state' | 'without-state' = 'with-state',
+): Plan {
   const targets = plan.members.slice(-1).map(({ name }) => name);
-  const crash = { id: 'host-failure-1', type: 'host-failure', restart: 'with-state', targets, atMs, untilMs } as const;
+  const crash = { id: 'host-failure-1', type: 'host-failure', restart, targets, atMs, untilMs } as const;
   return { ...plan, faults: [...plan.faults, crash] };
 }

@@ -1,9 +1,18 @@
 /** Formats capacity results as CSV: a line per metric at each size that was run, and one per extrapolated value. */
 
 import { csvLine } from '../util/csv.ts';
+import type { CatchUp } from './catch-up.ts';
 import { type Estimates, MEAN, payloadOf } from './estimates.ts';
-import type { CapacityRequest } from './request.ts';
-import { type Basis, type CapacityRow, CROSS_REGION, isCensored, phaseOf, type RowStatistic, rowsOf } from './rows.ts';
+import {
+  type Basis,
+  type CapacityRow,
+  CROSS_REGION,
+  isCensored,
+  phaseOf,
+  ROW_STATISTICS,
+  type RowStatistic,
+  rowsOf,
+} from './rows.ts';
 import type { Study } from './study.ts';
 import { verdictOn } from './validation.ts';
 
@@ -47,12 +56,27 @@ function totalsOf(estimates: Estimates, members: number): CsvRow[] {
   });
 }
 
+function catchUpRows({ members, ms, wireBytes, isComplete }: CatchUp, basis: Basis): CsvRow[] {
+  const shared = { members, basis, scope: '', runs: 1, expected: null, censored: isComplete ? [] : ROW_STATISTICS };
+  return [
+    { ...shared, figure: 'catch_up_ms', unit: 'ms', min: ms[0], median: ms[1], max: ms[1] },
+    {
+      ...shared,
+      figure: 'catch_up_wire_bytes',
+      unit: 'bytes',
+      min: wireBytes[0],
+      median: wireBytes[1],
+      max: wireBytes[1],
+    },
+  ];
+}
+
 /** `sizes` are those to extrapolate to, if they were not run, and to give totals for. */
-export const capacityCsv = ({ request, byLoad }: Study, sizes: readonly number[]): string =>
-  byLoad.flatMap((estimates, index) => linesOf(request, estimates, sizes).slice(index === 0 ? 0 : 1)).join('');
+export const capacityCsv = (study: Study, sizes: readonly number[]): string =>
+  study.byLoad.flatMap((estimates, index) => linesOf(study, estimates, sizes).slice(index === 0 ? 0 : 1)).join('');
 
 /** Returns the header, and the lines of one load. */
-function linesOf(request: CapacityRequest, estimates: Estimates, sizes: readonly number[]): string[] {
+function linesOf({ request, catchUp }: Study, estimates: Estimates, sizes: readonly number[]): string[] {
   const { capacity } = estimates;
   const columns: readonly (readonly [string, (line: CsvRow) => string | number | null])[] = [
     ['members', (row) => row.members],
@@ -93,7 +117,14 @@ function linesOf(request: CapacityRequest, estimates: Estimates, sizes: readonly
     if ('declined' in estimate) return { ...line, basis: 'declined', note: estimate.declined };
     return { ...line, basis: estimate.basis, median: estimate.value };
   });
-  const rows = [...estimates.rows, ...extrapolated, ...sizes.flatMap((members) => totalsOf(estimates, members))];
+  const { preloadKeys } = estimates.load;
+  const caughtUp = catchUp?.find((each) => preloadKeys === undefined || each.preloadKeys === preloadKeys);
+  const rows = [
+    ...estimates.rows,
+    ...extrapolated,
+    ...sizes.flatMap((members) => totalsOf(estimates, members)),
+    ...(caughtUp ? catchUpRows(caughtUp, estimates.runBasis) : []),
+  ];
   return [columns.map(([name]) => name), ...rows.map((row) => columns.map(([, read]) => rounded(read(row))))].map(
     csvLine,
   );

@@ -17,6 +17,7 @@ import { OVERLOADED } from '../model/recorded/overload.ts';
 import { isConfigCaveat } from '../model/systems/omitted-keys.ts';
 import { FILES, writeAllAtomically } from '../run/store/store.ts';
 import { shellQuote } from '../util/shell-quote.ts';
+import { catchUpKeys } from './catch-up.ts';
 import { sample } from './design.ts';
 import { Estimates } from './estimates.ts';
 import { figureOf } from './largest-cluster.ts';
@@ -28,6 +29,7 @@ import { atFoundRate, loadsOf } from './request.ts';
 import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.ts';
 import { aggregateCapacity } from './rows.ts';
 import { lossFaults } from './simulated-runs.ts';
+import type { Study } from './study.ts';
 import { type RunSpec, type SystemSetup, systemPlan } from './system-plan.ts';
 import { SystemRuns } from './system-runs.ts';
 
@@ -131,7 +133,8 @@ export async function measureSystem(
     return publishDirectory(out, options.out);
   };
   try {
-    return { ...(await measure(prepared, options, runs)), slos, protocols, write };
+    const study = await measure(prepared, options, runs);
+    return { ...study, catchUp: await measureCatchUp(setup, study, runs), slos, protocols, write };
   } catch (error) {
     if (sizeDirectories(out).length === 0) created?.discard();
     if (error instanceof InterruptedError) return undefined;
@@ -203,4 +206,18 @@ function nothingMeasured({ failed }: SystemRuns): UnavailableError {
   const logs = existsSync(directory) ? `the logs are in ${directory}` : 'nothing was measured';
   const hint = reason === OVERLOADED ? 'choose smaller sizes with --fit, or add --parallel 1' : logs;
   return new UnavailableError(`with ${pointText(spec)}: ${reason}`, undefined, hint);
+}
+
+/** These runs have no load, so their verdicts do not count. */
+async function measureCatchUp(
+  { subject, version1 }: SystemSetup,
+  study: Pick<Study, 'request' | 'byLoad'>,
+  runs: SystemRuns,
+) {
+  if (version1 !== undefined || !study.request.workloads?.includes('register')) return undefined;
+  const members = study.byLoad.at(-1)?.largestRun ?? 0;
+  const specs = catchUpKeys(loadsOf(study.request), [subject.only]).map(
+    (preloadKeys) => ({ members, preloadKeys, kind: 'catch-up' }) as const,
+  );
+  return (await runs.run(specs, 1)).flatMap(({ catchUp }) => catchUp ?? []);
 }

@@ -10,7 +10,13 @@ import { type CapacityOptions, requestOf, slosOf } from './options.ts';
 import { findRate, type TrialSpec } from './rate-search.ts';
 import { atFoundRate, type CapacityRequest, hasProfiles, loadsOf } from './request.ts';
 import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.ts';
-import { type SimulationOptions, simulateCapacity, simulatedPlan, simulateTrial } from './simulated-runs.ts';
+import {
+  type SimulationOptions,
+  simulateCapacity,
+  simulateCatchUp,
+  simulatedPlan,
+  simulateTrial,
+} from './simulated-runs.ts';
 
 /** Operations a second times members. The simulator has no CPU to run out of, so its search needs an end. */
 const MAX_SIMULATED_WORK = 10_000;
@@ -70,5 +76,6 @@ export async function measureCapacity(
   const runs = byLoad.flatMap(({ capacity }) => capacity.runs);
   // The cost of a simulation grows with the number of pairs of members.
   const perPairMs = (performance.now() - startMs) / runs.reduce((sum, { plan }) => sum + plan.members.length ** 2, 0);
-  return { request, byLoad, runs, rate, runMsAt: (size) => perPairMs * size ** 2, slos, protocols, write };
+  const catchUp = simulateCatchUp(request, protocols);
+  return { request, byLoad, runs, catchUp, rate, runMsAt: (size) => perPairMs * size ** 2, slos, protocols, write };
 }

@@ -3,11 +3,12 @@
 import { join } from 'node:path';
 import type { TrafficLine } from '../model/history.ts';
 import { lackedCpu } from '../model/recorded/overload.ts';
-import { combineVerdicts } from '../model/verdict.ts';
+import { combineVerdicts, type PropertyResult } from '../model/verdict.ts';
 import { createAnalyzer } from '../run/analyzer.ts';
 import { readHistory } from '../run/store/history-file.ts';
 import { FILES } from '../run/store/store.ts';
 import { withExpectedFailures } from '../slo/expected-failures.ts';
+import { type CatchUp, watchCatchUp } from './catch-up.ts';
 import { loadLimitOf } from './load-limit.ts';
 import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
 import type { Trial } from './rate-search.ts';
@@ -19,6 +20,9 @@ export interface MeasuredRun extends CapacityRun, Pick<Trial, 'backlog' | 'isOve
   readonly phases: SystemPhases;
   /** Whether the traffic kept its level during the steady state. */
   readonly isSteady: boolean;
+  /** Deliveries were found by polls, whose cost is part of the members' CPU and memory. */
+  readonly isPolled?: boolean;
+  readonly catchUp?: CatchUp | undefined;
 }
 
 const MAX_CHANGE = 0.1;
@@ -45,6 +49,8 @@ function addToSeconds(bytesBySecond: number[], fromMs: number, { since, time, se
     bytesBySecond[at] = (bytesBySecond[at] ?? 0) + rate * (Math.min(until, at + 1) - Math.max(from, at));
 }
 
+const isPreloaded = ({ name, verdict }: PropertyResult): boolean => name === 'preload' && verdict === 'valid';
+
 export function measureStored(
   { subject, options, expect }: SystemSetup,
   { plan, phases, windows, latencyWindows }: PhasedPlan,
@@ -55,9 +61,13 @@ export function measureStored(
   const watch = traffic.watch(analyzer.context);
   const bytesBySecond = Array.from({ length: phases.steadyMs / 1000 }, () => 0);
   const [fromMs, untilMs] = windows.steady ?? [0, 0];
+  const catchUp = stored.spec.kind === 'catch-up' ? watchCatchUp(plan) : undefined;
+  let isPolled = false;
   readHistory(join(stored.directory, FILES.history), (line) => {
     analyzer.line(line);
     watch(line);
+    catchUp?.line(line);
+    isPolled ||= line.type === 'observe' && line.kind === 'deliver' && line.withinMs !== undefined;
     if (line.type === 'traffic') addToSeconds(bytesBySecond, fromMs, line);
   });
   const run = withTraffic(withExpectedFailures(analyzer.end(), plan, expect), traffic.phases());
@@ -77,6 +87,8 @@ export function measureStored(
     seed,
     phases,
     metrics,
+    isPolled,
+    catchUp: run.properties.some(isPreloaded) ? catchUp?.result() : undefined,
     plan: { members, channels, workloads },
     verdict: combineVerdicts(run.properties),
     limit: loadLimitOf(evidence),

@@ -1,7 +1,7 @@
 import { formatDuration, formatNumber, percent, plural } from '../util/format.ts';
 import { type Estimates, MEAN } from './estimates.ts';
 import { type CapacityRequest, loadMs } from './request.ts';
-import { type Capacity, rowsOf } from './rows.ts';
+import { type Capacity, COPIES, rowsOf } from './rows.ts';
 import { CRASH_SAMPLES } from './simulated-runs.ts';
 import { VIEW_EVERY_MS } from './system-plan.ts';
 import { verdictOf } from './validation.ts';
@@ -33,17 +33,6 @@ export function capacityNotes(request: CapacityRequest, estimates: Estimates, si
         'the interval is a 95 % prediction interval for one run, and widens with the distance. It cannot cover growth that only begins in larger clusters',
     ],
     [
-      'Fit',
-      isExtrapolated &&
-        'each kind of message, event and latency gets the best of a few shapes, such as constant, log n and linear. A metric is declined if a fit without the largest size misses it by more than 15 % (mean), 25 % (latency) or a factor of 1.5 (peak)',
-      true,
-    ],
-    [
-      'Fit to the load',
-      estimates.model?.sampled.check &&
-        'a cost is an idle part plus a part for each message and for each byte, each of which depends on the size. The estimate averages the shapes that fit. It is tested without the largest size, and without one rate and message size',
-    ],
-    [
       'Mean and peak',
       "estimate cost by the mean of the steady state. Size links by the peak: the busiest member's busiest second in the steady state, after one crash, or at its restart. A burst that straddles two seconds counts as two smaller ones",
     ],
@@ -52,6 +41,11 @@ export function capacityNotes(request: CapacityRequest, estimates: Estimates, si
       'Regions',
       regions &&
         'the traffic between regions is that of the whole cluster, in both directions, as counted by sender and receiver',
+    ],
+    [
+      'Copies',
+      estimates.has(COPIES, '') &&
+        'the payload that the mean member sends, control messages included, divided by that of all broadcasts and writes',
     ],
     ['Sawtooth', bandwidthDropNote(estimates)],
   ];
@@ -112,7 +106,7 @@ function systemNotes(request: CapacityRequest, { phases, cluster }: NonNullable<
     ],
     [
       'Not measured',
-      `${isIdle ? 'client load and dissemination (add --workload), ' : ''}work that is less frequent than the steady state is long (raise --time), bootstrap, and the transfer of a large data set to a restarted member`,
+      `${isIdle ? 'client load and dissemination (add --workload), ' : ''}work that is less frequent than the steady state is long (raise --time), and bootstrap`,
     ],
   ];
 }

@@ -15,6 +15,7 @@ const AXES = [
   { axis: 'ratePerSecond', name: 'rate', title: 'operations per second' },
   { axis: 'members', name: 'members', title: 'members' },
   { axis: 'messageBytes', name: 'message size', title: 'bytes' },
+  { axis: 'preloadKeys', name: 'state', title: 'preloaded keys' },
 ] as const;
 const CURVE_POINTS = 30;
 
@@ -59,7 +60,7 @@ export function answerCharts(study: Study, { members, sizes }: CapacitySummary, 
   const known: Partial<Point>[] = [
     ...sizes.map((size) => ({ members: size })),
     ...study.byLoad.map(({ load }) => load),
-    ...(main.model?.rows ?? []),
+    ...main.allRows,
   ];
   return AXES.flatMap(({ axis, name, title }) => {
     const values = valuesOf(known, (point) => point[axis]);
@@ -70,7 +71,11 @@ export function answerCharts(study: Study, { members, sizes }: CapacitySummary, 
     const along = valuesOf([...values, ...between.filter((x) => x < until)], (x) => x).map((x) => {
       const point = { ...asked, [axis]: x };
       const own = study.byLoad.find(({ load }) => isSameLoad(load, point));
-      return { x, point, estimates: own ?? (main.model?.sampled.check && main.under(loadOf(point))) };
+      return {
+        x,
+        point,
+        estimates: own ?? (main.sampled && axis !== 'preloadKeys' ? main.under(loadOf(point)) : undefined),
+      };
     });
     return mainHeadlines(headlinesOf(main, members)).flatMap(({ figure, name: metric }, index) => {
       const estimated = along.flatMap(({ x, point, estimates }) => {

@@ -12,7 +12,7 @@ import { isSameLoad } from './load.ts';
 import { capacityPage } from './page.ts';
 import { phaseOf } from './rows.ts';
 import { heaviest, type Study } from './study.ts';
-import { summarizeCapacity } from './summary.ts';
+import { type CapacitySummary, summarizeCapacity } from './summary.ts';
 import { capacityMarkdown, capacityText } from './text.ts';
 import { validationRows, verdictOn } from './validation.ts';
 
@@ -50,7 +50,7 @@ export async function storeCapacity(results: CapacityResults) {
     directory,
     markdown,
     text: (terminal: Terminal) => capacityText(summary, `${join(directory, FILES.html)}, ${FILES.csv}`, terminal),
-    json: () => capacityJson(results, answer),
+    json: () => capacityJson(results, answer, summary),
   };
 }
 
@@ -58,7 +58,7 @@ export async function storeCapacity(results: CapacityResults) {
  * The output of `capacity --json`. `answers` has the metrics of the whole cluster at the requested sizes and at the
  * answer to the SLOs; `answersByScope` has their parts.
  */
-export function capacityJson(study: Study, slo: SloAnswer | undefined) {
+export function capacityJson(study: Study, slo: SloAnswer | undefined, summary?: CapacitySummary) {
   const { request, byLoad, rate, failed } = study;
   const { runs: _, ...capacity } = heaviest(study).capacity;
   const sizes = [...new Set([...request.asked, ...(slo?.largest ? [slo.largest] : [])])];
@@ -81,7 +81,8 @@ export function capacityJson(study: Study, slo: SloAnswer | undefined) {
     ...(request.flags && { flags: request.flags.map(mask) }),
     ...capacity,
     rows: byLoad.flatMap(({ rows, load }) => rows.map((row) => ({ ...row, ...load }))),
-    rowsOfOtherLoads: heaviest(study).model?.rows.filter((row) => byLoad.every(({ load }) => !isSameLoad(row, load))),
+    rowsOfOtherLoads:
+      request.system && heaviest(study).allRows.filter((row) => byLoad.every(({ load }) => !isSameLoad(row, load))),
     sent: Object.fromEntries(capacity.sent),
     sentOnWire: Object.fromEntries(capacity.sentOnWire),
     answers: answers.filter(({ scope }) => scope === ''),
@@ -94,6 +95,9 @@ export function capacityJson(study: Study, slo: SloAnswer | undefined) {
     ),
     validation: validationRows(request),
     slo,
+    catchUp: study.catchUp,
+    stop: heaviest(study).sampled?.stop,
+    warnings: summary?.caveats.flatMap(({ text, isWarning }) => (isWarning ? text : [])),
     highestRatePerSecond: rate?.highestRatePerSecond,
     rateSearch: rate,
     failedRuns: failed?.map(({ spec, ...run }) => ({ ...spec, ...run })),

@@ -170,7 +170,7 @@ const isByPhase = (metric: string): boolean =>
 /** Returns the phase that a value belongs to. The peak of a whole run has none: it is the highest of several. */
 export function phaseOf({ figure, scope }: Pick<MetricAtSize, 'figure' | 'scope'>): Phase | undefined {
   const named = (Object.keys(PHASE_SCOPES) as Phase[]).find((phase) => PHASE_SCOPES[phase] === scope);
-  if (named !== undefined || /^(peak_|convergence_|false_)/.test(figure)) return named;
+  if (named !== undefined || /^(peak_|convergence_|false_|catch_up_)/.test(figure)) return named;
   return figure.startsWith('detection_') ? 'crash' : figure.startsWith('forming_') ? 'bootstrap' : 'steady';
 }
 

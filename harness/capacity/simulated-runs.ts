@@ -17,7 +17,7 @@ import type { Plan } from '../model/plan.ts';
 import { maxPreloadKeys } from '../model/plans/preload.ts';
 import { type Measurements, readMetric } from '../model/results/measurements.ts';
 import { combineVerdicts } from '../model/verdict.ts';
-import { makePlan } from '../plan/make-plan.ts';
+import { makePlan, withDeadline } from '../plan/make-plan.ts';
 import { checkMessageSize, whyNoValues } from '../plan/message-size.ts';
 import type { PlanRequest, RequestedFault } from '../plan/plan-request.ts';
 import { runPlanSync } from '../run/run-plan.ts';
@@ -26,13 +26,14 @@ import { rerunIfStalled } from '../subjects/watchdog/watchdog.ts';
 import { formatDuration, plural } from '../util/format.ts';
 import { median } from '../util/statistics.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
+import { type CatchUp, catchUpKeys, watchCatchUp, withCatchUp } from './catch-up.ts';
 import { withCrash } from './crash.ts';
 import { pointText } from './load.ts';
 import { loadLimitOf } from './load-limit.ts';
 import { networkAt, withEvenLoad } from './network.ts';
 import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
 import type { Trial } from './rate-search.ts';
-import { type CapacityRequest, loadMs, MAX_SIMULATED_SIZE } from './request.ts';
+import { type CapacityRequest, loadMs, loadsOf, MAX_SIMULATED_SIZE } from './request.ts';
 import { aggregateCapacity, type Capacity, type CapacityRun, scopedName } from './rows.ts';
 import { expectationsOf } from './theory.ts';
 
@@ -270,13 +271,42 @@ export async function simulateTrial(
   protocols: ProtocolSet,
   { log, signal }: SimulationOptions,
 ): Promise<Trial> {
-  await setImmediate();
-  if (signal?.aborted) throw new InterruptedError();
+  await throwIfAborted({ signal });
   log?.(`${pointText({ ...request, members })}\n`);
   const timeMs = loadMs(request, members) * (isLong ? 2 : 1);
   const plan = simulatedPlan({ ...request, timeMs }, members, request.seeds[0] ?? '', protocols);
   const run = simulate(plan, protocols, { steady: [timeMs / 2, timeMs] });
   return { ...withExpectedFailures(withTraffic(run, run.phases), plan, request.expect), plan };
+}
+
+/** Only the protocols with shared state take part, and only if clients write to it or it is preloaded. */
+export function simulateCatchUp(request: CapacityRequest, protocols: ProtocolSet): CatchUp[] {
+  const stores = request.protocols.flatMap((name) => protocols.byName.get(name) ?? []).filter(maxPreloadKeys);
+  const isUsed = request.preloadKeys !== undefined || request.workloads?.includes('register') !== false;
+  const timeMs = CRASH_AT_MS[request.profile];
+  const alone = {
+    ...withOnly(
+      stores.map(({ name }) => name),
+      request,
+      protocols,
+    ),
+    timeMs,
+  };
+  return catchUpKeys(loadsOf(request), isUsed ? stores : []).map((preloadKeys) => {
+    const base = simulatedPlan(
+      { ...alone, preloadKeys },
+      Math.max(...request.members),
+      request.seeds[0] ?? '',
+      protocols,
+    );
+    const plan = withDeadline(withCatchUp(base, timeMs / 2, timeMs), stores);
+    return rerunIfStalled(() => {
+      const { line, result } = watchCatchUp(plan);
+      const deps = { ...protocols.analyzerDeps, checkers: [] };
+      runPlanSync({ plan, cluster: 'sim', open: createOpenSim(protocols.byName), deps, pollLoad: false, record: line });
+      return result();
+    });
+  });
 }
 
 async function simulateSize(

@@ -1,5 +1,7 @@
 /** Everything that one call of `capacity` measured. */
+
 import type { ProtocolSet } from '../app/protocol-registry.ts';
+import type { CatchUp } from './catch-up.ts';
 import type { Estimates } from './estimates.ts';
 import type { MeasuredRun } from './measured-run.ts';
 import type { RateAnswer } from './rate-search.ts';
@@ -18,6 +20,8 @@ export interface Study {
   readonly rate?: RateAnswer | undefined;
   /** The runs of `--find rate` on a real system. */
   readonly rateRuns?: readonly MeasuredRun[] | undefined;
+  /** For each size of a store's state, in the largest cluster that ran. */
+  readonly catchUp?: readonly CatchUp[] | undefined;
   /** Where the runs are stored, if they are. */
   readonly out?: string | undefined;
   /** Forecasts how long one run of this size takes. */

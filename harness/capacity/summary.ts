@@ -7,7 +7,7 @@ import { expectedPhrase } from '../model/results/expectation.ts';
 import { configPhrase } from '../model/systems/omitted-keys.ts';
 import { formatNumber, listed, plural } from '../util/format.ts';
 import { answerTable, headlinesOf, mainHeadlines } from './answer.ts';
-import { caveatsOf, declinedOf, failuresOf, nextStepOf } from './caveats.ts';
+import { caveatsOf, declinedOf, failuresOf, nextStepOf, stateOf, uplinkExcessOf } from './caveats.ts';
 import { type CapacityTable, type Caveat, cellOf, DECLINED } from './cells.ts';
 import { type Estimates, MEAN } from './estimates.ts';
 import type { SloAnswer } from './largest-cluster.ts';
@@ -25,6 +25,8 @@ export interface CapacitySummary {
   /** The size that the result is about. */
   readonly members: number;
   readonly basis: Basis;
+  /** Real clusters ran. */
+  readonly isMeasured: boolean;
   /** All sizes in the tables, ascending. */
   readonly sizes: readonly number[];
   readonly answer: CapacityTable;
@@ -55,21 +57,9 @@ const highestText = ({ members, highestRatePerSecond: highest, isLowerBound }: R
     ? `no rate passed with ${members} members`
     : `${members} members carry ${isLowerBound ? 'at least' : 'up to'} ${rateText(highest)}`;
 
-/** Says how much more the cluster carries, as far as that is known. */
-function headroomTexts(study: Study, members: number): string[] {
-  const {
-    rate,
-    request: { ratePerSecond = 0 },
-  } = study;
-  if (rate === undefined) {
-    const { model, load, largestRun } = heaviest(study);
-    const carried = model?.saturatedAt({ ...load, members }) ? undefined : model?.sampled.reference.ratePerSecond;
-    return carried === undefined
-      ? []
-      : [
-          `headroom is unknown: ${largestRun} members carried ${rateText(carried)}, and --find rate searches for the limit`,
-        ];
-  }
+/** Says what `--find rate` found. */
+function headroomTexts({ rate, request: { ratePerSecond = 0 } }: Study, members: number): string[] {
+  if (rate === undefined) return [];
   const { highestRatePerSecond: highest, limit, notDue } = rate;
   const factor =
     highest && highest !== ratePerSecond ? `, which is ${roundTo(2, highest / ratePerSecond)} times this load` : '';
@@ -116,7 +106,8 @@ export function summarizeCapacity(study: Study, answer?: SloAnswer): CapacitySum
   const nextStep = nextStepOf(study, declines, members);
   // Without a mean there is no answer.
   const status = answer?.status ?? rateStatus(study) ?? (estimates.valueAt(members, MEAN.sent) ? 'met' : 'unknown');
-  const unknown = counts.unknown + failed.length > 0 || status === 'unknown';
+  const excess = uplinkExcessOf(study, members);
+  const unknown = excess !== undefined || counts.unknown + failed.length > 0 || status === 'unknown';
   const exitCode = exitCodeFor({ invalid: counts.invalid > 0, failed: status === 'missed', unknown });
   const verdicts = headlines.map(({ figure }) => verdictOn(request, estimates, { members, figure }));
   const warnings = verdicts.map((verdict) => verdict?.warning);
@@ -134,6 +125,7 @@ export function summarizeCapacity(study: Study, answer?: SloAnswer): CapacitySum
   const reasonAt = (detail: Detail): string =>
     [
       detail === 'counts' || others.length === 0 ? others.join(', ') : validity,
+      excess && 'the uplink may not suffice',
       found ?? [pointText({ ...estimates.load, members }), ...values.slice(0, shown[detail])].join(', '),
       declined.length > 0 &&
         `${detail === 'counts' && declined.length > 1 ? plural(declined.length, 'estimate') : listed(declined)} ${DECLINED}`,
@@ -157,11 +149,14 @@ export function summarizeCapacity(study: Study, answer?: SloAnswer): CapacitySum
     validity,
     setup: describeCapacity(request),
     basis: estimates.isRun(members) ? estimates.basisAt(members) : 'extrapolated',
+    isMeasured: estimates.runBasis === 'measured',
     answer: table,
     conclusions: [
       ...failuresOf(study),
       ...(answer ? [sloText(answer, estimates)] : []),
       ...headroomTexts(study, members),
+      ...(excess ? [excess] : []),
+      ...stateOf(study),
     ],
     caveats: [...gaps.map((text) => ({ text, isWarning: true })), ...caveatsOf(study, headlines, members)],
     nextCommand: nextStep?.command,

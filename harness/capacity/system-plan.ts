@@ -7,10 +7,12 @@ import type { SystemSubject } from '../app/subjects/subject.ts';
 import { checkedChannels } from '../model/claims/channel-claims.ts';
 import { conditionsOf } from '../model/claims/conditions.ts';
 import type { Plan } from '../model/plan.ts';
+import { PRELOAD_VALUE_BYTES } from '../model/plans/preload.ts';
 import type { ScopedExpectation } from '../model/results/expectation.ts';
 import { GOLDEN_RATIO } from '../plan/fault-shift.ts';
 import { withDeadline } from '../plan/make-plan.ts';
 import { withReadBack } from '../plan/read-back.ts';
+import { withCatchUp } from './catch-up.ts';
 import { withCrash } from './crash.ts';
 import type { Point } from './load.ts';
 import { networkAt, withEvenLoad } from './network.ts';
@@ -28,6 +30,7 @@ const MIN_STEADY_MS = { idle: 60_000, loaded: 20_000 } as const;
 const MAX_RESTART_MS = { idle: 30_000, loaded: 15_000 } as const;
 /** What was sent in the steady state has this long to arrive before the crash, or before the load ends. */
 const GAP_MS = 2000;
+const MAX_TRANSFER_MS = 60_000;
 
 export interface SystemSetup {
   readonly subject: SystemSubject;
@@ -49,8 +52,8 @@ export interface SystemSetup {
 }
 
 export interface RunSpec extends Point {
-  /** Only `crash` goes on after the steady state. `confirmation` has one of twice the length. */
-  readonly kind: 'crash' | 'steady' | 'confirmation';
+  /** Only `crash` goes on after the steady state. `confirmation` has one of twice the length, and `catch-up` none. */
+  readonly kind: 'crash' | 'steady' | 'confirmation' | 'catch-up';
   /** The warm-up lasts until every timer has fired. */
   readonly awaitsTimers?: boolean | undefined;
   /** Takes the place of a run of the same plan, during which the host was overloaded. */
@@ -140,6 +143,12 @@ function phasesOf(
   };
 }
 
+/** Returns how long the slowest uplink needs for the preloaded values, up to a limit. */
+function transferMsOf({ preload, network: { uplinks = [] } }: Plan): number {
+  const bits = 8 * PRELOAD_VALUE_BYTES * (preload?.keys ?? 0);
+  return Math.min(MAX_TRANSFER_MS, 1000 * Math.ceil(bits / Math.min(...uplinks.map((each) => each.bitsPerSecond))));
+}
+
 /**
  * `run` counts from 1. A plan does not depend on the number of runs, so that more can be added later. Throws a
  * UserError.
@@ -155,6 +164,12 @@ export function systemPlan(setup: SystemSetup, spec: RunSpec, seed: string, run:
   const sample = withCrash(loadPlan(setup, spec, seed, 3000), 1000, 2000);
   const phases = phasesOf(setup, spec, windowMs, sample);
   const { timerMs, warmUpMs, steadyMs, downMs, restartMs } = phases;
+  if (spec.kind === 'catch-up') {
+    const transferMs = transferMsOf(sample);
+    const [atMs, backMs] = [warmUpMs + transferMs, warmUpMs + transferMs + downMs];
+    const plan = withCatchUp(loadPlan(setup, spec, seed, backMs + restartMs + transferMs), atMs, backMs);
+    return { plan: withDeadline(plan, [subject.only]), phases, windows: {}, latencyWindows: {} };
+  }
   // Each run crashes at another phase of the timers.
   const shiftMs = Math.floor(((run * GOLDEN_RATIO) % 1) * (version1 ? timerMs : windowMs));
   const fromMs = warmUpMs + (version1 ? shiftMs : 0);

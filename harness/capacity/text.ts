@@ -26,7 +26,7 @@ function flatten({ title, rows, columns, caveats }: CapacityTable) {
   };
 }
 
-/** Without `--verbose`. One more line is printed before the runs. */
+/** Without `--verbose`. One more line is printed before the runs. Warnings about measurements may exceed it. */
 const MAX_LINES = 24;
 const MAX_ROWS = 10;
 
@@ -68,6 +68,7 @@ export function capacityText(summary: CapacitySummary, report: string, terminal:
     ]);
   }
   const rows = table.rows.slice(-MAX_ROWS);
+  const required = conclusions.length + (summary.isMeasured ? caveats.filter(({ isWarning }) => isWarning).length : 0);
   for (let shown = remarks.length; ; shown--) {
     const hidden = Object.entries({ row: table.rows.length - rows.length, note: remarks.length - shown });
     const more = hidden.flatMap(([what, count]) => (count > 0 ? plural(count, `more ${what}`) : []));
@@ -76,7 +77,7 @@ export function capacityText(summary: CapacitySummary, report: string, terminal:
       [...head, ...tableLines({ ...table, rows }, terminal)],
       [...remarks.slice(0, shown).flat(), ...rest, ...end],
     ]);
-    if (shown <= 1 || text.split('\n').length <= MAX_LINES + 1) return text;
+    if (shown <= Math.max(1, required) || text.split('\n').length <= MAX_LINES + 1) return text;
   }
 }
 

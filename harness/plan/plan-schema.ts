@@ -184,6 +184,7 @@ export function createPlanSchema(z: typeof Zod) {
       .strictObject({
         isCompared: z.boolean(),
         readsPerSecond: z.number().min(1).max(2000).optional(),
+        timesCatchUp: z.literal(true).optional(),
         readsFromMs: z.number().min(0).optional(),
         hasLocalReads: flag,
         writeOnceKeys: z.int().min(0).max(10_000).optional(),

@@ -3,6 +3,7 @@
 import type { PlannedSystemData } from '../../../harness/model/plan.ts';
 import type { AnyClient } from '../../../harness/model/system.ts';
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
+import { awaitCatchUp } from './catch-up.ts';
 import { DataRounds } from './data-rounds.ts';
 import { ReadBack } from './read-back.ts';
 import type { StoredKeyReads } from './stored-key-reads.ts';
@@ -43,19 +44,22 @@ export interface DataChecks {
   readonly readBack: ReadBack | undefined;
   /** Earlier polls read no data: the load keeps it apart anyway, and the reads might add to the bandwidth. */
   comparesFrom: number;
+  readonly timesCatchUp?: true | undefined;
 }
 
 export const createDataChecks = (
-  { isCompared, readsPerSecond, readsFromMs, healAtMs }: DataPlan,
+  { isCompared, readsPerSecond, readsFromMs, healAtMs, timesCatchUp }: DataPlan,
   now: () => number,
 ): DataChecks => ({
   rounds: isCompared ? new DataRounds() : undefined,
   readBack: readsPerSecond === undefined ? undefined : new ReadBack(readsPerSecond, now, readsFromMs),
+  timesCatchUp,
   comparesFrom: (healAtMs - HEAL_MARGIN_MS) * 1e6,
 });
 
 interface MemberDataOptions {
   readonly member: string;
+  readonly life?: number;
   readonly client: Pick<AnyClient, 'numbers' | 'holdsAllData'>;
   readonly written: WrittenData;
   readonly keyPrefix: string;
@@ -75,9 +79,13 @@ export class MemberData {
   }
 
   start(): void {
-    const { checks, member } = this.#options;
+    const { checks, member, life = 0, written, now, observe } = this.#options;
     checks?.rounds?.change();
     checks?.readBack?.start(member, this);
+    const keys = written.stored?.preloadedKeys ?? 0;
+    if (checks?.timesCatchUp !== true || life === 0 || keys === 0) return;
+    const reader = { read: (key: string) => this.#value(key), now, isStopped: () => this.#isStopped };
+    void awaitCatchUp(keys, reader).then((result) => result && observe(result));
   }
 
   stop(): void {

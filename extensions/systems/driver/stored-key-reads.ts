@@ -41,6 +41,10 @@ export class StoredKeyReads {
     this.#prefix = prefix;
   }
 
+  get preloadedKeys(): number {
+    return this.#counts.preload;
+  }
+
   /** Returns undefined if this poll reads none of them. */
   poll(number: number, isFull: boolean, read: Read): Promise<StoredKeyResult> | undefined {
     if (number > (this.#latest?.number ?? -1)) {
