@@ -22,6 +22,7 @@ import {
   withTempDirectory,
 } from './measurements.ts';
 import { faultPlan } from './plans.ts';
+import { queueCostUs } from './queue.ts';
 
 export interface PerfBenchmark {
   /** The name that `--only` takes. */
@@ -200,6 +201,17 @@ export const BENCHMARKS: readonly PerfBenchmark[] = [
     wanted: 10,
     what: `${cost === 'cpuS' ? 'CPU time' : 'peak memory'} of a run at 5,000 broadcasts a second, relative to 500`,
     measure: (isTiny: boolean) => growth(isTiny, cost),
+  })),
+  ...[
+    { name: 'load-queue', megabytes: 200, wanted: 8 },
+    { name: 'load-queue-light', megabytes: 20, wanted: 16 },
+  ].map(({ name, megabytes, wanted }) => ({
+    name,
+    usesCli: true as const,
+    unit: 'µs/packet',
+    wanted,
+    what: `${megabytes} MB/s offered over TCP with a delay of 5 ms; CPU time of the packet queue; needs python3`,
+    measure: (isTiny: boolean, cli?: string) => queueCostUs(megabytes, isTiny, cli),
   })),
   {
     name: 'load-serf',
