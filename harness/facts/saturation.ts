@@ -19,6 +19,9 @@ import { type SteadyInterval, steadyIntervals } from './timeline/steady-interval
  */
 const OWN_DELAY_FRACTION = 0.25;
 
+/** TCP backs off from a full queue, so one that is behind for this fraction of the time explains any excess. */
+const FULL_INJECTOR = 0.5;
+
 export type Rates = Pick<Backlog, 'offeredPerSecond' | 'carriedPerSecond'>;
 
 type Ops = readonly number[];
@@ -114,10 +117,16 @@ function findSaturated(context: CheckContext, stages: Stages, all: Ops, interval
     const sendDelay = quantile(stages.send, ops.slice(ops.length >> 1), 0.5);
     const isOwn = stage === 'send' || sendDelay >= OWN_DELAY_FRACTION * (growth.last - growth.first);
     // The host is the limit if the time that a process waited for a CPU would have sufficed for the excess.
-    const isHost = context.timeline.host.allStalls.lost(from, until) >= growth.excess * (until - from);
+    const { allStalls } = context.timeline.host;
+    const isHost = allStalls.withoutInjector().lost(from, until) >= growth.excess * (until - from);
     const fullUplinks = context.timeline.uplinks.limiting(from, until);
+    const behind = allStalls.flatMap((stall) => (stall.injector ? [stall] : [])).lost(from, until);
+    const isBehind = behind >= Math.min(growth.excess, FULL_INJECTOR) * (until - from);
+    // A queue that lets an uplink fill up is not what holds the traffic back.
+    const isInjector = isBehind && stage !== 'send' && fullUplinks.length === 0;
     const found: Found = {
       limit: isHost ? 'host' : isOwn ? 'hearsay' : 'service',
+      ...(isInjector && { limit: 'hearsay', isInjector }),
       stage,
       ...(members && { members }),
       ...(fullUplinks.length > 0 && { fullUplinks }),

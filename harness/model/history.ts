@@ -10,6 +10,7 @@
 import type { Data, Observation } from '../../impl/protocol.ts';
 import type { Resources } from './plans/idle.ts';
 import type { EffectCounts } from './recorded/effects.ts';
+import type { InjectorCounts } from './recorded/injector.ts';
 
 export const HISTORY_FORMAT = 'hearsay-history';
 /**
@@ -261,6 +262,16 @@ export interface LatenessLine {
   readonly cpu?: HostCpu | undefined;
 }
 
+/** How punctual the injector of packet faults and network delays was. Written about once a second, if it had packets. */
+export interface InjectorLine extends InjectorCounts {
+  readonly type: 'injector';
+  readonly time: number;
+  /** Start of the interval, ns. */
+  readonly since: number;
+  /** The member in whose network namespace it works, or the hub that routes between all. */
+  readonly namespace: string;
+}
+
 /** The use of the controller's host in an interval. */
 export interface HostCpu {
   readonly cores: number;
@@ -402,6 +413,7 @@ export type HistoryLine =
   | TrafficLine
   | EffectsLine
   | LatenessLine
+  | InjectorLine
   | ClocksLine
   | ViewLine
   | ProbesLine

@@ -111,7 +111,7 @@ export interface SkippedSlo {
 }
 
 /** What SLOs are evaluated against. */
-export type SloInput = Measurements & Pick<RunVerdict, 'stall' | 'backlog'>;
+export type SloInput = Measurements & Pick<RunVerdict, 'stall' | 'backlog' | 'injectorLimit'>;
 
 /** The result of evaluating an SLO file against a run. */
 export interface SloEvaluation {

@@ -144,7 +144,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
       const metricsFailure =
         metricsError === undefined ? [] : [crashed('metrics', `computing metrics: ${metricsError}`)];
       const { stalls } = timeline;
-      const { overload, contention, cpuWait } = timeline.host.load();
+      const { overload, contention, cpuWait, injectorLimit } = timeline.host.load();
       const isSaturated = overload !== undefined || backlog?.limit === 'host';
       const extraGuarantees = new Map(channels.map((channel) => [channel.name, explicitGuarantees(channel)]));
       const tested = new Set(planWithoutOps.faults.flatMap(propertiesTestedBy));
@@ -187,6 +187,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...(overrun === undefined ? {} : { overrun }),
         ...(((isSaturated && contention === undefined) || overrun !== undefined) && { isOverloaded: true as const }),
         ...((isSaturated || overrun !== undefined) && contention && { contention }),
+        ...(injectorLimit && { injectorLimit }),
         ...(backlog && { backlog }),
         ...(cpuWait === undefined ? {} : { cpuWait }),
         ...(stalls.isEmpty ? {} : { stall: stalls.text }),
@@ -206,6 +207,8 @@ function openIfExempt(property: PropertyResult): PropertyResult {
 
 /** If hearsay cannot keep up, it also sees late what members do, so a missed bound proves nothing. */
 function discountBacklog(property: PropertyResult, backlog: Backlog | undefined): PropertyResult {
+  // The injector's limit is among the stalls, which explain only what they overlap.
+  if (backlog?.isInjector) return property;
   if (backlog?.limit !== 'hearsay' || property.verdict !== 'invalid' || !property.isLate) return property;
   return { ...property, verdict: 'unknown', reason: `hearsay could not keep up with the load; ${property.reason}` };
 }

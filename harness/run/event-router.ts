@@ -1,10 +1,12 @@
 /** Passes each event of the cluster to the parts of the director that need it, and to the history. */
+
 import type { Data, Observation, Outcome } from '../../impl/protocol.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
+import { injectorStallsIn } from '../facts/timeline/injector-load.ts';
 import { stallsIn } from '../facts/timeline/stalls.ts';
 import { uplinkWaitIn } from '../facts/timeline/uplinks.ts';
 import type { ClusterEvents, ProcessReport } from '../model/cluster.ts';
-import type { ClocksLine, LatenessLine, ObserveLine, TrafficLine, UsageLine } from '../model/history.ts';
+import type { ClocksLine, InjectorLine, LatenessLine, ObserveLine, TrafficLine, UsageLine } from '../model/history.ts';
 import type { FaultInjector } from './fault-injector.ts';
 import type { Load } from './load.ts';
 import { Readiness } from './readiness.ts';
@@ -151,6 +153,11 @@ export class EventRouter implements ClusterEvents {
     const hasDriver = this.#run.quiescence.context.channels.some(({ isSystem }) => isSystem);
     for (const stall of stallsIn(line, hasDriver))
       if (line.type === 'lateness' || !this.#faults.hasDelayed(line.member, stall.from)) this.#run.stalls.add(stall);
+  }
+
+  injector(line: InjectorLine): void {
+    this.#run.record(line);
+    for (const stall of injectorStallsIn(line)) this.#run.stalls.add(stall);
   }
 
   clocks(line: ClocksLine): void {

@@ -1,4 +1,5 @@
 /** The runs of a series that were discarded and repeated, and whether the host accounts for them. */
+import { INJECTOR_LIMIT } from '../model/recorded/injector.ts';
 import { formatNumber, plural } from '../util/format.ts';
 import type { RunValues } from './run-values.ts';
 
@@ -14,12 +15,14 @@ export interface DiscardedRun {
   readonly reason: string;
   /** Its `busiest_cpu_cores`. */
   readonly cpuCores?: number | undefined;
+  /** Its `bytes_per_member_second`, if it reached the injector's limit. */
+  readonly bytesAtLimit?: number | undefined;
 }
 
 export function isDiscardedRun(value: unknown): value is DiscardedRun {
-  const { run, directory, cause, reason, cpuCores = 0 } = Object(value);
+  const { run, directory, cause, reason, cpuCores = 0, bytesAtLimit = 0 } = Object(value);
   const hasTexts = typeof directory === 'string' && typeof reason === 'string';
-  return hasTexts && Number.isInteger(run) && CAUSES.includes(cause) && Number.isFinite(cpuCores);
+  return hasTexts && Number.isInteger(run) && CAUSES.includes(cause) && [cpuCores, bytesAtLimit].every(Number.isFinite);
 }
 
 interface Side {
@@ -32,6 +35,8 @@ interface Side {
 
 /** A busy host gives a member less CPU time, not more. These allow for slower caches, and for catching up. */
 const [MAX_CPU_FACTOR, MAX_EXTRA_CORES] = [1.5, 0.02];
+/** A slow injector lets members send less, not more. This allows for retransmissions. */
+const MAX_TRAFFIC_FACTOR = 1.5;
 /** If stalls hit either side alike, this many all hit the new one in one gate of eight. */
 const ONE_SIDED_RUNS = 3;
 
@@ -44,9 +49,14 @@ export function unexplainedDiscards({ runs, discarded = [] }: Side): string[] {
 }
 
 /** The repetition had the same plan, so it is the control. */
-function doubtAbout({ cause, reason, cpuCores = 0 }: DiscardedRun, repetition?: RunValues): string | undefined {
+function doubtAbout(
+  { cause, reason, cpuCores = 0, bytesAtLimit = 0 }: DiscardedRun,
+  repetition?: RunValues,
+): string | undefined {
   if (cause === 'start') return reason;
   if (cause === 'stop') return 'a signal stopped a process of a member, while the rest of the host kept running';
+  if (repetition && bytesAtLimit > MAX_TRAFFIC_FACTOR * (repetition.figures.bytes_per_member_second ?? 0))
+    return `${INJECTOR_LIMIT}, and the members sent over ${MAX_TRAFFIC_FACTOR} times as much as when the run was repeated`;
   const usual = repetition?.figures.busiest_cpu_cores;
   if (usual === undefined || cpuCores <= MAX_CPU_FACTOR * usual + MAX_EXTRA_CORES) return undefined;
   return `a member used ${formatNumber(cpuCores)} cores, against ${formatNumber(usual)} when the run was repeated`;

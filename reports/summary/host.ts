@@ -1,5 +1,10 @@
 /** What a summary says about an overloaded host, and about the runs that were discarded. */
 import {
+  describeInjectorLimit,
+  INJECTOR_LIMIT_HINT,
+  type InjectorLimit,
+} from '../../harness/model/recorded/injector.ts';
+import {
   type Contention,
   describeContention,
   TOO_LARGE,
@@ -22,6 +27,15 @@ export function discardFindings(summary: Summary): Finding[] {
 }
 
 export const discardedPhrase = (count: number): string[] => (count === 0 ? [] : [`${plural(count, 'run')} discarded`]);
+
+export function injectorText(
+  runs: readonly { readonly injectorLimit?: InjectorLimit | undefined }[],
+): string | undefined {
+  const all = runs.flatMap(({ injectorLimit }) => injectorLimit ?? []);
+  const where = runs.length > 1 ? `in ${all.length} of ${runs.length} runs, ` : '';
+  const meaning = 'The service may be faster and carry more than was measured';
+  return all[0] && `${where}${describeInjectorLimit(all[0])}. ${meaning}: ${INJECTOR_LIMIT_HINT}`;
+}
 
 export function contentionText(runs: readonly { readonly contention?: Contention | undefined }[]): string | undefined {
   const all = runs.flatMap(({ contention }) => contention ?? []);

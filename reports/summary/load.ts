@@ -1,4 +1,5 @@
 /** Describes the offered and the carried rate, and a backlog. */
+import { INJECTOR_LIMIT_HINT } from '../../harness/model/recorded/injector.ts';
 import type { Measurements } from '../../harness/model/results/measurements.ts';
 import type { Backlog } from '../../harness/model/verdict.ts';
 import { formatDuration, formatNumber, listed, names } from '../../harness/util/format.ts';
@@ -13,6 +14,10 @@ const LIMITS = {
   service: ["the service's", 'Lower --rate, or make the service faster.'],
   host: ["this machine's", 'Its processes waited for a CPU. Use a larger or idle machine, or lower --rate.'],
   hearsay: ["hearsay's", 'The service may carry more. Lower --rate, or use a machine with faster cores.'],
+  injector: [
+    "hearsay's",
+    `Its packet queue could not keep up, and the service may carry more: ${INJECTOR_LIMIT_HINT}.`,
+  ],
 } as const;
 
 export function ratesText(run: Measurements, hasFaults: boolean): string | undefined {
@@ -30,7 +35,7 @@ export function backlogFindings(backlog: Backlog | undefined, where = ''): Findi
   const [whose, advice] =
     limit === 'service' && backlog.fullUplinks
       ? [`the uplink of ${names(backlog.fullUplinks)}`, 'Raise --uplink, or send fewer or smaller copies.']
-      : LIMITS[limit];
+      : LIMITS[backlog.isInjector ? 'injector' : limit];
   const [offered, carried] = [backlog.offeredPerSecond, backlog.carriedPerSecond].map(formatNumber);
   const [first, last] = [backlog.firstMs, backlog.lastMs].map(formatDuration);
   const of = members === undefined ? '' : ` for operations sent to ${names(members)}`;

@@ -17,7 +17,7 @@ import { isPartitionFault, type PlannedFault, processOf } from '../../nemesis/re
 import { servingText, wasAlwaysServing } from './availability.ts';
 import { clientsText, downMembersText, probesText, requestsText, type Workloads } from './clients.ts';
 import { partlyCheckedText, whyDetectionUnchecked } from './guarantees.ts';
-import { contentionText } from './host.ts';
+import { contentionText, injectorText } from './host.ts';
 import { ratesText } from './load.ts';
 import { memberAnomalyTexts, undetectedCrashText } from './members.ts';
 import type { Note, Value } from './model.ts';
@@ -57,7 +57,7 @@ export function notesOf(
     ...notes(
       'host',
       contentionText([run]),
-      disturbance && `${disturbance}, so times may be longer than the cluster needs`,
+      injectorText([run]) ?? (disturbance && `${disturbance}, so times may be longer than the cluster needs`),
     ),
     ...notes('setup', ...(run.caveats ?? [])),
     ...notes('load', !isBrief && ratesText(run, faults.length > 0)),

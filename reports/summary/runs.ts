@@ -20,7 +20,7 @@ import { bandwidthRows } from './bandwidth.ts';
 import { describeBuild } from './build.ts';
 import { downMembersText } from './clients.ts';
 import { findingsOfRuns, reasonsOf } from './findings.ts';
-import { contentionText, discardedPhrase, discardFindings } from './host.ts';
+import { contentionText, discardedPhrase, discardFindings, injectorText } from './host.ts';
 import { latencyRows } from './latency.ts';
 import { backlogFindings } from './load.ts';
 import type { Finding, Note, Result, RunsSummary, SloRow } from './model.ts';
@@ -185,6 +185,7 @@ function notesOfRuns(
     ...notes(
       'host',
       contentionText(runs),
+      injectorText(runs),
       ...discardedLines({ runs, discarded }),
       ...uncountedLines(runs, pairing && ' from pooled latency and bandwidth, but not from the comparison'),
     ),

@@ -89,7 +89,7 @@ export function finalWindows(context: CheckContext, width: number, coverage: num
   const faultsEnd = Math.max(0, ...timeline.faults.map(({ until }) => until));
   const afterFaults = Math.round(Math.min(faultsEnd, timeline.healedAt ?? Infinity) / traffic.bucketNs);
   // A stalled member sends nothing, which says nothing about its idle level.
-  const stalled = timeline.stalls.long;
+  const stalled = timeline.stalls.withoutInjector().long;
   const isStalled = (first: number): boolean =>
     overlaps(stalled, first * traffic.bucketNs, (first + width) * traffic.bucketNs);
   const windows: Buckets[] = [];

@@ -38,8 +38,11 @@ export function withStalledCounts(measured: Measurements, context: CheckContext)
   if (stalls.isEmpty) return measured;
   const failures = failuresByMetric(context);
   const [isEndStalled, isDepartureStalled] = [hasStalledEnd(context), hasStalledDeparture(context)];
-  const stalledShare = Math.min(0.99, stalls.lost(0, lastTime) / lastTime);
-  const { longestMs } = stalls;
+  const ofHost = stalls.withoutInjector();
+  const [stalledShare = 0, hostShare = 0] = [stalls, ofHost].map((some) =>
+    Math.min(0.99, some.lost(0, lastTime) / lastTime),
+  );
+  const { longestMs } = ofHost;
   const estimate = (key: string, value: number): number => {
     const [name = '', scope] = key.split('/').reverse();
     const stem = name.replace(/_share$/, '');
@@ -60,7 +63,7 @@ export function withStalledCounts(measured: Measurements, context: CheckContext)
     // A stalled process skips rounds, and then sends its backlog at once.
     if (name.startsWith('peak_')) return value / (1 + longestMs / 1000);
     const { unit, resource } = metricSpec(name) ?? {};
-    return resource === undefined && (unit === 'bytes/s' || unit === 'messages/s') ? value * (1 - stalledShare) : value;
+    return resource === undefined && (unit === 'bytes/s' || unit === 'messages/s') ? value * (1 - hostShare) : value;
   };
   const changed = Object.entries(measured.metrics).flatMap(([key, value]) => {
     const without = typeof value === 'number' ? estimate(key, value) : Number.NaN;

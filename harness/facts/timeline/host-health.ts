@@ -3,10 +3,12 @@
  * members' own CPU time.
  */
 
-import type { LatenessLine, TrafficLine, UsageLine } from '../../model/history.ts';
+import type { InjectorLine, LatenessLine, TrafficLine, UsageLine } from '../../model/history.ts';
+import type { InjectorLimit } from '../../model/recorded/injector.ts';
 import { type Contention, type CpuWait, Overload } from '../../model/recorded/overload.ts';
 import { CpuAccounts, type Wait } from './cpu-accounts.ts';
 import type { FaultWindows } from './fault-windows.ts';
+import { injectorLimitOf, injectorStallsIn, isAtLimit } from './injector-load.ts';
 import { MIN_STALL_MS, type Stall, Stalls, stallsIn } from './stalls.ts';
 import type { UptimesByMember } from './uptimes.ts';
 
@@ -17,6 +19,7 @@ export interface HostLoad {
   readonly contention: Contention | undefined;
   /** Without what the members caused. */
   readonly cpuWait: CpuWait | undefined;
+  readonly injectorLimit: InjectorLimit | undefined;
 }
 
 type Interval = Pick<TrafficLine, 'since' | 'time' | 'lateMs' | 'programLateMs'> & Pick<LatenessLine, 'member'>;
@@ -27,6 +30,7 @@ export class HostHealth {
   readonly #cpu = new CpuAccounts();
   /** The CPU time that explains a wait is sampled after it, so the waits are attributed on demand. */
   readonly #intervals: Interval[] = [];
+  readonly #atInjectorLimit: InjectorLine[] = [];
   #stalls: Stalls | undefined;
   readonly #actualUptimes: UptimesByMember;
   readonly #faults: FaultWindows;
@@ -58,6 +62,12 @@ export class HostHealth {
     this.#stalls = undefined;
   }
 
+  injector(line: InjectorLine): void {
+    if (isAtLimit(line)) this.#atInjectorLimit.push(line);
+    for (const stall of injectorStallsIn(line)) this.allStalls.add(stall);
+    this.#stalls = undefined;
+  }
+
   usage(line: UsageLine): void {
     this.#cpu.member(line);
     this.#stalls = undefined;
@@ -77,11 +87,16 @@ export class HostHealth {
     const [{ cores }, wait, until] = [cpu, all.cpuWait?.fraction ?? 0, this.#intervals.at(-1)?.time ?? 0];
     const isOwn = cores !== undefined && 2 * (cpuWait?.fraction ?? 0) < wait;
     const usedCores = Number(((cpu.membersMs({ from: 0, until }) * 1e6) / until).toFixed(2));
-    return { overload: all.reason, contention: isOwn ? { cores, usedCores, wait } : undefined, cpuWait };
+    return {
+      overload: all.reason,
+      contention: isOwn ? { cores, usedCores, wait } : undefined,
+      cpuWait,
+      injectorLimit: injectorLimitOf(this.#atInjectorLimit),
+    };
   }
 
   #excusedPartOf(stall: Stall): Stall[] {
-    if (stall.isStop || stall.stepMs !== undefined) return [stall];
+    if (stall.isStop || stall.injector || stall.stepMs !== undefined) return [stall];
     // A protocol's process has subtracted its own CPU time already.
     const lostMs = this.#cpu.excusedMs({ ...stall, threadOf: this.#hasDriver ? stall.who : undefined });
     return lostMs < MIN_STALL_MS ? [] : [{ ...stall, lostMs }];

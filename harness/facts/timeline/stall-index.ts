@@ -13,6 +13,8 @@ export interface Stall {
   readonly stepMs?: number;
   /** The controller saw the member's process stopped. The member may report the same stall itself. */
   readonly isStop?: true;
+  /** Set if the members sent more than the injector could carry: what became of their packets. */
+  readonly injector?: 'late' | 'dropped';
 }
 
 /** Returns for how long a stall has an effect after its end. */

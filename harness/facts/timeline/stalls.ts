@@ -8,6 +8,7 @@
 
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { LatenessLine, TrafficLine } from '../../model/history.ts';
+import { INJECTOR_LIMIT } from '../../model/recorded/injector.ts';
 import { OVERLOADED } from '../../model/recorded/overload.ts';
 import { formatDuration, listed, names, seconds } from '../../util/format.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
@@ -56,7 +57,8 @@ export function stallsIn(line: TrafficLine | LatenessLine, hasDriver = false): S
   return [...stall(CONTROLLER, lateMs), step];
 }
 
-const isLong = ({ lostMs, stepMs }: Stall, longMs = LONG_STALL_MS): boolean => lostMs >= longMs || stepMs !== undefined;
+const isLong = ({ lostMs, stepMs, injector }: Stall, longMs = LONG_STALL_MS): boolean =>
+  lostMs >= longMs || stepMs !== undefined || injector === 'dropped';
 const aftermathOf = ({ lostMs }: Stall): number => Math.max(MIN_AFTERMATH_MS, lostMs) * NS_PER_MS;
 
 export class Stalls {
@@ -81,6 +83,11 @@ export class Stalls {
     stalls.blocking = this.blocking;
     for (const stall of this.#all.all.flatMap(replace)) stalls.add(stall);
     return stalls;
+  }
+
+  /** Leaves out the injector's limit. The members' traffic causes it, so it excuses no excess of traffic. */
+  withoutInjector(): Stalls {
+    return this.flatMap((stall) => (stall.injector ? [] : [stall]));
   }
 
   get all(): readonly Stall[] {
@@ -198,6 +205,7 @@ function describe(stalls: readonly Stall[]): string | undefined {
   const [worst] = stalls.toSorted((a, b) => sizeOf(b) - sizeOf(a));
   if (worst === undefined) return undefined;
   const { from, until, lostMs, stepMs } = worst;
+  if (worst.injector) return `${INJECTOR_LIMIT} between ${seconds(from)} and ${seconds(until)}`;
   if (stepMs !== undefined) {
     const direction = stepMs > 0 ? 'forward' : 'back';
     return `the machine's wall clock jumped ${direction} by ${formatDuration(Math.abs(stepMs))} at about ${seconds(from)}`;

@@ -1,5 +1,6 @@
 /** Compares two sets of runs, and states the result: its exit code and its conclusion. */
 
+import { metricSpec } from '../../facts/metrics/catalogue.ts';
 import { formatMetric, formatReading, specOfName } from '../../facts/metrics/format-metric.ts';
 import { missingEvidence } from '../../model/results/evidence.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
@@ -19,6 +20,7 @@ import { selectRuns } from '../../slo/compared-runs.ts';
 import { DEFINITIONS, isComparable, isEstimatedTraffic, mixesUsage } from '../../slo/definitions.ts';
 import { discardedLines, type OneSidedDiscards, oneSidedDiscards } from '../../slo/discarded-runs.ts';
 import { asPlanned, blockedRunDoubts, hiddenRegressions } from '../../slo/hidden-regressions.ts';
+import { changesByInjector, injectorDoubts } from '../../slo/injector-limit.ts';
 import { difference } from '../../slo/rank-tests.ts';
 import { type Summary, uncountedLines } from '../../slo/summary.ts';
 import { isTime, waitedAlike, waitFloorMs } from '../../slo/wait-floor.ts';
@@ -90,7 +92,9 @@ export function compareRuns(
   const { skipped, isConclusive } = counted;
   const certain = isConclusive || look ? [] : regressionsDespiteOverload(before.runs, after.runs, change, scope);
   const isOpen = ({ figure }: { figure: { name: string } }) => !certain.some((row) => row.figure.name === figure.name);
-  const rows = [...certain, ...counted.rows.filter(isOpen).filter(isShown)];
+  const decided = counted.rows.filter(isOpen).filter(isShown);
+  const byInjector = [...changesByInjector(certain, before.runs, after.runs), ...changesByInjector(decided, a, b)];
+  const rows = [...certain, ...decided].filter((row) => byInjector.every(({ figure }) => figure !== row.figure));
   const checked = (runs: typeof a): number => runs.filter(({ verdict }) => verdict !== 'unknown').length;
   const tooFew = missingEvidence('noRegression', { before: checked(a), after: checked(b), isEnough: isConclusive });
   const failures = compareFailures(before, after, selected, { alpha: ANOMALY_LEVEL * levelOf(scope), margin: change });
@@ -98,6 +102,7 @@ export function compareRuns(
     ...failures.skipped,
     ...skipped.filter(isOpen),
     ...hidden.skipped,
+    ...byInjector,
     ...resources.skipped,
     ...sampledApart,
     ...outdated.map((figure) => ({ figure, reason: OUTDATED, isDue: true })),
@@ -121,6 +126,7 @@ export function compareRuns(
     }
   }
   const doubts = [
+    ...injectorDoubts(before.runs, after.runs),
     ...(oneSided?.isBlocking ? [`${oneSided.text}, so it may cause the stalls itself`] : []),
     ...(tooFew === undefined ? farWorseLines(comparison.rows) : [`${tooFew}: repeat both sides with --runs 10`]),
     ...blockedRunDoubts(b),
@@ -140,14 +146,16 @@ function floorsOf(before: Runs, after: Runs): ComparisonScope['floorsOf'] {
 
 /**
  * If too few runs count, overloaded ones still show a time that grew by more than their wait. A timeout among them
- * proves nothing.
+ * proves nothing. They also show the traffic that overloaded the injector.
  */
 function regressionsDespiteOverload(before: Runs, after: Runs, change: number, scope: ComparisonScope): ComparedRow[] {
   const withKnownWait = (runs: Runs): Runs => runs.filter(({ isOverloaded, cpuWait }) => !isOverloaded || cpuWait);
   const [a, b] = [withKnownWait(before), withKnownWait(after)];
   if (![...a, ...b].some(({ isOverloaded }) => isOverloaded)) return [];
   const { rows } = compareMetrics(a, b, change, { ...scope, floorsOf: floorsOf([], b) });
-  return rows.filter((row) => row.change === 'worse' && isTime(row.figure.name) && Number.isFinite(row.after));
+  const isFlooded = b.some(({ injectorLimit }) => injectorLimit !== undefined);
+  const isCertain = (name: string): boolean => isTime(name) || (isFlooded && metricSpec(name)?.unit === 'bytes/s');
+  return rows.filter((row) => row.change === 'worse' && isCertain(row.figure.name) && Number.isFinite(row.after));
 }
 
 /** Returns the total runs per side that a paired gate goes on to, or undefined if it stops. */

@@ -10,6 +10,7 @@ import type { CheckContext } from '../../facts/checker.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { InvariantError, StartError } from '../../model/errors.ts';
+import { describeInjectorLimit } from '../../model/recorded/injector.ts';
 import { lackedCpu, OVERLOADED } from '../../model/recorded/overload.ts';
 import { readMetric } from '../../model/results/measurements.ts';
 import { EXIT } from '../../model/verdict.ts';
@@ -98,7 +99,7 @@ export async function runExperiment<A extends Arm, Result>(experiment: AnyExperi
 const STAGGER_MS = 2500;
 
 /** What is recorded if the run is discarded. */
-type Evidence = Pick<Attempt, 'overload'> & Partial<Pick<DiscardedRun, 'cause' | 'cpuCores'>>;
+type Evidence = Pick<Attempt, 'overload'> & Partial<Pick<DiscardedRun, 'cause' | 'cpuCores' | 'bytesAtLimit'>>;
 type Outcome<Result> = ExecutedRun<Result> & Evidence & { readonly isInvalid?: boolean };
 type Measured<A, Result> = Attempt & Evidence & { readonly arm: A; readonly result: Result };
 
@@ -166,7 +167,13 @@ class Runner<A extends Arm, Result> {
     if (directory === undefined) return void this.#discarded.push(undefined);
     const { cause = error instanceof StartError ? 'start' : 'host', overload = OVERLOADED, cpuCores } = measured ?? {};
     const reason = error instanceof Error ? error.message : overload;
-    const { record, path } = keepAttempt(arm, directory, { run, cause, reason, cpuCores });
+    const { record, path } = keepAttempt(arm, directory, {
+      run,
+      cause,
+      reason,
+      cpuCores,
+      bytesAtLimit: measured?.bytesAtLimit,
+    });
     this.#discarded.push(path);
     this.#unreported.delete(directory);
     if (measured !== undefined && lacksReport(path)) this.#unreported.set(path, arm.target);
@@ -264,13 +271,15 @@ class Runner<A extends Arm, Result> {
     if (measure === undefined) throw new InvariantError('an experiment that stores runs cannot measure them');
     const { verdict, context } = checked;
     const { host, stalls } = context.timeline;
+    const { injectorLimit } = verdict;
     return {
       result: measure(checked, arm, run),
       isInvalid: verdict.verdict === 'invalid',
       isOverloaded: lackedCpu(verdict),
-      overload: host.load().overload ?? verdict.stall,
+      overload: (injectorLimit && describeInjectorLimit(injectorLimit)) ?? host.load().overload ?? verdict.stall,
       cause: stalls.hasLoneStop && verdict.exitCode !== EXIT.ok ? 'stop' : 'host',
       cpuCores: readMetric(verdict, 'busiest_cpu_cores')?.value,
+      bytesAtLimit: injectorLimit && readMetric(verdict, 'bytes_per_member_second')?.value,
     };
   }
 

@@ -154,6 +154,7 @@ export function createVerdictSchema(z: typeof Zod) {
   const backlog = z.strictObject({
     limit: z.enum(['service', 'host', 'hearsay']),
     fullUplinks: z.array(z.string()).optional(),
+    isInjector: z.literal(true).optional(),
     stage: z.enum(['send', 'response', 'propagation']),
     workload: z.string(),
     members: z.array(z.string()).optional(),
@@ -182,6 +183,16 @@ export function createVerdictSchema(z: typeof Zod) {
     overrun: z.string().optional(),
     isOverloaded: z.literal(true).optional(),
     contention: z.object({ cores: z.number(), usedCores: z.number(), wait: z.number() }).optional(),
+    injectorLimit: z
+      .object({
+        packets: count,
+        late: count,
+        dropped: count,
+        maxLateMs: z.number(),
+        behindMs: z.number(),
+        packetsPerSecond: z.number(),
+      })
+      .optional(),
     cpuWait: z.object({ fraction: z.number().min(0), maxMs: z.number().min(0) }).optional(),
     stall: z.string().optional(),
     stalledMs: z.number().min(0).optional(),

@@ -40,7 +40,8 @@ function check(context: CheckContext): PropertyResult {
   const details = levels && { levels };
   if (overdue.length > 0) {
     const result = idleViolation(overdue, locks.checked + usage.checked + traffic.checked);
-    const stall = result.isLate && context.timeline.delays.explainEvent(settledAt(context), overdueAt(context));
+    const stall =
+      result.isLate && context.timeline.delays.withoutInjector().explainEvent(settledAt(context), overdueAt(context));
     const forms = explainedBy(stall, result.forms ?? []);
     return { ...result, forms, details: { ...result.details, ...details } };
   }
