@@ -85,9 +85,15 @@ export interface FaultProblem {
   readonly hint: string;
 }
 
+export interface RateLimit {
+  readonly bitsPerSecond: number;
+  /** A packet that would wait longer is dropped. */
+  readonly queueMs: number;
+}
+
 /**
- * How a fault acts on the messages of its links. Without `filter` or `netem`, the kernel queues packets to user space
- * for `rule`.
+ * How a fault acts on the messages of its links. Without `filter`, `netem` or `rate`, the kernel queues packets to user
+ * space for `rule`.
  */
 interface LinkInjection<Fault> {
   /** The fault blocks all traffic on its links, including streams, and needs no rule. */
@@ -97,6 +103,8 @@ interface LinkInjection<Fault> {
   filter?(fault: Fault): FilterRule;
   /** Returns arguments for tc's netem. */
   netem?(fault: Fault): string;
+  /** Returns each link's limit, for tc's HTB. */
+  rate?(fault: Fault): RateLimit;
 }
 
 /** How a fault acts on its targets' clocks. */

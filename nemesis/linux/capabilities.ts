@@ -1,9 +1,10 @@
 /** Probes which link faults this kernel and its tools can inject, by trying them in a temporary network namespace. */
+import { DETOUR_RULE } from './detour.ts';
 import { COPIED, copyRule, PRIORITY, QUEUE_RULE } from './packet-filter.ts';
 import { CommandError } from './shell.ts';
 
-/** Kernel features that inject packet faults: nftables rules that drop or copy, the netem qdisc, and NFQUEUE. */
-export const KERNEL_FEATURES = ['drop', 'copy', 'netem', 'queue'] as const;
+/** Kernel features that inject packet faults: nftables rules that drop or copy, two qdiscs, and NFQUEUE. */
+export const KERNEL_FEATURES = ['drop', 'copy', 'netem', 'htb', 'queue'] as const;
 export type KernelFeature = (typeof KERNEL_FEATURES)[number];
 
 export interface KernelCapabilities {
@@ -11,10 +12,10 @@ export interface KernelCapabilities {
   readonly features: ReadonlySet<KernelFeature>;
   /** The error message for each feature that does not work. */
   readonly reasons: ReadonlyMap<KernelFeature, string>;
-  /** Members' devices outlive their processes, and send one TCP segment per packet. Those of containers do neither. */
-  readonly hasPlainDevices?: boolean;
-  /** Members' sent traffic is counted only after it has left their devices. */
-  readonly countsTrafficInHub?: boolean;
+  /** Set if all packets cross a router namespace, one TCP segment at a time. `hosts` counts those behind it. */
+  readonly hub?: { readonly hosts: number };
+  /** The members' containers are hearsay's own, so it may turn off segmentation offload on their devices. */
+  readonly ownsDevices?: boolean;
 }
 
 /**
@@ -27,7 +28,8 @@ export const MAX_NETEM_JITTER_MS = 100;
 export const FEATURE_HINTS: { readonly [feature in KernelFeature]: string } = {
   drop: 'install nftables, on a kernel with nf_tables',
   copy: 'install nftables, on a kernel with the module nft_dup_ipv4',
-  netem: 'install iproute2, on a kernel with the modules sch_netem, sch_htb and cls_u32 (linux-image-amd64 has them)',
+  netem: 'install iproute2 and nftables, on a kernel with the modules sch_netem and sch_htb',
+  htb: 'install iproute2 and nftables, on a kernel with the module sch_htb',
   queue: 'install iptables, nftables and perl, on a kernel with the modules nfnetlink_queue and xt_NFQUEUE',
 };
 
@@ -38,18 +40,27 @@ function filterProbe(name: string, priority: number, statement: string): string 
   return `printf 'table ip hearsay_${name} {\\n chain c {\\n ${hook};\\n ${statement}\\n }\\n}\\n' | nft -f -`;
 }
 
+/** What both qdiscs need: an HTB class, and the rules that lead packets to it. */
+const CLASS_PROBE = [
+  'tc qdisc replace dev lo root handle 9: pfifo',
+  'tc qdisc replace dev lo root handle 1: htb default 0',
+  'tc class add dev lo parent 1: classid 1:1 htb rate 10gbit quantum 60000',
+  filterProbe('class', PRIORITY.arrive, 'meta priority set 1:1'),
+  `ip rule add ${DETOUR_RULE}`,
+  `ip rule del ${DETOUR_RULE}`,
+];
+
 /** A shell probe for each feature. Each runs on its own, so that one missing feature does not mask another. */
 const PROBES: { readonly [feature in KernelFeature]: string } = {
   drop: filterProbe('drop', PRIORITY.arrive, 'numgen random mod 1000 < 1 drop'),
   copy: filterProbe('copy', PRIORITY.copy, copyRule(`meta mark ${COPIED}`)),
   netem: [
-    'tc qdisc add dev lo root handle 1: htb default 0',
-    'tc class add dev lo parent 1: classid 1:1 htb rate 10gbit',
+    ...CLASS_PROBE,
     `tc qdisc add dev lo parent 1:1 handle 2: netem delay 60s ${MAX_NETEM_JITTER_MS}ms loss gemodel 1% 50% 100% 0%`,
     // netem may store other values than it was given, so the largest ones that a plan can ask of it are read back.
     `case $(tc -j qdisc show dev lo) in *'"delay":60,"jitter":${MAX_NETEM_JITTER_MS / 1000},'*) ;; *) echo 'tc does not read back the delay that it set'; false;; esac`,
-    'tc filter add dev lo parent 1: prio 1 protocol ip u32 match ip dst 198.18.0.1/32 flowid 1:1',
   ].join(' && '),
+  htb: [...CLASS_PROBE, 'tc qdisc add dev lo parent 1:1 handle 2: bfifo limit 1514'].join(' && '),
   queue: `iptables ${QUEUE_RULE.join(' ')} && perl -e 'socket(my $s, 16, 3, 12) or die "no netlink: $!"'`,
 };
 

@@ -4,7 +4,7 @@
 import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { findFaults, removeFaults } from './fault-removal.ts';
-import { ROOT } from './netem.ts';
+import { ROOT } from './link-qdiscs.ts';
 import { leaseRenewal, PacketFilter, QUEUE_RULE } from './packet-filter.ts';
 import { localShell, prefixShell } from './shell.ts';
 

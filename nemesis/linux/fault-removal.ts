@@ -1,5 +1,5 @@
 /** Removes everything that hearsay adds to a network namespace that it does not own, and reads back what remains. */
-import { ROOT } from './netem.ts';
+import { ROOT } from './link-qdiscs.ts';
 import { QUEUE_RULE_REMOVAL, QUEUED } from './packet-filter.ts';
 
 export interface NamespaceCommandResult {

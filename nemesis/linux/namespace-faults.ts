@@ -1,18 +1,21 @@
 /**
- * Injects faults into the packets that cross one network namespace. Incoming packets pass a packet filter and, for
- * faults that no other kernel feature supports, NFQUEUE. A member's outgoing packets pass its qdisc. Faults affect all
- * IP packets between two members, UDP and TCP. Nothing is removed afterwards, as most namespaces end with the run; for
- * the others, see `faultRemovalScript` and fault-removal.ts.
+ * Applies faults and the plan's network to the packets that cross one network namespace. Incoming packets pass a packet
+ * filter and, for what no other kernel feature supports, NFQUEUE. Qdiscs are on a member's devices and on the hub's
+ * detour. They affect all IP packets between two members, UDP and TCP. Nothing is removed afterwards, as most namespaces
+ * end with the run; for the others, see `HUB_CLEANUP` and fault-removal.ts.
  */
 
 import { containsLink, linksOf, targetsOf } from '../../harness/model/fault.ts';
 import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
 import { blocksIo, kindOf, type PlannedFault } from '../registry.ts';
 import type { KernelCapabilities, KernelFeature } from './capabilities.ts';
+import { DETOUR, DETOUR_RULE, DETOUR_SETUP } from './detour.ts';
 import { FilterLease } from './filter-lease.ts';
-import { NetemBatches, type NetemFault } from './netem.ts';
+import { CLASS_TABLE, LinkQdiscs } from './link-qdiscs.ts';
+import type { KernelNetwork } from './network.ts';
 import { FILTER_TABLE, PacketFilter, QUEUE_RULE, QUEUE_RULE_REMOVAL } from './packet-filter.ts';
 import { QueueProgram } from './queue-client.ts';
+import { shapedLinks, uplinkOf } from './shaped-links.ts';
 import type { NamespaceShell } from './shell.ts';
 import { kernelFeatureFor } from './unsupported.ts';
 
@@ -30,10 +33,11 @@ export interface NamespaceOptions {
   /** The member whose outgoing packets all leave this namespace, through these devices. */
   readonly sender?: { readonly name: string; readonly devices: readonly string[] } | undefined;
   readonly capabilities: KernelCapabilities;
+  readonly network?: KernelNetwork | undefined;
   /** Seed for the NFQUEUE program's random choices. */
   readonly seed: string;
-  /** Command that starts the NFQUEUE program. Undefined if no fault needs it. */
-  readonly queueCommand?: readonly string[] | undefined;
+  /** Command that starts the NFQUEUE program. */
+  readonly queueCommand: readonly string[];
   /** Filter rules expire this long after this process stops renewing them. By default they never expire. */
   readonly leaseMs?: number | undefined;
   /** Called if the NFQUEUE program exits unexpectedly, or the lease was not renewed in time. */
@@ -44,29 +48,49 @@ export class NamespaceFaults {
   readonly #options: NamespaceOptions;
   readonly #filter: PacketFilter;
   readonly #lease: FilterLease | undefined;
-  readonly #netem: readonly NetemBatches[];
+  readonly #qdiscs: LinkQdiscs;
+  readonly #isHub: boolean;
+  #hasDetour = false;
+  /** The faults in the qdiscs. */
+  #shaped: readonly PlannedFault[] = [];
   /** The installed filter rules as JSON, to skip updates that change nothing. */
   #installedRules = '[[],[]]';
   #queue: QueueProgram | undefined;
   readonly #queueCounts: EffectCounts[] = [];
   #filterCounts: EffectCounts = {};
-  readonly #netemCounts = new Map<NetemBatches, EffectCounts>();
 
   constructor(options: NamespaceOptions) {
     const { shell, leaseMs, onFailure } = options;
     this.#options = options;
     this.#filter = new PacketFilter(leaseMs);
     this.#lease = leaseMs === undefined ? undefined : new FilterLease(shell, leaseMs, onFailure);
-    this.#netem = (options.sender?.devices ?? []).map((device) => new NetemBatches(device));
+    this.#isHub = options.capabilities.hub !== undefined && options.sender === undefined;
+    this.#qdiscs = new LinkQdiscs(shell, this.#isHub ? [DETOUR.out] : (options.sender?.devices ?? []));
   }
 
-  /** Starts the NFQUEUE program in advance, if any fault will need it, so that the fault can begin without delay. */
-  async open(): Promise<void> {
+  /** Applies the network, and prepares the features that the run uses, so that its faults can begin without delay. */
+  async open(used: ReadonlySet<KernelFeature>): Promise<void> {
+    const { shell, receivers, sender, capabilities, network } = this.#options;
+    if (used.has('queue') && receivers.length > 0) await this.#startQueue();
+    if (used.has('netem') || used.has('htb')) await this.#prepareDetour();
+    if (capabilities.ownsDevices && sender !== undefined && (network !== undefined || used.has('htb'))) {
+      // With segmentation offload, a rate limit would release up to 64 kB at once.
+      const batch = sender.devices.map((device) => `link set ${device} gso_max_segs 1\n`);
+      await shell.run(['ip', '-batch', '-'], batch.join(''));
+    }
+    await this.apply([], 0);
+  }
+
+  async #prepareDetour(): Promise<void> {
+    if (!this.#isHub || this.#hasDetour) return;
+    await this.#options.shell.run(['sh', '-s'], DETOUR_SETUP);
+    this.#hasDetour = true;
+  }
+
+  async #startQueue(): Promise<void> {
     const { shell, queueCommand, onFailure } = this.#options;
-    if (queueCommand === undefined) return;
     await shell.run(['iptables', ...QUEUE_RULE], '');
     this.#queue = new QueueProgram(shell, queueCommand, onFailure);
-    await this.#updateQueue([], 0);
   }
 
   /** Replaces the active faults. `nowMs` is the time since the start of the run. */
@@ -77,12 +101,17 @@ export class NamespaceFaults {
       active.filter((fault) => wanted.some((feature) => feature === features.get(fault)));
     await this.#updateQueue(faultsUsing('queue'), nowMs);
     await this.#filterPackets(faultsUsing('drop', 'copy'), faultsUsing('queue'));
-    await this.#shape(faultsUsing('netem'), faultsUsing('drop'));
+    await this.#shape(faultsUsing('netem', 'htb'));
+  }
+
+  /** Updates the counts of the network's qdiscs. Those of a fault are read when it heals. */
+  async readNetwork(): Promise<void> {
+    if (this.#options.network !== undefined) await this.#qdiscs.read();
   }
 
   /** The faults' seen and affected counts in this namespace, as of the last `apply`. */
   get counts(): readonly EffectCounts[] {
-    return [...this.#queueCounts, this.#filterCounts, ...this.#netemCounts.values()];
+    return [...this.#queueCounts, this.#filterCounts, this.#qdiscs.counts];
   }
 
   /** Stops the NFQUEUE program, which would keep the namespace alive. Packets still queued are lost. */
@@ -92,10 +121,13 @@ export class NamespaceFaults {
   }
 
   async #updateQueue(faults: readonly PlannedFault[], nowMs: number): Promise<void> {
-    const { seed, addresses } = this.#options;
+    const { seed, addresses, receivers, network } = this.#options;
+    if (this.#queue === undefined) return;
+    const delaysFrom = (from: string) =>
+      Object.fromEntries(receivers.map((to) => [to, network?.delayMs(from, to) ?? 0]));
+    const delaysMs = network ? Object.fromEntries([...addresses.keys()].map((from) => [from, delaysFrom(from)])) : {};
     const names = Object.fromEntries([...addresses].flatMap(([name, ips]) => ips.map((ip) => [ip, name])));
-    const counts = await this.#queue?.request({ seed, names, faults, nowMs });
-    if (counts !== undefined) this.#queueCounts.push(counts);
+    this.#queueCounts.push(await this.#queue.request({ seed, names, faults, nowMs, delaysMs }));
   }
 
   async #filterPackets(faults: readonly PlannedFault[], queued: readonly PlannedFault[]): Promise<void> {
@@ -104,35 +136,49 @@ export class NamespaceFaults {
       const pairs = this.#pairsOf([fault]);
       return rule === undefined || pairs.length === 0 ? [] : [{ id: fault.id, rule, pairs }];
     });
-    const queuedPairs = this.#pairsOf(queued);
-    const rulesJson = JSON.stringify([filtered, queuedPairs]);
+    const matches = this.#queueMatches(queued);
+    const rulesJson = JSON.stringify([filtered, matches]);
     if (rulesJson === this.#installedRules) return;
-    if (filtered.length + queuedPairs.length > 0) this.#lease?.start();
+    if (filtered.length + matches.length > 0) this.#lease?.start();
     else this.#lease?.stop();
-    const output = await this.#options.shell.run(['nft', '-f', '-'], this.#filter.batch(filtered, queuedPairs));
+    const output = await this.#options.shell.run(['nft', '-f', '-'], this.#filter.batch(filtered, matches));
     this.#filterCounts = this.#filter.read(output);
     this.#installedRules = rulesJson;
   }
 
-  async #shape(faults: readonly PlannedFault[], partitions: readonly PlannedFault[]): Promise<void> {
-    const { sender, addresses, shell } = this.#options;
-    if (sender === undefined) return;
-    const stagesByAddress = new Map<string, NetemFault[]>();
-    for (const [to, memberAddresses] of addresses) {
-      const isOnLink = (fault: PlannedFault): boolean => actsOnLink(fault, sender.name, to);
-      // As in the shaper, no other fault sees the packets that a partition drops.
-      if (partitions.some(isOnLink)) continue;
-      const stages = faults.filter(isOnLink).flatMap((fault) => {
-        const netem = kindOf(fault).link?.netem?.(fault);
-        return netem === undefined ? [] : [{ id: fault.id, netem }];
-      });
-      if (stages.length > 0) for (const address of memberAddresses) stagesByAddress.set(address, stages);
-    }
-    for (const netem of this.#netem) {
-      const batch = netem.batch(stagesByAddress);
-      if (batch !== '')
-        this.#netemCounts.set(netem, netem.read(await shell.run(['tc', '-s', '-j', '-batch', '-'], batch)));
-    }
+  /** Returns nft matches for the links of these faults, and for those that the network delays in NFQUEUE. */
+  #queueMatches(faults: readonly PlannedFault[]): string[] {
+    const { addresses, receivers, network } = this.#options;
+    const listOf = (names: readonly string[]): string => names.flatMap((name) => addresses.get(name) ?? []).join(', ');
+    const delayed = ((this.#queue && network?.delayed) ?? []).flatMap(({ from, to }) => {
+      const [sources, targets] = [listOf(from), listOf(to.filter((name) => receivers.includes(name)))];
+      return sources === '' || targets === '' ? [] : `ip saddr { ${sources} } ip daddr { ${targets} }`;
+    });
+    const pairs = this.#pairsOf(faults);
+    return pairs.length === 0 ? delayed : [...delayed, `ip saddr . ip daddr { ${pairs.join(', ')} }`];
+  }
+
+  get #uplink(): number | undefined {
+    const { sender, network } = this.#options;
+    return sender && network?.uplinks.get(sender.name);
+  }
+
+  async #shape(faults: readonly PlannedFault[]): Promise<void> {
+    const { sender, addresses, capabilities, network } = this.#options;
+    if (sender !== undefined && this.#uplink !== undefined)
+      return this.#qdiscs.apply([uplinkOf(addresses, sender.name, this.#uplink)]);
+    if (sender === undefined && !this.#isHub) return;
+    const links = shapedLinks(
+      addresses,
+      sender?.name,
+      faults,
+      capabilities.features.has('netem') ? network : undefined,
+    );
+    if (links.length > 0) await this.#prepareDetour();
+    await this.#qdiscs.apply(links);
+    const hasHealed = this.#shaped.some(({ id }) => !faults.some((fault) => fault.id === id));
+    this.#shaped = faults;
+    if (hasHealed) await this.#qdiscs.read();
   }
 
   /**
@@ -159,15 +205,12 @@ function actsOnLink(fault: PlannedFault, from: string, to: string): boolean {
   return from !== to && targetsOf(fault).some((target) => target === from || target === to);
 }
 
-/**
- * Returns a shell script that removes the previous run's faults from a reused namespace, and the root qdisc of `device`
- * from each named namespace in `others`.
- */
-export function faultRemovalScript(others: readonly string[], device: string): string {
-  return `exec 2> /dev/null
+/** A shell script that removes the previous run's faults from a reused hub. */
+export const HUB_CLEANUP = `exec 2> /dev/null
 nft delete table ${FILTER_TABLE}
+nft delete table ${CLASS_TABLE}
 while iptables ${QUEUE_RULE_REMOVAL.join(' ')}; do :; done
-${others.map((name) => `tc -n ${name} qdisc del dev ${device} root`).join('\n')}
+ip rule del ${DETOUR_RULE}
+ip link del ${DETOUR.out}
 exit 0
 `;
-}

@@ -9,6 +9,7 @@
 
 import type { FilterRule } from '../../harness/model/nemesis.ts';
 import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
+import { DETOUR, DETOURED } from './detour.ts';
 
 /** Packet mark: send to NFQUEUE. */
 export const QUEUED = 0x4ea5;
@@ -72,7 +73,7 @@ export class PacketFilter {
 
   /**
    * Returns the nft commands that replace the active faults, each for its fraction (`share`) of the packets. The last
-   * one prints the counters so far, for `read`.
+   * one prints the counters so far, for `read`. `queued` has nft matches for the packets that go to NFQUEUE.
    */
   batch(faults: readonly FilterFault[], queued: readonly string[]): string {
     const setup: string[] = [];
@@ -100,10 +101,7 @@ export class PacketFilter {
         `add rule ${FILTER_TABLE} ${afterChain} ${match} counter name after${n}`,
       );
     }
-    if (queued.length > 0) {
-      const match = `ip saddr . ip daddr { ${queued.join(', ')} }`;
-      rules.push(`add rule ${FILTER_TABLE} arrive ${match} meta mark set ${QUEUED}`);
-    }
+    for (const match of queued) rules.push(`add rule ${FILTER_TABLE} arrive ${match} meta mark set ${QUEUED}`);
     const lines = [
       `add table ${FILTER_TABLE}`,
       ...Object.entries(PRIORITY).map(([chain, priority]) => chainOf(chain, 'prerouting', priority)),
@@ -111,6 +109,9 @@ export class PacketFilter {
       chainOf('copied', 'output', 0),
       `flush table ${FILTER_TABLE}`,
       ...Object.keys(PRIORITY).map((chain) => `add rule ${FILTER_TABLE} ${chain} iif lo accept`),
+      // A packet on the detour passes these chains twice. It is filtered before the detour, and duplicated after it.
+      ...['arrive', 'passed'].map((chain) => `add rule ${FILTER_TABLE} ${chain} iifname "${DETOUR.in}" accept`),
+      `add rule ${FILTER_TABLE} copy meta mark ${DETOURED} accept`,
       ...this.#leaseRules(),
       ...setup,
       ...rules,

@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest';
 import type { PlannedFault } from '../registry.ts';
 import { FEATURE_HINTS, KERNEL_FEATURES, type KernelFeature } from './capabilities.ts';
+import { kernelNetworkOf } from './network.ts';
 import {
-  capabilitiesFor,
+  capabilitiesFor, checkNetwork, featuresUsed,
   isPacketFault,
   kernelFeatureFor,
   unsupportedFaults,
@@ -50,10 +51,14 @@ const bursts: PlannedFault = { ...loss, burst: 5 };
 const kill: PlannedFault = { type: 'kill', ...window, targets: ['n1'], restart: 'with-state' };
 const hostFailure: PlannedFault = { ...kill, type: 'host-failure' };
 const jitter = (jitterMs: number): PlannedFault => ({ ...delay, delayMs: jitterMs, jitterMs });
+const cap = (mbit: number): PlannedFault => {
+  return { type: 'bandwidth', ...window, links: 'all', bitsPerSecond: mbit * 1e6, queueMs: 200 };
+};
 const BACKENDS = {
-  namespaces: { hasPlainDevices: true },
-  'a system in namespaces': { hasPlainDevices: true, countsTrafficInHub: true },
-  containers: {},
+  namespaces: { hub: { hosts: 5 } },
+  '200 namespaces': { hub: { hosts: 200 } },
+  containers: { ownsDevices: true },
+  'attached containers': {},
 } as const;
 
 it.each<[string, keyof typeof BACKENDS, KernelFeature, [PlannedFault, ...PlannedFault[]]]>([
@@ -63,14 +68,23 @@ it.each<[string, keyof typeof BACKENDS, KernelFeature, [PlannedFault, ...Planned
   ['loss with a large jitter', 'namespaces', 'queue', [loss, jitter(101)]],
   ['loss with reordering', 'namespaces', 'queue', [loss, reorder]],
   ['loss with a partition', 'namespaces', 'netem', [loss, { ...partition, atMs: 0.5 }]],
-  ['bursts during which a partition begins', 'namespaces', 'queue', [bursts, { ...partition, atMs: 0.5 }]],
+  ['bursts during which a partition begins', 'namespaces', 'netem', [bursts, { ...partition, atMs: 0.5 }]],
   ['bursts during which a delay ends', 'namespaces', 'queue', [bursts, { ...delay, untilMs: 0.5 }]],
-  ['a delay with a partition', 'namespaces', 'queue', [delay, partition]],
-  ['a delay with a host failure', 'namespaces', 'queue', [delay, hostFailure]],
+  ['a delay with a partition', 'namespaces', 'netem', [delay, partition]],
+  ['a delay with a host failure', 'namespaces', 'netem', [delay, hostFailure]],
   ['a delay with a kill', 'namespaces', 'netem', [delay, kill]],
-  ['a short delay', 'a system in namespaces', 'netem', [delay]],
-  ['a long delay', 'a system in namespaces', 'queue', [{ ...delay, delayMs: 12_000 }]],
-  ['loss', 'a system in namespaces', 'queue', [loss]],
+  ['a fast cap with a partition and a kill', 'namespaces', 'htb', [cap(10), partition, kill]],
+  ['a slow cap', 'namespaces', 'queue', [cap(1)]],
+  ['a cap during a delay', 'namespaces', 'queue', [cap(10), delay]],
+  ['a cap before a delay', 'namespaces', 'htb', [cap(10), { ...delay, atMs: 1, untilMs: 2 }]],
+  ['two caps at once', 'namespaces', 'queue', [cap(10), cap(20)]],
+  ['loss', '200 namespaces', 'netem', [loss]],
+  ['two caps in turn', '200 namespaces', 'queue', [cap(10), { ...cap(10), atMs: 2, untilMs: 3 }]],
+  ['a fast cap', 'containers', 'htb', [cap(100)]],
+  ['a fast cap with a kill', 'containers', 'queue', [cap(100), kill]],
+  ['a fast cap', 'attached containers', 'queue', [cap(100)]],
+  ['a delay with a partition', 'containers', 'queue', [delay, partition]],
+  ['a delay with a host failure', 'containers', 'queue', [delay, hostFailure]],
   ['a delay with a pause', 'containers', 'netem', [delay, pause]],
   ['a delay with a kill', 'containers', 'queue', [delay, kill]],
   ['a small jitter', 'containers', 'queue', [jitter(1)]],
@@ -82,9 +96,33 @@ it.each<[string, keyof typeof BACKENDS, KernelFeature, [PlannedFault, ...Planned
 });
 
 it('refuses what netem would inject differently if there is no NFQUEUE, and does not ask to install netem', () => {
-  const probed = { ...capabilitiesWith('drop', 'netem'), hasPlainDevices: true };
+  const probed = { ...capabilitiesWith('drop', 'netem'), ...BACKENDS.namespaces };
   expect(unsupportedFaults([jitter(100)], probed)).toEqual([]);
   expect(unsupportedFaults([jitter(10_000)], probed)).toEqual([
     { type: 'delay', reason: expect.stringMatching(/jitter.*no queue here/), hint: FEATURE_HINTS.queue },
   ]);
+});
+
+const members = ['n1', 'n2'];
+const networkWith = (more: object) => kernelNetworkOf({ faults: [], network: { latencyMs: 0, jitterMs: 0, ...more } }, true);
+const distant = networkWith({ links: [{ from: members, to: members, latencyMs: 10, jitterMs: 0 }] });
+const capped = networkWith({ uplinks: [{ members, bitsPerSecond: 1e6 }] });
+
+it.each<[keyof typeof BACKENDS, KernelFeature, PlannedFault[]]>([
+  ['namespaces', 'netem', [loss, delay]],
+  ['namespaces', 'queue', [loss, reorder]],
+  ['namespaces', 'queue', [cap(100)]],
+  ['containers', 'queue', [delay]],
+])("applies the network's delays and the faults of %s with %s alone", (backend, feature, faults) => {
+  const probed = { ...capabilitiesWith(...KERNEL_FEATURES), ...BACKENDS[backend] };
+  expect([...featuresUsed(faults, capabilitiesFor(faults, probed, distant), distant)]).toEqual([feature]);
+});
+
+it('refuses a network that the kernel cannot apply, and says what to install', () => {
+  const hubWith = (...features: KernelFeature[]) => ({ ...capabilitiesWith(...features), ...BACKENDS.namespaces });
+  expect(() => checkNetwork([], hubWith('queue'), capped)).toThrow(/--uplink.*sch_htb/);
+  expect(() => checkNetwork([], hubWith('htb'), distant)).toThrow(/--rtt.*sch_netem.*nfnetlink_queue/);
+  expect(() => checkNetwork([], capabilitiesWith('netem'), distant)).toThrow(FEATURE_HINTS.queue);
+  expect(() => checkNetwork([], hubWith('netem'), distant)).not.toThrow();
+  expect(() => checkNetwork([reorder], hubWith('htb', 'queue'), capped)).not.toThrow();
 });

@@ -3,8 +3,10 @@
  * inject.
  */
 import { UnavailableError } from '../../harness/model/errors.ts';
-import { blocksIo, effectOf, endsProcesses, kindOf, type PlannedFault, processEndOf } from '../registry.ts';
-import { FEATURE_HINTS, type KernelCapabilities, type KernelFeature, MAX_NETEM_JITTER_MS } from './capabilities.ts';
+import { blocksIo, kindOf, type PlannedFault, processEndOf } from '../registry.ts';
+import { FEATURE_HINTS, type KernelCapabilities, type KernelFeature } from './capabilities.ts';
+import type { KernelNetwork } from './network.ts';
+import { whyQdiscsDiffer } from './qdisc-choice.ts';
 
 /** Returns the kernel features that can inject the fault, best first. Empty if it is not a packet fault. */
 function kernelFeaturesFor(fault: PlannedFault): readonly KernelFeature[] {
@@ -12,8 +14,8 @@ function kernelFeaturesFor(fault: PlannedFault): readonly KernelFeature[] {
   if (blocksIo(fault)) return ['queue'];
   const { link } = kindOf(fault);
   if (link === undefined) return [];
-  const filter = link.filter?.(fault).verdict;
-  return [...(filter === undefined ? [] : [filter]), ...(link.netem === undefined ? [] : ['netem' as const]), 'queue'];
+  const features = [link.filter?.(fault).verdict, link.netem && 'netem', link.rate && 'htb', 'queue'] as const;
+  return features.filter((feature) => feature !== undefined);
 }
 
 /** Returns whether the fault affects packets, so that the kernel must inject it. */
@@ -34,44 +36,38 @@ export function kernelFeatureFor(
   return kernelFeaturesFor(fault).find((feature) => features.has(feature));
 }
 
-/** Traffic is read once a second, so counting a packet this much later is within the error of a reading. */
-const MAX_UNCOUNTED_MS = 100;
+const QDISCS: readonly KernelFeature[] = ['netem', 'htb'];
 
-/**
- * Returns why netem, at the sender, would not have the effect and the counts of the shaper's rules in this plan, if it
- * would not.
- */
-function whyNetemDiffers(faults: readonly PlannedFault[], capabilities: KernelCapabilities): string | undefined {
-  const onPackets = faults.filter(isPacketFault);
-  const hasPartition = onPackets.some((fault) => kernelFeaturesFor(fault).includes('drop'));
-  for (const fault of onPackets) {
-    if (kernelFeatureFor(fault, capabilities) === 'queue') return 'it would act before the faults in NFQUEUE';
-    if (kindOf(fault).link?.netem === undefined) continue;
-    const { lossRate = 0, lossBurst, delayMs = 0, atMs, untilMs } = effectOf(fault);
-    const jitterMs = fault.type === 'delay' ? fault.jitterMs : 0;
-    const isWithin = (ms: number): boolean => atMs < ms && ms < untilMs;
-    if (jitterMs > MAX_NETEM_JITTER_MS) return `its jitter is not uniform above ${MAX_NETEM_JITTER_MS} ms`;
-    if (delayMs > 0 && hasPartition) return 'a partition or host failure would drop packets that were sent before it';
-    if (lossBurst !== undefined && onPackets.some((other) => isWithin(other.atMs) || isWithin(other.untilMs)))
-      return 'a burst of losses would end whenever another fault begins or ends';
-    if (capabilities.countsTrafficInHub && (lossRate > 0 || delayMs > MAX_UNCOUNTED_MS))
-      return 'the packets that it drops or holds would be missing from the sent traffic';
-    if (capabilities.hasPlainDevices) continue;
-    if (lossRate > 0 || jitterMs > 0) return 'in a container it treats up to 64 kB of TCP segments as one packet';
-    if (faults.some(endsProcesses)) return "delayed packets would vanish with their sender's container";
-  }
-  return undefined;
+/** Returns the features that a run uses for these faults and for the network's delays. */
+export function featuresUsed(
+  faults: readonly PlannedFault[],
+  capabilities: KernelCapabilities,
+  network?: KernelNetwork,
+): ReadonlySet<KernelFeature> {
+  const used = new Set(faults.flatMap((fault) => kernelFeatureFor(fault, capabilities) ?? []));
+  return network?.delayed.length ? used.add(capabilities.features.has('netem') ? 'netem' : 'queue') : used;
+}
+
+/** Returns the capabilities without those that can be used only if the whole plan allows it. */
+export function withoutQdiscs(probed: KernelCapabilities, reason: string): KernelCapabilities {
+  const features = new Set([...probed.features].filter((feature) => !QDISCS.includes(feature)));
+  const reasons = new Map([...QDISCS.map((feature) => [feature, reason] as const), ...probed.reasons]);
+  return { ...probed, features, reasons };
 }
 
 /**
- * Returns the capabilities for a run with these faults: without netem, unless it is equivalent to NFQUEUE for all of
- * them.
+ * Returns the capabilities for a run's faults and delays: without qdiscs, unless they are equivalent to NFQUEUE for all
+ * of them. Uplinks use HTB either way.
  */
-export function capabilitiesFor(faults: readonly PlannedFault[], probed: KernelCapabilities): KernelCapabilities {
-  const reason = probed.features.has('netem') ? whyNetemDiffers(faults, probed) : undefined;
-  if (reason === undefined) return probed;
-  const features = new Set([...probed.features].filter((feature) => feature !== 'netem'));
-  return { ...probed, features, reasons: new Map(probed.reasons).set('netem', reason) };
+export function capabilitiesFor(
+  faults: readonly PlannedFault[],
+  probed: KernelCapabilities,
+  network?: KernelNetwork,
+): KernelCapabilities {
+  const reason = featuresUsed(faults, probed, network).has('queue')
+    ? 'it cannot be combined with NFQUEUE'
+    : whyQdiscsDiffer(faults, probed, network);
+  return reason === undefined ? probed : withoutQdiscs(probed, reason);
 }
 
 export interface UnsupportedFault {
@@ -81,19 +77,35 @@ export interface UnsupportedFault {
   readonly hint: string;
 }
 
+function explain(features: readonly KernelFeature[], { reasons }: KernelCapabilities, probed: KernelCapabilities) {
+  return {
+    reason: features.map((feature) => `${feature}: ${reasons.get(feature) ?? 'missing'}`).join('; '),
+    hint: features.flatMap((feature) => (probed.features.has(feature) ? [] : FEATURE_HINTS[feature])).join('; or '),
+  };
+}
+
 /** Returns the packet faults that this kernel and its tools cannot inject, in plan order. */
-export function unsupportedFaults(faults: readonly PlannedFault[], probed: KernelCapabilities): UnsupportedFault[] {
-  const capabilities = capabilitiesFor(faults, probed);
+export function unsupportedFaults(
+  faults: readonly PlannedFault[],
+  probed: KernelCapabilities,
+  network?: KernelNetwork,
+): UnsupportedFault[] {
+  const capabilities = capabilitiesFor(faults, probed, network);
   return faults
     .filter((fault) => isPacketFault(fault) && kernelFeatureFor(fault, capabilities) === undefined)
-    .map((fault) => {
-      const features = kernelFeaturesFor(fault);
-      return {
-        type: fault.type,
-        reason: features.map((feature) => `${feature}: ${capabilities.reasons.get(feature) ?? 'missing'}`).join('; '),
-        hint: features.flatMap((feature) => (probed.features.has(feature) ? [] : FEATURE_HINTS[feature])).join('; or '),
-      };
-    });
+    .map((fault) => ({ type: fault.type, ...explain(kernelFeaturesFor(fault), capabilities, probed) }));
+}
+
+/** Throws UnavailableError if this kernel and its tools cannot apply the network beside these faults. */
+export function checkNetwork(faults: readonly PlannedFault[], probed: KernelCapabilities, network?: KernelNetwork) {
+  const need = (flags: string, features: readonly KernelFeature[], capabilities: KernelCapabilities): void => {
+    if (features.some((feature) => capabilities.features.has(feature))) return;
+    const { reason, hint } = explain(features, capabilities, probed);
+    throw new UnavailableError(`this machine cannot apply ${flags} (${reason})`, undefined, hint);
+  };
+  if (network?.uplinks.size) need('--uplink', ['htb'], probed);
+  if (network?.delayed.length)
+    need('--regions or --rtt', probed.hub ? ['netem', 'queue'] : ['queue'], capabilitiesFor(faults, probed, network));
 }
 
 /** Returns a single error (exit code 69) that covers all unsupported faults. */

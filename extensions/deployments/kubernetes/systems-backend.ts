@@ -14,7 +14,8 @@ import { KernelFaults } from '../../../harness/clusters/common/kernel-faults.ts'
 import { SystemTrafficMeter } from '../../../harness/clusters/common/traffic-meter.ts';
 import { checkNoLocalFiles } from '../../../harness/clusters/docker/image/system-image.ts';
 import { InvariantError } from '../../../harness/model/errors.ts';
-import { unsupportedFaults, unsupportedFaultsError } from '../../../nemesis/linux/unsupported.ts';
+import { kernelNetworkOf } from '../../../nemesis/linux/network.ts';
+import { checkNetwork, unsupportedFaults, unsupportedFaultsError } from '../../../nemesis/linux/unsupported.ts';
 import { isGraceful } from '../../../nemesis/registry.ts';
 import { InjectorPool } from '../attached/injector-pool.ts';
 import type { Driver } from '../attached/platform.ts';
@@ -75,18 +76,26 @@ export const kubernetesSystemBackend = (kubectl: Kubectl, { image, hearsayImage 
       const started = await Promise.all(starting);
       const slots = new Map(plan.members.map(({ name }, index) => [name, started[index] as PodSlot]));
       const slotOf = (member: string): PodSlot => slots.get(member) as PodSlot;
-      const capabilities = await probeHost((started[0] as PodSlot).injector);
-      const missing = unsupportedFaults(plan.faults, capabilities);
+      const capabilities = { ...(await probeHost((started[0] as PodSlot).injector)), ownsDevices: true };
+      const network = kernelNetworkOf(plan, true);
+      checkNetwork(plan.faults, capabilities, network);
+      const missing = unsupportedFaults(plan.faults, capabilities, network);
       if (missing.length > 0) throw unsupportedFaultsError(missing);
       const addresses = new Map([...slots].map(([name, { address }]) => [name, [address]]));
       const { seed, faults: expected } = plan;
-      const kernel = new KernelFaults({ addresses, capabilities, seed, expected, queueCommand: QUEUE_COMMAND });
+      const kernel = new KernelFaults({
+        addresses,
+        capabilities,
+        network,
+        seed,
+        expected,
+        queueCommand: QUEUE_COMMAND,
+      });
       faults = kernel;
       // A pod keeps its network namespace while its member is down, so it is entered only once.
       const enter = async ([name, slot]: readonly [string, PodSlot]) => {
         const { shell } = await enterNetwork(slot);
-        const sender = capabilities.features.has('netem') ? { name, devices: [DEVICE] } : undefined;
-        await kernel.open(name, { shell, receivers: [name], sender });
+        await kernel.open(name, { shell, receivers: [name], sender: { name, devices: [DEVICE] } });
         return [name, shell] as const;
       };
       const shells = await Promise.all([...slots].map(enter));

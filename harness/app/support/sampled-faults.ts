@@ -1,7 +1,7 @@
 /** The faults that a search may sample for a real system. */
 
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
-import { unsupportedFaults } from '../../../nemesis/linux/unsupported.ts';
+import { unsupportedFaults, withoutQdiscs } from '../../../nemesis/linux/unsupported.ts';
 import { needsOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import type { SubjectKind } from '../../clusters/capabilities.ts';
 import type { FaultWithoutId } from '../../model/nemesis.ts';
@@ -39,8 +39,6 @@ export async function supportedOnThisMachine(
   const { probeHostKernel, detectPrivilege } = await import('../../clusters/netns/requirements.ts');
   const privilege = await detectPrivilege(process.env);
   if (privilege === undefined) return isSupported;
-  const { features, reasons } = await probeHostKernel(privilege);
-  // Whether netem can be used depends on the whole plan, so a single fault cannot rely on it.
-  const kernel = { features: new Set([...features].filter((feature) => feature !== 'netem')), reasons };
+  const kernel = withoutQdiscs(await probeHostKernel(privilege), 'a single fault cannot rely on it');
   return (fault) => isSupported(fault) && unsupportedFaults([withId(fault)], kernel).length === 0;
 }

@@ -13,12 +13,13 @@ export const FEATURE_NAMES: { readonly [feature in KernelFeature]: string } = {
   drop: 'a packet filter that can drop packets',
   copy: 'a packet filter that can duplicate packets',
   netem: 'netem in the kernel',
+  htb: 'HTB in the kernel, for --uplink',
   queue: 'a userspace packet queue (NFQUEUE)',
 };
 
 /**
  * Lists kernel features as optional requirements; `brings` lists the faults that one enables. A plan whose faults need
- * a missing one is refused. Containers and real systems can rarely use netem (nemesis/linux/unsupported.ts).
+ * a missing one is refused. Containers can rarely use netem (nemesis/linux/qdisc-choice.ts).
  */
 export function kernelRequirements({ features }: KernelCapabilities, mayUseNetem: boolean): Requirement[] {
   const nfqueueFaults = FAULT_KINDS.filter(

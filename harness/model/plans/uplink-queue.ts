@@ -12,3 +12,6 @@ export const FULL_UPLINK = 0.9;
 export function transmissionMs(bytes: number, transport: 'udp' | 'tcp', bitsPerSecond: number): number {
   return ((bytes + segmentsOf(bytes) * (HEADER_BYTES[transport] + ETHERNET_HEADER_BYTES)) * 8000) / bitsPerSecond;
 }
+
+/** Returns the key under which a run's effects count the packets offered to a real system's uplink, and its drops. */
+export const uplinkKeyOf = (member: string): string => `uplink:${member}`;

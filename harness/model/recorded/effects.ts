@@ -45,7 +45,7 @@ export function observedEffect(effect: PlannedEffect, counts: EffectCounts | und
 /** Describes the most that members asked of a limited resource. */
 export function describePeak({ resource }: NonNullable<PlannedEffect['limit']>, peak: number): string {
   if (resource === 'cpu') return `peak ${percent(peak)} of one CPU`;
-  if (resource === 'queue-ms') return `longest delay ${formatDuration(peak)}`;
+  if (resource === 'queue-ms') return `no delay above ${formatDuration(peak)}`;
   if (resource === 'disk') return peak === 0 ? 'nothing was written' : 'members wrote';
   return peak === 0 ? 'no datagram was sent' : `largest datagram ${formatNumber(peak)} bytes`;
 }

@@ -1,0 +1,72 @@
+/** Decides whether qdiscs would have the effects and the counts of the shaper's rules in a plan. If not, it needs NFQUEUE. */
+import { linksOf } from '../../harness/model/fault.ts';
+import { effectOf, endsProcesses, isPartitionFault, kindOf, type PlannedFault, processEndOf } from '../registry.ts';
+import { type KernelCapabilities, MAX_NETEM_JITTER_MS } from './capabilities.ts';
+import { MAX_QDISCS } from './link-qdiscs.ts';
+import type { KernelNetwork } from './network.ts';
+
+/**
+ * HTB lets a single frame pass at once, where the rule delays it by its time on the wire: about 1 ms at the hub's
+ * threshold. At a sender it also blocks sockets, so there it takes only rates that NFQUEUE might not carry.
+ */
+const MIN_HTB_BITS_PER_SECOND = { hub: 10e6, sender: 100e6 } as const;
+
+export const rateOf = (fault: PlannedFault) => kindOf(fault).link?.rate?.(fault);
+
+/** Returns whether the fault has state for each link, so that links cannot share its qdisc. */
+export const hasLinkState = (fault: PlannedFault): boolean =>
+  rateOf(fault) !== undefined || effectOf(fault).lossBurst !== undefined;
+
+const overlap = (a: PlannedFault, b: PlannedFault): boolean => a !== b && a.atMs < b.untilMs && b.atMs < a.untilMs;
+const cutsLinks = (fault: PlannedFault): boolean => isPartitionFault(fault) || processEndOf(fault)?.isSilent === true;
+
+/** Returns why netem and HTB cannot inject the plan's faults and delays, or undefined if they can. */
+export function whyQdiscsDiffer(
+  faults: readonly PlannedFault[],
+  capabilities: KernelCapabilities,
+  network: KernelNetwork | undefined,
+): string | undefined {
+  const { hub, features } = capabilities;
+  const shaped = faults.filter((fault) => (kindOf(fault).link?.netem ?? rateOf(fault)) !== undefined);
+  const delays = new Set(network?.delayed.map(({ latencyMs }) => latencyMs)).size;
+  if (hub === undefined && network !== undefined) return "a container's qdisc is reserved for its uplink";
+  if (hub !== undefined && maxQdiscs(shaped, hub.hosts, delays) > MAX_QDISCS) return 'the plan needs too many qdiscs';
+  for (const fault of shaped) {
+    const isWithin = (ms: number): boolean => fault.atMs < ms && ms < fault.untilMs;
+    if (fault.type === 'delay' && fault.jitterMs > MAX_NETEM_JITTER_MS)
+      return `netem's jitter is not uniform above ${MAX_NETEM_JITTER_MS} ms`;
+    if (hasLinkState(fault) && shaped.some((other) => isWithin(other.atMs) || isWithin(other.untilMs)))
+      return 'a queue or a burst of losses would end whenever another fault begins or ends';
+    const rate = rateOf(fault);
+    if (rate !== undefined && (delays > 0 || shaped.some((other) => overlap(fault, other))))
+      return 'a rate limit cannot share a link with a delay, a loss or another limit';
+    const isSlow = rate !== undefined && rate.bitsPerSecond < MIN_HTB_BITS_PER_SECOND[hub ? 'hub' : 'sender'];
+    if (isSlow && features.has('queue')) return 'NFQUEUE is more exact at this rate';
+    const reason = hub === undefined ? whySenderDiffers(fault, faults, capabilities) : undefined;
+    if (reason !== undefined) return reason;
+  }
+  return undefined;
+}
+
+/** Without a hub, the qdisc is on the sender's device, before the receiver's packet filter. */
+function whySenderDiffers(fault: PlannedFault, all: readonly PlannedFault[], { ownsDevices }: KernelCapabilities) {
+  const needsFrames = fault.type === 'delay' ? fault.jitterMs > 0 : rateOf(fault) === undefined || !ownsDevices;
+  if (needsFrames) return 'in a container it treats up to 64 kB of TCP segments as one packet';
+  if (all.some(cutsLinks)) return 'a partition or host failure would drop packets that were sent before it';
+  return all.some(endsProcesses) ? "delayed packets would vanish with their sender's container" : undefined;
+}
+
+/** Returns an upper bound on the qdiscs that the hub creates during a run. `delays` counts the network's distinct ones. */
+function maxQdiscs(faults: readonly PlannedFault[], hosts: number, delays: number): number {
+  let total = hosts * delays;
+  for (const ms of new Set(faults.flatMap(({ atMs, untilMs }) => [atMs, untilMs]))) {
+    if (total > MAX_QDISCS) break;
+    const active = faults.filter(({ atMs, untilMs }) => atMs <= ms && ms < untilMs);
+    if (active.length === 0) continue;
+    const combinations = (delays + 1) * 2 ** active.filter((fault) => linksOf(fault) !== 'all').length;
+    const classesPerSender = active.some(hasLinkState) ? hosts : Math.min(hosts, combinations);
+    // Faults that are due together may begin and end one by one.
+    total += hosts * classesPerSender * (active.length + Math.min(1, delays)) * (2 * active.length - 1);
+  }
+  return total;
+}
