@@ -92,15 +92,17 @@ export class LinkQdiscs {
   async read(): Promise<void> {
     if (this.#classes.size === 0) return;
     const effects = new Effects();
-let overflowed = 0;
+    let overflowed = 0;
     for (const device of this.#devices) {
       const batch = `qdisc show dev ${device}\nclass show dev ${device}\n`;
       const statistics = parseStatistics(await this.#shell.run(['tc', '-s', '-batch', '-'], batch));
-      for (const { count, firstDelay } of this.#classes.values()) {effects.add(count(statistics));
-overflowed += statistics(firstDelay).drops;}
+      for (const { count, firstDelay } of this.#classes.values()) {
+        effects.add(count(statistics));
+        overflowed += statistics(firstDelay).drops;
+      }
     }
     this.counts = effects.take();
-this.overflowed = overflowed;
+    this.overflowed = overflowed;
   }
 
   #classOf({ shaping, group }: ShapedLink): HtbClass {
@@ -143,7 +145,7 @@ this.overflowed = overflowed;
           return `qdisc add ${dev} parent ${parent} handle ${handle} netem limit ${MAX_QUEUED_PACKETS} ${netem}`;
         }),
       ],
-firstDelay: chain.find((stage) => !isLoss(stage))?.handle,
+      firstDelay: chain.find((stage) => !isLoss(stage))?.handle,
       count: (statistics) => netemCounts(stages, chain, statistics),
     };
   }

@@ -3,7 +3,9 @@ import type { PlannedFault } from '../registry.ts';
 import { FEATURE_HINTS, KERNEL_FEATURES, type KernelFeature } from './capabilities.ts';
 import { kernelNetworkOf } from './network.ts';
 import {
-  capabilitiesFor, checkNetwork, featuresUsed,
+  capabilitiesFor,
+  checkNetwork,
+  featuresUsed,
   isPacketFault,
   kernelFeatureFor,
   unsupportedFaults,
@@ -41,7 +43,7 @@ it('names the faults that no kernel feature supports, and what to install', () =
   const { message, exitCode } = unsupportedFaultsError(missing);
   expect(message).toMatch(/delay, reorder.*no netem here.*no queue here/);
   expect(message).toMatchInlineSnapshot(
-    `"this machine cannot inject the planned faults: delay, reorder (netem: no netem here; queue: no queue here; queue: no queue here); install iproute2, on a kernel with the modules sch_netem, sch_htb and cls_u32 (linux-image-amd64 has them); or install iptables, nftables and perl, on a kernel with the modules nfnetlink_queue and xt_NFQUEUE; install iptables, nftables and perl, on a kernel with the modules nfnetlink_queue and xt_NFQUEUE"`,
+    `"this machine cannot inject the planned faults: delay, reorder (netem: no netem here; queue: no queue here; queue: no queue here); install iproute2 and nftables, on a kernel with the modules sch_netem and sch_htb; or install iptables, nftables and perl, on a kernel with the modules nfnetlink_queue and xt_NFQUEUE; install iptables, nftables and perl, on a kernel with the modules nfnetlink_queue and xt_NFQUEUE"`,
   );
   expect(exitCode).toBe(69);
 });
@@ -104,7 +106,8 @@ it('refuses what netem would inject differently if there is no NFQUEUE, and does
 });
 
 const members = ['n1', 'n2'];
-const networkWith = (more: object) => kernelNetworkOf({ faults: [], network: { latencyMs: 0, jitterMs: 0, ...more } }, true);
+const networkWith = (more: object) =>
+  kernelNetworkOf({ faults: [], network: { latencyMs: 0, jitterMs: 0, ...more } }, true);
 const distant = networkWith({ links: [{ from: members, to: members, latencyMs: 10, jitterMs: 0 }] });
 const capped = networkWith({ uplinks: [{ members, bitsPerSecond: 1e6 }] });
 
