@@ -4,7 +4,7 @@ import { MAX_KEYS } from '../../workloads/register.ts';
 import type { HistoryLine, TrafficLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
 import { maxPreloadKeys } from '../model/plans/preload.ts';
-import { headerBytes, packetHeaderBytes } from '../model/recorded/packet-headers.ts';
+import { wireBytesOf } from '../model/recorded/packet-headers.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import { withCrash } from './crash.ts';
 import { type Load, valuesOf } from './load.ts';
@@ -30,13 +30,6 @@ export function withCatchUp(plan: Plan, atMs: number, backMs: number): Plan {
   return withCrash({ ...plan, systemData, operations: [] }, atMs, backMs, 'without-state');
 }
 
-const receivedBytes = ({ received, streamed }: TrafficLine): number =>
-  Object.entries(received).reduce(
-    (sum, [kind, [count, bytes]]) =>
-      sum + bytes + headerBytes(packetHeaderBytes(kind), count, streamed?.received[kind]),
-    0,
-  );
-
 /** Reads the history of a plan from `withCatchUp`. A system's driver reports the time, and polls show a protocol's. */
 export function watchCatchUp({ members, faults, preload, systemData }: Plan) {
   const member = members.at(-1)?.name;
@@ -49,7 +42,7 @@ export function watchCatchUp({ members, faults, preload, systemData }: Plan) {
   return {
     line(line: HistoryLine): void {
       if (line.type === 'view' && line.member === members[0]?.name) complete.set(line.channel, line.digest);
-      if (!('life' in line) || line.member !== member || line.life === 0) return;
+      if (!('life' in line) || line.member !== member || line.life === 1) return;
       if (line.type === 'traffic') traffic.push(line);
       if (line.type === 'observe' && line.kind === 'caught-up' && lacking.delete(line.channel)) ({ after, by } = line);
       if (line.type !== 'view' || systemData !== undefined || !lacking.has(line.channel)) return;
@@ -61,7 +54,8 @@ export function watchCatchUp({ members, faults, preload, systemData }: Plan) {
       const isComplete = lacking.size === 0;
       const end = traffic.at(-1)?.time ?? 0;
       const [low, high] = isComplete ? [after, by] : [end, end];
-      const bytesOf = (lines: readonly TrafficLine[]) => lines.reduce((sum, line) => sum + receivedBytes(line), 0);
+      const bytesOf = (lines: readonly TrafficLine[]) =>
+        lines.reduce((sum, line) => sum + wireBytesOf(line, 'received'), 0);
       return {
         members: members.length,
         preloadKeys: preload?.keys ?? 0,

@@ -5,6 +5,7 @@ import { isTooFewFor } from '../../reports/summary/values.ts';
 import { MAX_KEYS } from '../../workloads/register.ts';
 import { maxMembersOn } from '../app/cluster-registry.ts';
 import { describePreload } from '../model/plans/preload.ts';
+import { describeInjectorLimit } from '../model/recorded/injector.ts';
 import { describeExpectation } from '../model/results/expectation.ts';
 import { causesFirst, titleOf } from '../model/results/harm.ts';
 import { readMetric } from '../model/results/measurements.ts';
@@ -64,9 +65,9 @@ export function stateOf({ request, runs, catchUp = [] }: Study): string[] {
       ? `the state is ${listed(preloaded, 'or')}, and up to ${MAX_KEYS} keys that clients write`
       : `the state is only the keys that clients write, at most ${MAX_KEYS}${catchUp.length > 0 ? '; set its size with --preload' : ''}`;
   const needs = catchUp.map(({ members, preloadKeys, isComplete, ms, wireBytes }) => {
-    const [who, what] = [`a new member among ${members}`, describePreload(preloadKeys)];
-    const cost = `${formatDuration(ms[1])} and ${exact(MEMORY, wireBytes[1])} received`;
-    return `${who} ${isComplete ? 'caught up with' : 'still lacked some of'} ${what} after ${cost}`;
+    const [what, time, bytes] = [describePreload(preloadKeys), formatDuration(ms[1]), exact(MEMORY, wireBytes[1])];
+    const outcome = isComplete ? `caught up with ${what} within` : `still lacked some of ${what} after`;
+    return `with ${members} members, a new one ${outcome} ${time}, and received ${bytes}`;
   });
   return [state, ...(needs.length > 0 ? needs : ["a new member's catch-up was not measured"])];
 }
@@ -195,6 +196,7 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
     ...(capacity.expectations ?? []).map((each) => each.checked > 0 && `known failure: ${describeExpectation(each)}`),
     ...(request.system?.caveats ?? []),
     headlines[0]?.figure !== MEAN.sent && 'no packets were counted; install nftables, and check with hearsay doctor',
+    largest?.injectorLimit && describeInjectorLimit(largest.injectorLimit),
     sampled?.stop && stopText(sampled.stop),
     (reference.ratePerSecond ?? 0) < (load.ratePerSecond ?? 0) &&
       valueFor(MEAN.sent) > 0 &&

@@ -1,4 +1,6 @@
 /** Whether a run's steady state carried its load, and if not, what was the limit. */
+import { FULL_UPLINK } from '../model/plans/uplink-queue.ts';
+import { describeInjectorLimit, type InjectorLimit } from '../model/recorded/injector.ts';
 import { describeLag } from '../model/results/lag.ts';
 import type { SloInput } from '../model/verdict.ts';
 import { formatNumber, percent } from '../util/format.ts';
@@ -9,11 +11,8 @@ import type { SteadyLoad } from './steady-state.ts';
 export const MIN_CARRIED = 0.95;
 /** In a run with few requests, a single failure is no evidence of a limit. */
 const MIN_REFUSED = 3;
-/**
- * Buffers hide a slight overload for longer than a run lasts, so an uplink is judged by its utilization. A busy one
- * already has a queue for most of the time, which explains a failure.
- */
-const UTILIZATION = { full: 0.97, busy: 0.85 } as const;
+/** Buffers hide a slight overload for longer than a run lasts, so from this utilization on no backlog is needed. */
+const MAX_UTILIZATION = 0.97;
 
 export interface LoadLimit {
   readonly by: 'service' | 'uplink' | 'host' | 'hearsay';
@@ -23,24 +22,22 @@ export interface LoadLimit {
 
 export interface LoadEvidence extends SloInput, Partial<SteadyLoad> {
   readonly isOverloaded?: true | undefined;
+  readonly injectorLimit?: InjectorLimit | undefined;
 }
 
 export const HOST_LIMIT = { by: 'host', reason: 'this machine could not keep up' } as const;
 
 export const megabitsText = (bitsPerSecond: number): string => `${formatNumber(bitsPerSecond / 1e6)} Mbit/s`;
 
-function uplinkLimit({ uplink }: LoadEvidence, level: keyof typeof UTILIZATION): LoadLimit | undefined {
-  if (uplink === undefined || uplink.utilization < UTILIZATION[level]) return undefined;
-  const state = level === 'full' ? 'full' : `${percent(uplink.utilization)} full`;
-  return {
-    by: 'uplink',
-    reason: `the uplink of ${uplink.member} (${megabitsText(uplink.bitsPerSecond)}) was ${state}`,
-  };
+function uplinkLimit({ uplink }: LoadEvidence, from: number): LoadLimit | undefined {
+  if (uplink === undefined || uplink.utilization < from) return undefined;
+  return { by: 'uplink', reason: `the uplink of ${uplink.member} (${megabitsText(uplink.bitsPerSecond)}) was full` };
 }
 
 /** Returns what explains a failure of this run, other than the service. */
 export function outsideLimit(run: LoadEvidence): LoadLimit | undefined {
-  const { backlog, fromPlan, isOverloaded } = run;
+  const { backlog, fromPlan, isOverloaded, injectorLimit } = run;
+  if (injectorLimit !== undefined) return { by: 'hearsay', reason: describeInjectorLimit(injectorLimit) };
   const blocked = fromPlan?.lag.by === 'adapter' ? describeLag(fromPlan.lag).cause : undefined;
   if (backlog?.limit === 'hearsay') return { by: 'hearsay', reason: blocked ?? 'hearsay could not keep up' };
   return isOverloaded || backlog?.limit === 'host' ? HOST_LIMIT : undefined;
@@ -62,6 +59,15 @@ function shortfallOf({ backlog, requests }: LoadEvidence): LoadLimit | undefined
 /** Undefined if the load was carried. */
 export function loadLimitOf(run: LoadEvidence): LoadLimit | undefined {
   const shortfall = shortfallOf(run);
-  const cause = uplinkLimit(run, 'full') ?? (shortfall && (outsideLimit(run) ?? uplinkLimit(run, 'busy')));
-  return cause ? { ...shortfall, ...cause } : shortfall;
+  // What the injector dropped was never forwarded, so the traffic is too low even if every request succeeded.
+  const hasFailed = shortfall !== undefined || (run.injectorLimit?.dropped ?? 0) > 0;
+  const explained = outsideLimit(run) ?? uplinkLimit(run, run.backlog?.fullUplinks ? 0 : FULL_UPLINK);
+  const cause = uplinkLimit(run, MAX_UTILIZATION) ?? (hasFailed ? explained : undefined);
+  if (cause === undefined || shortfall?.carriedPerSecond === undefined) return cause ?? shortfall;
+  const { carriedPerSecond } = shortfall;
+  return {
+    ...cause,
+    carriedPerSecond,
+    reason: `${cause.reason}, and the cluster carried ${rateText(carriedPerSecond)}`,
+  };
 }

@@ -15,7 +15,9 @@ import type { Trial } from './rate-search.ts';
 import type { CapacityRun } from './rows.ts';
 import { dataWorkloads, type PhasedPlan, type RunSpec, type SystemPhases, type SystemSetup } from './system-plan.ts';
 
-export interface MeasuredRun extends CapacityRun, Pick<Trial, 'backlog' | 'isOverloaded' | 'stall' | 'uplink'> {
+export interface MeasuredRun
+  extends CapacityRun,
+    Pick<Trial, 'backlog' | 'isOverloaded' | 'stall' | 'uplink' | 'injectorLimit'> {
   readonly spec: RunSpec;
   readonly phases: SystemPhases;
   /** Whether the traffic kept its level during the steady state. */
@@ -78,7 +80,7 @@ export function measureStored(
     ...run,
     ...traffic.steadyLoad(),
     // Each member of a deployment has its own host, so waiting for each other distorts the answer too.
-    isOverloaded: lackedCpu(run) || undefined,
+    isOverloaded: lackedCpu(run) || run.injectorLimit !== undefined || undefined,
     backlog: run.backlog && run.backlog.fromMs < untilMs ? run.backlog : undefined,
   };
   return {

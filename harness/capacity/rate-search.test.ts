@@ -23,9 +23,14 @@ const search = (service: Service, limit: number, slo = 'cpu_cores: "< 1 cores"')
     },
   );
 
-const backlogOf = (carriedPerSecond: number, limit: 'service' | 'hearsay' = 'service') => ({
+const backlogOf = (carriedPerSecond: number, limit: 'service' | 'hearsay' | 'host' = 'service') => ({
   backlog: { ...BACKLOG, limit, carriedPerSecond },
 });
+
+const uplinkAt = (demand: number) => ({
+  uplink: { member: 'n1', bitsPerSecond: 1e7, utilization: Math.min(1, demand) },
+});
+const injectorLimit = { packets: 900, late: 800, dropped: 0, maxLateMs: 90, behindMs: 900, packetsPerSecond: 900 };
 
 test.each<[string, Service, string]>([
   [
@@ -43,6 +48,13 @@ test.each<[string, Service, string]>([
     (rate, limit) => ({ metrics: { 'broadcast/carried_share': Math.min(1, limit / rate) } }),
     'service',
   ],
+  ['an uplink whose buffers hide any backlog', (rate, limit) => uplinkAt(rate / limit), 'uplink'],
+  ['an uplink that is half full without load', (rate, limit) => uplinkAt(0.5 + rate / limit / 2), 'uplink'],
+  [
+    'a service with a wide uplink',
+    (rate, limit) => ({ ...uplinkAt(Math.min(1, rate / limit) / 2), ...(rate > limit && backlogOf(limit)) }),
+    'service',
+  ],
   ['an SLO', (rate, limit) => ({ metrics: { cpu_cores: rate / limit } }), 'slo'],
 ])('ends just below the limit of %s', async (_, service, by) => {
   for (let limit = 2; limit < 10_000; limit *= 1.37) {
@@ -57,6 +69,9 @@ test.each<[string, Service, string]>([
 test.each<[string, Service]>([
   ['hearsay', (rate, limit) => (rate > limit ? backlogOf(limit, 'hearsay') : {})],
   ['host', (rate, limit) => ({ metrics: { cpu_cores: rate / limit }, isOverloaded: true })],
+  ['host', (rate, limit) => (rate > limit ? backlogOf(limit, 'host') : {})],
+  ['hearsay', (rate, limit) => (rate > limit ? { ...backlogOf(limit), injectorLimit } : {})],
+  ['hearsay', (rate, limit) => ({ metrics: { cpu_cores: rate / limit }, injectorLimit })],
   ['hearsay', () => ({})],
 ])('gives only a lower bound if %s gave way', async (by, service) => {
   expect(await search(service, 300)).toMatchObject({ isLowerBound: true, limit: { by } });

@@ -82,7 +82,7 @@ function limitOf(trial: Trial, { slos }: SloEvaluation, given: readonly Slo[]): 
     if (reading === undefined) return { by: 'unknown', reason: `${metric} is unknown: ${reason}` };
     const slo = given.find(({ name, text }) => name === metric && text === threshold);
     const cause = slo && doubtAbout(slo, trial)?.cause;
-    if (cause === 'stall') return HOST_LIMIT;
+    if (cause === 'stall') return blame(HOST_LIMIT);
     const found = `${metric} was ${formatReading(metric, reading)}`;
     if (status === 'missed') return blame({ by: 'slo', reason: `${found}, and its SLO is ${threshold}` });
     if (cause === 'lag') return blame({ by: 'hearsay', reason: `${found}, but ${reason}` });

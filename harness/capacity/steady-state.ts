@@ -4,11 +4,11 @@ import type { BandwidthLog } from '../facts/bandwidth.ts';
 import type { CheckContext } from '../facts/checker.ts';
 import { OK } from '../facts/operations.ts';
 import { PairTraffic, pairIntervalOf } from '../facts/pair-traffic.ts';
-import type { HistoryLine, TrafficLine } from '../model/history.ts';
+import type { HistoryLine } from '../model/history.ts';
 import { carriedValue } from '../model/plans/message-size.ts';
 import { regionByMember, regionsOf, uplinkByMember } from '../model/plans/network.ts';
 import { ETHERNET_HEADER_BYTES } from '../model/plans/uplink-queue.ts';
-import { headerBytes, packetHeaderBytes } from '../model/recorded/packet-headers.ts';
+import { wireBytesOf } from '../model/recorded/packet-headers.ts';
 import { meanOf } from '../util/statistics.ts';
 import { NS_PER_MS, NS_PER_SECOND } from '../util/time-units.ts';
 import { COPIES, CROSS_REGION, PEERS } from './rows.ts';
@@ -23,15 +23,6 @@ export interface SteadyLoad {
   readonly uplink:
     | { readonly member: string; readonly bitsPerSecond: number; readonly utilization: number }
     | undefined;
-}
-
-/** Returns the bytes of the Ethernet frames that a member sent, which is what an uplink limits. */
-function frameBytes({ sent, streamed }: TrafficLine): number {
-  return Object.entries(sent).reduce((sum, [kind, [messages, bytes]]) => {
-    const [overStreams = 0, segments = 0] = streamed?.sent[kind] ?? [];
-    const headers = headerBytes(packetHeaderBytes(kind), messages, streamed?.sent[kind]);
-    return sum + bytes + headers + ETHERNET_HEADER_BYTES * (messages - overStreams + segments);
-  }, 0);
 }
 
 export class SteadyState {
@@ -65,7 +56,7 @@ export class SteadyState {
     if (this.#has(pairIntervalOf(line)[1])) this.#pairs.add(line);
     const uplink = this.#uplinks.get(line.member);
     if (uplink === undefined || !this.#has(line.time)) return;
-    uplink.bits += 8 * frameBytes(line);
+    uplink.bits += 8 * wireBytesOf(line, 'sent', ETHERNET_HEADER_BYTES);
     uplink.seconds += (line.time - line.since) / NS_PER_SECOND;
   }
 

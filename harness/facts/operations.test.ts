@@ -98,6 +98,17 @@ describe('Operations', () => {
     expect(operations.wasNoOp(3)).toBe(isNoOp);
   });
 
+  it.each([
+    ['delete', 'unsupported', true],
+    ['delete', 'busy', false],
+    ['write', 'unsupported', false],
+  ])('decides whether a %s that fails as %s is a no-op: %s', (f, error, isNoOp) => {
+    const { operations, invoke, complete } = setUp();
+    invoke(3, { f });
+    complete(3, 'fail', { error });
+    expect(operations.wasNoOp(3)).toBe(isNoOp);
+  });
+
   it('numbers the keys of each protocol, and gives other operations an empty key', () => {
     const { operations, invoke } = setUp();
     const values: Data[] = [{ key: 'a' }, { key: 'b' }, { key: 'a' }, { key: 7 }, {}, 'key', null];

@@ -79,11 +79,11 @@ export class MemberData {
   }
 
   start(): void {
-    const { checks, member, life = 0, written, now, observe } = this.#options;
+    const { checks, member, life = 1, written, now, observe } = this.#options;
     checks?.rounds?.change();
     checks?.readBack?.start(member, this);
     const keys = written.stored?.preloadedKeys ?? 0;
-    if (checks?.timesCatchUp !== true || life === 0 || keys === 0) return;
+    if (checks?.timesCatchUp !== true || life === 1 || keys === 0) return;
     const reader = { read: (key: string) => this.#value(key), now, isStopped: () => this.#isStopped };
     void awaitCatchUp(keys, reader).then((result) => result && observe(result));
   }

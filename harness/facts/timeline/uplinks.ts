@@ -7,7 +7,7 @@ import type { TrafficLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';
 import { uplinkByMember } from '../../model/plans/network.ts';
 import { ETHERNET_HEADER_BYTES, FULL_UPLINK } from '../../model/plans/uplink-queue.ts';
-import { packetHeaderBytes } from '../../model/recorded/packet-headers.ts';
+import { wireBytesOf } from '../../model/recorded/packet-headers.ts';
 import { names, seconds } from '../../util/format.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import { StallIndex } from './stall-index.ts';
@@ -26,11 +26,8 @@ export function uplinkWaitIn(line: TrafficLine, bitsPerSecond: number | undefine
 }
 
 /** A real system's data waits in its own buffers, so only the bytes that it sent show a full uplink. */
-function fullMs({ sent }: TrafficLine, bitsPerSecond: number, lengthMs: number): number {
-  let frameBytes = 0;
-  for (const [kind, [packets, bytes]] of Object.entries(sent))
-    frameBytes += bytes + packets * (packetHeaderBytes(kind) + ETHERNET_HEADER_BYTES);
-  const busyMs = (frameBytes * 8000) / bitsPerSecond;
+function fullMs(line: TrafficLine, bitsPerSecond: number, lengthMs: number): number {
+  const busyMs = (wireBytesOf(line, 'sent', ETHERNET_HEADER_BYTES) * 8000) / bitsPerSecond;
   return busyMs < FULL_UPLINK * lengthMs ? 0 : busyMs;
 }
 

@@ -1,5 +1,5 @@
 /** The model of packet headers, by which payload bytes become bytes on the wire. */
-import type { StreamCount } from '../history.ts';
+import type { StreamCount, TrafficLine } from '../history.ts';
 
 /** IPv4 header plus UDP header, or plus TCP header with timestamps. */
 export const HEADER_BYTES = { udp: 20 + 8, tcp: 20 + 32 } as const;
@@ -23,4 +23,15 @@ export function headerBytes(perPacket: number, messages: number, streamed: Strea
   if (streamed === undefined) return messages * perPacket;
   const [overStreams, segments] = streamed;
   return (messages - overStreams) * HEADER_BYTES.udp + segments * HEADER_BYTES.tcp;
+}
+
+/** Returns all of a line's bytes in one direction, with their headers and `linkBytes` more for each packet. */
+export function wireBytesOf(line: TrafficLine, direction: 'sent' | 'received', linkBytes = 0): number {
+  let total = 0;
+  for (const [kind, [messages, bytes]] of Object.entries(line[direction])) {
+    const streamed = line.streamed?.[direction][kind];
+    const packets = streamed === undefined ? messages : messages - streamed[0] + streamed[1];
+    total += bytes + headerBytes(packetHeaderBytes(kind), messages, streamed) + linkBytes * packets;
+  }
+  return total;
 }
