@@ -1,11 +1,14 @@
 /** Test support: broadcasts to a modelled service, whose limit follows from arithmetic. Times are in ms. */
+
 import type { PlannedFault } from '../../nemesis/registry.ts';
+import type { InjectorCounts } from '../model/recorded/injector.ts';
 import type { Backlog } from '../model/verdict.ts';
 import { split } from '../util/rng.ts';
 import type { CheckContext } from './checker.ts';
 import { Facts } from './facts.ts';
 import { MEMBERS, TestHistory } from './history.testkit.ts';
 import { MetricRecorder } from './metrics/recorder.ts';
+import { injectorLine, STARVED } from './timeline/injector-load.testkit.ts';
 
 const MS = 1e6;
 const [START_MS, END_MS] = [1000, 12_000];
@@ -32,6 +35,8 @@ interface Service {
   readonly faults?: readonly PlannedFault[];
   /** How long the controller waited for a CPU in the second that starts at this time. */
   readonly lateMs?: (atMs: number) => number;
+  /** What the packet queue reports every second. */
+  readonly injector?: Partial<InjectorCounts>;
 }
 
 /** A queue at each member, first in, first out. It turns away what would wait longer than `capMs`. */
@@ -59,12 +64,15 @@ export function contextOf(model: Model, seed: string): CheckContext {
     poll,
     faults = [],
     lateMs,
+    injector,
   } = model(() => random.next());
   const history = new TestHistory({ channels: [{ name: 'p', role: 'dissemination' }], faults });
   for (const { id, type, atMs, untilMs } of faults)
     history.fault(atMs, id, type, 'start').fault(untilMs, id, type, 'end');
   for (let atMs = 0; lateMs !== undefined && atMs < END_MS; atMs += 1000)
     history.add({ type: 'lateness', since: atMs * MS, time: (atMs + 1000) * MS, lateMs: lateMs(atMs) });
+  for (let atMs = 0; injector !== undefined && atMs < END_MS; atMs += 1000)
+    history.add(injectorLine(atMs, atMs + 1000, injector));
   for (let op = 0; op < (rate * (END_MS - START_MS)) / 1000; op++) {
     const plannedMs = START_MS + ((op + random.next()) * 1000) / rate;
     const [member = '', sentMs] = [MEMBERS[random.int(MEMBERS.length)], plannedMs + (send?.(plannedMs, '') ?? 0)];
@@ -177,6 +185,15 @@ export const SATURATED: Readonly<Record<string, { model: Model; found: Partial<B
   'a host that takes 40% of the time': {
     model: () => ({ deliver: queue(20), lateMs: () => 400 }),
     found: { limit: 'host' },
+  },
+  'a packet queue at its limit': {
+    model: () => ({ deliver: queue(20), injector: {} }),
+    found: { limit: 'hearsay', isInjector: true },
+  },
+  'a packet queue that only waits for a CPU': { model: () => ({ deliver: queue(20), injector: STARVED }), found: {} },
+  'a packet queue that is behind too briefly to matter': {
+    model: () => ({ deliver: queue(30), injector: { behindMs: 150, busyMs: 150 } }),
+    found: {},
   },
   'a host that takes too little to matter': {
     model: () => ({ deliver: queue(30), lateMs: () => 150 }),

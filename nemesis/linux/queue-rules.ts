@@ -1,10 +1,10 @@
 /** Decides what happens to a queued packet, and when, by the simulator's rules. Times are on the program's clock. */
+import { ETHERNET_HEADER_BYTES } from '../../harness/model/plans/uplink-queue.ts';
 import { Effects } from '../../harness/model/recorded/effects.ts';
 import { type Link, LinkShaper } from '../../harness/shaping/shaper.ts';
 import type { QueueCommand } from './queue.ts';
 import { addressKey, type QueuedPacket, type Verdict } from './queue-netlink.ts';
 
-const ETHERNET_BYTES = 14;
 /** Keeps rounding errors from placing the end of a block inside it. */
 const BLOCK_MARGIN_MS = 0.001;
 
@@ -51,7 +51,7 @@ export class QueueRules {
     const path = shaper && this.#pathOf(shaper, source, destination);
     if (shaper === undefined || path === undefined) return { id, verdict: 'accept', arrivedMs, dueMs: arrivedMs };
     const { link, delayMs } = path;
-    const transit = shaper.shapeOn(link, bytes + ETHERNET_BYTES, (arrivedMs - this.#startedAtMs) * 1e6, isTcp);
+    const transit = shaper.shapeOn(link, bytes + ETHERNET_HEADER_BYTES, (arrivedMs - this.#startedAtMs) * 1e6, isTcp);
     if (transit.isLost) return { id, verdict: 'drop', arrivedMs, dueMs: arrivedMs };
     // A corrupt packet has a bad checksum, so the receiver's kernel would drop it anyway.
     const verdict = transit.isCorrupt ? 'drop' : transit.copies > 1 ? 'copy' : 'accept';

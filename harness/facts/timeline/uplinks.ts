@@ -42,7 +42,7 @@ export class UplinkLog {
   }
 
   /** Call for every line that can change the host's stalls, too. */
-  line(line: TrafficLine | { readonly type: 'lateness' | 'usage' }): void {
+  line(line: TrafficLine | { readonly type: 'lateness' | 'injector' | 'usage' }): void {
     this.#combined = undefined;
     const wait = line.type === 'traffic' ? uplinkWaitIn(line, this.#rates.get(line.member)) : undefined;
     if (wait !== undefined) this.#waits.add(wait);
@@ -83,14 +83,20 @@ type Explain = (from: number, until: number) => string;
 /** Names the host if its stalls alone explain a violation, and otherwise the uplinks. */
 class CombinedStalls extends Stalls {
   readonly #host: Stalls;
+  readonly #waits: readonly Stall[];
   readonly #explain: Explain;
 
   constructor(host: Stalls, waits: readonly Stall[], explain: Explain) {
     super();
     this.#host = host;
+    this.#waits = waits;
     this.#explain = explain;
     this.blocking = host.blocking;
     for (const stall of [...host.all, ...waits]) this.add(stall);
+  }
+
+  override withoutInjector(): Stalls {
+    return new CombinedStalls(this.#host.withoutInjector(), this.#waits, this.#explain);
   }
 
   override get text(): string | undefined {

@@ -1,7 +1,9 @@
 /** Each checker of a time bound or a false positive names the stall that explains its violation, and no other. */
+
 import { describe, expect, it } from 'vitest';
 import type { CreateChecker } from '../../../harness/facts/checker.ts';
 import { claim, MEMBERS, type TestChannel } from '../../../harness/facts/history.testkit.ts';
+import { injectorLine, STARVED } from '../../../harness/facts/timeline/injector-load.testkit.ts';
 import { discountStalls } from '../../../harness/facts/violations.ts';
 import { TIMEOUT_ERROR } from '../../../harness/model/history.ts';
 import { formatExitReason } from '../../../harness/model/recorded/exit-reason.ts';
@@ -280,6 +282,11 @@ describe.each<readonly [violation: string, explains: Interval, doesNot: Interval
     const { result } = build().stall(fromMs, untilMs, lostMs);
     const stall = verdict === 'unknown' ? expect.stringContaining('the controller stalled') : undefined;
     expect([result.verdict, result.witness?.stall]).toEqual([verdict, stall]);
+  });
+
+  it("is unknown only if the packet queue's limit overlaps it", () => {
+    const lines = [injectorLine(...explains), injectorLine(...doesNot), injectorLine(...explains, STARVED)];
+    expect(lines.map((line) => build().add(line).result.verdict)).toEqual(['unknown', 'invalid', 'invalid']);
   });
 });
 
