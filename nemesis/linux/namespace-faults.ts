@@ -7,6 +7,7 @@
 
 import { containsLink, linksOf, targetsOf } from '../../harness/model/fault.ts';
 import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
+import { type InjectorReport, NO_COUNTS } from '../../harness/model/recorded/injector.ts';
 import { blocksIo, kindOf, type PlannedFault } from '../registry.ts';
 import type { KernelCapabilities, KernelFeature } from './capabilities.ts';
 import { DETOUR, DETOUR_RULE, DETOUR_SETUP } from './detour.ts';
@@ -42,6 +43,8 @@ export interface NamespaceOptions {
   readonly leaseMs?: number | undefined;
   /** Called if the NFQUEUE program exits unexpectedly, or the lease was not renewed in time. */
   readonly onFailure: (error: Error) => void;
+  /** Gets the counts of the packets that were released late, or dropped although no fault asked for it. */
+  readonly onReport?: ((report: InjectorReport) => void) | undefined;
 }
 
 export class NamespaceFaults {
@@ -51,6 +54,7 @@ export class NamespaceFaults {
   readonly #qdiscs: LinkQdiscs;
   readonly #isHub: boolean;
   #hasDetour = false;
+  #qdiscsReadAtMs = performance.now();
   /** The faults in the qdiscs. */
   #shaped: readonly PlannedFault[] = [];
   /** The installed filter rules as JSON, to skip updates that change nothing. */
@@ -90,7 +94,7 @@ export class NamespaceFaults {
   async #startQueue(): Promise<void> {
     const { shell, queueCommand, onFailure } = this.#options;
     await shell.run(['iptables', ...QUEUE_RULE], '');
-    this.#queue = new QueueProgram(shell, queueCommand, onFailure);
+    this.#queue = new QueueProgram(shell, queueCommand, onFailure, this.#options.onReport);
   }
 
   /** Replaces the active faults. `nowMs` is the time since the start of the run. */
@@ -106,7 +110,16 @@ export class NamespaceFaults {
 
   /** Updates the counts of the network's qdiscs. Those of a fault are read when it heals. */
   async readNetwork(): Promise<void> {
-    if (this.#options.network !== undefined) await this.#qdiscs.read();
+    if (this.#options.network !== undefined) await this.#readQdiscs();
+  }
+
+  /** netem does not say when it was full, so its drops are reported for all the time since the previous reading. */
+  async #readQdiscs(): Promise<void> {
+    const [before, sinceMs] = [this.#qdiscs.overflowed, this.#qdiscsReadAtMs];
+    this.#qdiscsReadAtMs = performance.now();
+    await this.#qdiscs.read();
+    const dropped = this.#qdiscs.overflowed - before;
+    if (dropped > 0) this.#options.onReport?.({ ...NO_COUNTS, dropped, intervalMs: performance.now() - sinceMs });
   }
 
   /** The faults' seen and affected counts in this namespace, as of the last `apply`. */
@@ -178,7 +191,7 @@ export class NamespaceFaults {
     await this.#qdiscs.apply(links);
     const hasHealed = this.#shaped.some(({ id }) => !faults.some((fault) => fault.id === id));
     this.#shaped = faults;
-    if (hasHealed) await this.#qdiscs.read();
+    if (hasHealed) await this.#readQdiscs();
   }
 
   /**
