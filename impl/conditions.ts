@@ -130,6 +130,8 @@ export interface Conditions {
   readonly wallErrorMs: number;
   /** Largest one-way latency of a healthy link, ms. */
   readonly linkLatencyMs: number;
+  /** The part of `linkLatencyMs` that the plan adds, as with `--rtt`. Undefined if it adds none. */
+  readonly addedLatencyMs?: number | undefined;
   /** Allowance for scheduling delay on a real host; 0 in `sim`. */
   readonly schedulingMs: number;
   /** UTF-8 length of the longest member name. */

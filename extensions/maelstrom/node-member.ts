@@ -140,6 +140,7 @@ export class NodeMember implements MemberHandle, Receiver {
       this.#fail(RATE_LIMIT_ERROR);
       return;
     }
+    if (router.uplinkFor(this.#launch.member, message)?.drops(bytes, 'udp', this.#shared.clock.now())) return;
     if (directory.isClient(message.dest)) this.#session.onClientMessage(message.body);
     else countMessage(this.#sent, message, bytes);
     router.route(message, bytes, { name: this.#launch.member, isReading: this.#session.isReading });

@@ -156,9 +156,13 @@ export class Router implements FaultInjector {
     return outgoing;
   }
 
+  /** Returns the uplink that a message has to pass, if any. */
+  uplinkFor(from: string, { dest }: MaelstromMessage): Uplink | undefined {
+    return this.#directory.isNode(dest) && dest !== from ? this.uplinks.get(from) : undefined;
+  }
+
   #enqueue(message: MaelstromMessage, bytes: number, sender: Sender): void {
-    const isToPeer = this.#directory.isNode(message.dest) && message.dest !== sender.name;
-    const uplink = isToPeer ? this.uplinks.get(sender.name) : undefined;
+    const uplink = this.uplinkFor(sender.name, message);
     const leftAt = uplink === undefined ? this.#clock.now() : uplink.send(bytes, 'udp', this.#clock.now());
     if (leftAt !== undefined) this.#at(leftAt, () => this.#transmit(message, bytes, sender));
   }

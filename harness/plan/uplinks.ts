@@ -85,7 +85,8 @@ function byTargetName(
   for (const uplink of requested) {
     for (const given of uplink.at?.type === 'names' ? uplink.at.names : []) {
       // As in the targets of faults, n1 is the first member even if it is named after its region.
-      const numbered = regions.length === 0 ? undefined : members[Number(/^n(\d+)$/.exec(given)?.[1]) - 1];
+      const numbered =
+        regions.length === 0 || known.has('n1') ? undefined : members[Number(/^n(\d+)$/.exec(given)?.[1]) - 1];
       const name = known.has(given) ? given : (numbered ?? given);
       if (!known.has(name)) {
         const others = regions.length === 0 ? TARGETS_HINT : `regions are ${regionNames.join(', ')}`;

@@ -11,6 +11,9 @@ import { NS_PER_MS } from '../util/time-units.ts';
 /** A transfer that would wait longer is given up, as after memberlist's TCP timeout. */
 const MAX_TCP_WAIT_MS = 10_000;
 
+/** An acknowledgement does not wait behind the data of its socket. */
+const waitsInSocket = (bytes: number, transport: 'udp' | 'tcp'): boolean => transport === 'tcp' && bytes > 0;
+
 export class Uplink {
   readonly #bitsPerSecond: number;
   /** When the queue will be empty, and when the socket buffers will be too, in ns. */
@@ -23,15 +26,20 @@ export class Uplink {
     this.#bitsPerSecond = bitsPerSecond;
   }
 
+  /** Counts the message as dropped if there is no room for it. Call this before counting it as sent. */
+  drops(bytes: number, transport: 'udp' | 'tcp', now: number): boolean {
+    const isFull = waitsInSocket(bytes, transport)
+      ? this.#idleAt - now > MAX_TCP_WAIT_MS * NS_PER_MS
+      : this.#queueEmptyAt - now > UPLINK_QUEUE_MS * NS_PER_MS;
+    if (isFull) this.#dropped++;
+    return isFull;
+  }
+
   /** Returns when the message will have left, in ns, or undefined if it is dropped. */
   send(bytes: number, transport: 'udp' | 'tcp', now: number): number | undefined {
-    // An acknowledgement does not wait behind the data of its socket.
-    const isBuffered = transport === 'tcp' && bytes > 0;
+    if (this.drops(bytes, transport, now)) return undefined;
+    const isBuffered = waitsInSocket(bytes, transport);
     const start = Math.max(now, isBuffered ? this.#idleAt : this.#queueEmptyAt);
-    if (start - now > (isBuffered ? MAX_TCP_WAIT_MS : UPLINK_QUEUE_MS) * NS_PER_MS) {
-      this.#dropped++;
-      return undefined;
-    }
     const ns = Math.round(transmissionMs(bytes, transport, this.#bitsPerSecond) * NS_PER_MS);
     this.#idleAt = Math.max(now, this.#idleAt) + ns;
     if (!isBuffered) this.#queueEmptyAt = start + ns;

@@ -153,6 +153,7 @@ export class SimTransport {
       host.counts.dropped('oversized');
       return;
     }
+    if (this.#uplinkOf(host)?.drops(bytes, isConnectionSegment(message) ? 'tcp' : 'udp', this.#sim.now())) return;
     const countedAs = this.#countsTraffic ? this.#sim.kinds.numberOf(channel, message) : 0;
     if (this.#countsTraffic) host.counts.sent(countedAs, bytes, isConnectionSegment(message), this.#sim.now());
     if (link === undefined) return;
@@ -165,9 +166,13 @@ export class SimTransport {
     else this.#enqueue(packet);
   }
 
+  #uplinkOf({ name }: SimMember): Uplink | undefined {
+    return this.uplinks.size === 0 ? undefined : this.uplinks.get(name);
+  }
+
   /** A packet passes its sender's uplink first, and then meets the faults of its link. */
   #enqueue(packet: SimPacket): void {
-    const uplink = this.uplinks.size === 0 ? undefined : this.uplinks.get(packet.from.name);
+    const uplink = this.#uplinkOf(packet.from);
     if (uplink === undefined) this.#depart(packet);
     else {
       const leftAt = uplink.send(packet.bytes, packet.stream || packet.isSegment ? 'tcp' : 'udp', this.#sim.now());

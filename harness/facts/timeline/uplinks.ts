@@ -55,6 +55,11 @@ export class UplinkLog {
     return this.#combined;
   }
 
+  /** Whether any uplink was full at some time in the interval. */
+  wasFull(from: number, until: number): boolean {
+    return this.#waits.during(from, until).length > 0;
+  }
+
   /** Returns the members whose uplinks were full for most of the interval. */
   limiting(from: number, until: number): string[] {
     const lost = new Map<string, number>();

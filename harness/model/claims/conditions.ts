@@ -47,13 +47,15 @@ export const hasExactTimes = ({
 
 export function conditionsOf(plan: Plan, cluster: string): Conditions {
   const latencyMs = cluster === 'sim' ? plan.network.latencyMs + plan.network.jitterMs : LOOPBACK_LATENCY_MS;
+  const addedLatencyMs = maxBaseLatencyMs(plan);
   const added = addedMembers(plan);
   return {
     ...faultConditions(plan),
     n: plan.members.length,
     roster: plan.members.map(({ name }) => name),
     ...(added.length > 0 && { added }),
-    linkLatencyMs: latencyMs + maxBaseLatencyMs(plan),
+    linkLatencyMs: latencyMs + addedLatencyMs,
+    ...(addedLatencyMs > 0 && { addedLatencyMs }),
     schedulingMs: hasExactTimes({ plan, cluster }) ? 0 : SCHEDULING_MS,
     nameBytes: plan.members.reduce((max, { name }) => Math.max(max, textBytes(name)), 0),
     load: loadOf(plan),

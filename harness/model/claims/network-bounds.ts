@@ -41,6 +41,7 @@ export function boundsOnNetwork(
     const onLan = guarantees.bounds(channel.settings, {
       ...conditions,
       linkLatencyMs: conditions.linkLatencyMs - latencyMs,
+      addedLatencyMs: undefined,
     });
     const bounds = { ...stated };
     for (const key of Object.keys(stated) as (keyof Bounds)[]) {

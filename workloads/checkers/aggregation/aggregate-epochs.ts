@@ -63,7 +63,7 @@ export function findCompleteEpochs(context: CheckContext, channel: CheckedChanne
     const until = Math.max(...[...epoch.finals.values()].map((line) => line.time));
     if (entered.length === 0 || epoch.finals.size !== entered.length) continue;
     if (enteredAt - from > entryCycles * intervalMs * 1e6) continue;
-    if (disturbed.some(([on, off]) => on < until && off > from)) continue;
+    if (disturbed.some(([on, off]) => on < until && off > from) || timeline.uplinks.wasFull(from, until)) continue;
     if ([...epoch.finals.values()].some((final) => final.cycles < minCycles)) continue;
     const up: string[] = [];
     const isComplete = context.plan.members.every(({ name }) => {

@@ -41,7 +41,7 @@ function check(context: CheckContext): PropertyResult {
   if (overdue.length > 0) {
     const result = idleViolation(overdue, locks.checked + usage.checked + traffic.checked);
     const stall =
-      result.isLate && context.timeline.delays.withoutInjector().explainEvent(settledAt(context), overdueAt(context));
+      result.isLate && context.timeline.stalls.withoutInjector().explainEvent(settledAt(context), overdueAt(context));
     const forms = explainedBy(stall, result.forms ?? []);
     return { ...result, forms, details: { ...result.details, ...details } };
   }

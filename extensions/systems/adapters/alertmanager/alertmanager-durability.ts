@@ -69,7 +69,7 @@ class SilenceCopies {
     this.#processes = run.processes();
     this.#suspicions = run.suspicions();
     this.#cuts = faults.filter((fault) => cuts.includes(fault) || fault.disturbsSeeds);
-    const delayMs = combinedDelayMs(faults.filter((fault) => !cuts.includes(fault)));
+    const delayMs = (conditions.addedLatencyMs ?? 0) + combinedDelayMs(faults.filter((fault) => !cuts.includes(fault)));
     const roundsMs = TRANSMISSIONS * (timers.gossipIntervalMs + delayMs) + MARGIN_MS;
     this.#gossipMs = run.preloadBytes > 0 || this.#isGossipSaturated() ? timers.convergenceMs : roundsMs;
     for (const process of this.#processes) this.#syncedAt.set(process, this.#joinedAt(process));

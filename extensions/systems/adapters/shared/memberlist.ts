@@ -32,10 +32,11 @@ const PROBE_HOPS = 4;
  * their rate and their delay.
  */
 function healthMultiplier({ awarenessMax, probeTimeoutMs }: ConsulGossipSettings, conditions: Conditions): number {
-  const { n, effects } = conditions;
+  const { n, effects, addedLatencyMs = 0 } = conditions;
   // Crashed members send no nacks either. While half run, acks restore health and confirmations shorten the suspicion.
   if (2 * maxUnavailable(conditions) > n) return awarenessMax;
-  const lateMs = effects.reduce((sum, { stallMs = 0 }) => sum + stallMs, PROBE_HOPS * combinedDelayMs(effects));
+  const delayMs = addedLatencyMs + combinedDelayMs(effects);
+  const lateMs = effects.reduce((sum, { stallMs = 0 }) => sum + stallMs, PROBE_HOPS * delayMs);
   const severity = combinedLossRate(effects) / SATURATING_LOSS + lateMs / probeTimeoutMs;
   return 1 + (awarenessMax - 1) * Math.min(1, severity);
 }
