@@ -60,11 +60,12 @@ test('describes the load, the preload and the latencies of links in a fixed orde
     channel: 'p',
     ratePerSecond,
   }));
-  const links = [30, 100, 5, 30].map((latencyMs) => ({ from: [], to: [], latencyMs, jitterMs: 0 }));
+  const links = [30, 100, 5, 30].map((latencyMs) => ({ from: ['n1'], to: ['n2'], latencyMs, jitterMs: 0 }));
   const network = { latencyMs: 1, jitterMs: 0, links };
   expect(loadAndFaultsOf({ ...testPlan(), workloads, network, preload: { keys: 4, channels: [] } })).toEqual({
     load: 'a 5/s + b 0.333333/s',
     preload: '4 keys (2 kB)',
+    RTT: '165 ms',
     'link latency': '5, 30, 100 ms',
   });
 });
