@@ -24,6 +24,8 @@ interface Run extends Pick<TestOptions, 'faults' | 'conditions'> {
   readonly at?: Readonly<Record<number, Counts | null>>;
   /** By default, what it sends. */
   readonly received?: Counts;
+  /** The fragments among those packets, before 5 s and from then on. */
+  readonly fragments?: readonly [idle: number, final: number];
   readonly countedUntilS?: number;
   readonly endS?: number;
   readonly baseline?: Partial<IdleBaseline>;
@@ -54,7 +56,9 @@ function contextOf(run: Run): CheckContext {
   for (let second = 0; second < countedUntilS; second++) {
     const { [second]: sent = second < 5 ? idle : final } = at;
     if (sent === null) continue;
-    const counts = { sent, received: run.received ?? sent, dropped: {}, wallAheadMs: 0, monotonicMs: 1000 };
+    const count = run.fragments?.[second < 5 ? 0 : 1];
+    const fragments = count ? { sent: count, received: count } : undefined;
+    const counts = { sent, received: run.received ?? sent, fragments, dropped: {}, wallAheadMs: 0, monotonicMs: 1000 };
     for (const member of history.members)
       history.add({ type: 'traffic', member, life: 1, since: second * 1e9, time: (second + 1) * 1e9, ...counts });
   }
@@ -78,6 +82,14 @@ function outcomeOf(run: Run, latest?: readonly [number, number]): string {
 const OLDER_PLAN = { baseline: { isAmongLive: undefined } };
 const crash = (history: TestHistory) => history.member('n3', 6000, 'crash');
 const leave = (history: TestHistory) => history.member('n3', 6000, 'leave');
+
+it.each([
+  ['larger datagrams', 10, 80, [0, 70], 'idle'],
+  ['more and larger datagrams', 10, 240, [0, 210], 'excess'],
+  ['more and smaller datagrams', 80, 80, [70, 0], 'excess'],
+] as const)('IP fragments are no messages: %s', (_, idle, final, fragments, outcome) => {
+  expect(outcomeOf({ idle: { 'c.udp': [idle, 100] }, final: { 'c.udp': [final, 100] }, fragments })).toBe(outcome);
+});
 
 describe('the final windows', () => {
   const faultsUntil = (...ends: number[]): Run => ({

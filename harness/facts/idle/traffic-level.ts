@@ -10,7 +10,7 @@ import type { CheckContext } from '../checker.ts';
 import { ghostsAt } from '../membership/ghosts.ts';
 import { overlaps } from '../timeline/intervals.ts';
 import { upAtEnd } from '../timeline/uptimes.ts';
-import { channelOf, sum, type Traffic, type TrafficTotal } from '../traffic.ts';
+import { channelOf, type Traffic, type TrafficTotal } from '../traffic.ts';
 import {
   type Assessment,
   baselineOf,
@@ -52,12 +52,10 @@ function ratesOf(
   { countsBulk = false, isAmongLive = false },
 ): Rate[] {
   const seconds = isAmongLive ? traffic.liveSeconds(buckets) : traffic.upSeconds(buckets);
-  return [...traffic.kinds]
-    .filter(([kind]) => channelOf(kind) === channel)
-    .map(([kind, { messagesAt, bytesAt }]) => {
-      const { messages, bytes } = isAmongLive
-        ? traffic.amongLive(kind, buckets)
-        : { messages: sum(messagesAt, ...buckets), bytes: sum(bytesAt, ...buckets) };
+  return [...traffic.kinds.keys()]
+    .filter((kind) => channelOf(kind) === channel)
+    .map((kind) => {
+      const { messages, bytes } = isAmongLive ? traffic.amongLive(kind, buckets) : traffic.sentByAll(kind, buckets);
       const bulk = countsBulk || !TCP_PACKETS.test(kind) ? 0 : 2 * (segmentsOf(bytes) - 1);
       return { kind, messages: Math.max(0, messages - bulk) / seconds, bytes: bytes / seconds };
     });

@@ -144,10 +144,10 @@ export const BANDWIDTH_METRICS: readonly MetricSpec[] = [
   }),
   number(SETTLED_KEY, 'messages/s', [], {
     title: 'message rate after the heal',
-    doc: 'Messages among live members per member and second, in the quietest second at the end of the run; for a real system, packets.',
+    doc: 'Messages among live members per member and second, in the quietest second at the end of the run; for a real system, datagrams and TCP segments.',
     sample:
       'the minimum over windows of 1 s (doubled until the run has at most 1,024). A window has the `traffic` lines whose midpoint is in it, of members that are ' +
-      'then up, not leaving and not permanently isolated. Its value is the lesser of their messages in `sent` and in `received`, summed over the kinds, divided by their total duration. ' +
+      'then up, not leaving and not permanently isolated. Its value is the lesser of their messages in `sent` and in `received`, less their `fragments`, summed over the kinds, divided by their total duration. ' +
       'Windows start with the third before that of the final read (or of the end of `idle.baseline.retentionMs` after the heal, if later), but not before the last fault ' +
       'or, if earlier, the load has ended, rounded to a window. They end by `idle.timeoutMs` after that read or retention. One counts if its lines cover 90% of it for ' +
       'as many members as are live at the end; not due if none does',
