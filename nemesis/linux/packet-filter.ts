@@ -116,7 +116,8 @@ export class PacketFilter {
       ...setup,
       ...rules,
       `add rule ${FILTER_TABLE} copy ${copyRule(`meta mark ${COPIED}`)}`,
-      `list counters table ${FILTER_TABLE}`,
+      // `list counters` would first fetch the sets of every table, which takes 0.6 s for the pairs of 200 members.
+      `list table ${FILTER_TABLE}`,
     ];
     return `${lines.join('\n')}\n`;
   }
