@@ -6,6 +6,7 @@ import { errorLineOfLog, MemberProcess } from '../../harness/clusters/common/mem
 import { RunQueueMonitor } from '../../harness/clusters/common/run-queue-monitor.ts';
 import { digestOf } from '../../harness/model/canonical-json.ts';
 import type { TrafficLine } from '../../harness/model/history.ts';
+import { ReceiverCounts } from '../../harness/shaping/receiver-counts.ts';
 import type { RealClock } from './clock.ts';
 import { nodes } from './declaration.ts';
 import type { Receiver } from './directory.ts';
@@ -44,6 +45,7 @@ export class NodeMember implements MemberHandle, Receiver {
   #isClosed = false;
   #sent = new Map<string, KindTraffic>();
   #received = new Map<string, KindTraffic>();
+  readonly #receivers = new ReceiverCounts();
   #since = 0;
   /** Messages sent since the last tick, for the rate limit. */
   #messages = 0;
@@ -143,7 +145,11 @@ export class NodeMember implements MemberHandle, Receiver {
     if (router.uplinkFor(this.#launch.member, message)?.drops(bytes, 'udp', this.#shared.clock.now())) return;
     if (directory.isClient(message.dest)) this.#session.onClientMessage(message.body);
     else countMessage(this.#sent, message, bytes);
-    router.route(message, bytes, { name: this.#launch.member, isReading: this.#session.isReading });
+    router.route(message, bytes, {
+      name: this.#launch.member,
+      isReading: this.#session.isReading,
+      receivers: this.#receivers,
+    });
   }
 
   #fail(reason: string): void {
@@ -198,6 +204,7 @@ export class NodeMember implements MemberHandle, Receiver {
       wallAheadMs: 0,
       sent: counts(this.#sent),
       received: counts(this.#received),
+      sentTo: this.#receivers.take(),
       monotonicMs,
       lateMs: this.#cpuWait.take(monotonicMs),
     };

@@ -8,6 +8,7 @@ import { linksOf, targetsOf } from '../../harness/model/fault.ts';
 import type { Plan } from '../../harness/model/plan.ts';
 import { type EffectCounts, Effects } from '../../harness/model/recorded/effects.ts';
 import { BaseLatency } from '../../harness/shaping/base-latency.ts';
+import type { ReceiverCounts } from '../../harness/shaping/receiver-counts.ts';
 import { LinkShaper } from '../../harness/shaping/shaper.ts';
 import { createUplinks, type Uplink } from '../../harness/shaping/uplink.ts';
 import { stringifyExact } from '../../harness/util/exact-json.ts';
@@ -25,6 +26,8 @@ export interface Sender {
   readonly name: string;
   /** The sender is currently serving one of hearsay's polling reads. */
   readonly isReading: boolean;
+  /** Counts what leaves its uplink for other nodes. */
+  readonly receivers?: ReceiverCounts;
 }
 
 /** A recorded message, for diagrams of the run. Times are in ns since the run's start. */
@@ -164,7 +167,11 @@ export class Router implements FaultInjector {
   #enqueue(message: MaelstromMessage, bytes: number, sender: Sender): void {
     const uplink = this.uplinkFor(sender.name, message);
     const leftAt = uplink === undefined ? this.#clock.now() : uplink.send(bytes, 'udp', this.#clock.now());
-    if (leftAt !== undefined) this.#at(leftAt, () => this.#transmit(message, bytes, sender));
+    if (leftAt === undefined) return;
+    this.#at(leftAt, () => {
+      if (isToPeer) sender.receivers?.addMessage(message.dest, bytes, false);
+      this.#transmit(message, bytes, sender);
+    });
   }
 
   #transmit(message: MaelstromMessage, bytes: number, sender: Sender): void {

@@ -2,9 +2,6 @@
 import type { SentTo } from '../model/history.ts';
 import { HEADER_BYTES, segmentsOf } from '../model/recorded/packet-headers.ts';
 
-/** Members that count their own messages do so by receiver up to this cluster size, and by region beyond it. */
-const MAX_MEMBERS_BY_PAIR = 128;
-
 export class ReceiverCounts {
   readonly #counts = new Map<string, [packets: number, bytes: number, wireBytes: number]>();
   readonly #regionOf: ReadonlyMap<string, string> | undefined;
@@ -38,10 +35,4 @@ export class ReceiverCounts {
     this.#counts.clear();
     return this.#regionOf === undefined ? { members: counts } : { regions: counts };
   }
-}
-
-/** Returns the counts of a member of a cluster of this size, or undefined if that is large and has no regions. */
-export function receiverCountsFor(members: number, regionOf: ReadonlyMap<string, string>): ReceiverCounts | undefined {
-  if (members <= MAX_MEMBERS_BY_PAIR) return new ReceiverCounts();
-  return regionOf.size === 0 ? undefined : new ReceiverCounts(regionOf);
 }

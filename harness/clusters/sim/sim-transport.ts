@@ -192,6 +192,7 @@ export class SimTransport {
 
   #transmit(packet: SimPacket): void {
     const { link } = packet;
+    if (this.#countsTraffic) packet.from.counts.receivers?.addMessage(link.to.name, packet.bytes, packet.isSegment);
     const { isCorrupt, isLost, delayNs, copies } = this.#transitOf(packet, packet.isSegment);
     if (isCorrupt) packet.corrupt = true;
     if (isLost) return;
