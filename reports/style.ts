@@ -54,6 +54,14 @@ ${NUMBER_TABLES} thead th:first-child{position:absolute;clip-path:inset(50%)}
 #comparison tr>:is(:nth-child(2),:nth-child(6),:nth-child(8)){display:none}#comparison tr>:is(:nth-child(3),:nth-child(4)){flex-grow:1.8}}
 `;
 
+/** The tables and the heat map of traffic-matrix.ts. A table's shades are paler, because they are behind text. */
+const MATRIX_STYLE = `${[1, 0.68, 0.44, 0.26, 0.12].map((opacity, shade) => `.shade${shade}{--shade:${opacity}}`).join('')}
+.matrix{width:auto;font-size:13px}.matrix :is(th,td){padding:4px 8px;vertical-align:middle;white-space:nowrap}#pair-traffic .matrix th{min-width:0}
+.matrix td{background:rgb(30 130 210/calc(var(--shade,0)*.5))}
+.heat-map{max-width:680px}.heat-map text{fill:var(--ink);font-size:9.5px}.heat-map span{width:14px;height:10px;background:rgb(30 130 210/var(--shade))}
+.heat-map path{fill:none;stroke:rgb(30 130 210/var(--shade));shape-rendering:crispEdges}.heat-map .borders{stroke:var(--soft);vector-effect:non-scaling-stroke}
+`;
+
 /** The report's only style sheet. The Content Security Policy allows it by hash. */
 export const STYLE = `
 ${COLOURS}*{box-sizing:border-box}
@@ -112,5 +120,5 @@ figure{margin:10px 0 18px}
 footer{margin-top:40px;padding-bottom:30px;color:var(--soft);font-size:13px}
 @media(prefers-color-scheme:dark){.chart{background:var(--chart);border-radius:4px}.chart path[stroke="#000000"],.chart line[stroke="#000000"]{stroke:#fff}.dot[fill="#000000"]{fill:#fff}.chart path[fill="#000000"],.swatch rect[fill="#000000"]{fill:#ccd2d8}.chart path[fill="#34495e"],.swatch rect[fill="#34495e"]{fill:#9fb4c9}.chart line[stroke="#d8d8d8"]{stroke:#40464d}.swatch line[stroke="#000000"]{stroke:#fff}}
 @media(max-width:640px){.stills{grid-template-columns:repeat(2,minmax(0,1fr));gap:4px 8px;font-size:13px}.wide{display:none}.narrow-screen{display:block}.scroll table:not(.stack):not(.pairs) tbody th{position:sticky;left:0;background:var(--page);min-width:10.5em;max-width:44vw;overflow-wrap:anywhere}main,.headline,nav,footer{padding-left:14px;padding-right:14px}.why{font-size:17px}.headline p{margin:6px 0;line-height:1.4}.word{font-size:24px;padding:2px 12px}nav ul{gap:6px 14px}.brand{float:none}.stack thead{position:absolute;clip-path:inset(50%)}.stack tr{display:block;padding:8px 0;border-bottom:1px solid var(--line)}.stack th,.stack td{display:block;border:0;padding:2px 0;text-align:left}.stack .prose{min-width:0}.stack .number{display:inline-block;margin-right:14px;color:var(--soft);font-size:13px}.stack .number:nth-last-child(2)::before{content:"checked "}.stack .number:last-child::before{content:"violations "}}
-${OVERVIEW_STYLE}@media print{:root{--ink:#000;--soft:#444;--page:#fff;--panel:#fff;--chart:#fff;--line:#bbb;--grid:#ddd}body{font-size:11px}nav{display:none}.chart{overflow:visible}.wide svg{min-width:0}figure,tr{break-inside:avoid}h2,h3{break-after:avoid}.scroll{overflow:visible}.word{border:2px solid #000;print-color-adjust:exact;-webkit-print-color-adjust:exact}}
+${OVERVIEW_STYLE}${MATRIX_STYLE}@media print{:root{--ink:#000;--soft:#444;--page:#fff;--panel:#fff;--chart:#fff;--line:#bbb;--grid:#ddd}body{font-size:11px}nav{display:none}.chart{overflow:visible}.wide svg{min-width:0}figure,tr{break-inside:avoid}h2,h3{break-after:avoid}.scroll{overflow:visible}.word{border:2px solid #000;print-color-adjust:exact;-webkit-print-color-adjust:exact}}
 `;

@@ -1,13 +1,16 @@
 /**
  * Each member's traffic in each scope of the bandwidth metrics, and the traffic of bootstrap. Peaks come from single
- * traffic lines, so they do not depend on the length of the run. Memory is a few numbers per member and scope.
+ * traffic lines, so they do not depend on the length of the run. Memory is a few numbers per scope and member or pair.
  */
 
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import type { InvokeLine, MessageCount, StreamCount, TrafficLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
+import { regionByMember } from '../model/plans/network.ts';
+import { nonMembersOf } from '../model/plans/non-members.ts';
 import { headerBytes, packetHeaderBytes } from '../model/recorded/packet-headers.ts';
 import { NS_PER_SECOND } from '../util/time-units.ts';
+import { PairTraffic, pairIntervalOf } from './pair-traffic.ts';
 import { type Intervals, mergeIntervals } from './timeline/intervals.ts';
 import type { Timeline } from './timeline.ts';
 import { channelOf, type TrafficTotal } from './traffic.ts';
@@ -128,6 +131,9 @@ export class BandwidthLog {
   firstDataOperationAt = Number.POSITIVE_INFINITY;
   /** By scope: empty for the whole load, a protocol, `during:FAULT`, `idle` or `load`. Only scopes that have lines. */
   readonly scopes = new Map<string, ScopeTraffic>();
+  /** By the same scopes except protocols, where traffic was counted by pair. Empty without a plan. */
+  readonly pairs = new Map<string, PairTraffic>();
+  readonly #regionOf: ReadonlyMap<string, string> | undefined;
   /** What was sent during the load, by `channel.kind`. */
   readonly kinds = new Map<string, TrafficTotal & { wireBytes: number }>();
   /** Bytes sent by all members before bootstrap ended: an estimate and its bounds. */
@@ -154,8 +160,9 @@ export class BandwidthLog {
     timeline: Timeline,
     channels: readonly string[],
     findBootstrapEnd: () => number | undefined,
-    plan?: Pick<Plan, 'closing' | 'systemData'>,
+    plan?: Pick<Plan, 'closing' | 'systemData' | 'network' | 'faults'>,
   ) {
+    this.#regionOf = plan && regionByReceiver(plan);
     this.#loadEnd = (plan?.closing.loadEndMs ?? Number.POSITIVE_INFINITY) * 1e6;
     this.#pollsAddTraffic = plan?.systemData?.isCompared === true && plan.systemData.hasLocalReads !== true;
     this.#timeline = timeline;
@@ -180,6 +187,7 @@ export class BandwidthLog {
       if (since < bootstrapEnd) this.#addToBootstrap(line, bootstrapEnd);
       if (time > since && (this.#pollsAddTraffic ? time : (since + time) / 2) < loadEnd)
         this.#addToScopes(line, scopesOf(since, time));
+      if (line.sentTo !== undefined && this.#regionOf !== undefined) this.#addToPairs(line, scopesOf);
     }
   }
 
@@ -209,6 +217,15 @@ export class BandwidthLog {
   #formedAt(): number {
     this.#bootstrapEnd ??= this.#findBootstrapEnd();
     return this.#bootstrapEnd ?? Number.POSITIVE_INFINITY;
+  }
+
+  #addToPairs(line: TrafficLine, scopesOf: (since: number, time: number) => string[]): void {
+    const [since, until] = pairIntervalOf(line);
+    // Half of an interval of several seconds would dilute the load's rate.
+    const graceNs = this.#pollsAddTraffic ? 0 : Math.min(until - since, NS_PER_SECOND) / 2;
+    if (until <= since || until - graceNs >= this.loadEnd || !this.#members.has(line.member)) return;
+    for (const scope of scopesOf(since, until))
+      entryOf(this.pairs, scope, () => new PairTraffic(this.#regionOf)).add(line);
   }
 
   #addToScopes(line: TrafficLine, scopes: readonly string[]): void {
@@ -263,6 +280,15 @@ export class BandwidthLog {
 }
 
 const emptyTotal = () => ({ messages: 0, bytes: 0, wireBytes: 0 });
+
+function regionByReceiver(plan: Pick<Plan, 'network' | 'faults'>): ReadonlyMap<string, string> {
+  const regions = new Map(regionByMember(plan));
+  for (const { name, original = '' } of nonMembersOf(plan)) {
+    const region = regions.get(original);
+    if (region !== undefined) regions.set(name, region);
+  }
+  return regions;
+}
 
 function faultsByKind({ faults }: Timeline): { readonly scope: string; readonly windows: Intervals }[] {
   const windows = new Map<string, [from: number, until: number][]>();

@@ -3,14 +3,14 @@ import { entryOf } from '../../impl/primitives/entries.ts';
 import type { PairCount, TrafficLine } from '../model/history.ts';
 import { NS_PER_SECOND } from '../util/time-units.ts';
 
-export interface PairTotal {
+interface PairTotal {
   packets: number;
   bytes: number;
   wireBytes: number;
 }
 
 /** By sender, then by receiver. A pair without traffic has no entry. */
-export type PairTotals = Map<string, Map<string, PairTotal>>;
+type PairTotals = Map<string, Map<string, PairTotal>>;
 
 /** Returns the interval that a line's `sentTo` covers, in ns. */
 export function pairIntervalOf({ since, time, sentTo }: TrafficLine): readonly [since: number, until: number] {
@@ -28,11 +28,11 @@ export class PairTraffic {
   readonly regions: PairTotals = new Map();
   readonly total = emptyTotal();
   readonly crossRegion = emptyTotal();
-  readonly #regionOf: ReadonlyMap<string, string>;
+  readonly regionOf: ReadonlyMap<string, string>;
 
   /** `regionOf` has the region of each member, and is empty without regions. */
   constructor(regionOf: ReadonlyMap<string, string> = new Map()) {
-    this.#regionOf = regionOf;
+    this.regionOf = regionOf;
   }
 
   add(line: TrafficLine): void {
@@ -42,10 +42,10 @@ export class PairTraffic {
     const seconds = (until - since) / NS_PER_SECOND;
     this.seconds += seconds;
     this.secondsOf.set(member, (this.secondsOf.get(member) ?? 0) + seconds);
-    const from = this.#regionOf.get(member);
+    const from = this.regionOf.get(member);
     for (const [peer, count] of Object.entries(sentTo.members ?? {})) {
       addCount(totalOf(this.members, member, peer), count);
-      this.#addByRegion(from, this.#regionOf.get(peer), count);
+      this.#addByRegion(from, this.regionOf.get(peer), count);
     }
     for (const [to, count] of Object.entries(sentTo.regions ?? {})) this.#addByRegion(from, to, count);
   }

@@ -1,6 +1,7 @@
 /** The bandwidth table: what a member sent and received, in total, by protocol and by phase. */
 
 import { busiestKey, meanKey, peakKey } from '../../harness/facts/metrics/declarations/bandwidth.ts';
+import { CROSS_REGION } from '../../harness/facts/metrics/declarations/cross-region.ts';
 import type { Measurements } from '../../harness/model/results/measurements.ts';
 import type { BandwidthRow } from './model.ts';
 import { readValue } from './values.ts';
@@ -33,10 +34,17 @@ export function bandwidthRows(measurements: Measurements, protocols: readonly st
     messages: undefined,
     isPrimary: true,
   };
+  const crossRegion: BandwidthRow = {
+    ...busiest,
+    title: 'to other regions',
+    sentMean: read(CROSS_REGION.bytes),
+    receivedMean: undefined,
+    crossRegionFraction: read(CROSS_REGION.fraction),
+  };
   const faultScopes = Object.keys(measurements.metrics)
     .filter((key) => key.startsWith('during:') && key.endsWith(`/${MEAN}`))
     .map((key) => key.slice(0, -MEAN.length - 1));
   const byPhase = ['idle', 'load', ...faultScopes].map((scope) => row(scope.replace(':', ' '), `${scope}/`, false));
-  const rows = [total, ...byProtocol, busiest, row('on the wire', '', true, 'wire_bytes'), ...byPhase];
+  const rows = [total, ...byProtocol, busiest, crossRegion, row('on the wire', '', true, 'wire_bytes'), ...byPhase];
   return rows.filter(({ sentMean }) => sentMean !== undefined);
 }

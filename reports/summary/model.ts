@@ -113,6 +113,8 @@ export interface BandwidthRow {
   readonly receivedMean: Value | undefined;
   readonly receivedPeak: Value | undefined;
   readonly messages: Value | undefined;
+  /** Only on the row of the traffic to other regions: its fraction of all payload. */
+  readonly crossRegionFraction?: Value | undefined;
   readonly isPrimary: boolean;
 }
 

@@ -69,13 +69,18 @@ function recoveryLines(rows: readonly Highlight[], terminal: Terminal): string[]
   return [`${terminal.paint('bold', 'Recovery')}  (the longest time observed)`, ...lines];
 }
 
-function costText({ bandwidth: [total], resources }: RunSummary): string | undefined {
+function costText({ bandwidth, resources }: RunSummary): string | undefined {
+  const [total] = bandwidth;
+  const crossRegion = bandwidth.map(
+    ({ sentMean, crossRegionFraction: fraction }) =>
+      sentMean && fraction && `${sentMean.text} to other regions, ${fraction.text} of the payload between members`,
+  );
   const sent = [
     total?.sentMean && `${total.sentMean.text} of payload sent on average`,
     total?.sentPeak && `${total.sentPeak.text} at peak`,
     total?.messages?.text.replace('/', ' messages/'),
   ];
-  return [sent.filter(Boolean).join(', '), resources].filter(Boolean).join('\n') || undefined;
+  return [sent.filter(Boolean).join(', '), ...crossRegion, resources].filter(Boolean).join('\n') || undefined;
 }
 
 function faultLines(faults: readonly FaultRow[], terminal: Terminal): string[] {

@@ -27,7 +27,13 @@ it('a higher value is better only for fractions of successes', () => {
 it('a baseline may lack only the metrics that earlier versions did not measure for every subject', () => {
   const names = namesWhere(({ compared }) => compared?.every(({ mayLackBaseline }) => mayLackBaseline));
   const resources = namesWhere(({ resource }) => resource);
-  expect(names).toEqual(['write_all_ms', 'running_ok_share', 'settled_messages_per_member_second', ...resources]);
+  expect(names).toEqual([
+    'write_all_ms',
+    'running_ok_share',
+    'settled_messages_per_member_second',
+    'cross_region_bytes_per_member_second',
+    ...resources,
+  ]);
 });
 
 it('the amounts of keys, deliveries and reads are about data', () => {
@@ -51,6 +57,7 @@ it('of the rates of traffic, only the payload sent is compared, and has a scope 
   expect(namesWhere(({ unit, resource, compared }) => unit === 'bytes/s' && !resource && compared)).toEqual([
     'bytes_per_member_second',
     'peak_bytes_per_second',
+    'cross_region_bytes_per_member_second',
   ]);
   expect(namesWhere(({ unit, scopes }) => unit === 'bytes/s' && scopes.includes('kind'))).toEqual([
     'bytes_per_member_second',

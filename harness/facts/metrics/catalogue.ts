@@ -4,6 +4,7 @@ import { ADAPTATION_METRICS } from './declarations/adaptation.ts';
 import { AMOUNT_METRICS } from './declarations/amounts.ts';
 import { BANDWIDTH_METRICS } from './declarations/bandwidth.ts';
 import { CONVERGENCE_METRICS } from './declarations/convergence.ts';
+import { CROSS_REGION_METRICS } from './declarations/cross-region.ts';
 import { DISSEMINATION_METRICS } from './declarations/dissemination.ts';
 import { MEMBERSHIP_METRICS } from './declarations/membership.ts';
 import { OPERATIONS_METRICS } from './declarations/operations.ts';
@@ -21,6 +22,7 @@ export const METRICS: readonly MetricSpec[] = [
   ...DISSEMINATION_METRICS,
   ...OPERATIONS_METRICS,
   ...BANDWIDTH_METRICS,
+  ...CROSS_REGION_METRICS,
   ...RESOURCE_METRICS,
   ...ADAPTATION_METRICS,
 ];

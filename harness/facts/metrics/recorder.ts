@@ -16,6 +16,7 @@ import type { Stalls } from '../timeline/stalls.ts';
 import { measureBandwidth } from './bandwidth.ts';
 import { metricSpec } from './catalogue.ts';
 import { measureConvergence } from './convergence.ts';
+import { measureCrossRegion } from './cross-region.ts';
 import { AMOUNT_SPECS } from './declarations/amounts.ts';
 import { measureDissemination } from './dissemination.ts';
 import { Distribution } from './distribution.ts';
@@ -87,6 +88,7 @@ export class MetricRecorder implements MetricSink {
     measureConvergence(this, context);
     measureDissemination(this, context);
     measureBandwidth(this, context);
+    measureCrossRegion(this, context);
     measureResources(this, context);
     measureOperations(this, context);
     measureOutages(this, context, clients);

@@ -68,6 +68,7 @@ export const BANDWIDTH_CALIBRATIONS: readonly Calibration[] = [
       'exact-traffic.bulk/bytes_per_member_second': (3000 * 5) / (5 - BOOT_S),
       'load/bytes_per_member_second': 'not due',
       messages_per_operation: 'not due',
+      cross_region_bytes_per_member_second: 'not due',
       redundancy: 'not due',
       'push_probability.count': 10,
       'push_probability.mean': 0.4,
@@ -106,6 +107,19 @@ export const BANDWIDTH_CALIBRATIONS: readonly Calibration[] = [
       ...rates('bytes', 0, [800 + (3 * 3000) / 4, PAYLOAD, PAYLOAD], 'during:kill/'),
       ...rates('received_bytes', 0, [600 + (3 * 3000) / 4, 600 + 3000, 600 + 3000], 'during:kill/'),
       'idle/peak_bytes_per_second': PAYLOAD,
+    },
+  },
+  {
+    name: 'with regions of 3 and 2 members, 24 of 40 heartbeats and 2 of 5 streams cross them',
+    protocol: 'exact-traffic',
+    flags: ['--time', '5s', '--regions', 'a,b', '--rtt', '20ms'],
+    isAlsoReal: true,
+    // A name such as a-1 makes each message a byte longer.
+    truths: {
+      'idle/cross_region_bytes_per_member_second': (24 * 101 + 2 * 3001) / 5,
+      'idle/cross_region_wire_bytes_per_member_second': (24 * (101 + UDP) + 2 * (3001 + 3 * TCP)) / 5,
+      cross_region_fraction: (24 * 101 + 2 * 3001) / (40 * 101 + 5 * 3001),
+      'load/cross_region_fraction': 'not due',
     },
   },
   {

@@ -4,6 +4,7 @@ import { type Measurements, notDueReason, readMetric, STATISTICS } from '../../m
 import { recountAmounts } from './amounts.testkit.ts';
 import { recountBandwidth } from './bandwidth.testkit.ts';
 import { recountConvergence } from './convergence.testkit.ts';
+import { recountCrossRegion } from './cross-region.testkit.ts';
 import { recountDetection, recountPartitionDetection, recountRejoin } from './detection.testkit.ts';
 import { recountDissemination } from './dissemination.testkit.ts';
 import { recountLoad } from './load.testkit.ts';
@@ -18,6 +19,7 @@ import { recountViewSize } from './view-size.testkit.ts';
 const FAMILIES = [
   recountAmounts,
   recountBandwidth,
+  recountCrossRegion,
   recountConvergence,
   recountDetection,
   recountPartitionDetection,

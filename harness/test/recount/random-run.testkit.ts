@@ -127,8 +127,13 @@ function randomPlan(seed: string): Plan {
   const hasByzantine = names.includes('bracha') && members.length > 3 && random.next() < 0.4;
   const plan = makePlan(requestOf(seed, hasByzantine ? { byzantine: 'n1' } : {}, options), protocols.catalog);
   const faults = Array.from({ length: random.int(5) }, (_, index) => randomFault(random, `f${index}`, members, timeMs));
+  const regions = [
+    { name: 'us', members: members.slice(0, 2) },
+    { name: 'eu', members: members.slice(2) },
+  ];
   return {
     ...plan,
+    network: { ...plan.network, ...(members.length > 4 && { regions }) },
     operations: plan.operations.filter(({ atMs }) => atMs >= loadFromMs),
     faults: [...plan.faults, ...faults.filter((a, index) => !faults.slice(0, index).some((b) => conflict(a, b)))],
     operationTimeoutMs: pick([900, 2000]),

@@ -4,7 +4,7 @@ import { CATCH_UP, PROPAGATION } from './data.testkit.ts';
 import { MEMBERS, type Truths } from './event-log.testkit.ts';
 import { KEYS } from './keys.testkit.ts';
 import { HOST_FAILURE, LEAVES, MEMBERSHIP, PARTITION, PROCESSES, VICTIM } from './membership.testkit.ts';
-import { REDUNDANCY, SETTLED, TRAFFIC } from './traffic.testkit.ts';
+import { CROSS_REGION, REDUNDANCY, SETTLED, TRAFFIC } from './traffic.testkit.ts';
 
 export interface SystemCalibration {
   readonly flags: readonly string[];
@@ -36,6 +36,11 @@ export const SYSTEM_CALIBRATIONS: readonly SystemCalibration[] = [
     flags: ['--nodes', '5', '--scale=-2,+1', '--grace', '1s', '--time', '8s', '--workload', 'register'],
     isFlawed: true,
     truths: { ...KEYS, ...PROCESSES, ...LEAVES },
+  },
+  {
+    flags: ['--regions', '2', '--rtt', '20ms', '--loss', '0.3', '--time', '6s'],
+    isFlawed: false,
+    truths: CROSS_REGION,
   },
 ];
 

@@ -14,7 +14,7 @@ interface Fields {
   readonly listening: unknown;
   readonly terminate: { readonly exits: boolean };
   readonly deliver: { readonly value: unknown };
-  readonly sent: { readonly bytes: number };
+  readonly sent: { readonly bytes: number; readonly to: string };
   readonly received: { readonly bytes: number };
   readonly status: { readonly subject: string; readonly status: string };
   /** A broadcast has no key. */

@@ -86,7 +86,7 @@ setInterval(() => {
     const text = JSON.stringify({ has: updates[peer.name].length, from, batch: due.slice(from, from + BATCH) });
     // Members differ in what they send, so that the busiest one is not the mean.
     const padded = text.padEnd(member === 'n1' ? 1200 : 700);
-    log('sent', { bytes: padded.length });
+    log('sent', { bytes: padded.length, to: peer.name });
     socket.send(padded, 7000, peer.address, () => {});
   }
 }, TICK_MS);

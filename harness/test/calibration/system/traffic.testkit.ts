@@ -6,7 +6,7 @@ const UDP_HEADERS = 28;
 
 type Direction = 'sent' | 'received';
 
-const datagrams = (log: EventLog, direction: Direction, { member, since, time }: TrafficLine) =>
+const datagrams = <Way extends Direction>(log: EventLog, direction: Way, { member, since, time }: TrafficLine) =>
   log.events(direction).filter((each) => each.member === member && each.at >= since / MS && each.at < time / MS);
 
 const loadOf = (log: EventLog): TrafficLine[] =>
@@ -51,6 +51,19 @@ export const TRAFFIC: Truths = {
   messages_per_member_second: (log) => rate(log, 'sent', loadOf(log), () => 1),
   messages_per_operation: (log) =>
     countOf(log, 'sent') / log.operations.filter(({ response }) => response.f !== 'read').length,
+};
+
+/** n3 is alone in the second of two regions. */
+function crossRegionRate(log: EventLog, headers: number): number {
+  const sent = loadOf(log).flatMap((line) => datagrams(log, 'sent', line));
+  const total = sum(sent.map(({ member, to, bytes }) => ([member, to].includes('n3') ? bytes + headers : 0)));
+  return total / sum(loadOf(log).map(({ since, time }) => (time - since) / 1e9));
+}
+
+export const CROSS_REGION: Truths = {
+  cross_region_bytes_per_member_second: (log) => crossRegionRate(log, 0),
+  cross_region_wire_bytes_per_member_second: (log) => crossRegionRate(log, UDP_HEADERS),
+  cross_region_fraction: (log) => crossRegionRate(log, 0) / rate(log, 'sent', loadOf(log), (bytes) => bytes),
 };
 
 /** The quietest second lies between the quietest of the run's last lines, of any member, and their mean. */
