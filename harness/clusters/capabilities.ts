@@ -32,6 +32,7 @@ const SYSTEM_IN_DOCKER = [
   'new-build',
   'new-address',
   'copies',
+  'congestion-control',
 ] as const;
 const SYSTEM = [...MANAGED, 'host-failure', 'wall-clock', 'new-build', ...ADDRESSES, ...SEEDS] as const;
 /** What the simulator adds for Go services. */
@@ -39,12 +40,15 @@ const GO_MACHINE = ['preemption', 'system-calls'] as const;
 
 const BACKENDS = {
   docker: {
-    protocols: [...MANAGED, ...IN_PROCESS, 'cpu', 'host-failure'],
+    protocols: [...MANAGED, ...IN_PROCESS, 'cpu', 'host-failure', 'congestion-control'],
     system: SYSTEM_IN_DOCKER,
     image: SYSTEM_IN_DOCKER,
     attached: BASIC,
   },
-  netns: { protocols: [...PROCESSES, 'host-failure'], system: [...SYSTEM, ...RESOURCES, 'copies'] },
+  netns: {
+    protocols: [...PROCESSES, 'host-failure', 'congestion-control'],
+    system: [...SYSTEM, ...RESOURCES, 'copies', 'congestion-control'],
+  },
   local: {
     protocols: PROCESSES,
     program: ['packets', 'kill', 'pause', 'remove', 'blocked-io', 'byzantine', 'preload', 'network', 'link-jitter'],
@@ -52,7 +56,7 @@ const BACKENDS = {
   sim: { protocols: [...SIMULATED, ...GO_MACHINE], program: SIMULATED, system: [...SYSTEM, ...GO_MACHINE, 'disk'] },
   kubernetes: {
     protocols: [...MANAGED, ...IN_PROCESS],
-    image: [...MANAGED, 'host-failure'],
+    image: [...MANAGED, 'host-failure', 'congestion-control'],
     attached: [...BASIC, 'new-address'],
     unavailable: ['cpu', 'wall-clock', 'new-address'],
   },

@@ -28,6 +28,16 @@ export class ReadBacks {
     entryOf(this.#lines, line.operation, () => new Map()).set(this.#roster.indexOf(line.member), line);
   }
 
+  /** Whether some write was found on two members. */
+  get isAnyReplicated(): boolean {
+    return [...this.#lines.values()].some((lines) => [...lines.values()].filter(({ found }) => found).length > 1);
+  }
+
+  /** Whether some member's last read lacked a write that another member had. */
+  get isAnyPartial(): boolean {
+    return [...this.#lines.values()].some((lines) => new Set([...lines.values()].map(({ found }) => found)).size > 1);
+  }
+
   /**
    * Whether no member has returned some write yet that was acknowledged after `since` (ns). Equal data does not show
    * that.

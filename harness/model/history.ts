@@ -11,10 +11,11 @@ import type { Data, Observation } from '../../impl/protocol.ts';
 import type { Resources } from './plans/idle.ts';
 import type { EffectCounts } from './recorded/effects.ts';
 import type { InjectorCounts } from './recorded/injector.ts';
+import type { DroppedMulticast } from './recorded/multicast.ts';
 
 export const HISTORY_FORMAT = 'hearsay-history';
 /**
- * Version 3 adds `process` lines, version 4 `usage` lines, and version 5 `non-member` lines, the faults that copy
+ * Version 3 adds `process` lines, version 4 `usage` lines, and version 5 `hosts` and `non-member` lines, the faults that copy
  * members, `redeliver` and `relist`. A history has the lowest version that it can, so that earlier releases can read
  * it.
  */
@@ -393,6 +394,19 @@ export interface UsageLine extends Usage {
   readonly boot: number;
 }
 
+/** What the members' network stacks did. Written once, at the end, if hearsay created their namespaces. */
+export interface HostsLine extends HostsReport {
+  readonly type: 'hosts';
+  readonly time: number;
+}
+
+export interface HostsReport {
+  /** TCP's congestion control. Undefined if it could not be read. */
+  readonly congestionControl?: string | undefined;
+  /** Counted from the first launch of a real system. Undefined if there was none. */
+  readonly droppedMulticast?: DroppedMulticast | undefined;
+}
+
 export interface EndLine {
   readonly type: 'end';
   readonly time: number;
@@ -415,6 +429,7 @@ export type HistoryLine =
   | LatenessLine
   | InjectorLine
   | ClocksLine
+  | HostsLine
   | ViewLine
   | ProbesLine
   | ResourcesLine

@@ -111,7 +111,7 @@ export interface SkippedSlo {
 }
 
 /** What SLOs are evaluated against. */
-export type SloInput = Measurements & Pick<RunVerdict, 'stall' | 'backlog' | 'injectorLimit'>;
+export type SloInput = Measurements & Pick<RunVerdict, 'stall' | 'backlog' | 'injectorLimit' | 'multicastCause'>;
 
 /** The result of evaluating an SLO file against a run. */
 export interface SloEvaluation {
@@ -394,6 +394,10 @@ export interface RunVerdict extends Measurements {
    * The version that the system under test reports, as in the history. Undefined for protocols, or if it reports none.
    */
   readonly product?: string | undefined;
+  /** The members' TCP congestion control. Undefined unless hearsay created their namespaces, and in older files. */
+  readonly congestionControl?: string | undefined;
+  /** Names the dropped multicast, if it explains that nothing of some kind reached another member. */
+  readonly multicastCause?: string | undefined;
 }
 
 /** Only exit-code.ts chooses among the first four. */

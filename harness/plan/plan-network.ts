@@ -3,7 +3,7 @@ import type { AddedMember } from '../../impl/protocol.ts';
 import { UserError } from '../model/errors.ts';
 import type { BaseLink, Plan, PlannedNetwork, PlannedRegion } from '../model/plan.ts';
 import { addedMembers } from '../model/plans/added-members.ts';
-import { regionByMember, regionsOf } from '../model/plans/network.ts';
+import { CONGESTION_CONTROL_NAME, regionByMember, regionsOf } from '../model/plans/network.ts';
 import { regionOf } from '../util/member-names.ts';
 import { split } from '../util/rng.ts';
 import type { PlanRequest } from './plan-request.ts';
@@ -79,4 +79,9 @@ function planLinks(
   if (regions !== undefined) return linksBetween(regions, between);
   if (typeof between !== 'number' || between === 0) return scenario?.links?.(members);
   return [{ from: members, to: members, latencyMs: between / 2, jitterMs: 0 }];
+}
+
+export function parseCongestionControl(text: string): string {
+  if (CONGESTION_CONTROL_NAME.test(text)) return text;
+  throw new UserError('--congestion-control needs the name of an algorithm', text, 'write cubic, bbr or reno');
 }

@@ -2,10 +2,12 @@
  * The zod schema of a plan file. The caller passes zod in, because it takes about 200 ms to load and most commands do
  * not need it. check-plan.ts validates the rest (known names, fault windows within the load phase).
  */
+
 import type * as Zod from 'zod';
 import { FAULT_KINDS } from '../../nemesis/registry.ts';
 import { PLAN_FORMAT, PLAN_VERSION } from '../model/plan.ts';
 import { MAX_MESSAGE_BYTES, MIN_MESSAGE_BYTES } from '../model/plans/message-size.ts';
+import { CONGESTION_CONTROL_NAME } from '../model/plans/network.ts';
 import { NAME_PATTERN, PLAN_LIMITS, PLAN_SEED_PATTERN, PROTOCOL_PATTERN } from '../model/plans/plan-limits.ts';
 import { MAX_PRELOAD_KEYS } from '../model/plans/preload.ts';
 
@@ -155,10 +157,7 @@ export function createPlanSchema(z: typeof Zod) {
             .optional(),
         }),
       ).optional(),
-      congestionControl: z
-        .string()
-        .regex(/^[a-z][a-z0-9_]{0,14}$/, { error: 'a name such as cubic' })
-        .optional(),
+      congestionControl: z.string().regex(CONGESTION_CONTROL_NAME, { error: 'a name such as cubic' }).optional(),
     }),
     idle: z
       .strictObject({

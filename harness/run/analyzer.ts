@@ -14,6 +14,7 @@ import { measureLoad } from '../facts/metrics/load.ts';
 import { MetricRecorder, withAmounts } from '../facts/metrics/recorder.ts';
 import { resourceCaveats } from '../facts/metrics/resources.ts';
 import { withStalledCounts } from '../facts/metrics/stalled-counts.ts';
+import { multicastLossOf } from '../facts/multicast.ts';
 import { loadOf } from '../facts/saturation.ts';
 import { discountStalls } from '../facts/violations.ts';
 import {
@@ -151,7 +152,9 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
       const assumed = dependencies.discountAssumptions?.(context, dependencies.protocols, results) ?? {
         properties: results,
       };
-      const properties = [...assumed.properties, ...metricsFailure].map((result) => {
+      const multicast = multicastLossOf(facts);
+      const explained = assumed.properties.map((result) => multicast?.discount(result) ?? result);
+      const properties = [...explained, ...metricsFailure].map((result) => {
         const property = tested.has(result.name) ? openIfExempt(result) : result;
         const isGuaranteed = extraGuarantees.get(property.channel ?? '')?.has(property.name) === true;
         return discountBacklog(discountStalls(isGuaranteed ? { ...property, isPromised: true } : property), backlog);
@@ -165,6 +168,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...(assumed.caveats ?? []),
         ...defenceCaveats(context),
         ...datagramCaveats(context),
+        ...(multicast ? [multicast.caveat] : []),
         ...resourceCaveats(facts.usage),
         ...stalls.blocking.caveats(stalls),
       ];
@@ -182,6 +186,8 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...(members === undefined ? {} : { members }),
         ...(withoutGuarantees.length === 0 ? {} : { unpromised: withoutGuarantees }),
         ...(caveats.length === 0 ? {} : { caveats }),
+        ...(facts.hosts?.congestionControl && { congestionControl: facts.hosts.congestionControl }),
+        ...(multicast?.cause && { multicastCause: multicast.cause }),
         ...(configReadBack && { configReadBack }),
         ...(systemVersion === undefined ? {} : { product: systemVersion }),
         ...(overrun === undefined ? {} : { overrun }),

@@ -6,7 +6,15 @@ import { injectorStallsIn } from '../facts/timeline/injector-load.ts';
 import { stallsIn } from '../facts/timeline/stalls.ts';
 import { uplinkWaitIn } from '../facts/timeline/uplinks.ts';
 import type { ClusterEvents, ProcessReport } from '../model/cluster.ts';
-import type { ClocksLine, InjectorLine, LatenessLine, ObserveLine, TrafficLine, UsageLine } from '../model/history.ts';
+import type {
+  ClocksLine,
+  HostsLine,
+  InjectorLine,
+  LatenessLine,
+  ObserveLine,
+  TrafficLine,
+  UsageLine,
+} from '../model/history.ts';
 import type { FaultInjector } from './fault-injector.ts';
 import type { Load } from './load.ts';
 import { Readiness } from './readiness.ts';
@@ -161,6 +169,10 @@ export class EventRouter implements ClusterEvents {
   }
 
   clocks(line: ClocksLine): void {
+    this.#run.record(line);
+  }
+
+  hosts(line: HostsLine): void {
     this.#run.record(line);
   }
 

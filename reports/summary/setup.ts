@@ -1,9 +1,11 @@
 /** What ran, and the faults with their measured effects. */
+
 import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import { linksOf, targetsOf } from '../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../harness/model/plan.ts';
 import { describeNetwork, networkHeading } from '../../harness/model/plans/describe-network.ts';
 import { describeMessageSize } from '../../harness/model/plans/message-size.ts';
+import { isShaped } from '../../harness/model/plans/network.ts';
 import { describeRoleTargets } from '../../harness/model/plans/role-targets.ts';
 import { describeUpgrade } from '../../harness/model/plans/upgrade.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
@@ -22,6 +24,10 @@ export function setupOf(plan: PlanWithoutOps, verdict: RunVerdict, version: stri
   const size = describeMessageSize(plan);
   if (size !== undefined) conditions.push(`${size} messages`);
   conditions.push(...networkHeading(describeNetwork(plan)));
+  // It matters most where packets wait or get lost, and the report has it for every run.
+  const isSlowed = isShaped(plan) || plan.faults.some((fault) => linksOf(fault) && !isPartitionFault(fault));
+  if (verdict.congestionControl && (isSlowed || plan.network.congestionControl))
+    conditions.push(`TCP ${verdict.congestionControl}`);
   const tested = [version ?? [], describeUpgrade(plan) ?? []].flat();
   return { subject: names.join(', '), conditions, version: tested.length === 0 ? undefined : tested.join('; ') };
 }

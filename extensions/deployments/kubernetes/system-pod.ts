@@ -124,6 +124,9 @@ export class SystemPod {
       const files = { directory: `${STATE_DIRECTORY}/${life}`, countsVolumes: true };
       events.measurable?.(agentUsageReader(injector, { ...files, pid: program.pid, container: program.container }));
     });
+    // Like Kubernetes, this signals only the program, which must stop its children.
+    const askToStop = async (signal: Signal | StopSignal): Promise<boolean> =>
+      hasExited || signalSome(signal, (inner) => inner === pids.get('program'));
     let signals: Promise<unknown> = pid;
     return {
       pid: undefined,
@@ -132,17 +135,15 @@ export class SystemPod {
       send: () => undefined,
       signal: (signal) => {
         signals = signals.then(async () => {
+          if (signal === 'SIGTERM' || signal === 'SIGINT') return void (await askToStop(signal));
           // Spare the subshell that waits for the program and reports its exit status.
           const isDone = hasExited || (await signalAll(signal, [SHELL_PID, pids.get('waiting') ?? SHELL_PID]));
           // Without its injector the pod is useless. Shut it down, so that nothing waits for the kill forever.
           if (!isDone && signal === 'SIGKILL') await this.end();
         });
       },
-      // Like Kubernetes, this signals only the program, which must stop its children.
       terminate: ({ signal = 'SIGTERM' }) => {
-        signals = signals.then(
-          () => hasExited || signalSome(stopSignal ?? signal, (inner) => inner === pids.get('program')),
-        );
+        signals = signals.then(() => askToStop(stopSignal ?? signal));
       },
       async isStopped() {
         const programPid = await pid;

@@ -10,7 +10,9 @@ import {
   QUEUE_COMMAND,
 } from '../../../harness/clusters/agents/injector-client.ts';
 import type { Backend, OpenBackend } from '../../../harness/clusters/common/backend.ts';
+import { CongestionControl } from '../../../harness/clusters/common/congestion-control.ts';
 import { KernelFaults } from '../../../harness/clusters/common/kernel-faults.ts';
+import { MulticastCounter } from '../../../harness/clusters/common/multicast-counter.ts';
 import { SystemTrafficMeter } from '../../../harness/clusters/common/traffic-meter.ts';
 import { checkNoLocalFiles } from '../../../harness/clusters/docker/image/system-image.ts';
 import { InvariantError } from '../../../harness/model/errors.ts';
@@ -54,7 +56,10 @@ export const kubernetesSystemBackend = (kubectl: Kubectl, { image, hearsayImage 
     let driver: Driver | undefined;
     let traffic: SystemTrafficMeter | undefined;
     let faults: KernelFaults | undefined;
+    const congestion = new CongestionControl(plan.network.congestionControl);
+    const multicast = new MulticastCounter();
     const close = async (): Promise<void> => {
+      await multicast.end();
       await traffic?.close();
       await faults?.close();
       await Promise.all([...pods.map((pod) => pod.end()), driver?.end(), injectors.end()]);
@@ -96,12 +101,15 @@ export const kubernetesSystemBackend = (kubectl: Kubectl, { image, hearsayImage 
       const enter = async ([name, slot]: readonly [string, PodSlot]) => {
         const { shell } = await enterNetwork(slot);
         await kernel.open(name, { shell, receivers: [name], sender: { name, devices: [DEVICE] } });
+        await congestion.set(shell);
+        await multicast.open(name, shell, [slot.address]);
         return [name, shell] as const;
       };
       const shells = await Promise.all([...slots].map(enter));
       return {
         kind: 'kubernetes',
         faults: kernel,
+        reportHosts: async () => ({ congestionControl: congestion.used, droppedMulticast: await multicast.end() }),
         close,
         get clocks() {
           return driver?.clocks;

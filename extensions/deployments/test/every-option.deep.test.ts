@@ -85,6 +85,7 @@ const SHARED = {
   regions: 2,
   rtt: '33ms',
   uplink: '7mbit',
+  congestionControl: 'reno',
   runs: 2,
   parallel: 2,
   set: { 'redis.nodeTimeoutMs': 1234 },

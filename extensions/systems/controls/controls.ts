@@ -17,7 +17,10 @@ const SETTLE_MS = 2000;
 const MIN_VALUES = 6;
 const MAX_TIMED_VALUES = 20;
 
-export type Decision = Pick<PropertyResult, 'verdict' | 'reason'>;
+export interface Decision extends Pick<PropertyResult, 'verdict' | 'reason'> {
+  /** It failed because no value reached a second member, for which the network may be to blame. */
+  readonly isUnreached?: true;
+}
 
 /** Returns undefined while the evidence does not decide. `isOver`: the adapter's time bound has passed. */
 export type Control = (evidence: ControlEvidence, isOver: boolean) => Decision | undefined;
@@ -106,5 +109,5 @@ function withoutArrivals(values: readonly SentValue[]): Decision {
   if (acknowledged.filter(({ wasMissed }) => wasMissed).length < acknowledged.length / 2)
     return skipped('no second member serves a key');
   const what = `none of ${plural(acknowledged.length, 'value')} reached a second member`;
-  return invalid(`${what}; report what each member received, not what it sent`);
+  return { ...invalid(`${what}; report what each member received, not what it sent`), isUnreached: true };
 }

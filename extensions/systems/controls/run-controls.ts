@@ -6,6 +6,7 @@ import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
 import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
 import { UnavailableError } from '../../../harness/model/errors.ts';
 import type { HistorySink } from '../../../harness/model/history.ts';
+import { MULTICAST_HINT } from '../../../harness/model/recorded/multicast.ts';
 import { runPlan } from '../../../harness/run/run-plan.ts';
 import { formatDuration } from '../../../harness/util/format.ts';
 import { type ControlRun, controlRuns } from './control-plans.ts';
@@ -43,6 +44,7 @@ async function execute(
   };
   let undecided: Decision = { verdict: 'unknown', reason: 'the run ended before its fault did' };
   let isOverloaded: true | undefined;
+  let multicastCause: string | undefined;
   let startError: UnavailableError | undefined;
   decide(false);
   if (decisions.size < controls.size) {
@@ -50,7 +52,7 @@ async function execute(
     log(`negative control: a ${plan.faults[0]?.type}, for at most ${formatDuration(plan.closing.healAtMs)}`);
     try {
       const open = await openerOf(plan, cluster, subject, {});
-      ({ isOverloaded } = await runPlan({
+      ({ isOverloaded, multicastCause } = await runPlan({
         plan,
         cluster,
         open,
@@ -66,7 +68,11 @@ async function execute(
       undecided = { verdict: 'unknown', reason: error.message };
     }
   }
-  const checks = [...controls.keys()].map((check) => ({ check, ...(decisions.get(check) ?? undecided) }));
+  const checks = [...controls.keys()].map((check): AdapterCheck => {
+    const { isUnreached, ...decision } = decisions.get(check) ?? undecided;
+    if (!isUnreached || multicastCause === undefined) return { check, ...decision };
+    return { check, verdict: 'unknown', reason: `${multicastCause}; ${MULTICAST_HINT}` };
+  });
   return interrupt.aborted ? undefined : { result: { checks, hasTimedOut, startError }, isOverloaded };
 }
 

@@ -1,4 +1,4 @@
-/** The DNS server that members ask for their seeds (RFC 1035). It knows only those names, and forwards nothing. */
+/** The DNS server that members ask for their seeds and peers (RFC 1035). It forwards nothing. */
 
 import { createSocket, type Socket } from 'node:dgram';
 import { createServer } from 'node:net';

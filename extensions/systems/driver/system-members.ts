@@ -66,6 +66,7 @@ export class SystemMembers {
     addresses: Addresses,
     access?: Access,
     prepared: Prepared = {},
+    isAlwaysByName = false,
   ) {
     this.#plan = plan;
     this.#system = system;
@@ -77,7 +78,7 @@ export class SystemMembers {
     this.#added = addedMembers(plan);
     this.#absent = new Set(this.#added.map(({ name }) => name));
     this.#startSteps = new StartSteps(system);
-    this.seeds = new SystemSeeds(plan, system, (name) => addresses.addressOf(name).host);
+    this.seeds = new SystemSeeds(plan, system, (name) => addresses.addressOf(name).host, isAlwaysByName);
   }
 
   /** Call once for each process, before it starts. Throws a UserError if the adapter's `command` fails. */

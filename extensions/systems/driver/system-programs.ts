@@ -22,6 +22,7 @@ import { names } from '../../../harness/util/format.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { toUserError } from '../adapter-errors.ts';
 import type { Prepared } from '../prepare-cluster.ts';
+import { systems } from '../registry.ts';
 import type { DependencyReport } from './await-dependency.ts';
 import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts';
 import { DependencyLauncher } from './dependency-launcher.ts';
@@ -89,7 +90,10 @@ export class SystemLauncher implements Launcher {
   constructor(context: SystemLauncherContext) {
     this.#context = context;
     this.#driver = context.driver;
-    this.#members = new SystemMembers(context.plan, context.system, context.backend, context.access, context.prepared);
+    const { plan, system, backend, access, prepared } = context;
+    // The bounds and known failures of built-in systems assume seeds that are addresses.
+    const isAlwaysByName = backend.nameServer !== undefined && !systems.has(system.name);
+    this.#members = new SystemMembers(plan, system, backend, access, prepared, isAlwaysByName);
     this.#dependencies = new DependencyLauncher(context);
     onReport(this.#driver, (message: DriverMessage) => {
       if ('boot' in message) return this.#onBootReport(message);
@@ -240,7 +244,7 @@ export class SystemLauncher implements Launcher {
   }
 
   #publishSeeds(): void {
-    if (this.#members.seeds.isByName)
+    if (this.#context.backend.nameServer !== undefined)
       this.#driver.write(JSON.stringify({ seedRecords: this.#members.seeds.records() } satisfies NameServerCommand));
   }
 

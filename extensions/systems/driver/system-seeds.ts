@@ -8,6 +8,7 @@ import type { DnsRecord } from '../../../harness/subjects/dns-response.ts';
 import { isDiscovery } from '../../../nemesis/discovery.ts';
 import type { SeedRecords } from './name-server.ts';
 
+type SeededSystem = Pick<AnySystem, 'discovery' | 'dependsOn'>;
 type Seeds = Member['others'];
 
 /** Each member has a name of its own, so that a fault can target it. `.test` is reserved (RFC 2606). */
@@ -19,15 +20,21 @@ const PREDECESSORS: Seeds = [{ name: 'gone', address: '198.19.255.254' }];
 export class SystemSeeds {
   discovery: Discovery = HEALTHY_DISCOVERY;
   /** Members resolve a name in this run. */
-  readonly isByName: boolean;
+  readonly #isByName: boolean;
   readonly #names: readonly string[];
-  readonly #system: Pick<AnySystem, 'discovery'>;
+  readonly #system: SeededSystem;
   readonly #addressOf: (member: string) => string;
   /** Where each process was launched, the latest first. */
   readonly #launches: Seeds[number][] = [];
 
-  constructor({ faults, members }: Plan, system: Pick<AnySystem, 'discovery'>, addressOf: (member: string) => string) {
-    this.isByName = system.discovery === 'name' && faults.some(isDiscovery);
+  /** With `isAlwaysByName`, an adapter that takes a name also gets it in runs without a `discovery` fault. */
+  constructor(
+    { faults, members }: Plan,
+    system: SeededSystem,
+    addressOf: (member: string) => string,
+    isAlwaysByName = false,
+  ) {
+    this.#isByName = system.discovery === 'name' && (isAlwaysByName || faults.some(isDiscovery));
     this.#names = members.map(({ name }) => name);
     this.#system = system;
     this.#addressOf = addressOf;
@@ -44,15 +51,20 @@ export class SystemSeeds {
   atStart(member: Member): { readonly member: Member; readonly fault?: string } {
     const fault = discoveryFaultOn(this.discovery, member.name);
     const seeds = fault === undefined ? member.others.slice(0, SEEDS) : this.#seedsOf(member.name);
-    if (this.isByName && fault?.mode !== 'founder')
+    if (this.#isByName && fault?.mode !== 'founder')
       return { member: { ...member, seeds, seedName: seedNameOf(member.name) } };
     if (fault === undefined) return { member: { ...member, seeds } };
     const others = this.#system.discovery === undefined ? seeds : member.others;
     return { member: { ...member, seeds, others }, fault: fault.id };
   }
 
+  /** Also has the host names, for resolvers that do not read the hosts file. */
   records(): SeedRecords {
-    return Object.fromEntries(this.#names.map((name) => [seedNameOf(name), this.recordOf(name)]));
+    const hosts = [...this.#names, ...Object.keys(this.#system.dependsOn ?? {})];
+    return Object.fromEntries([
+      ...this.#names.map((name) => [seedNameOf(name), this.recordOf(name)]),
+      ...hosts.map((name) => [name.toLowerCase(), { addresses: [this.#addressOf(name)] }]),
+    ]);
   }
 
   memberNamed(seedName: string): string | undefined {

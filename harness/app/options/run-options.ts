@@ -6,6 +6,7 @@
 import { parseMessageSize } from '../../model/plans/message-size.ts';
 import { parsePreload } from '../../model/plans/preload.ts';
 import { parseInteger } from '../../model/units.ts';
+import { parseCongestionControl } from '../../plan/plan-network.ts';
 import { parseBetween, parseRegions } from '../../plan/regions.ts';
 import { collectUplink } from '../../plan/uplinks.ts';
 import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
@@ -126,6 +127,12 @@ export const OPTION_GROUPS = {
       collectUplink,
       'cap all that a member sends to its peers: 50mbit, "10mbit at 30%"; repeatable',
       ['planning', 'startCluster', 'names'],
+    ),
+    congestionControl: parsed(
+      '<name>',
+      parseCongestionControl,
+      "the members' TCP congestion control, such as bbr (default: cubic)",
+      ['planning', 'startCluster'],
     ),
     preformed: toggle('skip the join phase (swim, consul)', ['planning', 'startCluster']),
   },

@@ -88,6 +88,7 @@ const PLAN_FIELDS = new Map([
   ['--regions', 'network.regions and network.links'],
   ['--rtt', 'network.links'],
   ['--uplink', 'network.uplinks'],
+  ['--congestion-control', 'network.congestionControl'],
 ]);
 
 /**

@@ -9,6 +9,11 @@ import SCRIPT from './congestion-control.sh?raw' with { type: 'text' };
 /** The default of Linux. */
 const DEFAULT = 'cubic';
 
+/** Returns the algorithm that a namespace has from its host, or undefined if it cannot be read. */
+export async function inheritedCongestionControl(shell: NamespaceShell): Promise<string | undefined> {
+  return (await shell.run(['cat', '/proc/sys/net/ipv4/tcp_congestion_control'], '').catch(() => undefined))?.trim();
+}
+
 export class CongestionControl {
   readonly #chosen: string | undefined;
   readonly #used = new Set<string>();
@@ -20,7 +25,7 @@ export class CongestionControl {
 
   /** Whether a namespace that inherits this algorithm from its host must be changed before its member connects. */
   differsFrom(inherited: string | undefined): boolean {
-    return inherited !== (this.#chosen ?? DEFAULT);
+    return inherited !== undefined && inherited !== (this.#chosen ?? DEFAULT);
   }
 
   /** Affects only later connections. Rejects with an UnavailableError if the kernel lacks the chosen algorithm. */

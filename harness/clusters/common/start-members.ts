@@ -26,6 +26,9 @@ interface StartOptions extends RealOptions {
   readonly onResponse?: (() => void) | undefined;
 }
 
+/** Members ran, but did not become ready in time. */
+export class StartTimeout extends StartError {}
+
 const STARTS_PER_CORE = 3;
 const START_DEADLINE_MS = 30_000;
 const TICK_MS = 250;
@@ -76,7 +79,7 @@ export function startMembers(names: readonly string[], options: StartOptions): P
         launched.push(member);
         onProgress();
         void started.readiness.then((failure) => {
-          if (failure !== undefined) return fail(startError(name, failure));
+          if (failure !== undefined) return fail(startError(name, failure, hasTimedOut));
           member.isReady = true;
           member.holdsUp = false;
           onResponse(name);
@@ -101,16 +104,17 @@ export function startMembers(names: readonly string[], options: StartOptions): P
       else if (options.isSystem && elapsedMs < startDeadlineMs + DRIVER_GRACE_MS) {
         if (!hasTimedOut) first.timeOut();
         hasTimedOut = true;
-      } else fail(startError(first.name, { reason: `it was not ready within ${startDeadlineMs / 1000} s` }));
+      } else fail(startError(first.name, { reason: `it was not ready within ${startDeadlineMs / 1000} s` }, true));
     }, TICK_MS);
     launchMore().catch(fail);
   }).finally(() => clearInterval(timer));
 }
 
-function startError(name: string, { reason, portInUse, infraError }: StartFailure): Error {
+function startError(name: string, { reason, portInUse, infraError }: StartFailure, hasTimedOut: boolean): Error {
   if (infraError !== undefined) return infraError;
+  const Failure = hasTimedOut ? StartTimeout : StartError;
   if (portInUse === undefined)
-    return new StartError(`member ${name} did not start: ${describeExitReason(reason)}`, foregroundHint(reason));
+    return new Failure(`member ${name} did not start: ${describeExitReason(reason)}`, foregroundHint(reason));
   const hint = 'choose another base port, or omit it to use free ports';
   return new UnavailableError(`port ${portInUse} for member ${name} is in use`, undefined, hint);
 }

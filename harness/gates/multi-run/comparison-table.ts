@@ -135,6 +135,7 @@ function notesOf(
     ...skippedLines(comparison.skipped),
     ...discardedRunLines(before, after),
     ...(selected.look === undefined ? machineLines(before, after) : []),
+    ...congestionLines(before, after),
     ...faultShiftLines(before, after),
     ...storedCaveats([...before.runs, ...after.runs]),
     `Median of ${runs} ± 95% confidence interval (CI). A change counts if it exceeds ${percent(change)} and is\n` +
@@ -154,6 +155,16 @@ function machineLines({ recorded: before }: Summary, { recorded: after }: Summar
   const differ = before && after && before.machine !== after.machine;
   const warning = 'the machines differ, which can cause or hide a change; use --against to run both builds on one';
   return [`before: ${a}`, `after: ${b}`, ...(differ ? [warning] : [])];
+}
+
+/** The algorithm may be what is being compared, so a difference is no reason to refuse. */
+function congestionLines(...sides: [Summary, Summary]): string[] {
+  const [before, after] = sides.map(({ runs }) =>
+    [...new Set(runs.flatMap((run) => run.congestionControl ?? []))].sort().join(', '),
+  );
+  if (before === after) return [];
+  const [a, b] = [before, after].map((used) => used || 'not recorded');
+  return [`TCP congestion control was ${a} before and ${b} after; a difference can cause or hide a change`];
 }
 
 /** The window follows the timers, which may be what changed, so a difference is no reason to refuse. */

@@ -59,8 +59,8 @@ export interface Member<Settings = unknown> extends Access {
    */
   readonly seeds?: Member['others'] | undefined;
   /**
-   * In `command`, if the adapter has `discovery: 'name'` and the run a `discovery` fault: a DNS name to use instead of
-   * `seeds`.
+   * In `command`, if the adapter has `discovery: 'name'`: a DNS name to use instead of `seeds`. It is set on `netns`,
+   * and in the simulator if the run has a `discovery` fault.
    */
   readonly seedName?: string | undefined;
   readonly settings: Settings;

@@ -217,6 +217,8 @@ export function createVerdictSchema(z: typeof Zod) {
       .object({ members: z.int(), equal: z.int(), unreported: z.array(z.string()), differences: z.array(z.string()) })
       .optional(),
     product: z.string().optional(),
+    congestionControl: z.string().optional(),
+    multicastCause: z.string().optional(),
   });
 }
 

@@ -30,6 +30,7 @@ export const CAPABILITIES = {
   upgrade: 'upgrades',
   'new-build': 'an upgrade to another image, binary or module',
   network: 'regions, round trips or uplinks',
+  'congestion-control': 'a choice of TCP congestion control',
   'link-jitter': 'jitter on the links of a plan',
   preload: 'preloaded keys',
 } as const;

@@ -27,6 +27,7 @@ export function obstaclesOf({ faults, channels, network, preload }: Plan, suppor
     ...check(network.links !== undefined && !hasRegions, 'network', '--rtt'),
     ...check(network.uplinks !== undefined, 'network', '--uplink'),
     ...check(network.links?.some(({ jitterMs }) => jitterMs > 0) === true, 'link-jitter', 'network.links'),
+    ...check(network.congestionControl !== undefined, 'congestion-control', '--congestion-control'),
     ...check(preload !== undefined, 'preload', '--preload'),
   ];
 }

@@ -1,0 +1,35 @@
+import { createInterface } from 'node:readline';
+import { Readable } from 'node:stream';
+import { fileURLToPath } from 'node:url';
+
+/** With `script`, a shell starts the service, whose file is `$0`. The other options go to the service. */
+export const adapterOf = ({ script, ...options }) => ({
+  name: 'chat',
+  program: script ? 'sh' : 'node',
+  discovery: 'name',
+  startsTogether: true,
+  command: ({ address, others, seedName }) => ({
+    args: [...(script ? ['-c', script] : []), fileURLToPath(new URL('service.mjs', import.meta.url))],
+    environment: { OPTIONS: JSON.stringify({ ...options, address, seedName, peers: others.map(({ name }) => name) }) },
+  }),
+  connect({ name }) {
+    const request = (path, init) => fetch(`http://${name}:8080${path}`, { signal: AbortSignal.timeout(2000), ...init });
+    return {
+      view: async () => (await request('/members')).json(),
+      async operate(_, message) {
+        await (await request('/messages', { method: 'POST', body: message })).text();
+        return { type: 'ok' };
+      },
+      async onDelivery(deliver) {
+        const { body } = await request('/messages', { signal: null });
+        createInterface({ input: Readable.fromWeb(body) })
+          .on('line', deliver)
+          .on('error', () => {});
+      },
+      close() {},
+    };
+  },
+  workloads: ['membership', 'broadcast'],
+  bounds: () => ({ detectionMs: 5000, convergenceMs: 5000, deliveryMs: 2000 }),
+  usualMembers: 3,
+});
