@@ -1,11 +1,12 @@
 /** The one table that answers what was asked. */
 
+import { CROSS_REGION } from '../facts/metrics/declarations/cross-region.ts';
 import { specOfName } from '../facts/metrics/format-metric.ts';
 import { displayUnit, formatNumber } from '../util/format.ts';
 import { type CapacityTable, type Cell, cellOf, DECLINED, totalCell } from './cells.ts';
 import { CPU, DETECTION, type Estimates, MEAN, MEMORY, PEAK } from './estimates.ts';
 import { type Load, pointText, roundTo, valuesOf } from './load.ts';
-import { COPIES, CROSS_REGION, phaseOf } from './rows.ts';
+import { COPIES, phaseOf } from './rows.ts';
 import { heaviest, type Study } from './study.ts';
 import { dataWorkloads } from './system-plan.ts';
 
@@ -40,7 +41,7 @@ export function headlinesOf(estimates: Estimates, members: number): Headline[] {
     { figure: DETECTION, name: 'detection', label: 'all detect a crash' },
     { figure: PEAK.sent, name: 'peak', label: 'peak sent by one member' },
     { figure: COPIES, name: 'copies', label: 'copies per member and message' },
-    { figure: CROSS_REGION.wire, name: 'between regions', label: 'traffic between regions' },
+    { figure: CROSS_REGION.wireBytes, name: 'between regions', label: 'traffic between regions' },
   ].filter(({ figure }) => has(figure));
 }
 
@@ -64,7 +65,7 @@ function singleAnswer(estimates: Estimates, members: number): CapacityTable {
     label,
     figure,
     cell:
-      figure === CROSS_REGION.wire
+      figure === CROSS_REGION.wireBytes
         ? totalCell(estimateAt(estimates, members, figure), members)
         : cellOf(estimateAt(estimates, members, figure)),
   }));

@@ -188,9 +188,9 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
     ({ figure }) => largest && figure.endsWith('.p50') && isCoarse(readMetric(largest, figure)),
   );
   const lastRun = largest ?? capacity.runs.at(-1);
-  const rare = headlines.flatMap(({ figure, name }) => {
+  const rare = headlines.flatMap(({ figure }) => {
     const { count = Infinity } = (lastRun && figure.endsWith('.p99') && readMetric(lastRun, figure)) || {};
-    return isTooFewFor('p99', count) && valueFor(figure) > 0 ? `${name} of ${count}` : [];
+    return isTooFewFor('p99', count) && valueFor(figure) > 0 ? count : [];
   });
   const warnings = [
     ...(capacity.expectations ?? []).map((each) => each.checked > 0 && `known failure: ${describeExpectation(each)}`),
@@ -208,7 +208,8 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
     largest?.isPolled
       ? 'deliveries() is polled, which inflates CPU, memory and dissemination times; add onDelivery() to the adapter'
       : polled && `${polled.name.replace(' p50', '')} times are upper bounds, because members are polled`,
-    rare.length > 0 && `too few samples, so a p99 is only a run's maximum (${listed(rare)}); raise --time`,
+    rare.length > 0 &&
+      `a p99 of only ${plural(Math.min(...rare), 'sample')} is their maximum, and may be too low; raise --time`,
     busiest.length > 0 && `the load is uneven: the busiest member needs ${listed(busiest)}`,
     growth * DOUBLING_SECONDS > valueFor(MEMORY) &&
       `memory was still growing by ${exact(MEMORY_GROWTH, growth)}; raise --time to see where it ends`,

@@ -1,12 +1,12 @@
 /** Formats capacity results as CSV: a line per metric at each size that was run, and one per extrapolated value. */
 
+import { CROSS_REGION } from '../facts/metrics/declarations/cross-region.ts';
 import { csvLine } from '../util/csv.ts';
 import type { CatchUp } from './catch-up.ts';
 import { type Estimates, MEAN, payloadOf } from './estimates.ts';
 import {
   type Basis,
   type CapacityRow,
-  CROSS_REGION,
   isCensored,
   phaseOf,
   ROW_STATISTICS,
@@ -42,9 +42,9 @@ function cellOf(row: CsvRow, statistic: RowStatistic): string | number | null {
 /** The traffic of the whole cluster and between regions, each with the mean that it sums. */
 const TOTALS = {
   bytes_per_second_of_all: payloadOf(MEAN.sent),
-  bytes_per_second_between_regions: CROSS_REGION.payload,
+  bytes_per_second_between_regions: CROSS_REGION.bytes,
   wire_bytes_per_second_of_all: MEAN.sent,
-  wire_bytes_per_second_between_regions: CROSS_REGION.wire,
+  wire_bytes_per_second_between_regions: CROSS_REGION.wireBytes,
 };
 
 function totalsOf(estimates: Estimates, members: number): CsvRow[] {

@@ -70,8 +70,8 @@ export async function prepareSystem(name: string, given: CapacityOptions, { prot
   const seed = options.seed ?? earlierSeed ?? generateSeed();
   const request = requestOf(options, seed, subject, version1 !== undefined);
   const target = await resolvePlacement(subject, { cluster, dockerHost }, Math.max(...request.members), log);
-  const { profile, set, workload, time, expect, regions, rtt, uplink } = options;
-  const network = { regions, rtt, uplink, members: request.asked[0] };
+  const { profile, set, workload, time, expect, regions, rtt, uplink, congestionControl } = options;
+  const network = { regions, rtt, uplink, congestionControl, members: request.asked[0] };
   const setup = {
     subject,
     config,

@@ -35,7 +35,7 @@ export const DEFAULTS = {
 
 type LoadOptions = Pick<
   PlanOptions,
-  'time' | 'protocol' | 'profile' | 'set' | 'workload' | 'seed' | 'regions' | 'rtt' | 'uplink'
+  'time' | 'protocol' | 'profile' | 'set' | 'workload' | 'seed' | 'regions' | 'rtt' | 'uplink' | 'congestionControl'
 >;
 
 export interface CapacityOptions extends LoadOptions, Pick<BackendOptions, 'cluster' | 'dockerHost'> {
@@ -96,7 +96,16 @@ export function checkConflicts(options: CapacityOptions): void {
       flagOf(MODES.find(isGiven) ?? ''),
       'give one rate and one size',
     );
-  const ofSystems = ['binary', 'image', 'config', 'parallel', 'context', 'dockerHost', 'cluster'] as const;
+  const ofSystems = [
+    'binary',
+    'image',
+    'config',
+    'parallel',
+    'context',
+    'dockerHost',
+    'cluster',
+    'congestionControl',
+  ] as const;
   const unused = isGiven('system') ? undefined : ofSystems.find((key) => isGiven(key) && options[key] !== 'sim');
   if (unused !== undefined)
     throw new UserError(
@@ -199,6 +208,7 @@ export function requestOf(
     regions: options.regions,
     between: options.rtt,
     uplinks: options.uplink,
+    congestionControl: options.congestionControl,
     seeds,
     timeMs: options.time,
     protocols: system === undefined ? (options.protocol ?? parseProtocols('suite')) : [system.only.name],

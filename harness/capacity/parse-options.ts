@@ -108,6 +108,7 @@ export const SHARED_WITH_RUN = [
   'regions',
   'rtt',
   'uplink',
+  'congestionControl',
   'parallel',
   'seed',
 ] as const;

@@ -6,12 +6,13 @@
 import { BandwidthLog, BYTE_COUNTS } from '../facts/bandwidth.ts';
 import type { CheckContext } from '../facts/checker.ts';
 import { busiestKey, meanKey, peakKey } from '../facts/metrics/declarations/bandwidth.ts';
+import { CROSS_REGION } from '../facts/metrics/declarations/cross-region.ts';
 import { LATENCY_METRICS } from '../facts/metrics/declarations/load.ts';
 import { resourcesBetween } from '../facts/metrics/resources.ts';
 import type { HistorySink } from '../model/history.ts';
 import { type Bounds, type Measurements, splitStatistic } from '../model/results/measurements.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
-import { CROSS_REGION, PEAK_EVENTS, PHASE_SCOPES, type Phase, RESOURCES, scopedName } from './rows.ts';
+import { PEAK_EVENTS, PHASE_SCOPES, type Phase, RESOURCES, scopedName } from './rows.ts';
 import { type SteadyLoad, SteadyState } from './steady-state.ts';
 
 /** The values of these for the whole run would mix its phases. */

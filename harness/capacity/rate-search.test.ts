@@ -62,7 +62,7 @@ test.each<[string, Service, string]>([
     expect(answer).toMatchObject({ isLowerBound: false, limit: { by } });
     expect(answer.highestRatePerSecond).toBeLessThan(limit);
     expect(answer.highestRatePerSecond).toBeGreaterThan(0.85 * limit);
-    expect(answer.trials.at(-1)).toEqual({ ratePerSecond: answer.highestRatePerSecond });
+    expect(answer.trials.at(-1)).toMatchObject({ ratePerSecond: answer.highestRatePerSecond, limit: undefined });
   }
 });
 

@@ -1,6 +1,7 @@
 /** Aggregates runs of several sizes and seeds into a row per metric, scope and size, with the theoretical value. */
 
 import { addTo, groupBy } from '../../impl/primitives/entries.ts';
+import { CROSS_REGION } from '../facts/metrics/declarations/cross-region.ts';
 import type { Plan } from '../model/plan.ts';
 import { type ExpectationResult, sumExpectationResults } from '../model/results/expectation.ts';
 import {
@@ -156,10 +157,6 @@ const BANDWIDTH_VARIANTS = [
 export const COPIES = 'copies_per_message';
 /** The mean number of members to which a member sends more than control traffic. */
 export const PEERS = 'peers_per_member';
-export const CROSS_REGION = {
-  payload: 'cross_region_bytes_per_member_second',
-  wire: 'cross_region_wire_bytes_per_member_second',
-} as const;
 
 export const RESOURCES = { cpu_cores: 'cores', busiest_cpu_cores: 'cores', memory_bytes: 'bytes' } as const;
 
@@ -184,7 +181,7 @@ const CAPACITY_METRICS: readonly CapacityMetricSpec[] = [
   { metric: 'operation_ms', scope: 'workload', ...LATENCY },
   { metric: 'bytes_per_member_second', ...BANDWIDTH },
   { metric: 'peak_bytes_per_second', ...BANDWIDTH },
-  ...[...BANDWIDTH_VARIANTS, ...Object.values(CROSS_REGION)].map((metric) => ({ metric, ...BANDWIDTH })),
+  ...[...BANDWIDTH_VARIANTS, CROSS_REGION.bytes, CROSS_REGION.wireBytes].map((metric) => ({ metric, ...BANDWIDTH })),
   { metric: COPIES, scope: 'channel', unit: 'ratio', quantiles: [] },
   { metric: PEERS, scope: 'channel', unit: 'count', quantiles: [] },
   { metric: 'messages_per_member_second', scope: 'channel', unit: 'messages/s', quantiles: [] },

@@ -2,16 +2,17 @@
 
 import type { BandwidthLog } from '../facts/bandwidth.ts';
 import type { CheckContext } from '../facts/checker.ts';
+import { crossRegionRates } from '../facts/metrics/cross-region.ts';
 import { OK } from '../facts/operations.ts';
 import { PairTraffic, pairIntervalOf } from '../facts/pair-traffic.ts';
 import type { HistoryLine } from '../model/history.ts';
 import { carriedValue } from '../model/plans/message-size.ts';
-import { regionByMember, regionsOf, uplinkByMember } from '../model/plans/network.ts';
+import { regionByMember, uplinkByMember } from '../model/plans/network.ts';
 import { ETHERNET_HEADER_BYTES } from '../model/plans/uplink-queue.ts';
 import { wireBytesOf } from '../model/recorded/packet-headers.ts';
 import { meanOf } from '../util/statistics.ts';
 import { NS_PER_MS, NS_PER_SECOND } from '../util/time-units.ts';
-import { COPIES, CROSS_REGION, PEERS } from './rows.ts';
+import { COPIES, PEERS } from './rows.ts';
 
 /** A member that gets less than this fraction of what the sender's busiest peer gets has only control traffic. */
 const MIN_PEER_FRACTION = 0.1;
@@ -53,7 +54,9 @@ export class SteadyState {
     if (line.type === 'invoke' && this.#has(line.time) && carriedValue(line) !== undefined)
       this.#messages.set(line.channel, (this.#messages.get(line.channel) ?? 0) + 1);
     if (line.type !== 'traffic') return;
-    if (this.#has(pairIntervalOf(line)[1])) this.#pairs.add(line);
+    // In a large cluster, pairs are counted over several seconds.
+    const [since, until] = pairIntervalOf(line);
+    if (this.#has(until) && this.#has(Math.min(until, since + NS_PER_SECOND))) this.#pairs.add(line);
     const uplink = this.#uplinks.get(line.member);
     if (uplink === undefined || !this.#has(line.time)) return;
     uplink.bits += 8 * wireBytesOf(line, 'sent', ETHERNET_HEADER_BYTES);
@@ -77,11 +80,7 @@ export class SteadyState {
     return {
       ...(offered > 0 && { [COPIES]: sent / offered }),
       ...(peers.length > 0 && { [PEERS]: meanOf(peers) }),
-      ...(this.#pairs.seconds > 0 &&
-        regionsOf(plan).length > 0 && {
-          [CROSS_REGION.payload]: this.#pairs.crossRegion.bytes / this.#pairs.seconds,
-          [CROSS_REGION.wire]: this.#pairs.crossRegion.wireBytes / this.#pairs.seconds,
-        }),
+      ...crossRegionRates(this.#pairs),
     };
   }
 

@@ -2,6 +2,7 @@
 
 import { BYTE_COUNTS } from '../facts/bandwidth.ts';
 import { busiestKey } from '../facts/metrics/declarations/bandwidth.ts';
+import { CROSS_REGION } from '../facts/metrics/declarations/cross-region.ts';
 import { formatReading } from '../facts/metrics/format-metric.ts';
 import { splitStatistic } from '../model/results/measurements.ts';
 import { formatChange, formatNumber } from '../util/format.ts';
@@ -22,7 +23,7 @@ import type { HoldOut } from './extrapolation.ts';
 import type { SloAnswer } from './largest-cluster.ts';
 import { pointText } from './load.ts';
 import type { CapacityRequest } from './request.ts';
-import { COPIES, CROSS_REGION, PEAK_EVENTS, PEERS, PHASE_SCOPES, rowsOf } from './rows.ts';
+import { COPIES, PEAK_EVENTS, PEERS, PHASE_SCOPES, rowsOf } from './rows.ts';
 import { limitsOf, verdictOn } from './validation.ts';
 
 const MESSAGE_RATE = 'messages_per_member_second';
@@ -95,7 +96,7 @@ export function sizeTables(request: CapacityRequest, estimates: Estimates, sizes
     build.column('payload sent', payloadOf(sent)),
   ];
   const events = sizes.map((members) => estimates.peakEvent(members, PEAK.sent)).map((text) => text && { text });
-  const totals = Object.entries({ 'wire sent': MEAN.sent, 'between regions': CROSS_REGION.wire }).map(
+  const totals = Object.entries({ 'wire sent': MEAN.sent, 'between regions': CROSS_REGION.wireBytes }).map(
     ([head, figure]) => ({
       head,
       isMain: true,

@@ -96,8 +96,8 @@ describe('capacity', () => {
     expect(page).not.toMatch(/<script|<b>&| style="|https?:\/\/|NaN|undefined|Infinity/);
     const { rows }: Capacity = JSON.parse(suite.stdout);
     const lines = readFileSync(pathTo('suite/capacity.csv'), 'utf8').trimEnd().split('\n');
-    // Plus the header, and the cluster-wide payload and wire traffic of each size.
-    expect(lines).toHaveLength(rows.length + 1 + 4);
+    // Plus the header, the catch-up, and the cluster-wide payload and wire traffic of each size.
+    expect(lines).toHaveLength(rows.length + 1 + 2 + 4);
     expect(lines[1]).toMatch(/^3,all,detection_ms\.p50,ms,3,/);
   });
 
@@ -117,6 +117,9 @@ describe('capacity', () => {
        3 members 0.937 207 13.9
        5 members 1.46 526 33.2
 
+      The state is only the keys that clients write, at most 100; set its size with --preload.
+      With 5 members, a new one caught up with 100 keys (50 kB) within #, and received 472 kB.
+      Too few samples, so a p99 is only a run's maximum (propagation p99 of 4); raise --time.
       Model not validated: bandwidth, propagation and peak.
       Costs are per member, in the steady state; intervals are in brackets.
       A simulation measures no CPU or memory; a real cluster does (--system).
