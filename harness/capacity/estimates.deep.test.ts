@@ -165,8 +165,8 @@ describe('the largest cluster', () => {
     const highAt = (members: number) => estimates.valueAt(members, MEAN.sent)?.between[1];
     expect([basis, status]).toEqual(['extrapolated', 'met']);
     // The estimate itself reaches the threshold at 200.
-    expect(largest).toBe(187);
-    expect([highAt(187) ?? 0, highAt(188) ?? 0].map((high) => high < 2100)).toEqual([true, false]);
+    expect(largest).toBe(185);
+    expect([highAt(185) ?? 0, highAt(186) ?? 0].map((high) => high < 2100)).toEqual([true, false]);
     expect([100, 195, 300].map((required) => answer(mean, estimates, required).status)).toEqual([
       'met',
       'unknown',
@@ -227,7 +227,7 @@ describe('the results', () => {
       expect.arrayContaining([
         'members,scope,figure,unit,runs,median,min,max,expected,origin,basis,interval,validation,note,rate_per_second,message_bytes,phase',
         `48,all,${MEAN.sent},bytes/s,3,580,580,580,,simulated,simulated,range,not validated,,,,steady`,
-        `100,all,${MEAN.sent},bytes/s,0,1100,1065.61,1135.5,,computed,extrapolated,95% prediction,not validated,,,,steady`,
+        `100,all,${MEAN.sent},bytes/s,0,1100,1052.97,1149.21,,computed,extrapolated,95% prediction,not validated,,,,steady`,
       ]),
     );
     const censored = estimatesOf((n) => run(n, { forming_ms: 9000 }, { metricBounds: { forming_ms: [9000, null] } }));

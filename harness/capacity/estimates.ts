@@ -7,22 +7,33 @@ import { entryOf } from '../../impl/primitives/entries.ts';
 import { channelOf } from '../facts/traffic.ts';
 import { STATISTICS, splitStatistic } from '../model/results/measurements.ts';
 import { formatChange, formatNumber } from '../util/format.ts';
-import { type HoldOut, MIN_SIZES, type Prediction } from './extrapolation.ts';
-import { eventPeaks, type Growth, growthOf, kindOfMetric, type SyncScales, TOLERANCES } from './growth.ts';
-import { isSameLoad, type Load, pointText } from './load.ts';
-import type { Decline, LoadModel } from './load-model.ts';
+import type { Prediction } from './fit.ts';
+import {
+  type Growth,
+  type HoldOut,
+  kindOfMetric,
+  MIN_SIZES,
+  Model,
+  type SyncScales,
+  TOLERANCES,
+  withinRegionsToo,
+} from './growth.ts';
+import { isSameLoad, isSamePoint, type Load, loadOf, pointText } from './load.ts';
 import { MAX_SIZE } from './request.ts';
 import {
   type Basis,
   type Capacity,
+  COPIES,
   isCensored,
   type MetricAtSize,
   PEAK_EVENTS,
   type PeakEvent,
   PHASE_SCOPES,
+  phaseOf,
   rowsOf,
   scopedName,
 } from './rows.ts';
+import { canFit, type Decline, type SystemRows, saturatedAt, whyUnusable } from './system-rows.ts';
 import { MODELS } from './validation-data.ts';
 
 export type { Decline };
@@ -86,87 +97,75 @@ function estimateOf(row: Capacity['rows'][number]): CapacityEstimate {
 }
 
 export class Estimates {
-  /** With a model: the runs under its reference load, which may be another than `load`. */
+  /** For a real system, the runs may be under another load than `load`. */
   readonly capacity: Capacity;
   readonly load: Load;
   /** Undefined for protocols, which are simulated under every load. */
-  readonly model: LoadModel | undefined;
+  readonly sampled: SystemRows | undefined;
+  /** The runs under every load, and under this one. */
+  readonly allRows: readonly (Capacity['rows'][number] & Load)[];
+  readonly rows: Capacity['rows'];
   /** Where the values of runs come from. */
   readonly runBasis: Capacity['rows'][number]['basis'];
   /** The largest size that was run. */
   readonly largestRun: number;
+  /** Whether each member still sent to every other at that size. */
+  readonly isFullMesh: boolean;
   /** The largest size to which anything is extrapolated. */
   readonly reach: number;
   readonly #peakReach: number;
   readonly #scales: SyncScales;
-  readonly #series = new Map<string, { rows: Capacity['rows']; growth?: { fitted: Growth | undefined } }>();
+  readonly #model: Model;
+  readonly #growths = new Map<string, Growth | undefined>();
 
-  constructor(capacity: Capacity, scales: SyncScales, load: Load = {}, model?: LoadModel) {
-    this.load = load;
-    this.model = model;
-    this.runBasis = capacity.rows[0]?.basis ?? 'measured';
+  constructor(capacity: Capacity, scales: SyncScales, load: Load = {}, sampled?: SystemRows) {
+    const byLoad = sampled?.byLoad ?? [{ load, capacity }];
     this.capacity = capacity;
+    this.load = load;
+    this.sampled = sampled;
+    this.allRows = byLoad.flatMap((each) => each.capacity.rows.map((row) => ({ ...row, ...each.load })));
+    this.rows = this.allRows.filter((row) => isSameLoad(row, load));
+    this.runBasis = this.allRows[0]?.basis ?? 'measured';
     this.#scales = scales;
+    this.#model = new Model(byLoad, load, scales, this.runBasis === 'simulated' && sampled === undefined);
+    this.isFullMesh = this.#model.isFullMesh();
     this.largestRun = capacity.sizes.at(-1)?.members ?? 0;
     this.#peakReach = Math.floor(MAX_PEAK_REACH[this.runBasis] * this.largestRun);
     this.reach = this.runBasis === 'measured' ? Math.min(MAX_SIZE, MAX_REACH * this.largestRun) : MAX_SIZE;
   }
 
-  /** The runs under this load. */
-  get rows(): Capacity['rows'] {
-    return this.model?.rows.filter((row) => isSameLoad(row, this.load)) ?? this.capacity.rows;
-  }
-
-  get sampled() {
-    return this.model?.sampled;
-  }
-
-  /** The runs under every load. */
-  get allRows(): readonly (Capacity['rows'][number] & Load)[] {
-    return this.model?.rows ?? this.capacity.rows.map((row) => ({ ...row, ...this.load }));
-  }
-
-  get isFullMesh(): boolean {
-    return (this.valueAt(this.largestRun, 'peers_per_member')?.value ?? 0) >= 0.9 * (this.largestRun - 1);
+  under(load: Load): Estimates {
+    return new Estimates(this.capacity, this.#scales, load, this.sampled);
   }
 
   saturatedAt(members: number) {
-    return this.model?.saturatedAt({ ...this.load, members });
-  }
-
-  fitted(members: number, figure: string): Prediction | undefined {
-    return this.model?.fit(figure)?.at({ ...this.load, members });
-  }
-
-  under(load: Load): Estimates {
-    return new Estimates(this.capacity, this.#scales, load, this.model);
+    return saturatedAt(this.sampled?.runs ?? [], { ...this.load, members });
   }
 
   /** Returns how well the metric's fit predicted the runs that it had not seen. */
-  testsOf(figure: string): readonly (HoldOut & Load)[] {
-    if (this.model?.covers(figure, '')) return this.model.fit(figure)?.tests ?? [];
+  testsOf(figure: string): readonly HoldOut[] {
     return [this.growth(figure)?.holdOut ?? []].flat();
+  }
+
+  /** Returns what a real system's tested fit gives at a size, also at one that ran. */
+  fitted(members: number, figure: string): Prediction | undefined {
+    const growth = this.sampled && this.growth(figure);
+    return growth?.holdOut?.isWithinTolerance ? growth.at(members) : undefined;
   }
 
   /** Returns the factor by which full-state syncs are less frequent at this size. */
   readonly syncScaleAt = (members: number): number =>
     Math.max(1, ...[...this.capacity.sent.keys()].map((kind) => this.#scales(channelOf(kind))?.(members) ?? 1));
 
-  #seriesOf(figure: string, scope: string) {
-    return entryOf(this.#series, scopedName(scope, figure), () => ({ rows: rowsOf(this.capacity, figure, scope) }));
-  }
-
   /** Undefined if there is no fit, whether or not it passed its test. */
   growth(figure: string, scope = ''): Growth | undefined {
-    const series = this.#seriesOf(figure, scope);
-    if (series.rows.some((row) => isCensored(row, 'max'))) return undefined;
-    series.growth ??= { fitted: growthOf(this.capacity, figure, scope, this.#scales) };
-    return series.growth.fitted;
+    if (this.#model.rowsOf(figure, scope).some((row) => isCensored(row, 'max'))) return undefined;
+    return entryOf(this.#growths, scopedName(scope, figure), () => this.#model.growth(figure, scope));
   }
 
   /** Whether any run measured the metric. */
   has(figure: string, scope: string): boolean {
-    return (this.model?.rowsOf(figure, scope) ?? this.#seriesOf(figure, scope).rows).length > 0;
+    return this.#model.rowsOf(figure, scope).length > 0;
   }
 
   isRun(members: number): boolean {
@@ -175,36 +174,44 @@ export class Estimates {
 
   /** Undefined if no run measured the metric, or it is of a kind that is never extrapolated. */
   at(members: number, figure: string, scope = ''): CapacityEstimate | DeclinedEstimate | undefined {
-    const { model, load } = this;
-    const [key, point] = [
-      { members, figure, scope },
-      { ...load, members },
-    ];
-    const { reference = load } = model?.sampled ?? {};
-    const own = model?.rowsOf(figure, scope).filter((row) => isSameLoad(row, load));
-    const row = (own ?? this.#seriesOf(figure, scope).rows).find((each) => each.members === members);
+    const key = { members, figure, scope };
+    const point = { ...this.load, members };
+    const rows = this.#model.rowsOf(figure, scope);
+    const row = rows.find((each) => isSamePoint(each, point));
     if (row !== undefined) return estimateOf(row);
-    const unusable = model?.whyUnusable(point, figure, scope);
+    const { runs = [] } = this.sampled ?? {};
+    const unusable = whyUnusable(runs, point, figure, scope);
     if (unusable !== undefined) return { ...key, ...unusable };
-    if (!this.has(figure, scope)) return undefined;
-    if (model?.covers(figure, scope)) {
-      const declined = this.#whyDeclined(key);
-      const fit = model.fit(figure, scope);
-      return fit === undefined || declined !== undefined
-        ? { ...key, declined: '', ...declined }
-        : this.#ordered(key, fit.at(point), 'by load');
-    }
-    if (!isSameLoad(load, reference))
-      return kindOfMetric(figure) && { ...key, declined: `it was measured only at ${pointText(reference)}` };
-    if (this.isRun(members)) return undefined;
+    if (rows.length === 0) return undefined;
+    if (figure === COPIES) return this.#copies(key);
+    const last = rows.findLast((each) => each.members === Math.min(members, this.largestRun));
+    // Only the steady state is fitted to the load.
+    if (
+      last !== undefined &&
+      phaseOf(key) !== 'steady' &&
+      !rows.some((each) => isSamePoint(each, { ...point, members: last.members }))
+    )
+      return kindOfMetric(figure) && { ...key, declined: `it was measured only at ${pointText(loadOf(last))}` };
+    const own = runs.find(({ spec }) => isSamePoint(spec, point));
+    if (this.sampled ? own && !own.isOverloaded && !own.limit : this.isRun(members)) return undefined;
     const fitted = this.#extrapolate(key);
     // A fit of the mean that passed its tests scatters less than the short runs.
     if (kindOfMetric(figure) === 'mean' && fitted !== undefined && 'value' in fitted) return fitted;
-    return (
-      this.#preformedRows(figure, scope)
-        .filter((each) => each.members === members)
-        .map(estimateOf)[0] ?? fitted
-    );
+    const preformed = this.#preformedRows(figure, scope).find((each) => each.members === members);
+    return preformed === undefined ? fitted : estimateOf(preformed);
+  }
+
+  /** The copies are the payload in units of the load, so a fit of their own could contradict the bandwidth. */
+  #copies(key: MetricAtSize): CapacityEstimate | DeclinedEstimate | undefined {
+    const payload = this.at(key.members, payloadOf(MEAN.sent));
+    if (payload === undefined || 'declined' in payload) return payload && { ...payload, ...key };
+    const copies = this.#model.rowsOf(COPIES, key.scope).toSorted((a, b) => b.members - a.members)[0];
+    const sent = copies && this.#model.rowsOf(payload.figure).find((row) => isSamePoint(row, copies));
+    if (!sent?.median || copies === undefined) return undefined;
+    const offered = ({ ratePerSecond = 1, messageBytes = 1 }: Load): number => ratePerSecond * messageBytes;
+    const factor = (copies.median * offered(copies)) / (sent.median * offered(this.load));
+    const [low, high] = payload.between;
+    return { ...payload, ...key, value: factor * payload.value, between: [factor * low, factor * high] };
   }
 
   /** Payload and received traffic are declined together with what is sent on the wire. */
@@ -216,14 +223,13 @@ export class Estimates {
 
   #whyUnfit(key: MetricAtSize): Decline | undefined {
     const { members, figure, scope } = key;
-    const model = this.model?.covers(figure, scope) ? this.model : undefined;
-    const rows = model?.rowsOf(figure, scope) ?? this.#seriesOf(figure, scope).rows;
+    const rows = this.#model.rowsOf(figure, scope);
     if (rows.some((row) => isCensored(row, 'max')))
       return { declined: 'in some runs it never reached all members', cause: 'incomplete' };
-    const fit = model === undefined ? this.growth(figure, scope) : model.fit(figure, scope);
-    if (fit === undefined) return { declined: `it was measured at fewer than ${MIN_SIZES} sizes` };
-    if ('holdOut' in fit && !fit.holdOut.isWithinTolerance) {
-      const { error, members: tested } = fit.holdOut;
+    if (!canFit(rows, members)) return { declined: `it was measured at fewer than ${MIN_SIZES} sizes` };
+    const { holdOut } = this.growth(figure, scope) ?? {};
+    if (holdOut?.isWithinTolerance === false && rows.every((row) => row.members !== members)) {
+      const { error, members: tested } = holdOut;
       return {
         declined: `a fit to the smaller sizes misses ${tested} members${Number.isFinite(error) ? ` by ${formatChange(error)}` : ''}`,
       };
@@ -232,7 +238,9 @@ export class Estimates {
       return {
         declined: `${formatNumber(this.reach)} members is the limit, ${MAX_REACH} times the largest size measured`,
       };
-    if (model !== undefined) return model.whyUnfit({ ...this.load, members }, figure, scope);
+    const uplink = kindOfMetric(figure) === 'latency' ? this.sampled?.uplinkBytesPerSecond : undefined;
+    if (uplink !== undefined && (this.valueAt(members, MEAN.sent)?.value ?? 0) > uplink)
+      return { declined: 'the estimated bandwidth fills the uplink, so messages would queue', cause: 'incomplete' };
     const mean = { ...key, figure: meanOf(figure) };
     if (kindOfMetric(mean.figure) !== 'mean') return undefined;
     const declined = knownErrorOf(this.capacity, mean, (each) => this.growth(mean.figure, each));
@@ -256,7 +264,8 @@ export class Estimates {
     const { members, figure, scope } = key;
     const { value, low, high } = prediction;
     const floors = floorsOf(figure).flatMap((name) => this.valueAt(members, name, scope) ?? []);
-    const cap = this.#nextPercentile(members, figure, scope);
+    const total = withinRegionsToo(figure);
+    const cap = total === figure ? this.#nextPercentile(members, figure, scope) : this.valueAt(members, total, scope);
     const ordered = (own: number, of: (other: CapacityEstimate) => number): number =>
       Math.min(Math.max(own, ...floors.map(of)), cap === undefined ? Number.POSITIVE_INFINITY : of(cap));
     const between = [ordered(low, (other) => other.between[0]), ordered(high, (other) => other.between[1])] as const;
@@ -315,16 +324,16 @@ export class Estimates {
     const peaks =
       basis !== 'extrapolated'
         ? PEAK_EVENTS.map((event) => ({ event, peak: this.valueAt(members, figure, PHASE_SCOPES[event])?.value ?? 0 }))
-        : eventPeaks(this.capacity, figure, this.largestRun, () => 1).map(({ event, at }) => ({
+        : this.#model.eventPeaks(figure).map(({ event, at }) => ({
             event,
-            peak: at(members),
+            peak: at({ ...this.load, members }).value,
           }));
     return peaks.toSorted((a, b) => b.peak - a.peak)[0]?.event;
   }
 
   /** Returns every metric in every scope at these sizes. */
   all(sizes: readonly number[]): (CapacityEstimate | DeclinedEstimate)[] {
-    const series = new Map((this.model ?? this.capacity).rows.map((row) => [scopedName(row.scope, row.figure), row]));
+    const series = new Map(this.allRows.map((row) => [scopedName(row.scope, row.figure), row]));
     return sizes.flatMap((members) =>
       [...series.values()].flatMap(({ figure, scope }) => this.at(members, figure, scope) ?? []),
     );

@@ -1,117 +1,290 @@
-/** Chooses how each metric is fitted, and how close the fit must come to the largest size. */
+/** The model: chooses the runs and the shapes for each metric, and tests its fit on the largest size. */
+import { entryOf, groupBy } from '../../impl/primitives/entries.ts';
 import { BYTE_COUNTS } from '../facts/bandwidth.ts';
 import { meanKey } from '../facts/metrics/declarations/bandwidth.ts';
+import { LATENCY_METRICS } from '../facts/metrics/declarations/load.ts';
 import { channelOf } from '../facts/traffic.ts';
 import { splitStatistic } from '../model/results/measurements.ts';
-import { type Curve, type Extrapolation, extrapolate, type Fitter, type SizeSample } from './extrapolation.ts';
-import { type Capacity, PEAK_EVENTS, PHASE_SCOPES, rowsOf } from './rows.ts';
-import { fitScalingModel, meanShapes, type ScalingModelName, SHAPES } from './scaling-model.ts';
+import { median, sumOf } from '../util/statistics.ts';
+import { type Curve, fitCurve, type Prediction, type Sample } from './fit.ts';
+import { isSameLoad, isSamePoint, type Load, loadOf, type Point, valuesOf } from './load.ts';
+import { type Capacity, type CapacityRow, PEAK_EVENTS, PEERS, PHASE_SCOPES, scopedName } from './rows.ts';
+import {
+  type BySize,
+  CROSSING_SHAPES,
+  costShapes,
+  detectionShapes,
+  fanoutsOf,
+  isFullMesh,
+  latencyShapes,
+  PEER_SHAPES,
+  stateShapes,
+} from './shapes.ts';
+
+/** A fit needs two sizes, and its test a third. */
+export const MIN_SIZES = 3;
 
 /** The ratios of prediction to actual value within which a fit, or a model, counts as right. */
-export const TOLERANCES = { mean: [0.85, 1.15], peak: [1 / 1.5, 1.5], latency: [0.75, 1.25] } as const;
+export const TOLERANCES = {
+  mean: [0.85, 1.15],
+  peak: [1 / 1.5, 1.5],
+  latency: [0.75, 1.25],
+  cpu: [0.65, 1.35],
+  memory: [0.65, 1.35],
+  peers: [0.75, 1.25],
+} as const;
 type MetricKind = keyof typeof TOLERANCES;
 
-/** A real system has more that small clusters do not show. */
-const MIN_DRIFT = { simulated: 0.03, measured: 0.05 } as const;
 /**
- * In a larger cluster more transfers fall into one second: a restart in the consul model has 5 syncs at 50 members, and
- * 13 at 500.
+ * `scatter` is that of real runs, which a closer fit does not disprove. `drift` is the error that a fit is assumed to
+ * gain with each doubling beyond the runs, even if its test shows less. Both are relative.
  */
-const MIN_PEAK_DRIFT_UP = 0.2;
+const KINDS = {
+  mean: { shapes: costShapes, scatter: 0.02, drift: 0.06 },
+  peak: { shapes: stateShapes, scatter: 0.1, drift: 0.2 },
+  latency: { shapes: latencyShapes, scatter: 0.05, drift: 0.1 },
+  cpu: { shapes: costShapes, scatter: 0.08, drift: 0.12 },
+  memory: { shapes: stateShapes, scatter: 0.025, drift: 0.08 },
+  peers: { shapes: () => PEER_SHAPES, scatter: 0.04, drift: 0.03 },
+} as const;
+/** A simulation has no noise from the host, and less that small clusters do not show. */
+const SIMULATED = { scatter: 0.25, drift: 0.5 };
+
 const MEANS = BYTE_COUNTS.map(meanKey);
-const LATENCIES = ['detection_ms', 'delivery_ms', 'broadcast_all_ms', 'write_all_ms'];
 /** The kinds of message that carry full-state syncs. */
 const SYNC_KIND = /\.(sync[^.]*|tcp)$/;
 
 /** Returns a protocol's `syncIntervalScale`. */
-export type SyncScales = (protocol: string) => ((members: number) => number) | undefined;
-
-export interface Growth extends Extrapolation {
-  readonly law: ScalingModelName | 'by kind of message' | 'by event' | 'by load';
-}
+export type SyncScales = (protocol: string) => BySize | undefined;
 
 /** Returns undefined for a metric that is never extrapolated. */
 export function kindOfMetric(figure: string): MetricKind | undefined {
-  if (MEANS.includes(figure)) return 'mean';
+  if (figure.endsWith('bytes_per_member_second')) return 'mean';
+  if (figure.endsWith('cpu_cores')) return 'cpu';
+  if (figure === 'memory_bytes') return 'memory';
+  if (figure === PEERS) return 'peers';
   if (/^(peak|busiest)_/.test(figure)) return 'peak';
-  return LATENCIES.includes(splitStatistic(figure).key) ? 'latency' : undefined;
+  return ['detection_ms', ...LATENCY_METRICS].includes(splitStatistic(figure).key) ? 'latency' : undefined;
 }
 
-type Samples = readonly Pick<SizeSample, 'members' | 'values'>[];
+/** Returns the key of all traffic for that between regions, and any other key unchanged. */
+export const withinRegionsToo = (figure: string): string => figure.replace('cross_region_', '');
 
-function modelOf(
-  samples: Samples,
-  shapes: Parameters<typeof fitScalingModel>[1],
-  ...[maxMembers, factor]: Parameters<Fitter>
-) {
-  const points = samples
-    .filter(({ members }) => members <= maxMembers)
-    .flatMap(({ members, values }) => values.map((value) => ({ members, value: value * factor(members) })));
-  return fitScalingModel(points, shapes);
+/** The prediction of the largest size from the smaller ones. */
+export interface HoldOut extends Prediction, Point {
+  /** The median of the runs at that size. */
+  readonly actual: number;
+  /** Of the prediction, relative to `actual`. */
+  readonly error: number;
+  readonly isInside: boolean;
+  readonly isWithinTolerance: boolean;
 }
 
-function combined(curves: readonly Curve[], combine: (values: readonly number[]) => number): Curve {
-  const endAt = (members: number, end: 0 | 1): number => combine(curves.map(({ rangeAt }) => rangeAt(members)[end]));
-  return {
-    at: (members) => combine(curves.map(({ at }) => at(members))),
-    rangeAt: (members) => [endAt(members, 0), endAt(members, 1)],
-  };
+export interface Growth {
+  readonly law: string;
+  /** Undefined with fewer than `MIN_SIZES` sizes. */
+  readonly holdOut: HoldOut | undefined;
+  at(members: number): Prediction;
 }
 
-/**
- * Each kind of message has its own shape. What is received is what is sent, less the fraction that was lost at the
- * largest size.
- */
-function meanFitter(capacity: Capacity, figure: string, scope: string, scales: SyncScales): Fitter {
-  const kinds = [...(figure.includes('wire') ? capacity.sentOnWire : capacity.sent)].filter(
-    ([kind]) => scope === '' || scope === kind || scope === channelOf(kind),
-  );
-  return (maxMembers, factor) => {
-    const models = kinds.map(([kind, samples]) => {
-      const shapes = meanShapes(SYNC_KIND.test(kind) ? scales(channelOf(kind)) : undefined);
-      return modelOf(samples, shapes, maxMembers, factor);
+export type RunsByLoad = readonly { readonly load: Load; readonly capacity: Capacity }[];
+
+const sizesOf = (samples: readonly Point[]): number[] => valuesOf(samples, ({ members }) => members);
+
+/** Predicts the metrics under one load, from the runs of all loads that have its state. */
+export class Model {
+  readonly #runs: RunsByLoad;
+  readonly #load: Load;
+  readonly #scales: SyncScales;
+  readonly #isSimulated: boolean;
+  readonly #series: ReadonlyMap<string, readonly (CapacityRow & Load)[]>;
+  readonly #peers: readonly Sample[];
+  /** By their samples, because several scopes have the same values. */
+  readonly #curves = new Map<string, Curve>();
+
+  constructor(runs: RunsByLoad, load: Load, scales: SyncScales, isSimulated: boolean) {
+    this.#runs = runs.filter((each) => each.load.preloadKeys === load.preloadKeys);
+    this.#load = load;
+    this.#scales = scales;
+    this.#isSimulated = isSimulated;
+    const rows = this.#runs.flatMap(({ load, capacity }) => capacity.rows.map((row) => ({ ...row, ...load })));
+    this.#series = groupBy(rows, ({ scope, figure }) => scopedName(scope, figure));
+    const peers = this.rowsOf(PEERS);
+    this.#peers = sizesOf(peers).flatMap((members) => this.#nearest(peers, members) ?? []);
+  }
+
+  rowsOf(figure: string, scope = '') {
+    return this.#series.get(scopedName(scope, figure)) ?? [];
+  }
+
+  /** Whether each member still sent to every other in the largest cluster up to this size. */
+  isFullMesh(upTo = Infinity): boolean {
+    const largest = this.#peers.findLast(({ members }) => members <= upTo);
+    return largest !== undefined && isFullMesh(largest);
+  }
+
+  /** Undefined if the metric is never extrapolated, or no run measured it. */
+  growth(figure: string, scope: string): Growth | undefined {
+    const [kind, rows] = [kindOfMetric(figure), this.rowsOf(figure, scope)];
+    const sizes = sizesOf(rows);
+    const [largest = 0, previous = 0] = sizes.toReversed();
+    const tested = this.#nearest(rows, largest);
+    if (kind === undefined || tested === undefined) return undefined;
+    const drift = KINDS[kind].drift * (this.#isSimulated && kind !== 'peak' ? SIMULATED.drift : 1);
+    const holdOut =
+      sizes.length < MIN_SIZES
+        ? undefined
+        : this.#test(kind, this.#predictor(kind, figure, scope, previous, drift), tested);
+    // A miss within the interval is scatter, which the interval already has.
+    const miss = holdOut?.isInside === false ? Math.abs(Math.log1p(holdOut.error)) : 0;
+    const shown = Math.min(1, miss / Math.max(1, Math.log2(largest / previous)));
+    const { name, at } = this.#predictor(kind, figure, scope, largest, Math.max(drift, shown));
+    return { law: name, holdOut, at: (members) => at({ ...this.#load, members }) };
+  }
+
+  /** Each event has its own shape, since the one with the highest peak may change with the size. */
+  eventPeaks(figure: string, upTo = Infinity) {
+    return PEAK_EVENTS.map((event) => ({
+      event,
+      ...this.#fit('peak', this.rowsOf(figure, PHASE_SCOPES[event]), upTo),
+    }));
+  }
+
+  /** Returns the sample of a size under this load, or else at the highest rate. */
+  #nearest(samples: readonly Sample[], size: number): Sample | undefined {
+    const all = samples.filter(({ members }) => members === size);
+    all.sort((a, b) => (b.ratePerSecond ?? 0) - (a.ratePerSecond ?? 0));
+    return all.find((each) => isSameLoad(each, this.#load)) ?? all[0];
+  }
+
+  #test(kind: MetricKind, curve: Curve, sample: Sample): HoldOut {
+    const [predicted, actual, [min, max]] = [curve.at(sample), median(sample.values), TOLERANCES[kind]];
+    const { value, low, high } = predicted;
+    const error = value === actual ? 0 : value / actual - 1;
+    // Real clusters grow in large steps with one run each, so only what the interval does not explain is a miss.
+    const [least, most] = this.#isSimulated ? [value, value] : [low, high];
+    const isWithinTolerance = most >= min * actual && least <= max * actual;
+    const isInside = actual >= low && actual <= high;
+    return { ...predicted, ...loadOf(sample), members: sample.members, actual, error, isInside, isWithinTolerance };
+  }
+
+  /** Widens the interval of the fit by what the sizes up to `upTo` cannot show. */
+  #predictor(kind: MetricKind, figure: string, scope: string, upTo: number, drift: number): Curve {
+    const curve = this.#curve(kind, figure, scope, upTo);
+    const { ratePerSecond: measuredRate = 1 } = this.#nearest(this.rowsOf(figure, scope), upTo) ?? {};
+    const at = (point: Point): Prediction => {
+      let { value, low, high } = curve.at(point);
+      if (point.members > upTo && this.isFullMesh(upTo)) {
+        // If the fanout stops here, so does the cost, and messages need further hops.
+        const last = curve.at({ ...point, members: upTo });
+        low = Math.min(low, last.low);
+        if (kind === 'latency') high = Math.max(high, (last.high * Math.log(point.members)) / Math.log(upTo));
+      }
+      const beyond = Math.max(1, point.members / upTo) * Math.max(1, (point.ratePerSecond ?? 1) / measuredRate);
+      const factor = Math.exp(drift * Math.log2(beyond));
+      const max = kind === 'peers' ? point.members - 1 : Infinity;
+      return { value: Math.min(max, value), low: Math.min(max, low / factor), high: Math.min(max, high * factor) };
+    };
+    return { name: curve.name, at };
+  }
+
+  #curve(kind: MetricKind, figure: string, scope: string, upTo: number): Curve {
+    if (figure.startsWith('peak_') && scope === '') {
+      const events = this.eventPeaks(figure, upTo);
+      return { name: 'by event', at: (point) => combined(events, point, Math.max) };
+    }
+    const rows = this.rowsOf(figure, scope);
+    if (withinRegionsToo(figure) !== figure) return this.#crossRegionCurve(rows, withinRegionsToo(figure), upTo);
+    const parts = MEANS.includes(figure) ? this.#messageCurves(figure, scope, upTo) : [];
+    if (parts.length > 0) {
+      // What is received is what is sent, less the fraction that was lost at the largest size.
+      const [own = 0, sent = 0] = [rows, this.rowsOf(figure.replace('received_', ''), scope)].map((each) =>
+        sumOf(this.#nearest(each, upTo)?.values ?? []),
+      );
+      return {
+        name: 'by kind of message',
+        at: (point) =>
+          totalOf(
+            parts.map(({ at }) => at(point)),
+            own / sent || 0,
+          ),
+      };
+    }
+    // Only SWIM has a theoretical detection time.
+    const isStepped = this.#runs[0]?.capacity.theory.some((each) => each.figure === 'detection_ms.max') === true;
+    if (figure.startsWith('detection_'))
+      return this.#fit(kind, rows, upTo, 'detection', () => detectionShapes(isStepped));
+    if (figure.startsWith('busiest_')) return this.#fit(kind, rows, upTo, 'busiest', costShapes);
+    return this.#fit(kind, kind === 'peers' ? this.#peers : rows, upTo);
+  }
+
+  /** What crosses regions is a fraction of all traffic. */
+  #crossRegionCurve(rows: readonly Sample[], totalFigure: string, upTo: number): Curve {
+    const fractions = rows.map((row) => {
+      const sent = this.rowsOf(totalFigure).find((each) => isSamePoint(each, row))?.mean || Infinity;
+      return { ...row, values: row.values.map((value) => value / sent) };
     });
-    const meanOf = (name: string): number =>
-      rowsOf(capacity, name, scope).findLast(({ members }) => members <= maxMembers)?.mean ?? 0;
-    const ratio = figure.startsWith('received_') ? meanOf(figure) / meanOf(figure.slice('received_'.length)) || 0 : 1;
-    return combined(models, (values) => ratio * values.reduce((sum, value) => sum + value, 0));
-  };
-}
+    const total = this.#curve('mean', totalFigure, '', upTo);
+    const fraction = this.#fit('mean', fractions, upTo, 'crossing', () => CROSSING_SHAPES);
+    return {
+      name: total.name,
+      at: (point) => combined([total, fraction], point, (all = 0, part = 0) => all * Math.min(1, part)),
+    };
+  }
 
-/** Each event has its own shape, since the one with the highest peak may change with the size. */
-export function eventPeaks(capacity: Capacity, figure: string, ...fitted: Parameters<Fitter>) {
-  return PEAK_EVENTS.flatMap((event) => {
-    const rows = rowsOf(capacity, figure, PHASE_SCOPES[event]);
-    return rows.length === 0 ? [] : [{ event, ...modelOf(rows, SHAPES.peak, ...fitted) }];
-  });
-}
+  /** Each kind of message has its own shape. */
+  #messageCurves(figure: string, scope: string, upTo: number): Curve[] {
+    const sentIn = (capacity: Capacity) => (figure.includes('wire') ? capacity.sentOnWire : capacity.sent);
+    return [...new Set(this.#runs.flatMap(({ capacity }) => [...sentIn(capacity).keys()]))]
+      .filter((name) => ['', name, channelOf(name)].includes(scope))
+      .map((name) => {
+        const samples = this.#runs.flatMap(({ load, capacity }) =>
+          (sentIn(capacity).get(name) ?? []).map((each) => ({ ...each, ...load })),
+        );
+        const syncScale = SYNC_KIND.test(name) ? this.#scales(channelOf(name)) : undefined;
+        return this.#fit('mean', samples, upTo, name, (known) => costShapes({ ...known, syncScale }));
+      });
+  }
 
-/**
- * Returns undefined if the metric is never extrapolated, or has too few sizes. `scope` is a protocol, or empty for all.
- */
-export function growthOf(capacity: Capacity, figure: string, scope: string, scales: SyncScales): Growth | undefined {
-  const kind = kindOfMetric(figure);
-  const rows = rowsOf(capacity, figure, scope);
-  if (kind === undefined || rows[0] === undefined || scope === PHASE_SCOPES.bootstrap) return undefined;
-  const drift = MIN_DRIFT[rows[0].basis];
-  const limits = {
-    tolerance: TOLERANCES[kind],
-    minDrift: [drift, kind === 'peak' ? MIN_PEAK_DRIFT_UP : drift],
-  } as const;
-  const growthWith = (law: Growth['law'], fit: Fitter): Growth | undefined => {
-    const extrapolation = extrapolate(rows, fit, limits);
-    return extrapolation && { ...extrapolation, law };
-  };
-  if (kind === 'mean') return growthWith('by kind of message', meanFitter(capacity, figure, scope, scales));
-  if (figure.startsWith('peak_') && scope === '') {
-    return growthWith('by event', (...fitted) =>
-      combined(eventPeaks(capacity, figure, ...fitted), (peaks) => Math.max(0, ...peaks)),
+  #fit(kind: MetricKind, all: readonly Sample[], upTo: number, variant = '', shapesOf = KINDS[kind].shapes): Curve {
+    const samples = this.#relevant(kind, all).filter(({ members }) => members <= upTo);
+    return entryOf(
+      this.#curves,
+      `${kind} ${variant} ${samples.map(({ members, values }) => [members, values])}`,
+      () => {
+        const varies = (axis: keyof Load): boolean => samples.some((each) => each[axis] !== this.#load[axis]);
+        const shapes = shapesOf({
+          largest: sizesOf(samples).at(-1) ?? 0,
+          fanouts: fanoutsOf(this.#peers.filter(({ members }) => members <= upTo)),
+          variesRate: varies('ratePerSecond'),
+          variesBytes: varies('messageBytes'),
+        });
+        const sparse =
+          kind === 'peers' && !this.isFullMesh(upTo) ? samples.filter((each) => !isFullMesh(each)) : samples;
+        return fitCurve(sparse, shapes, KINDS[kind].scatter * (this.#isSimulated ? SIMULATED.scatter : 1));
+      },
     );
   }
-  // Only SWIM has a theoretical detection time.
-  const isStepped =
-    figure.startsWith('detection_ms') && capacity.theory.some((each) => each.figure === 'detection_ms.max');
-  const shapes = kind === 'peak' ? SHAPES.peak : isStepped ? SHAPES.steppedLatency : SHAPES.latency;
-  const { name } = modelOf(rows, shapes, Number.POSITIVE_INFINITY, () => 1);
-  return growthWith(name, (...fitted) => modelOf(rows, shapes, ...fitted));
+
+  /**
+   * Traffic is nearly linear in the load, so other loads show which part of it is idle. The other metrics are not, and
+   * do without other loads if they can.
+   */
+  #relevant(kind: MetricKind, all: readonly Sample[]): readonly Sample[] {
+    const own = all.filter((each) => isSameLoad(each, this.#load));
+    return kind !== 'mean' && own.length >= MIN_SIZES && sizesOf(own).at(-1) === sizesOf(all).at(-1) ? own : all;
+  }
+}
+
+function combined(curves: readonly Curve[], point: Point, combine: (...values: number[]) => number): Prediction {
+  const parts = curves.map(({ at }) => at(point));
+  const of = (end: keyof Prediction): number => combine(...parts.map((part) => part[end]));
+  return { value: of('value'), low: of('low'), high: of('high') };
+}
+
+/** The errors of the parts are taken as independent. */
+function totalOf(parts: readonly Prediction[], factor: number): Prediction {
+  const value = factor * sumOf(parts.map((part) => part.value));
+  const to = (end: keyof Prediction): number => factor * Math.hypot(...parts.map((part) => part[end] - part.value));
+  return { value, low: value - to('low'), high: value + to('high') };
 }

@@ -13,30 +13,33 @@ import { checkSupport } from '../app/support/check-support.ts';
 import { storedCaveats } from '../app/text/caveat-lines.ts';
 import { WRITE_METRICS } from '../facts/metrics/dissemination.ts';
 import { InterruptedError, UnavailableError, UserError } from '../model/errors.ts';
+import { uplinkByMember } from '../model/plans/network.ts';
 import { OVERLOADED } from '../model/recorded/overload.ts';
 import { isConfigCaveat } from '../model/systems/omitted-keys.ts';
+import { bytesText } from '../model/units.ts';
 import { FILES, writeAllAtomically } from '../run/store/store.ts';
+import { plural } from '../util/format.ts';
 import { shellQuote } from '../util/shell-quote.ts';
 import { catchUpKeys } from './catch-up.ts';
-import { sample } from './design.ts';
+import { Climb, type Stop } from './design.ts';
 import { Estimates } from './estimates.ts';
 import { figureOf } from './largest-cluster.ts';
-import { isSameLoad, loadOf, pointText } from './load.ts';
-import { LoadModel, withUsableMetrics } from './load-model.ts';
+import { loadOf, pointText, roundTo } from './load.ts';
 import { type CapacityOptions, requestOf, slosOf, withSystemLoad } from './options.ts';
 import { findRate } from './rate-search.ts';
 import { atFoundRate, loadsOf } from './request.ts';
 import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.ts';
-import { aggregateCapacity } from './rows.ts';
 import { lossFaults } from './simulated-runs.ts';
-import type { Study } from './study.ts';
+import { designOf } from './system-design.ts';
 import { type RunSpec, type SystemSetup, systemPlan } from './system-plan.ts';
+import { systemRows, withUsableMetrics } from './system-rows.ts';
 import { SystemRuns } from './system-runs.ts';
 
 /** Marks a directory that can be resumed, and holds the seed of its runs. */
 const SEED_FILE = 'capacity-seed.txt';
 /** A directory of version 1 lacks this file. */
 const VERSION_FILE = 'capacity-version.txt';
+const USUAL_SEARCH_RUNS = 9;
 
 const sizeDirectories = (out: string): string[] =>
   readdirSync(out).flatMap((name) => (/^\d+-members$/.test(name) ? join(out, name) : []));
@@ -110,7 +113,7 @@ export async function measureSystem(
   const resuming = hasTag
     ? 'this cannot be resumed, unless --image has the form NAME@sha256:DIGEST'
     : `to resume, repeat the command with --out ${shellQuote(out)}`;
-  log(`measuring up to ${request.members.at(-1)} members; ${resuming}\n`);
+  log(`measuring real clusters; ${resuming}\n`);
   if (setup.version1)
     log('note: an earlier release stored these runs, so their build is matched by version and file times\n');
   const target = { ...prepared.target, keepsLogs: true };
@@ -133,8 +136,7 @@ export async function measureSystem(
     return publishDirectory(out, options.out);
   };
   try {
-    const study = await measure(prepared, options, runs);
-    return { ...study, catchUp: await measureCatchUp(setup, study, runs), slos, protocols, write };
+    return { ...(await measure(prepared, options, runs)), slos, protocols, write };
   } catch (error) {
     if (sizeDirectories(out).length === 0) created?.discard();
     if (error instanceof InterruptedError) return undefined;
@@ -143,13 +145,14 @@ export async function measureSystem(
 }
 
 async function measure(
-  { setup, target, slos, out, request: given }: Prepared,
+  { setup, target, slos, out, plan, request: given }: Prepared,
   options: CapacityOptions,
   runs: SystemRuns,
 ) {
   const { subject, config } = setup;
   const largest = { ...loadOf(given), members: Math.max(...given.members) };
   const searched = { ...largest, members: Math.min(largest.members, given.asked.at(-1) ?? Infinity) };
+  if (options.find) runs.expect(USUAL_SEARCH_RUNS);
   const rate =
     options.find &&
     (await findRate(searched, slos ?? [], async (trial) => {
@@ -160,22 +163,17 @@ async function measure(
     }));
   // A repeat directly follows the run that it replaces.
   const rateRuns = [...runs.measured.values()].filter((_, i, all) => !all[i + 1]?.spec.isRepeat).map(withUsableMetrics);
+  const searchRuns = runs.measured.size;
   const request = atFoundRate(given, rate);
-  const crashAt = (members: number, awaitsTimers = false) =>
-    runs.planOf({ ...largest, members, kind: 'crash', awaitsTimers });
-  const design = {
-    sizes: request.members,
-    loads: loadsOf(request),
-    isExact: options.exact === true || setup.version1 !== undefined,
-    isExtrapolated: (request.asked.at(-1) ?? Infinity) > largest.members,
-    hasLongerWarmUp: crashAt(largest.members, true).phases.warmUpMs > crashAt(largest.members).phases.warmUpMs,
-  };
-  const sampled = await sample(design, runs.run);
-  if (sampled.runs.length === 0) throw nothingMeasured(runs);
-  const wanted = slos?.map(figureOf);
-  const model = new LoadModel(sampled, wanted);
-  const references = sampled.runs.filter(({ spec }) => isSameLoad(spec, sampled.reference));
-  const capacity = aggregateCapacity(references.map(withUsableMetrics), [], wanted);
+  const isStore = setup.version1 === undefined && request.workloads?.includes('register');
+  const states = isStore ? catchUpKeys(loadsOf(request), [subject.only]) : undefined;
+  const design = designOf(options, request, setup, target, states?.length ?? 0);
+  const climb = new Climb(design, runs);
+  const sampled = await climb.sample();
+  if (sampled.runs.length === 0) throw nothingMeasured(runs, sampled.stop);
+  const uplinkBytesPerSecond = Math.min(...uplinkByMember(plan).values()) / 8;
+  const rows = { ...systemRows(sampled, slos?.map(figureOf)), uplinkBytesPerSecond };
+  const { capacity } = rows;
   const caveats = storedCaveats(sampled.runs).filter(isConfigCaveat);
   const system = {
     build: (await subject.identity.version()) ?? subject.only.name,
@@ -183,41 +181,41 @@ async function measure(
     config: config?.planned.file,
     ...(caveats.length > 0 && { caveats }),
     phases: capacity.sizes.flatMap(
-      ({ members }) => references.find(({ spec }) => spec.members === members)?.phases ?? [],
+      ({ members }) => sampled.runs.find(({ spec }) => spec.members === members)?.phases ?? [],
     ),
   };
-  const perMemberMs = runs.overhead?.perMemberMs ?? subject.startMs ?? 1000;
-  const plannedMs = target.cluster === 'sim' ? 0 : crashAt(largest.members).plan.closing.healAtMs;
-  return {
+  const members = capacity.sizes.map((size) => size.members);
+  // Repeats for which there was no time did not run.
+  const seeds = request.seeds.slice(0, Math.max(...capacity.sizes.map((size) => size.runs)));
+  const study = {
     rate,
     rateRuns,
     out,
-    request: { ...request, system },
-    byLoad: design.loads.map((load) => new Estimates(capacity, () => subject.only.syncIntervalScale, load, model)),
-    // A run that was set aside for its warm-up still has its verdict.
-    runs: [...runs.measured.values()].filter((run) => run.spec.kind === 'crash' || sampled.runs.includes(run)),
+    request: { ...request, members, seeds, system },
+    byLoad: design.loads.map((load) => new Estimates(capacity, () => subject.only.syncIntervalScale, load, rows)),
+    // A run that gives no values still has its verdict. Those of a search are meant to fail.
+    runs: [...runs.measured.values()].filter((run, at) => at >= searchRuns || sampled.runs.includes(run)),
     failed: [...runs.failed.values()],
-    runMsAt: (members: number) => plannedMs + members * perMemberMs,
+    runMsAt: (members: number) => climb.needs(members).runMs,
   };
+  // These runs have no load, so their verdicts do not count.
+  const specs = states?.map(
+    (preloadKeys): RunSpec => ({ members: Math.max(...members), preloadKeys, kind: 'catch-up' }),
+  );
+  const catchUp = specs && (await runs.run(specs, 1, design.budgetMs)).flatMap((run) => run.catchUp ?? []);
+  return { ...study, catchUp };
 }
 
-function nothingMeasured({ failed }: SystemRuns): UnavailableError {
+function nothingMeasured({ failed }: SystemRuns, stop?: Stop): UnavailableError {
+  if (stop?.limit === 'cpu' || stop?.limit === 'memory') {
+    const [needs, has] = [stop.needs, stop.host].map(({ cores, memoryBytes }) =>
+      stop.limit === 'cpu' ? plural(Math.ceil(cores), 'core') : `${bytesText(roundTo(2, memoryBytes))} of free memory`,
+    );
+    const problem = `this machine cannot carry ${pointText(stop.point)}: that takes about ${needs}, and it has ${has}`;
+    return new UnavailableError(problem, undefined, 'omit --exact for an estimate, or use a larger machine');
+  }
   const { spec = {}, reason = OVERLOADED, directory = '' } = [...failed.values()].at(-1) ?? {};
   const logs = existsSync(directory) ? `the logs are in ${directory}` : 'nothing was measured';
   const hint = reason === OVERLOADED ? 'choose smaller sizes with --fit, or add --parallel 1' : logs;
   return new UnavailableError(`with ${pointText(spec)}: ${reason}`, undefined, hint);
-}
-
-/** These runs have no load, so their verdicts do not count. */
-async function measureCatchUp(
-  { subject, version1 }: SystemSetup,
-  study: Pick<Study, 'request' | 'byLoad'>,
-  runs: SystemRuns,
-) {
-  if (version1 !== undefined || !study.request.workloads?.includes('register')) return undefined;
-  const members = study.byLoad.at(-1)?.largestRun ?? 0;
-  const specs = catchUpKeys(loadsOf(study.request), [subject.only]).map(
-    (preloadKeys) => ({ members, preloadKeys, kind: 'catch-up' }) as const,
-  );
-  return (await runs.run(specs, 1)).flatMap(({ catchUp }) => catchUp ?? []);
 }

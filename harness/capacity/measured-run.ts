@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import type { TrafficLine } from '../model/history.ts';
-import { lackedCpu } from '../model/recorded/overload.ts';
+import { type Contention, lackedCpu } from '../model/recorded/overload.ts';
 import { combineVerdicts, type PropertyResult } from '../model/verdict.ts';
 import { createAnalyzer } from '../run/analyzer.ts';
 import { readHistory } from '../run/store/history-file.ts';
@@ -20,6 +20,7 @@ export interface MeasuredRun
     Pick<Trial, 'backlog' | 'isOverloaded' | 'stall' | 'uplink' | 'injectorLimit'> {
   readonly spec: RunSpec;
   readonly phases: SystemPhases;
+  readonly contention?: Contention | undefined;
   /** Whether the traffic kept its level during the steady state. */
   readonly isSteady: boolean;
   /** Deliveries were found by polls, whose cost is part of the members' CPU and memory. */

@@ -12,7 +12,7 @@ import { SEED_PATTERN } from '../model/plans/plan-limits.ts';
 import { checkBetween, sizeOf } from '../plan/regions.ts';
 import type { Slo } from '../slo/slo-file.ts';
 import type { Threshold } from '../slo/threshold.ts';
-import { MIN_SIZES } from './extrapolation.ts';
+import { MIN_SIZES } from './growth.ts';
 import { valuesOf } from './load.ts';
 import { type CapacityRequest, hasProfiles, MAX_SIMULATED_SIZE, MAX_SIZE } from './request.ts';
 import { dataWorkloads } from './system-plan.ts';
@@ -22,12 +22,8 @@ export const DEFAULTS = {
   fit: [10, 20, 30, 50],
   runs: 5,
   systemMembers: [100],
+  /** A system runs these only if it cannot climb: in a directory of version 1, or with --exact and no size. */
   systemFit: [6, 12, 18, 24, 48],
-  /** Under load, one host carries fewer members. The first list that has an eighth of the size in question is used. */
-  loadedFits: [
-    [3, 6, 9, 12],
-    [4, 8, 16, 24],
-  ],
   /** For a system whose members take seconds of CPU to start. */
   heavyFit: [3, 4, 5, 6],
   systemRuns: 3,
@@ -137,29 +133,33 @@ export function withSystemLoad(options: CapacityOptions, { only, choices }: Syst
   return { ...options, workload, rate: rate ?? (find === undefined && usual.length === 1 ? usual : undefined) };
 }
 
-function defaultFit(system: SystemSubject | undefined, isLoaded: boolean, largest = 0): readonly number[] {
-  if (system === undefined) return DEFAULTS.fit;
-  if (system.startMs !== undefined) return DEFAULTS.heavyFit;
-  return DEFAULTS.loadedFits.find((fit) => isLoaded && fit[3] >= Math.floor(largest / 8)) ?? DEFAULTS.systemFit;
-}
+/** Up to this size a system's cluster runs without smaller ones before it, which leaves time for repeats. */
+const MAX_REPEATED_SIZE = 9;
 
-/** Returns the sizes that the user asks about, and those to run for them. */
+/** Whether hearsay chooses a system's sizes, and may stop below the one in question. */
+export const climbs = ({ exact, fit, find }: CapacityOptions, isVersion1: boolean): boolean =>
+  !exact && !isVersion1 && (fit ?? find) === undefined;
+
+/** Returns the sizes that the user asks about, and those to run for them or, in a climb, to check the options with. */
 function sizesOf(
   options: CapacityOptions,
   system: SystemSubject | undefined,
-  isLoaded: boolean,
+  isClimb: boolean,
 ): Pick<CapacityRequest, 'asked' | 'members'> {
   const regionalSize = options.regions && sizeOf(options.regions);
   const findsSize = options.slo !== undefined && options.find === undefined;
   const several = system === undefined ? DEFAULTS.members : DEFAULTS.systemMembers;
   const usual = options.find ? [system?.defaults.nodes ?? several[0]] : findsSize ? [] : several;
   const asked = options.members ?? (regionalSize === undefined ? usual : [regionalSize]);
-  const fit = options.fit ?? defaultFit(system, isLoaded, asked.at(-1));
+  const fit =
+    options.fit ?? (system ? DEFAULTS[system.startMs === undefined ? 'systemFit' : 'heavyFit'] : DEFAULTS.fit);
+  if (isClimb) return { asked, members: [Math.min(...asked, Math.max(...DEFAULTS.systemFit))] };
   // The highest rate is not extrapolated.
   const isExact = options.exact || (options.find && options.fit === undefined);
   const maxRun = isExact ? MAX_SIZE : Math.max(...fit, system === undefined ? MAX_SIMULATED_SIZE : 0);
   const run = asked.filter((size) => size <= maxRun);
-  const needsFit = run.length < asked.length || findsSize || options.fit !== undefined;
+  const needsFit =
+    run.length < asked.length || (findsSize && !(options.exact && asked.length > 0)) || options.fit !== undefined;
   return { asked, members: valuesOf([...run, ...(needsFit ? fit : [])], (size) => size) };
 }
 
@@ -172,14 +172,18 @@ export function requestOf(
 ): CapacityRequest {
   checkBetween(options.regions, options.rtt);
   const isLoaded = !isVersion1 && dataWorkloads(options.workload).length > 0;
-  const sizes = sizesOf(options, system, isLoaded);
+  const isClimb = system !== undefined && climbs(options, isVersion1);
+  const sizes = sizesOf(options, system, isClimb);
   const loads = (options.preload ?? [undefined]).flatMap((preloadKeys) =>
     (options.rate ?? [undefined]).flatMap((ratePerSecond) =>
       (options.messageSize ?? [undefined]).map((messageBytes) => ({ ratePerSecond, messageBytes, preloadKeys })),
     ),
   );
   // A fit takes its scatter from all points together.
-  const hasManyPoints = isLoaded && (sizes.members.length * loads.length >= MIN_SIZES || options.find !== undefined);
+  const points = (isClimb ? sizes.asked : sizes.members).length * loads.length;
+  const hasManyPoints =
+    (isClimb && (sizes.asked.at(-1) ?? Infinity) > MAX_REPEATED_SIZE) ||
+    (isLoaded && (points >= MIN_SIZES || options.find !== undefined));
   const runs = options.runs ?? (system === undefined ? DEFAULTS.runs : hasManyPoints ? 1 : DEFAULTS.systemRuns);
   const seeds = Array.from({ length: runs }, (_, index) => `${seed}-${index + 1}`);
   // Each seed must be valid for `hearsay nemesis --seed`.

@@ -14,7 +14,6 @@ import {
 import type { PropertyResult } from '../model/verdict.ts';
 import { meanOf, median, quantile } from '../util/statistics.ts';
 import type { LoadLimit } from './load-limit.ts';
-import type { ScalingPoint } from './scaling-model.ts';
 
 export interface CapacityRun extends Measurements {
   /** Where a system ran. */
@@ -108,7 +107,9 @@ export interface CapacitySize {
 }
 
 /** `value` is the mean of `values`, which has one per run. */
-export interface SentAtSize extends ScalingPoint {
+export interface SentAtSize {
+  readonly members: number;
+  readonly value: number;
   readonly values: readonly number[];
 }
 

@@ -1,6 +1,6 @@
 /** Executes and stores the runs of `capacity --system`. Runs that an earlier call finished are kept. */
 
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { entryOf } from '../../impl/primitives/entries.ts';
 import type { RunTarget } from '../app/execution/run-once.ts';
@@ -8,13 +8,16 @@ import { identifyBuild } from '../app/subjects/build-identity.ts';
 import type { Arm } from '../gates/runner/arm.ts';
 import type { LegacyMarker } from '../gates/runner/capabilities.ts';
 import { runExperiment } from '../gates/runner/experiment.ts';
+import { trapInterrupt } from '../host/interrupt.ts';
 import { InterruptedError, isStartFailure } from '../model/errors.ts';
 import type { Build } from '../model/recorded/build.ts';
 import { OVERLOADED } from '../model/recorded/overload.ts';
 import { readHistory } from '../run/store/history-file.ts';
-import { FILES, MARKERS } from '../run/store/store.ts';
+import { FILES, MARKERS, writeAtomically } from '../run/store/store.ts';
+import type { Executor } from './design.ts';
+import type { TimedRun } from './forecast.ts';
 import { pointText } from './load.ts';
-import { type MeasuredRun, measureStored } from './measured-run.ts';
+import { measureStored } from './measured-run.ts';
 import { dataWorkloads, type RunSpec, type SystemSetup, systemPlan } from './system-plan.ts';
 
 /** A run that gave no result. */
@@ -34,7 +37,8 @@ export interface SystemExecution {
   progress(line: string): void;
 }
 
-type SpecArm = Arm & { readonly spec: RunSpec };
+/** Holds how long a run took, with the start of its cluster. */
+const ELAPSED_FILE = 'elapsed-ms.txt';
 
 /** Returns the file that marks a run as finished. */
 const markerIn = (directory: string): string | undefined =>
@@ -50,12 +54,12 @@ function legacyMarkerIn(directory: string): LegacyMarker | undefined {
   return { file, version };
 }
 
-export class SystemRuns {
+export class SystemRuns implements Executor {
   /** Both by directory. */
-  readonly measured = new Map<string, MeasuredRun>();
+  readonly measured = new Map<string, TimedRun>();
   readonly failed = new Map<string, FailedRun>();
-  /** The time that the largest run took beyond its plan, for each member. Undefined if all runs were stored. */
-  overhead: { readonly members: number; readonly perMemberMs: number } | undefined;
+  spentMs = 0;
+  #expected = 0;
   readonly #execution: SystemExecution;
   /** By the directory of a first run. A build that cannot be identified gets another digest each time it is asked. */
   readonly #builds = new Map<string, Promise<Build>>();
@@ -64,44 +68,58 @@ export class SystemRuns {
     this.#execution = execution;
   }
 
+  expect(runs: number): void {
+    this.#expected = this.measured.size + this.failed.size + runs;
+  }
+
   /**
    * Returns the runs of these specifications that finished, after executing the missing ones. Rejects with a UserError
    * if a stored run has another plan or build, since one fit must not mix them.
    */
-  readonly run = async (specs: readonly RunSpec[], runs = this.#execution.seeds.length): Promise<MeasuredRun[]> => {
-    const { setup, target } = this.#execution;
-    const tasks = specs.flatMap((spec) =>
-      Array.from({ length: runs }, (_, index) => ({
-        spec,
-        run: index + 1,
-        directory: this.#directoryOf(spec, index + 1),
-      })),
-    );
-    const open = tasks.filter(({ directory }) => !this.measured.has(directory) && !this.failed.has(directory));
-    const errors = await this.#execute([...new Set(open.map(({ spec }) => spec))], runs);
-    return tasks.flatMap(({ spec, run, directory }) => {
-      if (markerIn(directory) === undefined) {
-        entryOf(this.failed, directory, () => ({ spec, directory, reason: errors.get(spec) ?? OVERLOADED }));
-        return [];
+  readonly run = async (specs: readonly RunSpec[], runs = 1, budgetMs = Infinity): Promise<TimedRun[]> => {
+    const finished: TimedRun[] = [];
+    for (const spec of specs) {
+      const directories = Array.from({ length: runs }, (_, index) => this.#directoryOf(spec, index + 1));
+      const open = directories.filter((directory) => !this.measured.has(directory) && !this.failed.has(directory));
+      const missing = open.filter((directory) => markerIn(directory) === undefined);
+      const startedAt = performance.now();
+      const reason = open.length === 0 ? undefined : await this.#execute(spec, runs, budgetMs - this.spentMs);
+      const eachMs = Math.ceil((performance.now() - startedAt) / missing.length);
+      for (const directory of open) {
+        if (markerIn(directory) !== undefined)
+          this.#read(spec, directories.indexOf(directory) + 1, missing.includes(directory) ? eachMs : undefined);
+        else if (reason !== undefined) this.failed.set(directory, { spec, directory, reason });
+        this.spentMs += this.measured.get(directory)?.elapsedMs ?? eachMs;
       }
-      this.failed.delete(directory);
-      const stored = { spec, directory, cluster: target.cluster };
-      return entryOf(this.measured, directory, () => measureStored(setup, this.planOf(spec, run), stored));
-    });
+      finished.push(...directories.flatMap((directory) => this.measured.get(directory) ?? []));
+    }
+    return finished;
   };
+
+  /** `runMs` is undefined for a run of an earlier call. */
+  #read(spec: RunSpec, run: number, runMs: number | undefined): void {
+    const { setup, target } = this.#execution;
+    const [directory, startedAt] = [this.#directoryOf(spec, run), performance.now()];
+    const measured = measureStored(setup, this.planOf(spec, run), { spec, directory, cluster: target.cluster });
+    const file = join(directory, ELAPSED_FILE);
+    if (runMs !== undefined) writeAtomically(file, `${Math.ceil(runMs + performance.now() - startedAt)}\n`);
+    const elapsedMs = (existsSync(file) && Number(readFileSync(file, 'utf8'))) || 0;
+    this.measured.set(directory, { ...measured, elapsedMs });
+  }
 
   planOf(spec: RunSpec, run = 1) {
     return systemPlan(this.#execution.setup, spec, this.#execution.seeds[run - 1] ?? '', run);
   }
 
   #directoryOf(
-    { members, ratePerSecond: rate, messageBytes: bytes, kind, awaitsTimers, isRepeat }: RunSpec,
+    { members, ratePerSecond: rate, messageBytes: bytes, preloadKeys, kind, awaitsTimers, isRepeat }: RunSpec,
     run: number,
   ): string {
     const { setup, out } = this.#execution;
     const parts = [
       rate && `${rate}-per-second`,
       bytes && `${bytes}-bytes`,
+      preloadKeys && `${preloadKeys}-keys`,
       kind !== 'crash' && kind,
       awaitsTimers && 'warm',
       isRepeat && 'repeat',
@@ -109,53 +127,50 @@ export class SystemRuns {
     return join(out, `${members}-members`, setup.version1 ? '' : parts.filter(Boolean).join('-'), `run-${run}`);
   }
 
-  /** Returns why runs gave no result. */
-  async #execute(specs: readonly RunSpec[], runs: number): Promise<Map<RunSpec, string>> {
+  /** Returns why a run gave no result, if one is missing. A run that the time limit ends has not failed. */
+  async #execute(spec: RunSpec, runs: number, withinMs: number): Promise<string | undefined> {
     const { setup, target, parallel, signal, progress } = this.#execution;
-    const { subject } = setup;
-    const errors = new Map<RunSpec, string>();
-    if (specs.length === 0) return errors;
-    const startedAt = new Map<RunSpec, number>();
-    const arms: SpecArm[] = [];
-    for (const spec of specs) {
-      const identify = () => identifyBuild(subject, this.planOf(spec).plan);
-      arms.push({
-        spec,
-        target,
-        build: (await entryOf(this.#builds, this.#directoryOf(spec, 1), identify)).digest,
-        planOf: (run) => this.planOf(spec, run).plan,
-        directoryOf: (run) => this.#directoryOf(spec, run),
-        progressOf: (run) => {
-          startedAt.set(spec, performance.now());
-          return void progress(`${pointText(spec)}: run ${run} of ${runs}`);
-        },
-      });
-    }
+    const identify = () => identifyBuild(setup.subject, this.planOf(spec).plan);
+    const started = new Set<number>();
+    const arm: Arm = {
+      target,
+      build: (await entryOf(this.#builds, this.#directoryOf(spec, 1), identify)).digest,
+      planOf: (run) => this.planOf(spec, run).plan,
+      directoryOf: (run) => this.#directoryOf(spec, run),
+      progressOf: (run) => {
+        const number = this.measured.size + this.failed.size + started.add(run).size;
+        return void progress(`run ${number} of about ${Math.max(number, this.#expected)}: ${pointText(spec)}`);
+      },
+    };
     const onError = (error: unknown): void => {
       if (!isStartFailure(error)) throw error;
     };
     const isLoaded = dataWorkloads(setup.options.workload).length > 0;
-    const ended = await runExperiment({
-      arms,
+    const interrupt = signal === undefined ? trapInterrupt() : undefined;
+    const timeout = withinMs < 2 ** 31 ? AbortSignal.timeout(Math.max(0, Math.ceil(withinMs))) : undefined;
+    let reason = OVERLOADED;
+    await runExperiment({
+      arms: [arm],
       runs,
-      signal,
+      signal: AbortSignal.any([signal, interrupt?.signal, timeout].filter((each) => each !== undefined)),
       onError,
       // Clusters under load would add to each other's latency.
       parallel: parallel ?? (isLoaded ? 1 : undefined),
       log: progress,
       records: { legacyMarkerIn, isOfOtherRelease: setup.version1 !== undefined },
-      measure: ({ plan }) => (target.cluster === 'sim' ? 0 : plan.closing.healAtMs),
-      // Repeating a run does not help if its own load is what overloads the host.
-      isConclusive: () => isLoaded,
+      measure: () => true,
+      // The traffic of an overloaded run still counts. Only one that had others beside it is repeated here.
+      isConclusive: () => isLoaded || runs === 1,
       observer: {
-        discarded: (reason, { spec }) => void errors.set(spec, reason),
-        finished: (plannedMs, { spec, spec: { members } }) => {
-          const perMemberMs = Math.max(0, performance.now() - (startedAt.get(spec) ?? 0) - plannedMs) / members;
-          if (members > (this.overhead?.members ?? 0)) this.overhead = { members, perMemberMs };
+        discarded: (why) => {
+          reason = why;
         },
+        finished: () => undefined,
       },
-    }).catch(onError);
-    if (ended === 'interrupted') throw new InterruptedError();
-    return errors;
+    })
+      .catch(onError)
+      .finally(() => interrupt?.end());
+    if (signal?.aborted || interrupt?.wasInterrupted()) throw new InterruptedError();
+    return timeout?.aborted ? undefined : reason;
   }
 }

@@ -19,7 +19,7 @@ import {
   totalCell,
 } from './cells.ts';
 import { CPU, DETECTION, type Estimates, HEADLINE_LATENCIES, MEAN, MEMORY, PEAK, payloadOf } from './estimates.ts';
-import type { HoldOut } from './extrapolation.ts';
+import type { HoldOut } from './growth.ts';
 import type { SloAnswer } from './largest-cluster.ts';
 import { pointText } from './load.ts';
 import type { CapacityRequest } from './request.ts';

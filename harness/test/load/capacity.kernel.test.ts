@@ -15,6 +15,7 @@ import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-capacity-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 const RELAY = fileURLToPath(new URL('adapter.mjs', import.meta.url));
+const MESH = fileURLToPath(new URL('mesh-adapter.mjs', import.meta.url));
 
 async function capacity(flags: string, system = RELAY) {
   const out = mkdtempSync(join(directory, 'out-'));
@@ -43,6 +44,14 @@ describe.skipIf(await whySystemCannotRun('node', 'install Node.js'))(
       expect(latency).not.toHaveProperty('isCensored');
       expect(at(6, 'memory_bytes').at(-1)?.value).toBeGreaterThan(1e6);
       expect(json.rows.some(({ scope, figure }) => scope === 'after:kill' && figure === 'cpu_cores')).toBe(true);
+    });
+
+    it('climbs past the degree of a mesh, and logs each run', async () => {
+      const { json, stderr } = await capacity('--members 18 --set mesh.degree=8 --rate 5/s --message-size 1kB', MESH);
+      const sent = json.answers.find(({ figure }) => figure === 'wire_bytes_per_member_second');
+      expect(Math.abs((sent?.value ?? 0) / (8 * 5 * 1028) - 1), stderr).toBeLessThan(0.05);
+      expect(sent?.basis).toBe('measured');
+      expect(stderr).toContain('run 1 of about 2: 6 members');
     });
 
     it('finds a rate just below its limit of 75/s', async (context) => {

@@ -1,0 +1,44 @@
+/** Forecasts what a run would take of the host, from the two largest clusters that have run. */
+import { readMetric } from '../model/results/measurements.ts';
+import type { MeasuredRun } from './measured-run.ts';
+import type { RunSpec } from './system-plan.ts';
+
+export interface Resources {
+  readonly cores: number;
+  readonly memoryBytes: number;
+}
+
+export interface Needs extends Resources {
+  readonly runMs: number;
+}
+
+export interface TimedRun extends MeasuredRun {
+  /** From the start of the cluster to the end of the analysis. */
+  readonly elapsedMs: number;
+}
+
+/** What hearsay itself needs for each member. */
+const DRIVER_BYTES = 30e6;
+
+export const coresOf = (run: MeasuredRun): number => run.spec.members * (readMetric(run, 'cpu_cores')?.value ?? 0);
+const memoryOf = (run: MeasuredRun): number =>
+  run.spec.members * (DRIVER_BYTES + (readMetric(run, 'memory_bytes')?.value ?? 0));
+
+/** The forecast is for the rate of the last of `runs`, whose sizes ascend. */
+export function forecast(runs: readonly TimedRun[], spec: RunSpec, plannedMs: (spec: RunSpec) => number): Needs {
+  const last = runs.at(-1);
+  if (last === undefined) return { cores: 0, memoryBytes: 0, runMs: plannedMs(spec) };
+  // A change of the rate would look like growth, so the two sizes have the same.
+  const smallerThan = ({ spec: { members, ratePerSecond } }: TimedRun) =>
+    runs.findLast((each) => each.spec.members < members && each.spec.ratePerSecond === ratePerSecond);
+  const larger = runs.findLast(smallerThan);
+  const smaller = larger && smallerThan(larger);
+  const ratio = spec.members / last.spec.members;
+  // The whole cluster's cost is between linear, with a bounded fanout, and quadratic, in a full mesh.
+  const grown = (of: (run: TimedRun) => number): number => {
+    const power = smaller && Math.log(of(larger) / of(smaller)) / Math.log(larger.spec.members / smaller.spec.members);
+    return of(last) * ratio ** (ratio < 1 ? 1 : Math.min(2, Math.max(1, power || 1)));
+  };
+  const overheadMs = grown((run) => Math.max(0, run.elapsedMs - plannedMs(run.spec)));
+  return { cores: grown(coresOf), memoryBytes: grown(memoryOf), runMs: plannedMs(spec) + overheadMs };
+}

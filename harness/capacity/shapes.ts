@@ -1,0 +1,212 @@
+/** The ways in which the cost and the latency of gossip can grow, each with its prior odds. */
+import { fitShapes, type Sample, type Shape, type Term } from './fit.ts';
+
+export type BySize = (members: number) => number;
+
+/** What is known of a system, apart from the metric to fit. */
+export interface Known {
+  /** The largest size that ran. */
+  readonly largest: number;
+  /** See `fanoutsOf`. */
+  readonly fanouts: readonly Shape[];
+  readonly variesRate: boolean;
+  readonly variesBytes: boolean;
+  /** For messages that carry full-state syncs: the factor by which these are less frequent at a size. */
+  readonly syncScale?: BySize | undefined;
+}
+
+const bySize =
+  (of: BySize): Term =>
+  ({ members }) =>
+    of(members);
+const shape = (name: string, prior: number, ...terms: Term[]): Shape => ({ name, prior, terms });
+const times = (terms: readonly Term[], factor: Term): Term[] => terms.map((term) => (at) => term(at) * factor(at));
+
+const one: Term = () => 1;
+const others = bySize((n) => n - 1);
+const inverse = bySize((n) => 1 / n);
+const log = bySize(Math.log);
+/** Beside a constant, this also gives curves that are steeper than log n. */
+const steepLog = bySize((n) => Math.log(n / 3));
+const rate: Term = ({ ratePerSecond = 1 }) => ratePerSecond;
+const bytes: Term = ({ messageBytes = 0 }) => messageBytes;
+
+export const isFullMesh = ({ members, values }: Sample): boolean => Math.max(...values) >= 0.9 * (members - 1);
+
+export const PEER_SHAPES = [
+  shape('constant', 1, one),
+  shape('log n', 0.4, log),
+  shape('log n', 0.4, one, steepLog),
+  shape('linear', 0.3, others),
+  shape('square root', 0.05, bySize(Math.sqrt)),
+];
+
+/**
+ * Returns the probable numbers of a member's peers: as observed at the sizes that ran, and fitted elsewhere. Only the
+ * clusters that have outgrown a full mesh show how they grow.
+ */
+export function fanoutsOf(peers: readonly Sample[]): Shape[] {
+  const sparse = peers.filter((sample) => !isFullMesh(sample));
+  return fitShapes(sparse, PEER_SHAPES, 0.04).map(({ name, weight, at }) =>
+    shape(name, weight, (point) => {
+      const [observed] = peers.find(({ members }) => members === point.members)?.values ?? [];
+      return observed ?? Math.min(others(point), at(point).value);
+    }),
+  );
+}
+
+/** The copies that the mean member sends of one message, or in one round. */
+function copyShapes({ largest, fanouts }: Known): Shape[] {
+  // A limit that no measured cluster exceeds would fit as well as none, and lower the estimate without evidence.
+  const limits = (all: readonly number[]) => all.filter((limit) => limit < largest - 1);
+  const retransmissions = bySize((n) => Math.ceil(Math.log10(n + 1)));
+  return [
+    // Each member forwards to its peers, with or without the one that it heard from.
+    ...fanouts.flatMap(({ name, prior, terms: [peers = one] }) => [
+      shape(name, prior, peers),
+      shape(name, prior, (at) => Math.max(0, peers(at) - 1) + inverse(at)),
+    ]),
+    // Random peers hide the fanout, so the other shapes do without the observed one.
+    shape('constant', 1, one),
+    ...limits([4, 6, 8, 12, 16, 24]).map((degree) =>
+      shape(
+        'constant',
+        0.05,
+        bySize((n) => Math.min(n - 1, degree)),
+      ),
+    ),
+    // A tree reaches every member but the origin. Duplicates approach their limit more slowly.
+    shape(
+      'constant',
+      0.5,
+      bySize((n) => (n - 1) / n),
+    ),
+    ...[2, 6].map((delay) =>
+      shape(
+        'constant',
+        0.15,
+        bySize((n) => (n - 1) / (n + delay)),
+      ),
+    ),
+    shape('log n', 0.4, log),
+    shape('log n', 0.5, one, steepLog),
+    shape('log n in steps', 0.05, retransmissions),
+    // Members flood, or send announcements to all peers or a digest of all members.
+    shape('linear', 0.5, others),
+    shape(
+      'linear',
+      0.2,
+      bySize((n) => (n - 1) ** 2 / n),
+    ),
+    shape('linear', 1, one, others),
+    // A fixed number of replicas or servers handle it.
+    shape('inverse', 0.3, inverse),
+    shape('inverse', 0.3, one, inverse),
+    ...limits([4, 7]).map((copies) =>
+      shape(
+        'inverse',
+        0.05,
+        bySize((n) => Math.min(n - 1, copies) / n),
+      ),
+    ),
+  ];
+}
+
+/** Without load, members probe a few peers, send heartbeats to all, or send a table of all members to all. */
+const IDLE = [
+  shape('', 1),
+  shape('', 0.5, one),
+  shape('linear', 0.2, others),
+  shape('linear', 0.2, one, others),
+  shape(
+    'quadratic',
+    0.05,
+    others,
+    bySize((n) => n * (n - 1)),
+  ),
+];
+
+/** An idle part, plus the copies times the rate times a header and the message. */
+export function costShapes(known: Known): Shape[] {
+  const { variesRate, variesBytes, syncScale } = known;
+  const syncs = syncScale ? [bySize((n) => 1 / syncScale(n)), bySize((n) => n / syncScale(n))] : [];
+  const withSyncs = [syncs, syncs.slice(1)].flatMap((terms) =>
+    // These messages are known to carry syncs, so a shape without them needs the evidence.
+    syncScale ? [shape('whole states', 100, ...terms), shape('inverse and linear', 20, inverse, ...terms)] : [],
+  );
+  const loaded = copyShapes(known).flatMap(({ name, prior, terms }) => {
+    const perMessage = times(terms, rate);
+    const perByte = times(perMessage, bytes);
+    const parts = variesBytes ? [perMessage, perByte, [...perMessage, ...perByte.slice(0, 1)]] : [perMessage];
+    // Batching makes a part of the copies independent of the rate.
+    const idle = variesRate ? [...IDLE, ...withSyncs, shape('', 0.5, ...terms)] : IDLE;
+    return [
+      ...parts.flatMap((part) =>
+        idle.map((each) => shape(each.name || name, prior * each.prior, ...each.terms, ...part)),
+      ),
+      ...(variesRate ? [shape(name, 0.3 * prior, ...terms)] : []),
+    ];
+  });
+  return [...loaded, ...withSyncs.map((each): Shape => ({ ...each, isKnown: true })), ...IDLE.slice(-1)];
+}
+
+/** The fraction of the traffic that crosses regions: with random peers, with a quota, or through a few gateways. */
+export const CROSSING_SHAPES = [
+  shape(
+    'constant',
+    2,
+    bySize((n) => n / (n - 1)),
+  ),
+  shape('constant', 1, one),
+  shape('inverse', 0.5, inverse),
+  shape('inverse', 0.5, one, inverse),
+];
+
+/** Lets each shape also grow with the load. */
+function withLoad({ variesRate, variesBytes }: Known, shapes: readonly Shape[]): Shape[] {
+  const factors = [...(variesRate ? [rate] : []), ...(variesBytes ? [bytes, ...times([rate], bytes)] : [])];
+  return shapes.flatMap((each) => [
+    each,
+    ...factors.flatMap((factor) =>
+      [one, ...each.terms.slice(-1)].map((term) => ({ ...each, terms: [...each.terms, ...times([term], factor)] })),
+    ),
+  ]);
+}
+
+/** The hops times the time of one, which includes the time that a member's uplink needs for its copies. */
+export const latencyShapes = (known: Known): Shape[] =>
+  withLoad(known, [
+    shape('constant', 0.5, one),
+    shape('log n', 1, log),
+    shape('log n', 3, one, steepLog),
+    // An unbalanced tree is deeper than log n.
+    shape('square root', 0.1, bySize(Math.sqrt)),
+    // One member serves all others in turn, or the overlay is a ring.
+    shape('linear', 0.1, others),
+    shape('linear', 0.1, one, others),
+  ]);
+
+/** A timeout, and the time to spread the news. `isStepped` is for a timeout of a whole number of protocol periods. */
+export const detectionShapes = (isStepped: boolean): Shape[] => [
+  isStepped
+    ? shape(
+        'log n in steps',
+        1,
+        one,
+        bySize((n) => Math.ceil(Math.log(n + 1)) - 1),
+      )
+    : shape('log n', 1, one, steepLog),
+  shape('log n', 0.02, log),
+  shape('constant', 0.03, one),
+  shape('linear', 0.005, one, others),
+];
+
+/** A member keeps something about every other one, and exchanges that when it restarts. */
+export const stateShapes = (known: Known): Shape[] =>
+  withLoad(known, [
+    shape('linear', 2, one, others),
+    shape('linear', 1, others),
+    shape('log n', 1, one, steepLog),
+    shape('constant', 0.5, one),
+    ...known.fanouts.flatMap((each) => [each, { ...each, terms: [one, ...each.terms] }]),
+  ]);

@@ -1,0 +1,67 @@
+/** The limits within which a real system's runs are chosen: those of the options, the backend, the host and the time. */
+import { availableParallelism } from 'node:os';
+import { maxMembersOn } from '../app/cluster-registry.ts';
+import type { RunTarget } from '../app/execution/run-once.ts';
+import { UserError } from '../model/errors.ts';
+import { type Design, STEPS } from './design.ts';
+import { loadOf, valuesOf } from './load.ts';
+import { type CapacityOptions, climbs } from './options.ts';
+import { type CapacityRequest, loadsOf, MAX_SIMULATED_SIZE } from './request.ts';
+import { type RunSpec, type SystemSetup, systemPlan } from './system-plan.ts';
+
+/** With the end of the last run and the report, an answer takes less than 15 minutes. */
+const BUDGET_MS = 840_000;
+/** A long `--time` extends the budget by this many steady states. */
+const USUAL_RUNS = 8;
+/** Nothing is known of the room on other machines, which may be shared. */
+const MAX_REMOTE_MEMBERS = 48;
+/** A system is heavy if its members take seconds of CPU to start. */
+const FIRST_SIZE = { usual: 6, heavy: 3 } as const;
+
+export function designOf(
+  options: CapacityOptions,
+  request: CapacityRequest,
+  setup: SystemSetup,
+  { cluster }: Pick<RunTarget, 'cluster'>,
+  laterRuns: number,
+): Design {
+  const isClimb = climbs(options, setup.version1 !== undefined);
+  const isRemote = cluster === 'kubernetes' || options.dockerHost?.some((host) => !host.startsWith('unix:'));
+  const usualMax = cluster === 'sim' ? MAX_SIMULATED_SIZE : isRemote ? MAX_REMOTE_MEMBERS : Infinity;
+  // The times of a plan do not depend on its rate, but the work to make it does.
+  const planOf = (spec: RunSpec) =>
+    systemPlan(setup, { ...spec, ratePerSecond: spec.ratePerSecond && 1 }, 'forecast', 1).plan;
+  const isPlannable = (members: number): boolean => {
+    try {
+      return planOf({ ...loadOf(request), members, kind: 'steady' }) !== undefined;
+    } catch (error) {
+      // Regions and the targets of an uplink need enough members.
+      if (error instanceof UserError) return false;
+      throw error;
+    }
+  };
+  // A search has run the size already, and a directory of version 1 has no smaller runs.
+  const smallest = (options.find ?? setup.version1) ? Infinity : (STEPS.find(isPlannable) ?? Infinity);
+  const maxMembers = Math.min(maxMembersOn(cluster), isClimb ? usualMax : Infinity);
+  const target = request.asked.at(-1) ?? Infinity;
+  const isOnHost = cluster !== 'sim' && !isRemote && setup.version1 === undefined;
+  const runs = request.seeds.length;
+  return {
+    sizes: isClimb ? valuesOf([...request.asked, request.asked.at(-1) ?? maxMembers], (size) => size) : request.members,
+    target,
+    loads: loadsOf(request),
+    mode: isClimb ? 'climb' : options.exact || setup.version1 ? 'exact' : 'fit',
+    steps: STEPS.filter((size) => size >= smallest && size <= maxMembers),
+    firstSize: Math.max(smallest, FIRST_SIZE[setup.subject.startMs === undefined ? 'usual' : 'heavy']),
+    maxMembers,
+    host: {
+      cores: isOnHost ? availableParallelism() : Infinity,
+      memoryBytes: isOnHost ? process.availableMemory() : Infinity,
+    },
+    budgetMs: isClimb ? BUDGET_MS + USUAL_RUNS * (options.time ?? 0) : Infinity,
+    runs: { min: options.runs ?? 1, max: runs },
+    laterRuns,
+    plannedMs: (spec) =>
+      cluster === 'sim' ? 0 : planOf({ ...spec, members: Math.min(spec.members, maxMembers) }).closing.healAtMs,
+  };
+}

@@ -1,0 +1,89 @@
+/** Which values of a real system's runs can be used, and why the others cannot. */
+import { OVERLOADED } from '../model/recorded/overload.ts';
+import { splitStatistic } from '../model/results/measurements.ts';
+import { MAX_RATE_REACH, type Sampled } from './design.ts';
+import { MIN_SIZES, type RunsByLoad } from './growth.ts';
+import { distinctLoads, isSameLoad, type Point, pointText, rateText, valuesOf } from './load.ts';
+import type { MeasuredRun } from './measured-run.ts';
+import { aggregateCapacity, type Capacity, scopedName } from './rows.ts';
+
+export interface Decline {
+  /** Why the metric has no value. */
+  readonly declined: string;
+  /** Set if more runs here would not help: the host is too small, or the event does not always complete. */
+  readonly cause?: 'host' | 'incomplete' | undefined;
+}
+
+export interface SystemRows extends Sampled {
+  readonly byLoad: RunsByLoad;
+  /** The runs of each size under the heaviest load that it had. */
+  readonly capacity: Capacity;
+  /** What the slowest uplink carries. */
+  readonly uplinkBytesPerSecond?: number | undefined;
+}
+
+/** A load that was not carried spoils every value of a run, and an overloaded host its times. */
+const isSpoilt = ({ limit, isOverloaded }: MeasuredRun, name: string): boolean =>
+  limit !== undefined || (isOverloaded === true && splitStatistic(name).key.endsWith('_ms'));
+
+export function withUsableMetrics(run: MeasuredRun): MeasuredRun {
+  // The overall peak needs a crash.
+  const isUsable = (name: string) =>
+    !isSpoilt(run, name) && (run.spec.kind === 'crash' || !/^([^:]+\/)?peak_/.test(name));
+  return { ...run, metrics: Object.fromEntries(Object.entries(run.metrics).filter(([name]) => isUsable(name))) };
+}
+
+export function systemRows(sampled: Sampled, wanted?: readonly string[]): SystemRows {
+  const runs = sampled.runs.map(withUsableMetrics);
+  const aggregate = (isIncluded: (run: MeasuredRun) => boolean) =>
+    aggregateCapacity(runs.filter(isIncluded), [], wanted);
+  const firstAt = (size: number) => runs.find(({ spec }) => spec.members === size)?.spec ?? {};
+  const byLoad = distinctLoads(runs.map(({ spec }) => spec)).map((load) => ({
+    load,
+    capacity: aggregate(({ spec, limit }) => limit === undefined && isSameLoad(spec, load)),
+  }));
+  return { ...sampled, byLoad, capacity: aggregate(({ spec }) => isSameLoad(spec, firstAt(spec.members))) };
+}
+
+/** Returns a run which shows that this load is too much for the service or its uplinks. */
+export function saturatedAt(runs: readonly MeasuredRun[], point: Point): MeasuredRun | undefined {
+  const carried = runs.filter(({ limit, spec }) => limit === undefined && isSameLoad(spec, point));
+  return runs.findLast(({ spec, limit }) => {
+    if (limit?.by !== 'service' && limit?.by !== 'uplink') return false;
+    const least = { ...spec, ratePerSecond: Math.min(limit.carriedPerSecond ?? Infinity, spec.ratePerSecond ?? 0) };
+    // A fit knows nothing of queues, so only a run nearer to the point can show that its size carries the load.
+    const isNearer = ({ spec: { members } }: MeasuredRun) =>
+      point.members < spec.members
+        ? members >= point.members && members < spec.members
+        : members > spec.members && members <= point.members;
+    const axes = ['ratePerSecond', 'messageBytes', 'preloadKeys'] as const;
+    return axes.every((axis) => (point[axis] ?? 0) >= (least[axis] ?? 0)) && !carried.some(isNearer);
+  });
+}
+
+/** Says why the runs that measured a metric give no value for this point, if that is so. */
+export function whyUnusable(
+  all: readonly MeasuredRun[],
+  point: Point,
+  figure: string,
+  scope: string,
+): Decline | undefined {
+  const key = scopedName(scope, splitStatistic(figure).key);
+  const runs = all.filter(({ metrics, spec }) => key in metrics && spec.preloadKeys === point.preloadKeys);
+  if (runs.length === 0) return undefined;
+  const reasonOf = ({ spec, limit }: MeasuredRun) => `with ${pointText(spec)}, ${limit?.reason ?? OVERLOADED}`;
+  const saturated = saturatedAt(all, point);
+  if (saturated !== undefined) return { declined: reasonOf(saturated) };
+  const usable = runs.filter((run) => !isSpoilt(run, key)).map(({ spec }) => spec);
+  const spoilt = runs.findLast((run) => isSpoilt(run, key));
+  if (spoilt !== undefined && !canFit(usable, point.members)) return { declined: reasonOf(spoilt), cause: 'host' };
+  const highest = Math.max(...usable.map(({ ratePerSecond = 0 }) => ratePerSecond));
+  return (point.ratePerSecond ?? 0) > MAX_RATE_REACH * highest
+    ? { declined: `no run carried more than ${rateText(highest)}`, cause: 'host' }
+    : undefined;
+}
+
+/** A size that ran under two other loads needs no further sizes. */
+export const canFit = (points: readonly Point[], size: number): boolean =>
+  valuesOf(points, ({ members }) => members).length >= MIN_SIZES ||
+  distinctLoads(points.filter(({ members }) => members === size)).length > 1;
