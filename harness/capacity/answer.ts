@@ -22,8 +22,8 @@ const LATENCIES = [
   ['write_all_ms', 'propagation', 'write reaches all'],
 ] as const;
 const CLIENT_LATENCY = ['operation_ms', 'response', 'client latency'] as const;
-const PHASE_TEXTS = { steady: 'steady state', crash: 'crash', restart: 'restart', bootstrap: 'bootstrap' } as const;
 const MAX_COLUMNS = 4;
+const WITHOUT_COLUMN = [COPIES, CROSS_REGION.wireBytes];
 
 /** Returns the metrics of the answer that were measured. */
 export function headlinesOf(estimates: Estimates, members: number): Headline[] {
@@ -41,12 +41,12 @@ export function headlinesOf(estimates: Estimates, members: number): Headline[] {
     { figure: DETECTION, name: 'detection', label: 'all detect a crash' },
     { figure: PEAK.sent, name: 'peak', label: 'peak sent by one member' },
     { figure: COPIES, name: 'copies', label: 'copies per member and message' },
-    { figure: CROSS_REGION.wireBytes, name: 'between regions', label: 'traffic between regions' },
+    { figure: CROSS_REGION.wireBytes, name: 'cross-region traffic', label: 'traffic between regions' },
   ].filter(({ figure }) => has(figure));
 }
 
 export const mainHeadlines = (all: readonly Headline[]): Headline[] =>
-  all.filter(({ figure }) => !figure.endsWith('.p50')).slice(0, MAX_COLUMNS);
+  all.filter(({ figure }) => !figure.endsWith('.p50') && !WITHOUT_COLUMN.includes(figure)).slice(0, MAX_COLUMNS);
 
 /** A single run has no range, so it gets the interval of the fit. What is declined has none worth reading. */
 function estimateAt(estimates: Estimates, members: number, figure: string) {
@@ -59,16 +59,14 @@ function estimateAt(estimates: Estimates, members: number, figure: string) {
   return { ...estimate, between: [Math.min(...ends), Math.max(...ends)] as const };
 }
 
-/** Has a row for each metric. */
+const metricRows = (estimates: Estimates, members: number) =>
+  headlinesOf(estimates, members).map(({ label, figure }) => {
+    const format = figure === CROSS_REGION.wireBytes ? totalCell : cellOf;
+    return { label, figure, cell: format(estimateAt(estimates, members, figure)) };
+  });
+
 function singleAnswer(estimates: Estimates, members: number): CapacityTable {
-  const rows = headlinesOf(estimates, members).map(({ label, figure }) => ({
-    label,
-    figure,
-    cell:
-      figure === CROSS_REGION.wireBytes
-        ? totalCell(estimateAt(estimates, members, figure), members)
-        : cellOf(estimateAt(estimates, members, figure)),
-  }));
+  const rows = metricRows(estimates, members);
   const words = (head: string, read: (figure: string) => string | undefined) =>
     ({
       head,
@@ -77,7 +75,7 @@ function singleAnswer(estimates: Estimates, members: number): CapacityTable {
     }) as const;
   const phases = words('phase', (figure) => {
     const phase = phaseOf({ figure, scope: '' }) ?? estimates.peakEvent(members, figure);
-    return phase && PHASE_TEXTS[phase];
+    return phase?.replace('steady', 'steady state');
   });
   const intervals = rows.map(({ cell }) => (cell?.interval === undefined ? undefined : { text: cell.interval }));
   return {
@@ -125,6 +123,13 @@ function severalAnswers(study: Study, sizes: readonly number[]): CapacityTable {
   const title =
     sizes.length > 1 && study.byLoad.length > 1 ? `Members, load${fixed && ` (${fixed})`}` : fixed || 'Size';
   return { title, labels: 'at', rows, columns, caveats: [] };
+}
+
+/** Gives, for one point, what a table of several has no room for. */
+export function omittedOf(estimates: Estimates, members: number): string[] {
+  const rows = metricRows(estimates, members).filter(({ figure }) => WITHOUT_COLUMN.includes(figure));
+  const values = rows.map(({ label, cell }) => `${label} ${cell?.text}`).join(', ');
+  return values === '' ? [] : [`with ${pointText({ ...estimates.load, members })}: ${values}`];
 }
 
 export function answerTable(study: Study, sizes: readonly number[]): CapacityTable {

@@ -1,6 +1,6 @@
 /** The tables of `capacity` as data, and the text of an estimate in them. */
 import { formatReading, specOfName } from '../facts/metrics/format-metric.ts';
-import { capitalize, formatNumber } from '../util/format.ts';
+import { formatNumber } from '../util/format.ts';
 import type { CapacityEstimate, DeclinedEstimate } from './estimates.ts';
 
 /** `text` starts with `~` if it is extrapolated, and with `>` if it is a lower bound. */
@@ -27,8 +27,6 @@ export interface CapacityTable {
   readonly columns: readonly Column[];
   /** Shown directly below the table, without full stops. */
   readonly caveats: readonly Caveat[];
-  /** Only on the page. */
-  readonly isDetail?: true;
 }
 
 export interface Caveat {
@@ -41,7 +39,6 @@ export const DECLINED = 'declined';
 
 export const exact = (metric: string, value: number): string => formatReading(metric, { low: value, high: value });
 export const titleOf = (metric: string): string => specOfName(metric)?.title ?? metric;
-export const headingOf = (metric: string): string => capitalize(titleOf(metric));
 
 export function cellOf(estimate: CapacityEstimate | DeclinedEstimate | undefined): Cell | undefined {
   if (estimate === undefined) return undefined;
@@ -53,9 +50,10 @@ export function cellOf(estimate: CapacityEstimate | DeclinedEstimate | undefined
   return { text: mark + exact(figure, value), interval };
 }
 
-/** Formats the sum of a mean over `members` members, in Mbit/s. */
-export function totalCell(mean: CapacityEstimate | DeclinedEstimate | undefined, members: number): Cell | undefined {
-  if (mean === undefined || 'declined' in mean) return cellOf(mean);
+/** Formats the sum of a mean over all members, in Mbit/s. */
+export function totalCell(mean: CapacityEstimate | DeclinedEstimate | undefined): Cell | undefined {
+  if (mean === undefined || 'declined' in mean) return mean && { text: DECLINED };
+  const { members } = mean;
   const [value, low, high] = [mean.value, ...mean.between].map((bytes) => formatNumber((8 * bytes * members) / 1e6));
   return {
     text: `${mean.basis === 'extrapolated' ? '~' : ''}${value} Mbit/s`,

@@ -19,8 +19,8 @@ import { verdictOn } from './validation.ts';
 interface CsvRow extends Pick<CapacityRow, 'members' | 'scope' | 'figure' | 'unit' | 'runs' | 'censored' | 'expected'> {
   readonly basis: Basis | 'declined';
   readonly median?: number;
-  readonly min?: number;
-  readonly max?: number;
+  readonly min?: number | undefined;
+  readonly max?: number | undefined;
   /** The metric whose validation applies. Defaults to `figure`. */
   readonly source?: string;
   readonly note?: string;
@@ -58,17 +58,15 @@ function totalsOf(estimates: Estimates, members: number): CsvRow[] {
 
 function catchUpRows({ members, ms, wireBytes, isComplete }: CatchUp, basis: Basis): CsvRow[] {
   const shared = { members, basis, scope: '', runs: 1, expected: null, censored: isComplete ? [] : ROW_STATISTICS };
-  return [
-    { ...shared, figure: 'catch_up_ms', unit: 'ms', min: ms[0], median: ms[1], max: ms[1] },
-    {
-      ...shared,
-      figure: 'catch_up_wire_bytes',
-      unit: 'bytes',
-      min: wireBytes[0],
-      median: wireBytes[1],
-      max: wireBytes[1],
-    },
-  ];
+  const row = (figure: string, unit: string, [min, max]: CatchUp['ms']) => ({
+    ...shared,
+    figure,
+    unit,
+    min,
+    max,
+    median: max,
+  });
+  return [row('catch_up_ms', 'ms', ms), row('catch_up_wire_bytes', 'bytes', wireBytes)];
 }
 
 /** `sizes` are those to extrapolate to, if they were not run, and to give totals for. */
@@ -105,15 +103,9 @@ function linesOf({ request, catchUp }: Study, estimates: Estimates, sizes: reado
     const { members, scope, figure } = estimate;
     if ('basis' in estimate && estimate.basis !== 'extrapolated')
       return rowsOf({ rows: capacity.preformedRows }, figure, scope).filter((row) => row.members === members);
-    const line = {
-      members,
-      scope,
-      figure,
-      unit: rowsOf({ rows: estimates.allRows }, figure, scope)[0]?.unit ?? '',
-      runs: 0,
-      expected: null,
-      ...(estimate.between && { min: estimate.between[0], max: estimate.between[1] }),
-    };
+    const unit = rowsOf({ rows: estimates.allRows }, figure, scope)[0]?.unit ?? '';
+    const [min, max] = estimate.between ?? [];
+    const line = { members, scope, figure, unit, runs: 0, expected: null, min, max };
     if ('declined' in estimate) return { ...line, basis: 'declined', note: estimate.declined };
     return { ...line, basis: estimate.basis, median: estimate.value };
   });

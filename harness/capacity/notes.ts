@@ -6,109 +6,59 @@ import { CRASH_SAMPLES } from './simulated-runs.ts';
 import { VIEW_EVERY_MS } from './system-plan.ts';
 import { verdictOf } from './validation.ts';
 
-export interface Note {
-  readonly topic: string;
-  /** Without a full stop. */
-  readonly text: string;
-  /** Only on the page. */
-  readonly isDetail?: true;
-}
+/** By topic, without full stops. */
+type Notes = Readonly<Record<string, string | false | undefined>>;
 
-type Draft = readonly [topic: string, text: string | false | undefined, isDetail?: true];
-
-export function capacityNotes(request: CapacityRequest, estimates: Estimates, sizes: readonly number[]): Note[] {
-  const { regions, seeds, system } = request;
-  const { capacity } = estimates;
-  const isExtrapolated = sizes.some((members) => !estimates.isRun(members));
-  const drafts: Draft[] = [
-    [
-      'Values',
-      seeds.length === 1
+export function capacityNotes(request: CapacityRequest, estimates: Estimates, sizes: readonly number[]) {
+  const { regions, system } = request;
+  const runs = estimates.capacity.sizes.at(-1)?.runs ?? 1;
+  const notes: Notes = {
+    Values:
+      runs === 1
         ? 'one run at each point, which gives no range'
-        : `median of ${seeds.length} runs per size. The interval is their range, which holds the true median with ${percent(1 - 2 ** (1 - seeds.length))} confidence`,
-    ],
-    [
-      'Extrapolated (~)',
-      isExtrapolated &&
-        'the interval is a 95 % prediction interval for one run, and widens with the distance. It cannot cover growth that only begins in larger clusters',
-    ],
-    [
-      'Mean and peak',
+        : `median of ${runs} runs. The interval is their range, which holds the true median with ${percent(1 - 2 ** (1 - runs))} confidence`,
+    'Extrapolated (~)':
+      sizes.some((members) => !estimates.isRun(members)) &&
+      'the interval is a 95 % prediction interval for one run, and widens with the distance. It cannot cover growth that only begins in larger clusters',
+    'Mean and peak':
       "estimate cost by the mean of the steady state. Size links by the peak: the busiest member's busiest second in the steady state, after one crash, or at its restart. A burst that straddles two seconds counts as two smaller ones",
-    ],
-    ...(system === undefined ? simulationNotes(request, capacity) : systemNotes(request, system)),
-    [
-      'Regions',
-      regions &&
-        'the traffic between regions is that of the whole cluster, in both directions, as counted by sender and receiver',
-    ],
-    [
-      'Copies',
+    ...(system === undefined ? simulationNotes(request, estimates.capacity) : systemNotes(request, system)),
+    Regions: regions && 'the traffic between them is that of the whole cluster, in both directions',
+    Copies:
       estimates.has(COPIES, '') &&
-        'the payload that the mean member sends, control messages included, divided by that of all broadcasts and writes',
-    ],
-    ['Sawtooth', bandwidthDropNote(estimates)],
-  ];
-  return drafts.flatMap(([topic, text, isDetail]) =>
-    typeof text === 'string' ? [{ topic, text, ...(isDetail && { isDetail }) }] : [],
-  );
+      'the payload that the mean member sends, control messages included, divided by that of all broadcasts and writes',
+    Sawtooth: bandwidthDropNote(estimates),
+  };
+  return Object.entries(notes).flatMap(([topic, text]) => (text ? { topic, text } : []));
 }
 
-function simulationNotes(request: CapacityRequest, capacity: Capacity): Draft[] {
-  const hasDetection = rowsOf(capacity, 'detection_ms.max').length > 0;
-  return [
-    ['Wire', 'payload plus modelled IP, UDP and TCP headers, without Ethernet, handshakes and acknowledgements', true],
-    [
-      'Runs',
-      'the steady state is the second half of a run without a crash. In a second run the last member crashes and restarts with its state. Bootstrap, in which all members join at once, is not part of the peak',
-      true,
-    ],
-    [
-      'Large clusters',
-      capacity.preformedRows.length > 0 &&
-        `above ${formatNumber(request.members.at(-1) ?? 0)} members, simulations are short and start with a formed cluster. A simulated peak there is the median of up to ${CRASH_SAMPLES * request.seeds.length} restarts`,
-    ],
-    [
-      'Failure detection',
-      hasDetection &&
-        `percentiles are over the members that observe one crash; each run adds ${CRASH_SAMPLES} crashes to the interval`,
-      true,
-    ],
-    ['False positives', falsePositiveNote(request, capacity)],
-  ];
-}
+const simulationNotes = (request: CapacityRequest, capacity: Capacity): Notes => ({
+  Wire: 'payload plus modelled IP, UDP and TCP headers, without Ethernet, handshakes and acknowledgements',
+  Runs: 'the steady state is the second half of a run without a crash. In a second run the last member crashes and restarts with its state. Bootstrap, in which all members join at once, is not part of the peak',
+  'Large clusters':
+    capacity.preformedRows.length > 0 &&
+    `above ${formatNumber(request.members.at(-1) ?? 0)} members, simulations are short and start with a formed cluster. A simulated peak there is the median of up to ${CRASH_SAMPLES * request.seeds.length} restarts`,
+  'Failure detection':
+    rowsOf(capacity, 'detection_ms.max').length > 0 &&
+    `percentiles are over the members that observe one crash; each run adds ${CRASH_SAMPLES} crashes to the interval`,
+  'False positives': falsePositiveNote(request, capacity),
+});
 
-function systemNotes(request: CapacityRequest, { phases, cluster }: NonNullable<CapacityRequest['system']>): Draft[] {
+function systemNotes(request: CapacityRequest, { phases, cluster }: NonNullable<CapacityRequest['system']>): Notes {
   const span = (phase: keyof (typeof phases)[number]): string => {
     const times = phases.map((each) => each[phase]);
     return [...new Set([Math.min(...times), Math.max(...times)])].map(formatDuration).join(' to ');
   };
   const isIdle = request.workloads?.every((name) => name === 'membership') ?? true;
-  return [
-    [
-      'Resources',
+  return {
+    Resources:
       cluster !== 'sim' &&
-        "CPU is the mean of the members, in cores of their host, and includes two reads of a member's view a second. Memory is the most that any member had",
-    ],
-    [
-      'Runs',
-      `a warm-up of at least ${span('warmUpMs')}, then ${span('steadyMs')} of steady state. The last member crashes, restarts with its state after ${span('downMs')}, and is watched for ${span('restartMs')}`,
-      true,
-    ],
-    [
-      'Wire',
-      `all IP packets between members, counted by the ${cluster === 'sim' ? 'simulator' : 'kernel'}, without Ethernet. Clients' packets and hearsay's polling are not counted, and no probes run`,
-      true,
-    ],
-    [
-      'Failure detection',
-      `percentiles are over the members that observe one crash. Views are polled, so times are up to ${formatDuration(VIEW_EVERY_MS)} too long`,
-    ],
-    [
-      'Not measured',
-      `${isIdle ? 'client load and dissemination (add --workload), ' : ''}work that is less frequent than the steady state is long (raise --time), and bootstrap`,
-    ],
-  ];
+      "CPU is the mean of the members, in cores of their host, and includes two reads of a member's view a second. Memory is the most that any member had",
+    Runs: `a warm-up of at least ${span('warmUpMs')}, then ${span('steadyMs')} of steady state. The last member crashes, restarts with its state after ${span('downMs')}, and is watched for ${span('restartMs')}`,
+    Wire: `all IP packets between members, counted by the ${cluster === 'sim' ? 'simulator' : 'kernel'}, without Ethernet. Clients' packets and hearsay's polling are not counted, and no probes run`,
+    'Failure detection': `percentiles are over the members that observe one crash. Views are polled, so times are up to ${formatDuration(VIEW_EVERY_MS)} too long`,
+    'Not measured': `${isIdle ? 'client load and dissemination (add --workload), ' : ''}work that is less frequent than the steady state is long (raise --time), and bootstrap`,
+  };
 }
 
 function bandwidthDropNote({ capacity, syncScaleAt }: Estimates): string | undefined {

@@ -1,7 +1,6 @@
 /** The folded sections of the capacity page: the runs, and every metric at the sizes that were run. */
 import { html, htmlTable, type Markup } from '../../reports/html.ts';
 import { formatNumber } from '../util/format.ts';
-import { scopeText } from './request.ts';
 import { type Capacity, type CapacityRow, isCensored, ROW_STATISTICS } from './rows.ts';
 import { THEORY_NOTES } from './theory.ts';
 
@@ -37,7 +36,7 @@ function metricsTable(rows: readonly CapacityRow[]): Markup {
   const lines = rows.map((row) => {
     const { figure, scope, members, basis, unit, runs, expected } = row;
     const values = ROW_STATISTICS.map((name) => cell(row[name], isCensored(row, name)));
-    return { title: figure, cells: [scopeText(scope), members, basis, unit, cell(runs), ...values, cell(expected)] };
+    return { title: figure, cells: [scope || 'all', members, basis, unit, cell(runs), ...values, cell(expected)] };
   });
   return htmlTable({ title: 'metric', columns: [...labels, 'runs', 'median', 'min', 'max', 'theory'], rows: lines });
 }

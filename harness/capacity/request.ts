@@ -144,7 +144,3 @@ export function describeCapacity(request: CapacityRequest): string {
 
 export const isSimulated = ({ system }: Pick<CapacityRequest, 'system'>): boolean =>
   system === undefined || system.cluster === 'sim';
-
-export function scopeText(scope: string): string {
-  return scope === '' ? 'all' : scope;
-}

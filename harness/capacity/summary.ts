@@ -6,13 +6,13 @@ import { exitCodeFor } from '../model/results/exit-code.ts';
 import { expectedPhrase } from '../model/results/expectation.ts';
 import { configPhrase } from '../model/systems/omitted-keys.ts';
 import { formatNumber, listed, plural } from '../util/format.ts';
-import { answerTable, headlinesOf, mainHeadlines } from './answer.ts';
+import { answerTable, headlinesOf, mainHeadlines, omittedOf } from './answer.ts';
 import { caveatsOf, declinedOf, failuresOf, nextStepOf, stateOf, uplinkExcessOf } from './caveats.ts';
 import { type CapacityTable, type Caveat, cellOf, DECLINED } from './cells.ts';
 import { type Estimates, MEAN } from './estimates.ts';
 import type { SloAnswer } from './largest-cluster.ts';
 import { pointText, rateText, roundTo, valuesOf } from './load.ts';
-import { capacityNotes, type Note } from './notes.ts';
+import { capacityNotes } from './notes.ts';
 import type { RateAnswer } from './rate-search.ts';
 import { describeCapacity } from './request.ts';
 import type { Basis } from './rows.ts';
@@ -37,7 +37,7 @@ export interface CapacitySummary {
   readonly nextCommand: string | undefined;
   /** The details, under the heaviest load. */
   readonly tables: readonly CapacityTable[];
-  readonly notes: readonly Note[];
+  readonly notes: ReturnType<typeof capacityNotes>;
   /** `25 of 25 runs valid` */
   readonly validity: string;
   readonly result: Result;
@@ -157,13 +157,14 @@ export function summarizeCapacity(study: Study, answer?: SloAnswer): CapacitySum
       ...headroomTexts(study, members),
       ...(excess ? [excess] : []),
       ...stateOf(study),
+      ...(table.labels === undefined ? [] : omittedOf(estimates, members)),
     ],
     caveats: [...gaps.map((text) => ({ text, isWarning: true })), ...caveatsOf(study, headlines, members)],
     nextCommand: nextStep?.command,
     tables: [
       ...(answer ? [sloTable(request, estimates, answer)] : []),
       ...sizeTables(request, estimates, sizes),
-      ...(isFitted ? holdOutTables(estimates) : []),
+      ...(isFitted ? holdOutTables(estimates, all) : []),
     ],
     notes: capacityNotes(request, estimates, sizes),
     result: withWarning(fitResult(wordOf(exitCode), exitCode, reasonAt), declined.length > 0),

@@ -30,12 +30,10 @@ function flatten({ title, rows, columns, caveats }: CapacityTable) {
 const MAX_LINES = 24;
 const MAX_ROWS = 10;
 
-function detailsOf({ tables, notes }: CapacitySummary) {
-  return {
-    tables: tables.filter(({ isDetail }) => !isDetail).map(flatten),
-    notes: notes.filter(({ isDetail }) => !isDetail).map(({ topic, text }) => `${topic}: ${text}.`),
-  };
-}
+const detailsOf = ({ tables, notes }: CapacitySummary) => ({
+  tables: tables.map(flatten),
+  notes: notes.map(({ topic, text }) => `${topic}: ${text}.`),
+});
 
 export function capacityText(summary: CapacitySummary, report: string, terminal: Terminal): string {
   const { setup, validity, answer, conclusions, caveats, nextCommand, result } = summary;

@@ -78,6 +78,7 @@ export async function executeCapacity(given: CapacityOptions, signal: AbortSigna
     declined: declined
       .filter(({ scope }) => scope === '')
       .map(({ members, figure, declined: reason, ...load }) => ({ members, ...loadOf(load), metric: figure, reason })),
+    catchUp: results.catchUp,
     largestCluster: slo?.largest,
     highestRatePerSecond: rateSearch?.highestRatePerSecond,
     rateLimitedBy: rateSearch?.limit.by,
