@@ -15,7 +15,7 @@ import { type Caveat, cellOf, exact } from './cells.ts';
 import type { Stop } from './design.ts';
 import type { Decline } from './estimates.ts';
 import { CPU, MAX_PEAK_REACH, MEAN, MEMORY } from './estimates.ts';
-import { isSameLoad, pointText, rateText, valuesOf } from './load.ts';
+import { isSameLoad, pointText, rateText, roundTo, valuesOf } from './load.ts';
 import { megabitsText } from './load-limit.ts';
 import { isCoarse } from './rate-search.ts';
 import { capacityCommand, loadsOf } from './request.ts';
@@ -99,16 +99,17 @@ export function uplinkExcessOf(
 }
 
 function stopText({ limit, point, needs, host }: Stop): string {
-  const size = ({ cores, memoryBytes }: Stop['host']) =>
-    `${plural(Math.ceil(cores), 'core')} and ${exact(MEMORY, memoryBytes)}`;
   const reason = {
-    cpu: `this machine has ${size(host)}`,
-    memory: `this machine has ${size(host)}`,
-    time: 'the time for a default answer ran out',
+    cpu: `this machine has ${plural(host.cores, 'core')}`,
+    memory: `this machine has ${exact(MEMORY, host.memoryBytes)} free`,
+    time: 'there was no time left',
     backend: 'this backend cannot run so many members',
-    start: 'the cluster did not start',
+    start: 'a cluster did not start',
   }[limit];
-  return `running ${pointText(point)} takes about ${size(needs)}, but ${reason}`;
+  const cores =
+    needs.cores > 0 ? [plural(Math.ceil(needs.cores), 'core'), exact(MEMORY, roundTo(2, needs.memoryBytes))] : [];
+  const takes = listed([...cores, `${formatNumber(Math.ceil(needs.runMs / 60_000))} min`]);
+  return `${pointText(point)} did not run, because ${reason}. It would take about ${takes}`;
 }
 
 /** Returns the command that gives the declined values, if more runs can. */

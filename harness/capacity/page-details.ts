@@ -1,15 +1,17 @@
 /** The folded sections of the capacity page: the runs, and every metric at the sizes that were run. */
+
 import { html, htmlTable, type Markup } from '../../reports/html.ts';
 import { formatNumber } from '../util/format.ts';
+import type { Estimates } from './estimates.ts';
 import { type Capacity, type CapacityRow, isCensored, ROW_STATISTICS } from './rows.ts';
 import { THEORY_NOTES } from './theory.ts';
 
-export function detailSections(capacity: Capacity): Markup {
+export function detailSections({ capacity, rows }: Estimates): Markup {
   const theory = html`<details class="fold" id="theory"><summary>What theory assumes</summary><ul class="story">${THEORY_NOTES.map((note) => html`<li>${note}</li>`)}</ul></details>`;
   return html`<details class="fold" id="runs"><summary>Runs</summary>${runsTable(capacity)}
 <h3>Load, operations per second over all members</h3>${loadTable(capacity)}</details>
 ${capacity.theory.length > 0 && theory}
-<details class="fold" id="figures"><summary>All metrics as a table</summary>${metricsTable(capacity.rows)}</details>`;
+<details class="fold" id="figures"><summary>All metrics as a table</summary>${metricsTable(rows)}</details>`;
 }
 
 function runsTable({ sizes }: Capacity): Markup {

@@ -52,7 +52,7 @@ export function capacityPage(study: Study, summary: CapacitySummary, draw: Chart
 <div class="plan"><div id="method"><h2>Method</h2><table class="pairs"><tbody>${methods}</tbody></table></div>
 <div id="validation"><h2>How far it was validated</h2>${validation(request)}</div></div>
 <h2>Reproduce</h2><pre class="repeat"><code>${capacityCommand(request, protocols)}</code></pre>
-${detailSections(heaviest(study).capacity)}
+${detailSections(heaviest(study))}
 </main>${footerOf(html`The same values are in capacity.csv beside this file.`)}`;
   return documentOf(`Capacity · ${request.protocols.join(', ')} · hearsay`, body, { style: CAPACITY_STYLE });
 }

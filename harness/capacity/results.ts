@@ -97,6 +97,7 @@ export function capacityJson(study: Study, slo: SloAnswer | undefined, summary?:
     slo,
     catchUp: study.catchUp,
     stop: heaviest(study).sampled?.stop,
+    isFullMesh: request.system && heaviest(study).isFullMesh,
     warnings: summary?.caveats.flatMap(({ text, isWarning }) => (isWarning ? text : [])),
     highestRatePerSecond: rate?.highestRatePerSecond,
     rateSearch: rate,
