@@ -4,6 +4,7 @@
  * metrics.
  */
 import { entryOf } from '../../../impl/primitives/entries.ts';
+import { DETOUR } from '../../../nemesis/linux/detour.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
 import type { MessageCount, TrafficLine } from '../../model/history.ts';
 import { CounterGains, CounterTable, type SetCounter } from './counter-table.ts';
@@ -38,13 +39,13 @@ chain ${set} { type filter hook ${hook};
     count(
       'sent',
       `${sent} priority -310`,
-      `${sentInterface} != lo iifname != "detour-in" ip daddr != ${driver}`,
+      `${sentInterface} != lo iifname != "${DETOUR.in}" ip daddr != ${driver}`,
       'saddr',
     ) +
     count(
       'received',
       `${received} priority 310`,
-      `${receivedInterface} != lo oifname != "detour-out" ip saddr != ${driver}`,
+      `${receivedInterface} != lo oifname != "${DETOUR.out}" ip saddr != ${driver}`,
       'daddr',
     )
   );

@@ -1,5 +1,6 @@
 /** Counts a system's packets by sender and receiver with nft. */
 import { entryOf } from '../../../impl/primitives/entries.ts';
+import { DETOUR } from '../../../nemesis/linux/detour.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
 import type { SentTo } from '../../model/history.ts';
 import { ReceiverCounts } from '../../shaping/receiver-counts.ts';
@@ -17,7 +18,7 @@ export const PAIR_SET = 'pairs';
 export function pairRules(driver: string): string {
   return `set ${PAIR_SET} { type ipv4_addr . ipv4_addr . inet_proto; size ${MAX_COUNTERS}; flags dynamic; }
 chain pairs { type filter hook prerouting priority -450;
-  iif != lo iifname != "detour-in" ip saddr != ${driver} ip daddr != ${driver} meta l4proto { 6, 17 } \
+  iif != lo iifname != "${DETOUR.in}" ip saddr != ${driver} ip daddr != ${driver} meta l4proto { 6, 17 } \
 update @${PAIR_SET} { ip saddr . ip daddr . meta l4proto counter }; }`;
 }
 
