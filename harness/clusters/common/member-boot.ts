@@ -11,6 +11,8 @@ import { STOP_CHECK_EVERY_NS, StopMonitor } from './stop-monitor.ts';
 
 export interface StartFailure {
   readonly reason: string;
+  /** The process exited without having reported a failure. */
+  readonly hasExited?: true | undefined;
   readonly portInUse?: number | undefined;
   /** Error to show the user. Undefined if the cause lies in the member's program. */
   readonly infraError?: UserError | undefined;

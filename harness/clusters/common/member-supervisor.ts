@@ -177,7 +177,7 @@ export class MemberSupervisor {
     if (boot.process.pid !== undefined) guard.release(boot.process.pid);
     slot.boot = undefined;
     const reason = boot.exitReason ?? boot.failure?.reason ?? exitStatus;
-    boot.ready(boot.failure ?? { reason, portInUse: undefined, infraError });
+    boot.ready(boot.failure ?? { reason, portInUse: undefined, infraError, hasExited: true });
     if (
       infraError !== undefined &&
       !run.isShuttingDown &&

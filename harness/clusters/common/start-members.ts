@@ -26,8 +26,8 @@ interface StartOptions extends RealOptions {
   readonly onResponse?: (() => void) | undefined;
 }
 
-/** Members ran, but did not become ready in time. */
-export class StartTimeout extends StartError {}
+/** Members ran, but did not form a cluster. */
+export class NotFormedError extends StartError {}
 
 const STARTS_PER_CORE = 3;
 const START_DEADLINE_MS = 30_000;
@@ -79,7 +79,7 @@ export function startMembers(names: readonly string[], options: StartOptions): P
         launched.push(member);
         onProgress();
         void started.readiness.then((failure) => {
-          if (failure !== undefined) return fail(startError(name, failure, hasTimedOut));
+          if (failure !== undefined) return fail(startError(name, failure));
           member.isReady = true;
           member.holdsUp = false;
           onResponse(name);
@@ -104,15 +104,15 @@ export function startMembers(names: readonly string[], options: StartOptions): P
       else if (options.isSystem && elapsedMs < startDeadlineMs + DRIVER_GRACE_MS) {
         if (!hasTimedOut) first.timeOut();
         hasTimedOut = true;
-      } else fail(startError(first.name, { reason: `it was not ready within ${startDeadlineMs / 1000} s` }, true));
+      } else fail(startError(first.name, { reason: `it was not ready within ${startDeadlineMs / 1000} s` }));
     }, TICK_MS);
     launchMore().catch(fail);
   }).finally(() => clearInterval(timer));
 }
 
-function startError(name: string, { reason, portInUse, infraError }: StartFailure, hasTimedOut: boolean): Error {
+function startError(name: string, { reason, portInUse, infraError, hasExited }: StartFailure): Error {
   if (infraError !== undefined) return infraError;
-  const Failure = hasTimedOut ? StartTimeout : StartError;
+  const Failure = hasExited ? StartError : NotFormedError;
   if (portInUse === undefined)
     return new Failure(`member ${name} did not start: ${describeExitReason(reason)}`, foregroundHint(reason));
   const hint = 'choose another base port, or omit it to use free ports';

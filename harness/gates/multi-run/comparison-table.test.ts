@@ -34,3 +34,16 @@ it.each([
     expect(text.includes('Noisy: ')).toBe(text.includes('(noisy)'));
   }
 });
+
+it.each([
+  ['bbr', true],
+  [undefined, true],
+  ['cubic', false],
+])('names the congestion control only if the sides differ, with %s before', (earlier, isNamed) => {
+  const sides = sidesOf(STEADY.map((ms) => [runOf(ms), runOf(ms)])).map((side, index) => {
+    const congestionControl = [earlier, 'cubic'][index];
+    return { ...side, ran: '', runs: side.runs.map((run) => ({ ...run, congestionControl })) };
+  });
+  const [before, after] = sides as unknown as [Summary, Summary];
+  expect(markdownTable({ comparison: compareRuns(before, after), before, after }).includes('cubic')).toBe(isNamed);
+});
