@@ -51,6 +51,8 @@ export interface DriverCommand {
   readonly isOrdered?: boolean | undefined;
   /** With `member`: the size of broadcast and written values. */
   readonly messageBytes?: number | undefined;
+  /** With `messageBytes`: the values of the warm-up are small. */
+  readonly capsWarmUp?: boolean | undefined;
   readonly command?: ControllerCommand | undefined;
   /** Requests a check whether the member has stopped responding. */
   readonly probe?: true;
@@ -270,7 +272,7 @@ export class RunDriver {
       copy === undefined ? this.#enlist(member, absent) : this.lists.copied(member, absent),
     );
     if (connected === undefined) return;
-    const client = withSizedValues(connected, messageBytes);
+    const client = withSizedValues(connected, messageBytes, command.capsWarmUp);
     const isAttached = existing?.isAttached === true;
     const onAdapterProblem = (adapterProblem: AdapterProblem): void => send({ boot, adapterProblem });
     if (hasBroadcasts === true && member.isForeign !== true) {

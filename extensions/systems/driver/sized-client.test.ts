@@ -74,3 +74,18 @@ it('has the fields and methods of the client, and no others', async () => {
   expect(client.roles).toEqual(['1 keys']);
   expect(withSizedValues({ view: async () => ({}), close() {} }, 1000).onDelivery).toBeUndefined();
 });
+
+it.each([
+  [true, 256],
+  [false, 300_000],
+])('caps the values of the warm-up (%s), and never those of the workload', async (capsWarmUp, warmUpBytes) => {
+  const sent: string[] = [];
+  const echo = {
+    operate: async (_: string, value: string) => void sent.push(value),
+    deliveries: async () => sent,
+  };
+  const client = withSizedValues(echo as never, 300_000, capsWarmUp);
+  for (const value of ['warm-up-n1:0', 'n1:1']) await client.operate?.('broadcast', value);
+  expect(sent.map(({ length }) => length)).toEqual([warmUpBytes, 300_000]);
+  expect(await client.deliveries?.()).toEqual(['warm-up-n1:0', 'n1:1']);
+});

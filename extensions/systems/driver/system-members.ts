@@ -11,7 +11,7 @@ import { SEEDS } from '../../../harness/model/claims/conditions.ts';
 import type { Version } from '../../../harness/model/nemesis.ts';
 import type { Plan, PlannedChannel } from '../../../harness/model/plan.ts';
 import { addedMembers } from '../../../harness/model/plans/added-members.ts';
-import { regionByMember } from '../../../harness/model/plans/network.ts';
+import { isShaped, regionByMember } from '../../../harness/model/plans/network.ts';
 import { type NonMember, nonMembersOf } from '../../../harness/model/plans/non-members.ts';
 import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
 import { channelAt } from '../../../harness/model/plans/upgrade.ts';
@@ -47,6 +47,7 @@ export interface MemberStart {
 export class SystemMembers {
   readonly seeds: SystemSeeds;
   readonly #plan: Plan;
+  readonly #isReal: boolean;
   readonly #system: SystemWith<'core' | 'preparation' | 'formation' | 'administration' | 'guarantees'>;
   readonly #addresses: Addresses;
   readonly #access: Access | undefined;
@@ -66,9 +67,10 @@ export class SystemMembers {
     addresses: Addresses,
     access?: Access,
     prepared: Prepared = {},
-    isAlwaysByName = false,
+    { isReal = false, isAlwaysByName = false } = {},
   ) {
     this.#plan = plan;
+    this.#isReal = isReal;
     this.#system = system;
     this.#addresses = addresses;
     this.#access = access;
@@ -123,6 +125,8 @@ export class SystemMembers {
       ...(this.#plan.workloads.some((load) => BROADCAST_WORKLOADS.includes(load.name)) && { hasBroadcasts: true }),
       ...(claimsTotalOrder(this.#system) && { isOrdered: true }),
       messageBytes: this.#channelOf(member.name)?.messageBytes,
+      // Stored plans without a network must keep their simulated histories.
+      capsWarmUp: this.#isReal || isShaped(this.#plan),
       isColdStart: this.#plan.faults.some(hitsColdStart),
     };
   }

@@ -93,7 +93,7 @@ export class SystemLauncher implements Launcher {
     const { plan, system, backend, access, prepared } = context;
     // The bounds and known failures of built-in systems assume seeds that are addresses.
     const isAlwaysByName = backend.nameServer !== undefined && !systems.has(system.name);
-    this.#members = new SystemMembers(plan, system, backend, access, prepared, isAlwaysByName);
+    this.#members = new SystemMembers(plan, system, backend, access, prepared, { isReal: true, isAlwaysByName });
     this.#dependencies = new DependencyLauncher(context);
     onReport(this.#driver, (message: DriverMessage) => {
       if ('boot' in message) return this.#onBootReport(message);

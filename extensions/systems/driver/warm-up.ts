@@ -8,6 +8,13 @@ const ROUND_MS = 500;
  */
 const MAX_ROUNDS = 30;
 
+const MARK = 'warm-up-';
+/** Every member publishes in each round. Large values would fill the uplinks, and their backlog would enter the run. */
+export const MAX_WARM_UP_BYTES = 256;
+
+export const isWarmUpValue = (value: unknown): boolean =>
+  typeof value === 'string' && value.length <= MAX_WARM_UP_BYTES && value.includes(MARK);
+
 type Publisher = Pick<DeliveryReporter, 'publishUnchecked' | 'hasDelivered'>;
 
 /** Rejects if a member has accepted no value after `timeoutMs`. */
@@ -24,7 +31,7 @@ export async function warmUp(
     if (problem === undefined) roundsLeft--;
     else if (round * ROUND_MS >= timeoutMs) throw new Error(`${problem[0]} accepts no broadcast (${problem[1]})`);
     for (const { name, publisher, values } of pending) {
-      const value = `${prefix}warm-up-${name}:${round}`;
+      const value = `${prefix}${MARK}${name}:${round}`;
       values.push(value);
       publisher.publishUnchecked(value).then(
         () => problems.delete(name),
