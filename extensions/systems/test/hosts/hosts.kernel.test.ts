@@ -39,7 +39,7 @@ function writeAdapter(options: object) {
 async function run(options: object, flags: string) {
   const { root, adapter } = writeAdapter(options);
   const before = hostState();
-  const controller = new TestController(join(root, 'run'), ['--system', adapter, '--seed', '1', ...flags.split(' ')]);
+  const controller = new TestController(join(root, 'run'), ['--system', adapter, ...flags.split(' ')]);
   const { code } = await controller.end();
   expect(hostState()).toEqual(before);
   const read = (file: string): string => readFileSync(join(controller.run, file), 'utf8');
