@@ -8,17 +8,9 @@ import { channelOf } from '../facts/traffic.ts';
 import { STATISTICS, splitStatistic } from '../model/results/measurements.ts';
 import { formatChange, formatNumber } from '../util/format.ts';
 import type { Prediction } from './fit.ts';
-import {
-  type Growth,
-  type HoldOut,
-  kindOfMetric,
-  MIN_SIZES,
-  Model,
-  type SyncScales,
-  TOLERANCES,
-  withinRegionsToo,
-} from './growth.ts';
+import { type Growth, type HoldOut, MIN_SIZES, Model, type SyncScales } from './growth.ts';
 import { isSameLoad, isSamePoint, type Load, loadOf, pointText } from './load.ts';
+import { allTrafficOf, kindOfMetric, TOLERANCES } from './metric-kinds.ts';
 import { MAX_SIZE } from './request.ts';
 import {
   type Basis,
@@ -228,7 +220,9 @@ export class Estimates {
       return { declined: 'in some runs it never reached all members', cause: 'incomplete' };
     if (!canFit(rows, members)) return { declined: `it was measured at fewer than ${MIN_SIZES} sizes` };
     const { holdOut } = this.growth(figure, scope) ?? {};
-    if (holdOut?.isWithinTolerance === false && rows.every((row) => row.members !== members)) {
+    // Growth that slows down is what a real system's climb is there to find. Such a miss only widens the interval.
+    const hasSlowed = this.sampled !== undefined && (holdOut?.error ?? 0) > 0;
+    if (holdOut?.isWithinTolerance === false && !hasSlowed && rows.every((row) => row.members !== members)) {
       const { error, members: tested } = holdOut;
       return {
         declined: `a fit to the smaller sizes misses ${tested} members${Number.isFinite(error) ? ` by ${formatChange(error)}` : ''}`,
@@ -264,7 +258,7 @@ export class Estimates {
     const { members, figure, scope } = key;
     const { value, low, high } = prediction;
     const floors = floorsOf(figure).flatMap((name) => this.valueAt(members, name, scope) ?? []);
-    const total = withinRegionsToo(figure);
+    const total = allTrafficOf(figure);
     const cap = total === figure ? this.#nextPercentile(members, figure, scope) : this.valueAt(members, total, scope);
     const ordered = (own: number, of: (other: CapacityEstimate) => number): number =>
       Math.min(Math.max(own, ...floors.map(of)), cap === undefined ? Number.POSITIVE_INFINITY : of(cap));

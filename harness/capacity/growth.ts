@@ -2,53 +2,16 @@
 import { entryOf, groupBy } from '../../impl/primitives/entries.ts';
 import { BYTE_COUNTS } from '../facts/bandwidth.ts';
 import { meanKey } from '../facts/metrics/declarations/bandwidth.ts';
-import { LATENCY_METRICS } from '../facts/metrics/declarations/load.ts';
 import { channelOf } from '../facts/traffic.ts';
-import { splitStatistic } from '../model/results/measurements.ts';
 import { median, sumOf } from '../util/statistics.ts';
 import { type Curve, fitCurve, type Prediction, type Sample } from './fit.ts';
 import { isSameLoad, isSamePoint, type Load, loadOf, type Point, valuesOf } from './load.ts';
+import { allTrafficOf, KINDS, kindOfMetric, type MetricKind, SIMULATED, TOLERANCES } from './metric-kinds.ts';
 import { type Capacity, type CapacityRow, PEAK_EVENTS, PEERS, PHASE_SCOPES, scopedName } from './rows.ts';
-import {
-  type BySize,
-  CROSSING_SHAPES,
-  costShapes,
-  detectionShapes,
-  fanoutsOf,
-  isFullMesh,
-  latencyShapes,
-  PEER_SHAPES,
-  stateShapes,
-} from './shapes.ts';
+import { type BySize, CROSSING_SHAPES, costShapes, detectionShapes, fanoutsOf, isFullMesh } from './shapes.ts';
 
 /** A fit needs two sizes, and its test a third. */
 export const MIN_SIZES = 3;
-
-/** The ratios of prediction to actual value within which a fit, or a model, counts as right. */
-export const TOLERANCES = {
-  mean: [0.85, 1.15],
-  peak: [1 / 1.5, 1.5],
-  latency: [0.75, 1.25],
-  cpu: [0.65, 1.35],
-  memory: [0.65, 1.35],
-  peers: [0.75, 1.25],
-} as const;
-type MetricKind = keyof typeof TOLERANCES;
-
-/**
- * `scatter` is that of real runs, which a closer fit does not disprove. `drift` is the error that a fit is assumed to
- * gain with each doubling beyond the runs, even if its test shows less. Both are relative.
- */
-const KINDS = {
-  mean: { shapes: costShapes, scatter: 0.02, drift: 0.06 },
-  peak: { shapes: stateShapes, scatter: 0.1, drift: 0.2 },
-  latency: { shapes: latencyShapes, scatter: 0.05, drift: 0.1 },
-  cpu: { shapes: costShapes, scatter: 0.08, drift: 0.12 },
-  memory: { shapes: stateShapes, scatter: 0.025, drift: 0.08 },
-  peers: { shapes: () => PEER_SHAPES, scatter: 0.04, drift: 0.03 },
-} as const;
-/** A simulation has no noise from the host, and less that small clusters do not show. */
-const SIMULATED = { scatter: 0.25, drift: 0.5 };
 
 const MEANS = BYTE_COUNTS.map(meanKey);
 /** The kinds of message that carry full-state syncs. */
@@ -56,19 +19,6 @@ const SYNC_KIND = /\.(sync[^.]*|tcp)$/;
 
 /** Returns a protocol's `syncIntervalScale`. */
 export type SyncScales = (protocol: string) => BySize | undefined;
-
-/** Returns undefined for a metric that is never extrapolated. */
-export function kindOfMetric(figure: string): MetricKind | undefined {
-  if (figure.endsWith('bytes_per_member_second')) return 'mean';
-  if (figure.endsWith('cpu_cores')) return 'cpu';
-  if (figure === 'memory_bytes') return 'memory';
-  if (figure === PEERS) return 'peers';
-  if (/^(peak|busiest)_/.test(figure)) return 'peak';
-  return ['detection_ms', ...LATENCY_METRICS].includes(splitStatistic(figure).key) ? 'latency' : undefined;
-}
-
-/** Returns the key of all traffic for that between regions, and any other key unchanged. */
-export const withinRegionsToo = (figure: string): string => figure.replace('cross_region_', '');
 
 /** The prediction of the largest size from the smaller ones. */
 export interface HoldOut extends Prediction, Point {
@@ -178,7 +128,7 @@ export class Model {
         // If the fanout stops here, so does the cost, and messages need further hops.
         const last = curve.at({ ...point, members: upTo });
         low = Math.min(low, last.low);
-        if (kind === 'latency') high = Math.max(high, (last.high * Math.log(point.members)) / Math.log(upTo));
+        if (kind === 'latency') high = Math.max(high, last.value * Math.ceil(Math.log(point.members) / Math.log(upTo)));
       }
       const beyond = Math.max(1, point.members / upTo) * Math.max(1, (point.ratePerSecond ?? 1) / measuredRate);
       const factor = Math.exp(drift * Math.log2(beyond));
@@ -194,7 +144,7 @@ export class Model {
       return { name: 'by event', at: (point) => combined(events, point, Math.max) };
     }
     const rows = this.rowsOf(figure, scope);
-    if (withinRegionsToo(figure) !== figure) return this.#crossRegionCurve(rows, withinRegionsToo(figure), upTo);
+    if (allTrafficOf(figure) !== figure) return this.#crossRegionCurve(rows, allTrafficOf(figure), upTo);
     const parts = MEANS.includes(figure) ? this.#messageCurves(figure, scope, upTo) : [];
     if (parts.length > 0) {
       // What is received is what is sent, less the fraction that was lost at the largest size.

@@ -5,7 +5,7 @@ import type { Slo } from '../slo/slo-file.ts';
 import { meetsThreshold } from '../slo/threshold.ts';
 import { formatNumber } from '../util/format.ts';
 import type { Estimates } from './estimates.ts';
-import { kindOfMetric } from './growth.ts';
+import { kindOfMetric } from './metric-kinds.ts';
 import { type Basis, RESOURCES, rowsOf } from './rows.ts';
 
 interface SloAtSize {

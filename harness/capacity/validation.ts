@@ -3,7 +3,7 @@ import { formatReading } from '../facts/metrics/format-metric.ts';
 import { splitStatistic } from '../model/results/measurements.ts';
 import { formatChange, formatNumber, listed } from '../util/format.ts';
 import type { Estimates } from './estimates.ts';
-import { kindOfMetric, TOLERANCES } from './growth.ts';
+import { kindOfMetric, TOLERANCES } from './metric-kinds.ts';
 import { type CapacityRequest, isSimulated } from './request.ts';
 import { type Aspect, type Comparison, MODELS, SYSTEMS, type Validation } from './validation-data.ts';
 

@@ -10,7 +10,7 @@ import { afterAll, assert, expect, test } from 'vitest';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { builtinProtocols } from '../../app/protocol-registry.ts';
 import { type CapacityEstimate, DETECTION, Estimates, MEAN, PEAK } from '../../capacity/estimates.ts';
-import { TOLERANCES } from '../../capacity/growth.ts';
+import { TOLERANCES } from '../../capacity/metric-kinds.ts';
 import { requestOf } from '../../capacity/options.ts';
 import { simulateCapacity } from '../../capacity/simulated-runs.ts';
 import { type Aspect, type Comparison, MODELS } from '../../capacity/validation-data.ts';
