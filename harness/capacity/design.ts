@@ -91,22 +91,17 @@ export class Climb {
   async sample(): Promise<Sampled> {
     const { mode, sizes, target, host } = this.#design;
     const ended = await this.#ascend();
-    if (this.#path.length > 0) await this.#complete();
-    const reference = loadOf(this.#specAt(this.#size));
-    const limit = ended ?? (isSameLoad(reference, this.#asked) ? undefined : 'cpu');
-    const point = { ...this.#asked, members: Number.isFinite(target) ? target : this.#size };
-    const needs = this.needs(point.members);
-    const cores = (needs.cores * (point.ratePerSecond ?? 1)) / (reference.ratePerSecond ?? 1);
-    const stop = limit && {
-      limit,
-      point,
-      host,
-      needs: { ...needs, cores: cores / SHARE, memoryBytes: needs.memoryBytes / SHARE },
-    };
+    if (this.#size > 0) await this.#complete();
     const all = [...this.#runs].filter(({ spec }) => mode !== 'exact' || sizes.includes(spec.members));
     const repeatOf = (run: TimedRun) => all.find(({ spec }) => spec.isRepeat && isSamePoint(spec, run.spec));
     const runs = [...new Set(all.map((run) => repeatOf(run) ?? run))];
-    return { runs, reference, stop: Number.isFinite(target) ? stop : undefined };
+    const reference = loadOf(this.#specAt(this.#size));
+    const limit = ended ?? (isSameLoad(reference, this.#asked) ? undefined : 'cpu');
+    if (limit === undefined || target === Infinity) return { runs, reference };
+    const { cores, memoryBytes, runMs } = this.needs(target);
+    const faster = (this.#asked.ratePerSecond ?? 1) / (reference.ratePerSecond ?? 1);
+    const needs = { cores: (faster * cores) / SHARE, memoryBytes: memoryBytes / SHARE, runMs };
+    return { runs, reference, stop: { limit, point: { ...this.#asked, members: target }, needs, host } };
   }
 
   needs(members: number, spec = this.#specAt(members)): Needs {
@@ -131,11 +126,13 @@ export class Climb {
         const isFitted = target > Math.min(maxMembers, sizes.at(-1) ?? 0);
         const later = sizes.filter((size) => size > goal).length + sizes.length * (runs.max - 1) + laterRuns;
         this.#executor.expect(steps + later + loads.length + Number(isFitted));
-        const limit = this.#limitAt(members ?? Math.min(goal, Math.ceil(STEP.min * this.#size)));
         // A step that the CPU shortens is worth less than a full one at a lower rate.
         const fullStep = mode === 'fit' ? goal : Math.min(goal, maxMembers, 2 * this.#size);
-        if (this.#limitAt(fullStep) === 'cpu' && (await this.#lowerRate('steady'))) continue;
-        if (members === undefined) return limit ?? this.#limitAt(goal);
+        if (this.#size > 0 && this.#limitAt(fullStep) === 'cpu' && (await this.#lowerRate('steady'))) continue;
+        if (members === undefined)
+          return this.#sizesUpTo(goal)
+            .map((size) => this.#limitAt(size))
+            .find(Boolean);
         // A crash on the way is of use only to an extrapolation.
         const hasCrash = members === goal || (mode === 'climb' && this.#limitAt(target) !== undefined);
         const [run] = await this.#run(this.#specAt(members, hasCrash ? 'crash' : 'steady'));
@@ -147,13 +144,20 @@ export class Climb {
     return undefined;
   }
 
+  #sizesUpTo(goal: number): number[] {
+    const { mode, steps } = this.#design;
+    return [
+      ...steps.filter((size) => mode !== 'fit' && size >= STEP.min * this.#size && STEP.min * size <= goal),
+      goal,
+    ];
+  }
+
   /** Divides the way into equal steps, and shortens the next one to what the host carries. */
   #nextSize(goal: number): number | undefined {
-    const { mode, steps, firstSize } = this.#design;
+    const { mode, firstSize } = this.#design;
     const size = this.#size;
     if (size === 0) return mode === 'fit' || goal <= 1.5 * firstSize ? goal : firstSize;
-    const between = mode === 'fit' ? [] : steps.filter((each) => each >= STEP.min * size && STEP.min * each <= goal);
-    const carried = [...between, goal].filter((each) => this.#limitAt(each) === undefined);
+    const carried = this.#sizesUpTo(goal).filter((each) => this.#limitAt(each) === undefined);
     const end = carried.at(-1);
     if (end === undefined || mode === 'fit') return end;
     // The cost of a member can only grow, so no further step would make room for the goal.

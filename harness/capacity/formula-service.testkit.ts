@@ -41,8 +41,10 @@ export function mesh(degree: (members: number) => number): Service {
   return { peers, sent: (n, r, s) => peers(n) * r * (s + 28) };
 }
 
-const plannedMs = ({ kind, awaitsTimers }: RunSpec): number =>
-  (kind === 'crash' ? 60_000 : 32_000) + (awaitsTimers ? 50_000 : 0);
+function plannedMs({ members, kind, awaitsTimers }: RunSpec): number {
+  if (members < 3) throw new RangeError('there are fewer members than regions');
+  return (kind === 'crash' ? 60_000 : 32_000) + (awaitsTimers ? 50_000 : 0);
+}
 
 /** Each value is off by up to 2 %. Members are in three regions, and choose their peers among all. */
 function runOf(service: Service, spec: RunSpec, seed = 0): TimedRun[] {

@@ -1,5 +1,6 @@
 /** The limits within which a real system's runs are chosen: those of the options, the backend, the host and the time. */
 import { availableParallelism } from 'node:os';
+import { entryOf } from '../../impl/primitives/entries.ts';
 import { maxMembersOn } from '../app/cluster-registry.ts';
 import type { RunTarget } from '../app/execution/run-once.ts';
 import { UserError } from '../model/errors.ts';
@@ -29,11 +30,14 @@ export function designOf(
   const isRemote = cluster === 'kubernetes' || options.dockerHost?.some((host) => !host.startsWith('unix:'));
   const usualMax = cluster === 'sim' ? MAX_SIMULATED_SIZE : isRemote ? MAX_REMOTE_MEMBERS : Infinity;
   // The times of a plan do not depend on its rate, but the work to make it does.
-  const planOf = (spec: RunSpec) =>
-    systemPlan(setup, { ...spec, ratePerSecond: spec.ratePerSecond && 1 }, 'forecast', 1).plan;
+  const times = new Map<string, number>();
+  const plannedMs = (spec: RunSpec): number => {
+    const light = { ...spec, ratePerSecond: spec.ratePerSecond && 1 };
+    return entryOf(times, JSON.stringify(light), () => systemPlan(setup, light, 'forecast', 1).plan.closing.healAtMs);
+  };
   const isPlannable = (members: number): boolean => {
     try {
-      return planOf({ ...loadOf(request), members, kind: 'steady' }) !== undefined;
+      return plannedMs({ ...loadOf(request), members, kind: 'steady' }) > 0;
     } catch (error) {
       // Regions and the targets of an uplink need enough members.
       if (error instanceof UserError) return false;
@@ -61,7 +65,6 @@ export function designOf(
     budgetMs: isClimb ? BUDGET_MS + USUAL_RUNS * (options.time ?? 0) : Infinity,
     runs: { min: options.runs ?? 1, max: runs },
     laterRuns,
-    plannedMs: (spec) =>
-      cluster === 'sim' ? 0 : planOf({ ...spec, members: Math.min(spec.members, maxMembers) }).closing.healAtMs,
+    plannedMs: (spec) => (cluster === 'sim' ? 0 : plannedMs({ ...spec, members: Math.min(spec.members, maxMembers) })),
   };
 }
