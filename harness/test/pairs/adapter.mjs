@@ -32,7 +32,8 @@ export default {
         if (socket.connecting) await once(socket, 'connect');
         return Object.fromEntries([{ name }, ...others].map((member) => [member.name, 'alive']));
       },
-      close: () => socket?.destroy(),
+      // The error ends a read that waits for its connection.
+      close: () => socket?.destroy(new Error('closed')),
     };
   },
 };

@@ -26,7 +26,7 @@ export function membersWith(burst: number): RunningMember[] {
 export async function captureCrossRegion({ pid, address, region, others }: RunningMember) {
   const remote = others.filter((other) => other.region !== region).map((other) => `dst ${other.address}`);
   const filter = `(tcp or udp) and src ${address} and (${remote.join(' or ')})`;
-  const tcpdump = ['tcpdump', '-i', 'eth0', '-nneq', '-s', '96', '-B', '8192', filter];
+  const tcpdump = ['tcpdump', '-i', 'eth0', '-lnneq', '-s', '96', '-B', '8192', filter];
   const child = execa('nsenter', ['-n', '-t', `${pid}`, ...tcpdump], { reject: false });
   onTestFinished(() => void child.kill());
   let log = '';
