@@ -16,6 +16,7 @@ import { resourceCaveats } from '../facts/metrics/resources.ts';
 import { withStalledCounts } from '../facts/metrics/stalled-counts.ts';
 import { multicastLossOf } from '../facts/multicast.ts';
 import { loadOf } from '../facts/saturation.ts';
+import { uplinkCaveats } from '../facts/uplink-caveats.ts';
 import { discountStalls } from '../facts/violations.ts';
 import {
   checkedChannels,
@@ -168,6 +169,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...(assumed.caveats ?? []),
         ...defenceCaveats(context),
         ...datagramCaveats(context),
+        ...uplinkCaveats(context),
         ...(multicast ? [multicast.caveat] : []),
         ...resourceCaveats(facts.usage),
         ...stalls.blocking.caveats(stalls),

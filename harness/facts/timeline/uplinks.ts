@@ -65,7 +65,7 @@ export class UplinkLog {
     const lost = new Map<string, number>();
     for (const { who, lostMs } of this.#waits.during(from, until)) lost.set(who, (lost.get(who) ?? 0) + lostMs);
     const minMs = (LIMITING_FRACTION * (until - from)) / NS_PER_MS;
-    return [...this.#rates.keys()].filter((member) => (lost.get(member) ?? 0) >= minMs);
+    return [...this.#rates.keys()].filter((member) => (lost.get(member) ?? 0) > minMs);
   }
 
   /** Whether an explanation names an uplink, and not the host. */

@@ -29,6 +29,7 @@ it('takes the time of all copies on the uplink, and half a round trip', async ()
   const verdict = await run(...direct(), ...NETWORK);
   expect(Math.abs(valueIn(verdict, 'broadcast_all_ms.p50') - DISSEMINATION_MS)).toBeLessThan(2);
   expect(valueIn(verdict, 'operation_ms.max')).toBe(0);
+  expect(verdict.caveats).toBeUndefined();
   const delayed = await run(...direct(), ...NETWORK, '--delay=30ms');
   expect(Math.abs(valueIn(delayed, 'broadcast_all_ms.p50') - DISSEMINATION_MS - 30)).toBeLessThan(2);
 });
@@ -41,6 +42,10 @@ it('takes no less among processes', async () => {
 it('counts no more traffic than an uplink carries', async () => {
   const verdict = await run(...direct({ fillPerSecond: 100 }), '--uplink=400kbit', '--rate=1/min', '--time=60s');
   expect(valueIn(verdict, 'bytes_per_member_second') / (50_000 / 1.042)).toBeCloseTo(1, 1);
+  expect(verdict.caveats).toEqual([
+    expect.stringMatching(/^the uplink of n1.* was full for most/),
+    expect.stringMatching(/dropped packets/),
+  ]);
 });
 
 it('caps the members of a cluster that starts formed', () => {
