@@ -159,9 +159,13 @@ export class Router implements FaultInjector {
     return outgoing;
   }
 
+  #isToPeer(from: string, { dest }: MaelstromMessage): boolean {
+    return this.#directory.isNode(dest) && dest !== from;
+  }
+
   /** Returns the uplink that a message has to pass, if any. */
-  uplinkFor(from: string, { dest }: MaelstromMessage): Uplink | undefined {
-    return this.#directory.isNode(dest) && dest !== from ? this.uplinks.get(from) : undefined;
+  uplinkFor(from: string, message: MaelstromMessage): Uplink | undefined {
+    return this.#isToPeer(from, message) ? this.uplinks.get(from) : undefined;
   }
 
   #enqueue(message: MaelstromMessage, bytes: number, sender: Sender): void {
@@ -169,7 +173,7 @@ export class Router implements FaultInjector {
     const leftAt = uplink === undefined ? this.#clock.now() : uplink.send(bytes, 'udp', this.#clock.now());
     if (leftAt === undefined) return;
     this.#at(leftAt, () => {
-      if (isToPeer) sender.receivers?.addMessage(message.dest, bytes, false);
+      if (this.#isToPeer(sender.name, message)) sender.receivers?.addMessage(message.dest, bytes, false);
       this.#transmit(message, bytes, sender);
     });
   }

@@ -33,7 +33,7 @@ describe('regions', () => {
   it('takes regions as targets, and cuts an added member off with its region', () => {
     const { faults } = planWith(REGIONS, { scale: '+3', partition: 'eu', pause: 'eu' });
     expect(faults.filter(({ type }) => type === 'pause').flatMap(targetsOf)).toEqual(['n5', 'n6']);
-    expect(faults.flatMap((fault) => linksOf(fault) ?? [])[0]).toMatchObject({ from: ['n5', 'n6', 'n8'] });
+    expect(faults.map(linksOf).find(Boolean)?.[0]).toMatchObject({ from: ['n5', 'n6', 'n8'] });
   });
 
   it('gives a replacement the region and the uplink of the member that it replaces', () => {

@@ -17,6 +17,7 @@ import { readFaults, readOptions } from '../../../harness/library/read-options.t
 import { type Plan, planText } from '../../../harness/model/plan.ts';
 import { Refusal } from '../../../harness/model/support/refusal.ts';
 import { EXIT } from '../../../harness/model/verdict.ts';
+import { collectUplink } from '../../../harness/plan/uplinks.ts';
 import { CLI_NEMESES } from '../../../nemesis/registry.ts';
 import { systems } from '../../systems/registry.ts';
 import { resolveSystem } from '../../systems/subject/real-system.ts';
@@ -153,6 +154,8 @@ test.for(['docker', 'kubernetes'] as const)('--attach on %s names each refused f
   const obstacles = obstaclesOn(cluster, planFromOptions(redis, { faults, time: 60_000 }), attached);
   const replace = cluster === 'docker' ? ['--replace'] : [];
   expect(obstacles.map(({ given }) => given)).toEqual(['--cpu', ...replace, '--scale', '--operator']);
+  const distant = planFromOptions(redis, { rtt: 80, uplink: collectUplink('1mbit') });
+  expect(obstaclesOn(cluster, distant, attached).map(({ given }) => given)).toEqual(['--rtt', '--uplink']);
 });
 
 describe('the command line', () => {
@@ -188,7 +191,7 @@ describe('the command line', () => {
   test('the refusal of a stored plan names what to remove from it', async () => {
     const faults = readFaults({ loss: 0.1, timerDrift: 1.5, rollout: 'reuse-addresses' });
     const plan = planFromOptions(await resolveSystem('serf'), { faults, seed: 'a' });
-    const links = [{ from: ['n1'], to: ['n2'], latencyMs: 80, jitterMs: 0 }];
+    const links = [{ from: ['n1'], to: ['n2'], latencyMs: 80, jitterMs: 5 }];
     const path = join(root, 'plan.json');
     writeFileSync(path, planText({ ...plan, network: { ...plan.network, links } }));
     for (const command of [['nemesis', '--plan-only', '--plan'], ['nemesis', '--plan'], ['replay']]) {

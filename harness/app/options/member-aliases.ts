@@ -1,4 +1,5 @@
 import { addTo } from '../../../impl/primitives/entries.ts';
+import { checkMemberCount } from '../../model/plans/plan-size.ts';
 import type { RequestedFault } from '../../plan/plan-request.ts';
 import { membersIn, type Region } from '../../plan/regions.ts';
 
@@ -30,6 +31,7 @@ export function aliasesOf(
 /** Lets n1 stand for the first member where members are named after regions, so that a scenario suits any network. */
 export function numberedAliases(regions: readonly Region[] | undefined, nodes: number): MemberAliases | undefined {
   if (regions === undefined) return undefined;
+  checkMemberCount(nodes);
   const members = membersIn(regions, nodes).map((name, index) => ({ name, aliases: [`n${index + 1}`] }));
   return aliasesOf(
     members,
