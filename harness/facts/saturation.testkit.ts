@@ -190,7 +190,14 @@ export const SATURATED: Readonly<Record<string, { model: Model; found: Partial<B
     model: () => ({ deliver: queue(20), injector: {} }),
     found: { limit: 'hearsay', isInjector: true },
   },
-  'a packet queue that only waits for a CPU': { model: () => ({ deliver: queue(20), injector: STARVED }), found: {} },
+  'a packet queue that only waits for a CPU': {
+    model: () => ({ deliver: queue(20), injector: STARVED }),
+    found: { limit: 'host' },
+  },
+  'a packet queue that sometimes waits for a CPU': {
+    model: () => ({ deliver: queue(20), injector: { ...STARVED, behindMs: 300 } }),
+    found: {},
+  },
   'a packet queue that is behind too briefly to matter': {
     model: () => ({ deliver: queue(30), injector: { behindMs: 150, busyMs: 150 } }),
     found: {},

@@ -116,14 +116,16 @@ function findSaturated(context: CheckContext, stages: Stages, all: Ops, interval
     const from = plannedAt(countUntil(start));
     const sendDelay = quantile(stages.send, ops.slice(ops.length >> 1), 0.5);
     const isOwn = stage === 'send' || sendDelay >= OWN_DELAY_FRACTION * (growth.last - growth.first);
+    const { host, uplinks } = context.timeline;
+    const fullUplinks = uplinks.limiting(from, until);
+    const behind = host.injectorBehind(from, until);
+    // A packet queue that lets an uplink fill up is not what holds the traffic back.
+    const mayBeQueue = stage !== 'send' && fullUplinks.length === 0;
+    const isInjector = mayBeQueue && behind.atLimit >= Math.min(growth.excess, FULL_INJECTOR) * (until - from);
     // The host is the limit if the time that a process waited for a CPU would have sufficed for the excess.
-    const { allStalls } = context.timeline.host;
-    const isHost = allStalls.withoutInjector().lost(from, until) >= growth.excess * (until - from);
-    const fullUplinks = context.timeline.uplinks.limiting(from, until);
-    const behind = allStalls.flatMap((stall) => (stall.injector ? [stall] : [])).lost(from, until);
-    const isBehind = behind >= Math.min(growth.excess, FULL_INJECTOR) * (until - from);
-    // A queue that lets an uplink fill up is not what holds the traffic back.
-    const isInjector = isBehind && stage !== 'send' && fullUplinks.length === 0;
+    const isHost =
+      host.allStalls.withoutInjector().lost(from, until) >= growth.excess * (until - from) ||
+      (mayBeQueue && behind.total >= FULL_INJECTOR * (until - from));
     const found: Found = {
       limit: isHost ? 'host' : isOwn ? 'hearsay' : 'service',
       ...(isInjector && { limit: 'hearsay', isInjector }),

@@ -55,3 +55,33 @@ test("partitions a member's companions with it, but spares them other faults", a
   expect(slow).toContain('198.18.1.2 : ');
   expect(slow).not.toContain('198.18.1.9');
 });
+
+test('reports the packets that a full netem dropped, once', async () => {
+  let statistics = '';
+  const dropped: number[] = [];
+  const namespace = new NamespaceFaults({
+    shell: {
+      run: async (command, stdin) => {
+        for (const [, handle] of stdin.matchAll(/handle (\S+) netem/g))
+          statistics += `qdisc netem ${handle} limit 1\n Sent 9 bytes 9 pkt (dropped 7, overlimits 0 requeues 0)\n backlog 0b 0p\n`;
+        return command.includes('-s') ? statistics : '';
+      },
+      start: () => expect.unreachable(),
+    },
+    addresses: new Map([
+      ['n1', ['198.18.1.1']],
+      ['n2', ['198.18.1.2']],
+    ]),
+    receivers: ['n1'],
+    sender: { name: 'n1', devices: ['eth0'] },
+    capabilities: { features: new Set<KernelFeature>(['drop', 'netem']), reasons: new Map() },
+    seed: 'a',
+    queueCommand: [],
+    onFailure: () => undefined,
+    onReport: (report) => dropped.push(report.dropped),
+  });
+  const delay: PlannedFault = { ...window, type: 'delay', id: 'slow', links, delayMs: 50, jitterMs: 0 };
+  const loss: PlannedFault = { ...window, type: 'loss', id: 'loss', links, probability: 0.1 };
+  for (const active of [[delay], [], [loss], []]) await namespace.apply(active, 0);
+  expect(dropped).toEqual([7]);
+});

@@ -29,6 +29,12 @@ die "the kernel gives no queue: $!\n" if $! != 0;
 
 # A network does not wait for the members' CPU. Without the privilege, the priority stays as it is.
 setpriority 0, 0, -10;
+# Most kernels first divide the CPU among sessions, so a session of this process's own needs the priority too.
+if (open my $stat, '<', '/proc/self/stat') {
+  my ($pid, $session) = (split ' ', <$stat>)[0, 5];
+  if ($pid == $session && open my $group, '>', '/proc/self/autogroup') { syswrite $group, -10 }
+}
+
 socketpair $stream, $program, 1, 1, 0 or die "no socket pair: $!\n";
 if (fork // die "cannot fork: $!\n") {
   close $program;

@@ -8,7 +8,7 @@ import type { InjectorLimit } from '../../model/recorded/injector.ts';
 import { type Contention, type CpuWait, Overload } from '../../model/recorded/overload.ts';
 import { CpuAccounts, type Wait } from './cpu-accounts.ts';
 import type { FaultWindows } from './fault-windows.ts';
-import { injectorLimitOf, injectorStallsIn, isAtLimit } from './injector-load.ts';
+import { behindNs, injectorLimitOf, injectorStallsIn, isAtLimit } from './injector-load.ts';
 import { MIN_STALL_MS, type Stall, Stalls, stallsIn } from './stalls.ts';
 import type { UptimesByMember } from './uptimes.ts';
 
@@ -30,7 +30,7 @@ export class HostHealth {
   readonly #cpu = new CpuAccounts();
   /** The CPU time that explains a wait is sampled after it, so the waits are attributed on demand. */
   readonly #intervals: Interval[] = [];
-  readonly #atInjectorLimit: InjectorLine[] = [];
+  readonly #injectorLines: InjectorLine[] = [];
   #stalls: Stalls | undefined;
   readonly #actualUptimes: UptimesByMember;
   readonly #faults: FaultWindows;
@@ -63,9 +63,15 @@ export class HostHealth {
   }
 
   injector(line: InjectorLine): void {
-    if (isAtLimit(line)) this.#atInjectorLimit.push(line);
+    if (line.late + line.dropped > 0) this.#injectorLines.push(line);
     for (const stall of injectorStallsIn(line)) this.allStalls.add(stall);
     this.#stalls = undefined;
+  }
+
+  /** Returns how long the injector was behind in an interval: for any reason, and at its limit. */
+  injectorBehind(from: number, until: number): { readonly total: number; readonly atLimit: number } {
+    const lines = this.#injectorLines;
+    return { total: behindNs(lines, from, until), atLimit: behindNs(lines.filter(isAtLimit), from, until) };
   }
 
   usage(line: UsageLine): void {
@@ -91,7 +97,7 @@ export class HostHealth {
       overload: all.reason,
       contention: isOwn ? { cores, usedCores, wait } : undefined,
       cpuWait,
-      injectorLimit: injectorLimitOf(this.#atInjectorLimit),
+      injectorLimit: injectorLimitOf(this.#injectorLines.filter(isAtLimit)),
     };
   }
 

@@ -19,18 +19,26 @@ export function injectorStallsIn(line: InjectorLine): Stall[] {
   return maxLateMs < MIN_STALL_MS ? [] : [{ ...stall, lostMs: maxLateMs }];
 }
 
-/** Adds up the lines that are at the limit. Queues are mostly behind at the same moments, so the worst one counts. */
+/** Queues are mostly behind at the same moments, so the worst one counts. One that drops is behind throughout. */
+export function behindNs(lines: readonly InjectorLine[], from: number, until: number): number {
+  const sums = new Map<string, number>();
+  for (const { namespace, since, time, behindMs, dropped } of lines) {
+    const overlap = Math.max(0, Math.min(until, time) - Math.max(from, since));
+    sums.set(namespace, (sums.get(namespace) ?? 0) + (dropped > 0 ? overlap : Math.min(overlap, behindMs * NS_PER_MS)));
+  }
+  return Math.max(0, ...sums.values());
+}
+
+/** Adds up the lines that are at the limit. */
 export function injectorLimitOf(lines: readonly InjectorLine[]): InjectorLimit | undefined {
   if (lines.length === 0) return undefined;
   const total = { packets: 0, late: 0, dropped: 0, maxLateMs: 0 };
-  const behindMs = new Map<string, number>();
   for (const line of lines) {
     for (const count of ['packets', 'late', 'dropped'] as const) total[count] += line[count];
     total.maxLateMs = Math.max(total.maxLateMs, line.maxLateMs);
-    behindMs.set(line.namespace, (behindMs.get(line.namespace) ?? 0) + line.behindMs);
   }
   const intervals = mergeIntervals(lines.map(({ since, time }) => [since, time]));
   const lengthNs = intervals.reduce((sum, [from, until]) => sum + until - from, 0);
   const packetsPerSecond = lengthNs === 0 ? 0 : Math.round((total.packets * NS_PER_SECOND) / lengthNs);
-  return { ...total, behindMs: Math.round(Math.max(...behindMs.values())), packetsPerSecond };
+  return { ...total, behindMs: Math.round(behindNs(lines, 0, Infinity) / NS_PER_MS), packetsPerSecond };
 }

@@ -28,7 +28,12 @@ async function run(adapter: string, ...flags: string[]) {
     .split('\n')
     .map((line): HistoryLine => JSON.parse(line));
   const verdict: RunVerdict = JSON.parse(read('verdict.json'));
-  return { out, text: stdout.replace(/\s+/g, ' '), verdict, lines: history.filter((line) => line.type === 'injector') };
+  return {
+    stored: [out, '--system', system],
+    text: stdout.replace(/\s+/g, ' '),
+    verdict,
+    lines: history.filter((line) => line.type === 'injector'),
+  };
 }
 
 const bulk = (megabytes: number, ...flags: string[]) =>
@@ -45,10 +50,12 @@ describe.skipIf(await whySystemCannotRun('python3', 'install Python'))("the pack
     ['--delay', '5ms'],
     ['--loss', '0.001%'],
   ])('is named with %s %s, also from the stored run, and does not excuse the flood', async (...fault) => {
-    const { out, text, verdict } = await bulk(10_000, ...fault, ...IN_QUEUE, '--slo', slo);
+    const { stored, text, verdict } = await bulk(10_000, ...fault, ...IN_QUEUE, '--slo', slo);
     expect(text).toMatch(/packet queue could not keep up at [\d,]+ packets\/s.*--uplink/);
     expect(verdict.slos).toMatchObject([{ status: 'missed' }]);
-    expect(JSON.parse((await callCli('check', out, '--json')).stdout).injectorLimit).toEqual(verdict.injectorLimit);
+    expect(JSON.parse((await callCli('check', ...stored, '--json')).stdout).injectorLimit).toEqual(
+      verdict.injectorLimit,
+    );
   });
 
   it('does not apply to --bandwidth, which the kernel enforces', async () => {
