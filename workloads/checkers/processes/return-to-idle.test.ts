@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { claim, MEMBERS, TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
+import { injectorLine } from '../../../harness/facts/timeline/injector-load.testkit.ts';
 import { discountStalls } from '../../../harness/facts/violations.ts';
 import type { MessageCount } from '../../../harness/model/history.ts';
 import type { ResourceUsage } from '../../../harness/model/plans/idle.ts';
@@ -59,6 +60,13 @@ describe('traffic', () => {
     expect(discountStalls(history.end(33_000).property(createReturnToIdleChecker, 'return-to-idle')).verdict).toBe(
       verdict,
     );
+  });
+
+  it('that stays so high that the packet queue cannot keep up is invalid', () => {
+    const history = historyOf(() => BUSY)
+      .add(injectorLine(10_000, 33_000, { dropped: 1 }))
+      .end(33_000);
+    expect(discountStalls(history.property(createReturnToIdleChecker, 'return-to-idle')).verdict).toBe('invalid');
   });
 
   it('is not checked without evidence', () => {
