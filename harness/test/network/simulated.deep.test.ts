@@ -1,5 +1,5 @@
 /** The simulated network against arithmetic, and what a full uplink may and may not explain. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -76,4 +76,19 @@ it.each([
   const network = ['--regions=us,eu', '--rtt=200ms', '--uplink=1mbit', '--partition=eu', '--time=10s'];
   const verdict = await run('--cluster=sim', '--seed=1', `--program=examples/nodes/${program}.mjs`, ...network);
   expect(verdict.verdict).toBe(expected);
+});
+
+it('takes the network from hearsay.yaml, where a scenario may replace it', async () => {
+  const root = mkdtempSync(join(tmpdir(), 'hearsay-network-'));
+  onTestFinished(() => rmSync(root, { recursive: true, force: true }));
+  const network = { regions: 'us,eu', rtt: '40ms', uplink: ['10mbit', '1Mbit at 30%'] };
+  const scenarios = { a: { kill: 'n1' }, b: { regions: false, uplink: '2mbit at n1,n2' } };
+  const file = join(root, 'hearsay.yaml');
+  writeFileSync(file, JSON.stringify({ protocol: 'swim', cluster: 'sim', runs: 2, ...network, scenarios }));
+  const { code, stdout, stderr } = await callCli('test', '--file', file, '--out', join(root, 'out'));
+  expect(code, stdout + stderr).toBe(0);
+  const conditionsOf = (name: string) =>
+    JSON.parse(readFileSync(join(root, 'out', name, 'summary.json'), 'utf8')).conditions;
+  expect(conditionsOf('a')).toMatchObject({ RTT: '40 ms between 2 regions', uplink: '10 Mbit/s, 1 Mbit/s at 30%' });
+  expect(conditionsOf('b')).toMatchObject({ RTT: '40 ms', uplink: '2 Mbit/s at n1,n2' });
 });
