@@ -34,5 +34,7 @@ function sendFor(ms) {
   }, settings.everyMs);
 }
 
+// The first process of a container ignores the signals that it has no handler for.
+process.on('SIGTERM', () => process.exit());
 if (settings.burst === 0) sendFor(600_000);
 else process.once('SIGUSR2', () => sendFor(3000));
