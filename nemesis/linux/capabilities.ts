@@ -1,5 +1,4 @@
 /** Probes which link faults this kernel and its tools can inject, by trying them in a temporary network namespace. */
-import { DETOUR_RULE } from './detour.ts';
 import { COPIED, copyRule, PRIORITY, QUEUE_RULE } from './packet-filter.ts';
 import { CommandError } from './shell.ts';
 
@@ -28,8 +27,8 @@ export const MAX_NETEM_JITTER_MS = 100;
 export const FEATURE_HINTS: { readonly [feature in KernelFeature]: string } = {
   drop: 'install nftables, on a kernel with nf_tables',
   copy: 'install nftables, on a kernel with the module nft_dup_ipv4',
-  netem: 'install iproute2 and nftables, on a kernel with the modules sch_netem and sch_htb',
-  htb: 'install iproute2 and nftables, on a kernel with the module sch_htb',
+  netem: 'install iproute2, on a kernel with the modules sch_netem, sch_htb and cls_u32 (linux-image-amd64 has them)',
+  htb: 'install iproute2, on a kernel with the modules sch_htb and cls_u32',
   queue: 'install iptables, nftables and perl, on a kernel with the modules nfnetlink_queue and xt_NFQUEUE',
 };
 
@@ -40,14 +39,13 @@ function filterProbe(name: string, priority: number, statement: string): string 
   return `printf 'table ip hearsay_${name} {\\n chain c {\\n ${hook};\\n ${statement}\\n }\\n}\\n' | nft -f -`;
 }
 
-/** What both qdiscs need: an HTB class, and the rules that lead packets to it. */
+/** What both qdiscs need: an HTB class, a filter, and policy routing for the hub's detour. */
 const CLASS_PROBE = [
   'tc qdisc replace dev lo root handle 9: pfifo',
   'tc qdisc replace dev lo root handle 1: htb default 0',
   'tc class add dev lo parent 1: classid 1:1 htb rate 10gbit quantum 60000',
-  filterProbe('class', PRIORITY.arrive, 'meta priority set 1:1'),
-  `ip rule add ${DETOUR_RULE}`,
-  `ip rule del ${DETOUR_RULE}`,
+  'tc filter add dev lo parent 1: prio 1 protocol ip u32 match ip dst 198.18.0.1/32 flowid 1:1',
+  'ip rule show',
 ];
 
 /** A shell probe for each feature. Each runs on its own, so that one missing feature does not mask another. */

@@ -1,13 +1,14 @@
 /**
- * Shapes the packets that leave through some devices with qdiscs (iproute2 6.1, tc-htb(8), tc-netem(8)). An nftables map
+ * Shapes the packets that leave through some devices with qdiscs (iproute2 6.1, tc-htb(8), tc-netem(8)). A filter
  * assigns each link an HTB class, which has either a rate and a FIFO, or a chain of netems. All other packets pass the
  * root unchanged.
  *
- * An update never modifies a class that carries traffic: it creates new classes and replaces the map atomically. The old
+ * An update never modifies a class that carries traffic: it creates new classes and moves the filters. The old
  * classes stay and drain, so no packet is lost when a fault begins or ends.
  */
 import { type EffectCounts, Effects } from '../../harness/model/recorded/effects.ts';
-import { DETOUR, detourRules } from './detour.ts';
+import { entryOf } from '../../impl/primitives/entries.ts';
+import { LinkFilters } from './link-filters.ts';
 import {
   FRAME_BYTES,
   isLoss,
@@ -21,12 +22,11 @@ import {
 import type { NamespaceShell } from './shell.ts';
 
 export const ROOT = '4ea5:';
-export const CLASS_TABLE = 'ip hearsay_classes';
 /** Handles have 16 bits, and ours follow the root's. */
 const FIRST_HANDLE = 0x5000;
 export const MAX_QDISCS = 0xfff0 - FIRST_HANDLE;
 /** netem's default queue limit, 1000 packets, is too small for a long delay. */
-const MAX_QUEUED_PACKETS = 100_000;
+const MAX_QUEUED_PACKETS = 250_000;
 /** An idle link sends this much of its rate at once. With less, a timer that fires late would lower the rate. */
 const BURST_MS = 2;
 
@@ -34,8 +34,8 @@ const BURST_MS = 2;
 export type Shaping = { readonly netems: readonly NetemStage[] } | RateStage;
 
 export interface ShapedLink {
-  /** As nft `source . destination` pairs. */
-  readonly pairs: readonly string[];
+  readonly sources: readonly string[];
+  readonly destinations: readonly string[];
   readonly shaping: Shaping;
   /** Links with the same shaping and group share a class, and thus its queue and its state. */
   readonly group: string;
@@ -55,7 +55,7 @@ export class LinkQdiscs {
   readonly #devices: readonly string[];
   readonly #classes = new Map<string, HtbClass>();
   #handles = 0;
-  #installedMap = '';
+  readonly #filters = new LinkFilters();
   /** Cumulative, as of the last `read`. */
   counts: EffectCounts = {};
   /** The packets that netem dropped because it held too many, as of the last `read`. */
@@ -69,23 +69,21 @@ export class LinkQdiscs {
   /** Replaces the shaped links. Calls must not overlap. */
   async apply(links: readonly ShapedLink[]): Promise<void> {
     const known = this.#classes.size;
-    const map = links
-      .flatMap((link) => {
-        const { classId } = this.#classOf(link);
-        return link.pairs.map((pair) => `${pair} : ${classId}`);
-      })
-      .join(', ');
-    const added = [...this.#classes.values()].slice(known);
-    if (added.length > 0) {
-      const lines = this.#devices.flatMap((device) => [
-        ...(known === 0 ? [`qdisc add dev ${device} root handle ${ROOT} htb default 0 direct_qlen 1000`] : []),
-        ...added.flatMap(({ commands }) => commands(`dev ${device}`)),
-      ]);
-      await this.#shell.run(['tc', '-batch', '-'], `${lines.join('\n')}\n`);
+    const classes = new Map<string, (readonly [string, string])[]>();
+    for (const link of links) {
+      const { classId } = this.#classOf(link);
+      const entries = link.destinations.map((address) => [address, classId] as const);
+      for (const source of link.sources) entryOf(classes, source, () => []).push(...entries);
     }
-    if (map === this.#installedMap) return;
-    await this.#shell.run(['nft', '-f', '-'], mapBatch(map, this.#devices.includes(DETOUR.out)));
-    this.#installedMap = map;
+    const added = [...this.#classes.values()].slice(known);
+    const filters = this.#filters.update(classes);
+    if (added.length + filters.length === 0) return;
+    const lines = this.#devices.flatMap((device) => [
+      ...(known === 0 ? [`qdisc add dev ${device} root handle ${ROOT} htb default 0 direct_qlen 1000`] : []),
+      ...added.flatMap(({ commands }) => commands(`dev ${device}`)),
+      ...filters.map(([verb, args]) => `filter ${verb} dev ${device} parent ${ROOT} prio 1 protocol ip ${args}`),
+    ]);
+    await this.#shell.run(['tc', '-batch', '-'], `${lines.join('\n')}\n`);
   }
 
   /** Updates `counts` and `overflowed`. */
@@ -153,18 +151,4 @@ export class LinkQdiscs {
   #nextHandle(): string {
     return `${(FIRST_HANDLE + this.#handles++).toString(16)}:`;
   }
-}
-
-/** HTB takes a packet's priority as its class. The chain follows NAT, so it sees the aliases of twins. */
-function mapBatch(elements: string, isDetour: boolean): string {
-  const classify = 'meta priority set ip saddr . ip daddr map @classes';
-  return `add table ${CLASS_TABLE}
-add map ${CLASS_TABLE} classes { type ipv4_addr . ipv4_addr : classid; }
-add chain ${CLASS_TABLE} classify { type filter hook postrouting priority 200; }
-flush table ${CLASS_TABLE}
-flush map ${CLASS_TABLE} classes
-${elements === '' ? '' : `add element ${CLASS_TABLE} classes { ${elements} }`}
-add rule ${CLASS_TABLE} classify ${classify}
-${isDetour ? detourRules(CLASS_TABLE, classify) : ''}
-`;
 }

@@ -44,15 +44,18 @@ test('partitions and delays a multi-homed member on all of its networks', async 
     { ...window, type: 'delay', id: 'slow', links, delayMs: 50, jitterMs: 0 },
   );
   for (const pair of ['198.18.1.2 . 198.18.1.1', '198.18.2.2 . 198.18.2.1']) expect(text).toContain(pair);
-  for (const device of ['eth0', 'eth1']) expect(text).toMatch(new RegExp(`dev ${device} parent 4ea5:1 .* netem`));
-  for (const pair of ['198.18.1.1 . 198.18.1.2', '198.18.2.1 . 198.18.2.2']) expect(text).toContain(`${pair} : 4ea5:1`);
+  for (const device of ['eth0', 'eth1']) {
+    for (const address of ['198.18.1.2', '198.18.2.2']) {
+      expect(text).toMatch(new RegExp(`filter add dev ${device} .* match ip dst ${address}/32`));
+    }
+  }
 });
 
 test("partitions a member's companions with it, but spares them other faults", async () => {
   const partitioned = await commandsFor({ ...window, type: 'partition', id: 'cut', shape: 'halves', cuts: links });
   expect(partitioned).toContain('198.18.1.2 . 198.18.1.9');
   const slow = await commandsFor({ ...window, type: 'delay', id: 'slow', links, delayMs: 50, jitterMs: 0 });
-  expect(slow).toContain('198.18.1.2 : ');
+  expect(slow).toContain('198.18.1.2/32');
   expect(slow).not.toContain('198.18.1.9');
 });
 

@@ -10,9 +10,9 @@ import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
 import { type InjectorReport, NO_COUNTS } from '../../harness/model/recorded/injector.ts';
 import { blocksIo, kindOf, type PlannedFault } from '../registry.ts';
 import type { KernelCapabilities, KernelFeature } from './capabilities.ts';
-import { DETOUR, DETOUR_RULE, DETOUR_SETUP } from './detour.ts';
+import { DETOUR, DETOUR_REMOVAL, DETOUR_SETUP } from './detour.ts';
 import { FilterLease } from './filter-lease.ts';
-import { CLASS_TABLE, LinkQdiscs } from './link-qdiscs.ts';
+import { LinkQdiscs } from './link-qdiscs.ts';
 import type { KernelNetwork } from './network.ts';
 import { FILTER_TABLE, PacketFilter, QUEUE_RULE, QUEUE_RULE_REMOVAL } from './packet-filter.ts';
 import { QueueProgram } from './queue-client.ts';
@@ -103,6 +103,7 @@ export class NamespaceFaults {
     const features = new Map(active.map((fault) => [fault, kernelFeatureFor(fault, capabilities)]));
     const faultsUsing = (...wanted: KernelFeature[]): PlannedFault[] =>
       active.filter((fault) => wanted.some((feature) => feature === features.get(fault)));
+    if (faultsUsing('netem', 'htb').length > 0) await this.#prepareDetour();
     await this.#updateQueue(faultsUsing('queue'), nowMs);
     await this.#filterPackets(faultsUsing('drop', 'copy'), faultsUsing('queue'));
     await this.#shape(faultsUsing('netem', 'htb'));
@@ -154,7 +155,10 @@ export class NamespaceFaults {
     if (rulesJson === this.#installedRules) return;
     if (filtered.length + matches.length > 0) this.#lease?.start();
     else this.#lease?.stop();
-    const output = await this.#options.shell.run(['nft', '-f', '-'], this.#filter.batch(filtered, matches));
+    const output = await this.#options.shell.run(
+      ['nft', '-f', '-'],
+      this.#filter.batch(filtered, matches, this.#hasDetour),
+    );
     this.#filterCounts = this.#filter.read(output);
     this.#installedRules = rulesJson;
   }
@@ -187,7 +191,6 @@ export class NamespaceFaults {
       faults,
       capabilities.features.has('netem') ? network : undefined,
     );
-    if (links.length > 0) await this.#prepareDetour();
     await this.#qdiscs.apply(links);
     const hasHealed = this.#shaped.some(({ id }) => !faults.some((fault) => fault.id === id));
     this.#shaped = faults;
@@ -221,9 +224,7 @@ function actsOnLink(fault: PlannedFault, from: string, to: string): boolean {
 /** A shell script that removes the previous run's faults from a reused hub. */
 export const HUB_CLEANUP = `exec 2> /dev/null
 nft delete table ${FILTER_TABLE}
-nft delete table ${CLASS_TABLE}
 while iptables ${QUEUE_RULE_REMOVAL.join(' ')}; do :; done
-ip rule del ${DETOUR_RULE}
-ip link del ${DETOUR.out}
+${DETOUR_REMOVAL}
 exit 0
 `;

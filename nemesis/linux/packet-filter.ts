@@ -9,7 +9,7 @@
 
 import type { FilterRule } from '../../harness/model/nemesis.ts';
 import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
-import { DETOUR, DETOURED } from './detour.ts';
+import { DETOUR } from './detour.ts';
 
 /** Packet mark: send to NFQUEUE. */
 export const QUEUED = 0x4ea5;
@@ -31,6 +31,13 @@ export const PRIORITY = { arrive: -300, passed: -299, copy: -140 } as const;
 export const FILTER_TABLE = 'ip hearsay';
 /** The modulus of nft's random numbers: a probability is scaled to an integer below this. */
 const RANDOM_MODULUS = 1_000_000_000;
+
+/** With a detour, a packet passes the chains twice. It is filtered the first time, and duplicated the second. */
+const DETOUR_RULES = [
+  `arrive iifname "${DETOUR.in}" accept`,
+  `passed iifname "${DETOUR.in}" accept`,
+  `copy iifname != "${DETOUR.in}" accept`,
+];
 
 export interface FilterFault {
   readonly id: string;
@@ -75,7 +82,7 @@ export class PacketFilter {
    * Returns the nft commands that replace the active faults, each for its fraction (`share`) of the packets. The last
    * one prints the counters so far, for `read`. `queued` has nft matches for the packets that go to NFQUEUE.
    */
-  batch(faults: readonly FilterFault[], queued: readonly string[]): string {
+  batch(faults: readonly FilterFault[], queued: readonly string[], hasDetour = false): string {
     const setup: string[] = [];
     const rules: string[] = [];
     for (const { id, rule, pairs } of faults) {
@@ -109,9 +116,7 @@ export class PacketFilter {
       chainOf('copied', 'output', 0),
       `flush table ${FILTER_TABLE}`,
       ...Object.keys(PRIORITY).map((chain) => `add rule ${FILTER_TABLE} ${chain} iif lo accept`),
-      // A packet on the detour passes these chains twice. It is filtered before the detour, and duplicated after it.
-      ...['arrive', 'passed'].map((chain) => `add rule ${FILTER_TABLE} ${chain} iifname "${DETOUR.in}" accept`),
-      `add rule ${FILTER_TABLE} copy meta mark ${DETOURED} accept`,
+      ...(hasDetour ? DETOUR_RULES.map((rule) => `add rule ${FILTER_TABLE} ${rule}`) : []),
       ...this.#leaseRules(),
       ...setup,
       ...rules,

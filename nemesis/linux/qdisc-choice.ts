@@ -1,7 +1,8 @@
 /** Decides whether qdiscs would have the effects and the counts of the shaper's rules in a plan. If not, it needs NFQUEUE. */
-import { linksOf } from '../../harness/model/fault.ts';
+import { type LinkBlock, linksOf, targetsOf } from '../../harness/model/fault.ts';
 import { effectOf, endsProcesses, isPartitionFault, kindOf, type PlannedFault, processEndOf } from '../registry.ts';
 import { type KernelCapabilities, MAX_NETEM_JITTER_MS } from './capabilities.ts';
+import { MAX_TABLES } from './link-filters.ts';
 import { MAX_QDISCS } from './link-qdiscs.ts';
 import type { KernelNetwork } from './network.ts';
 
@@ -10,6 +11,9 @@ import type { KernelNetwork } from './network.ts';
  * threshold. At a sender it also blocks sockets, so there it takes only rates that NFQUEUE might not carry.
  */
 const MIN_HTB_BITS_PER_SECOND = { hub: 10e6, sender: 100e6 } as const;
+
+/** A fault that needs filters for more links than this would begin noticeably late. */
+const MAX_LINKS_PER_CHANGE = 2500;
 
 export const rateOf = (fault: PlannedFault) => kindOf(fault).link?.rate?.(fault);
 
@@ -28,9 +32,9 @@ export function whyQdiscsDiffer(
 ): string | undefined {
   const { hub, features } = capabilities;
   const shaped = faults.filter((fault) => (kindOf(fault).link?.netem ?? rateOf(fault)) !== undefined);
-  const delays = new Set(network?.delayed.map(({ latencyMs }) => latencyMs)).size;
+  const delayed = network?.delayed ?? [];
   if (hub === undefined && network !== undefined) return "a container's qdisc is reserved for its uplink";
-  if (hub !== undefined && maxQdiscs(shaped, hub.hosts, delays) > MAX_QDISCS) return 'the plan needs too many qdiscs';
+  if (!fitsKernel(faults, shaped, delayed, hub?.hosts ?? 1)) return 'the plan needs too many qdiscs and filters';
   for (const fault of shaped) {
     const isWithin = (ms: number): boolean => fault.atMs < ms && ms < fault.untilMs;
     if (fault.type === 'delay' && fault.jitterMs > MAX_NETEM_JITTER_MS)
@@ -38,7 +42,7 @@ export function whyQdiscsDiffer(
     if (hasLinkState(fault) && shaped.some((other) => isWithin(other.atMs) || isWithin(other.untilMs)))
       return 'a queue or a burst of losses would end whenever another fault begins or ends';
     const rate = rateOf(fault);
-    if (rate !== undefined && (delays > 0 || shaped.some((other) => overlap(fault, other))))
+    if (rate !== undefined && (delayed.length > 0 || shaped.some((other) => overlap(fault, other))))
       return 'a rate limit cannot share a link with a delay, a loss or another limit';
     const isSlow = rate !== undefined && rate.bitsPerSecond < MIN_HTB_BITS_PER_SECOND[hub ? 'hub' : 'sender'];
     if (isSlow && features.has('queue')) return 'NFQUEUE is more exact at this rate';
@@ -56,17 +60,32 @@ function whySenderDiffers(fault: PlannedFault, all: readonly PlannedFault[], { o
   return all.some(endsProcesses) ? "delayed packets would vanish with their sender's container" : undefined;
 }
 
-/** Returns an upper bound on the qdiscs that the hub creates during a run. `delays` counts the network's distinct ones. */
-function maxQdiscs(faults: readonly PlannedFault[], hosts: number, delays: number): number {
-  let total = hosts * delays;
-  for (const ms of new Set(faults.flatMap(({ atMs, untilMs }) => [atMs, untilMs]))) {
-    if (total > MAX_QDISCS) break;
-    const active = faults.filter(({ atMs, untilMs }) => atMs <= ms && ms < untilMs);
-    if (active.length === 0) continue;
-    const combinations = (delays + 1) * 2 ** active.filter((fault) => linksOf(fault) !== 'all').length;
-    const classesPerSender = active.some(hasLinkState) ? hosts : Math.min(hosts, combinations);
-    // Faults that are due together may begin and end one by one.
-    total += hosts * classesPerSender * (active.length + Math.min(1, delays)) * (2 * active.length - 1);
+/** Returns into how many groups the blocks divide senders or receivers, including the group that is in no block. */
+function groupCount(blocks: readonly LinkBlock[], side: 'from' | 'to'): number {
+  const memberships = new Map<string, string>();
+  for (const [index, block] of blocks.entries())
+    for (const name of block[side]) memberships.set(name, `${memberships.get(name) ?? ''} ${index}`);
+  return new Set(memberships.values()).size + 1;
+}
+
+/** Qdiscs and tables are never deleted, so this adds up the most that each change of faults or addresses can create. */
+function fitsKernel(
+  all: readonly PlannedFault[],
+  shaped: readonly PlannedFault[],
+  delayed: readonly LinkBlock[],
+  hosts: number,
+): boolean {
+  const changesMs = all.flatMap((fault) => [fault.atMs, fault.untilMs, ...targetsOf(fault).map(() => fault.untilMs)]);
+  let [tables, qdiscs] = [1, 0];
+  for (const ms of [-1, ...changesMs]) {
+    const active = shaped.filter(({ atMs, untilMs }) => atMs <= ms && ms <= untilMs);
+    if (active.length + delayed.length === 0) continue;
+    const blocks = [...delayed, ...active.flatMap((fault) => linksOf(fault) ?? []).filter((links) => links !== 'all')];
+    const groups = (side: 'from' | 'to'): number =>
+      active.some(hasLinkState) ? hosts : Math.min(hosts, groupCount(blocks, side));
+    tables += groups('from');
+    qdiscs += groups('from') * groups('to') * (active.length + Math.min(1, delayed.length));
+    if (groups('from') * hosts > MAX_LINKS_PER_CHANGE || tables > MAX_TABLES || qdiscs > MAX_QDISCS) return false;
   }
-  return total;
+  return true;
 }

@@ -1,5 +1,5 @@
 /** Lists what the qdiscs of a namespace do to each link, for link-qdiscs.ts. */
-import { linkMatcher, linksOf } from '../../harness/model/fault.ts';
+import { type Links, linksOf } from '../../harness/model/fault.ts';
 import { UPLINK_QUEUE_MS, uplinkKeyOf } from '../../harness/model/plans/uplink-queue.ts';
 import { kindOf, type PlannedFault } from '../registry.ts';
 import type { ShapedLink, Shaping } from './link-qdiscs.ts';
@@ -9,13 +9,18 @@ import type { NetemStage } from './qdisc-counts.ts';
 
 type Addresses = ReadonlyMap<string, readonly string[]>;
 
-const pairsOf = (addresses: Addresses, from: string, to: string): string[] =>
-  (addresses.get(from) ?? []).flatMap((source) => (addresses.get(to) ?? []).map((target) => `${source} . ${target}`));
+/** Unlike `linkMatcher`, it includes a member's unused link to itself, so that a block's senders have equal filters. */
+function blockMatcher(links: Links): (from: string, to: string) => boolean {
+  if (links === 'all') return () => true;
+  const sides = links.map(({ from, to }) => ({ from: new Set(from), to: new Set(to) }));
+  return (from, to) => sides.some((side) => side.from.has(from) && side.to.has(to));
+}
 
 /** All that a member sends to its peers shares one queue. Clients and dependencies are not among `addresses`. */
 export function uplinkOf(addresses: Addresses, sender: string, bitsPerSecond: number): ShapedLink {
   return {
-    pairs: [...addresses.keys()].flatMap((to) => (to === sender ? [] : pairsOf(addresses, sender, to))),
+    sources: addresses.get(sender) ?? [],
+    destinations: [...addresses.values()].flat(),
     shaping: { id: uplinkKeyOf(sender), rate: { bitsPerSecond, queueMs: UPLINK_QUEUE_MS }, role: 'uplink' },
     group: sender,
   };
@@ -32,7 +37,7 @@ export function shapedLinks(
   const role = sender === undefined ? 'fault in hub' : 'fault at sender';
   const all = faults.map((fault) => ({
     id: fault.id,
-    isOnLink: linkMatcher(linksOf(fault) ?? []),
+    isOnLink: blockMatcher(linksOf(fault) ?? []),
     rate: rateOf(fault),
     netem: kindOf(fault).link?.netem?.(fault),
     hasState: hasLinkState(fault),
@@ -45,8 +50,15 @@ export function shapedLinks(
     if (delayMs > 0) netems.push({ netem: `delay ${Math.round(delayMs * 1000)}us` });
     // A rate limit is alone on its link, or the plan would use NFQUEUE (qdisc-choice.ts).
     const [limit] = active.flatMap(({ id, rate }): Shaping[] => (rate === undefined ? [] : [{ id, rate, role }]));
-    const group = active.some(({ hasState }) => hasState) ? `${from} ${to}` : from;
-    return [{ pairs: pairsOf(addresses, from, to), shaping: limit ?? { netems }, group }];
+    const group = active.some(({ hasState }) => hasState) ? `${from} ${to}` : '';
+    return [
+      {
+        sources: addresses.get(from) ?? [],
+        destinations: addresses.get(to) ?? [],
+        shaping: limit ?? { netems },
+        group,
+      },
+    ];
   };
   const hosts = [...addresses.keys()];
   return (sender === undefined ? hosts : [sender]).flatMap((from) => hosts.flatMap((to) => linkOf(from, to)));

@@ -43,7 +43,7 @@ it('names the faults that no kernel feature supports, and what to install', () =
   const { message, exitCode } = unsupportedFaultsError(missing);
   expect(message).toMatch(/delay, reorder.*no netem here.*no queue here/);
   expect(message).toMatchInlineSnapshot(
-    `"this machine cannot inject the planned faults: delay, reorder (netem: no netem here; queue: no queue here; queue: no queue here); install iproute2 and nftables, on a kernel with the modules sch_netem and sch_htb; or install iptables, nftables and perl, on a kernel with the modules nfnetlink_queue and xt_NFQUEUE; install iptables, nftables and perl, on a kernel with the modules nfnetlink_queue and xt_NFQUEUE"`,
+    `"this machine cannot inject the planned faults: delay, reorder (netem: no netem here; queue: no queue here; queue: no queue here); install iproute2, on a kernel with the modules sch_netem, sch_htb and cls_u32 (linux-image-amd64 has them); or install iptables, nftables and perl, on a kernel with the modules nfnetlink_queue and xt_NFQUEUE; install iptables, nftables and perl, on a kernel with the modules nfnetlink_queue and xt_NFQUEUE"`,
   );
   expect(exitCode).toBe(69);
 });
@@ -81,7 +81,8 @@ it.each<[string, keyof typeof BACKENDS, KernelFeature, [PlannedFault, ...Planned
   ['a cap before a delay', 'namespaces', 'htb', [cap(10), { ...delay, atMs: 1, untilMs: 2 }]],
   ['two caps at once', 'namespaces', 'queue', [cap(10), cap(20)]],
   ['loss', '200 namespaces', 'netem', [loss]],
-  ['two caps in turn', '200 namespaces', 'queue', [cap(10), { ...cap(10), atMs: 2, untilMs: 3 }]],
+  ['a cap', '200 namespaces', 'queue', [cap(10)]],
+  ['bursts', '200 namespaces', 'queue', [bursts]],
   ['a fast cap', 'containers', 'htb', [cap(100)]],
   ['a fast cap with a kill', 'containers', 'queue', [cap(100), kill]],
   ['a fast cap', 'attached containers', 'queue', [cap(100)]],
