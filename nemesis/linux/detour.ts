@@ -1,5 +1,5 @@
 /**
- * A veth pair with both ends in the hub, over which every packet that it forwards is routed once. A qdisc acts after the
+ * A veth pair with both ends in the hub, over which every forwarded packet is routed once. A qdisc acts after the
  * last netfilter hook, so on the device to the receiver its drops would count as received, and on the sender's device
  * they would not count as sent. On the detour it lies between the two counters, and behind the partitions.
  */

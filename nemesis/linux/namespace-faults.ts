@@ -1,7 +1,7 @@
 /**
  * Applies faults and the plan's network to the packets that cross one network namespace. Incoming packets pass a packet
  * filter and, for what no other kernel feature supports, NFQUEUE. Qdiscs are on a member's devices and on the hub's
- * detour. They affect all IP packets between two members, UDP and TCP. Nothing is removed afterwards, as most namespaces
+ * detour. They affect all IP packets between two members. Nothing is removed afterwards, as most namespaces
  * end with the run; for the others, see `HUB_CLEANUP` and fault-removal.ts.
  */
 

@@ -1,4 +1,4 @@
-/** Decides whether qdiscs would have the effects and the counts of the shaper's rules in a plan. If not, it needs NFQUEUE. */
+/** Decides whether qdiscs would have the effects and the counts of the shaper's rules in a plan. */
 import { type LinkBlock, linksOf, targetsOf } from '../../harness/model/fault.ts';
 import { effectOf, endsProcesses, isPartitionFault, kindOf, type PlannedFault, processEndOf } from '../registry.ts';
 import { type KernelCapabilities, MAX_NETEM_JITTER_MS } from './capabilities.ts';

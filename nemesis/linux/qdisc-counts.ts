@@ -1,4 +1,4 @@
-/** Turns the statistics of qdiscs into the counts of faults and uplinks. As in the shaper, a packet counts when sent. */
+/** Turns the statistics of qdiscs into the counts of faults and uplinks. A packet counts when it is sent. */
 import type { RateLimit } from '../../harness/model/nemesis.ts';
 import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
 

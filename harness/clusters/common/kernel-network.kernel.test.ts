@@ -1,4 +1,4 @@
-/** The plan's network and HTB's rate limits, as seen by plain sockets. They run in a user namespace where there is one. */
+/** The plan's network and HTB's rate limits, as seen by plain sockets, in a user namespace if possible. */
 import { describe, expect, it } from 'vitest';
 import { HUB_CLEANUP } from '../../../nemesis/linux/namespace-faults.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';

@@ -1,4 +1,4 @@
-/** Three members and a client around a hub, with the kernel's faults and network as on `netns`. It ends with its test. */
+/** Three members and a client around a hub, with faults and a network as on `netns`. It ends with its test. */
 import { expect, onTestFinished } from 'vitest';
 import { type KernelFeature, probeKernel } from '../../../nemesis/linux/capabilities.ts';
 import { kernelNetworkOf } from '../../../nemesis/linux/network.ts';
