@@ -56,9 +56,10 @@ async function run(options: object, flags: string) {
 
 describe.skipIf(skipReason !== undefined)('a member on netns', { timeout: 300_000 }, () => {
   it('has its host name, resolves names and uses cubic, also after a graceful stop and a new address', async () => {
-    const { code, stderr, verdict, logged } = await run({ hasDaemon: true }, ROLLOUT);
+    const { code, stderr, verdict, logged } = await run({ hasDaemon: true, hasStore: true }, ROLLOUT);
     expect([EXIT.ok, EXIT.unknown], stderr).toContain(code);
     expect(logged('n3', 'identity')).toEqual(['n3,n3,true']);
+    expect(logged('n3', 'store resolves')).toEqual(['true']);
     expect(logged('n1', 'n3')).toEqual([addressOf(2), spareAddressOf(2)]);
     expect(logged('n1', 'n1.seeds.hearsay.test')).toContain(`${addressOf(1)},${spareAddressOf(2)}`);
     expect(logged('n3', 'daemon survived')).toEqual(['false']);
@@ -108,10 +109,11 @@ describe.skipIf(skipLoudly('a member in a container'))('a member in a container'
     const engine = await startTestEngine();
     onTestFinished(() => engine.stop());
     const flags = `${BROADCASTS} --cluster docker --docker-host ${engine.host}`;
-    const { code, stderr, verdict, logged } = await run({ multicast: 'messages' }, flags);
+    const { code, stderr, verdict, logged } = await run({ multicast: 'messages', hasStore: true }, flags);
     // Some engines carry multicast.
     expect([EXIT.ok, EXIT.unknown], stderr).toContain(code);
     expect(logged('n3', 'identity')).toEqual(['n3,n3,true']);
+    expect(logged('n3', 'store resolves')).toEqual(['true']);
     expect(verdict().congestionControl).toBe('cubic');
   });
 });

@@ -63,6 +63,7 @@ createServer(async (request, response) => {
 
 // The rest logs what the member sees of its host.
 log('identity', [name, process.env.HOSTNAME, (await lookup(name)).address === address]);
+if (process.env.STORE) log('store resolves', (await lookup('store')).address === process.env.STORE);
 if (hasDaemon) {
   const stat = existsSync('daemon') && `/proc/${readFileSync('daemon')}/stat`;
   if (stat) log('daemon survived', existsSync(stat) && !readFileSync(stat, 'utf8').includes(') Z '));
