@@ -59,5 +59,5 @@ export default {
 
   startsTogether: true,
   bounds: () => ({ deliveryMs: 10_000, convergenceMs: 10_000 }),
-  usualMembers: 16,
+  usualMembers: 12,
 };

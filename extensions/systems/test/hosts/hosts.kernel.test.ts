@@ -95,13 +95,6 @@ describe.skipIf(skipReason !== undefined)('a member on netns', { timeout: 300_00
     const refusal = { code: EXIT.unavailable, stderr: expect.stringContaining(GROUP) };
     expect(await run({ multicast: 'all' }, BROADCASTS)).toMatchObject(refusal);
   });
-
-  it('is told of its multicast by doctor, which does not blame the adapter', SLOW, async () => {
-    const { root, adapter } = writeAdapter({ multicast: 'messages', survivesCrash: true });
-    const args = [programPath('cli.js'), 'doctor', '--system', adapter, '--json'];
-    const doctor = await execa(process.execPath, args, { cwd: root, reject: false });
-    expect(doctor).toMatchObject({ exitCode: EXIT.unknown, stdout: expect.stringContaining(GROUP) });
-  });
 });
 
 describe.skipIf(skipLoudly('a member in a container'))('a member in a container', { timeout: 300_000 }, () => {
@@ -115,5 +108,14 @@ describe.skipIf(skipLoudly('a member in a container'))('a member in a container'
     expect(logged('n3', 'identity')).toEqual(['n3,n3,true']);
     expect(logged('n3', 'store resolves')).toEqual(['true']);
     expect(verdict().congestionControl).toBe('cubic');
+  });
+});
+
+describe.skipIf(skipReason !== undefined)('doctor', { timeout: 600_000 }, () => {
+  it('says that the network lacks multicast, and does not blame the adapter', SLOW, async () => {
+    const { root, adapter } = writeAdapter({ multicast: 'messages', survivesCrash: true });
+    const args = [programPath('cli.js'), 'doctor', '--system', adapter, '--json'];
+    const doctor = await execa(process.execPath, args, { cwd: root, reject: false });
+    expect(doctor, doctor.stderr).toMatchObject({ exitCode: EXIT.unknown, stdout: expect.stringContaining(GROUP) });
   });
 });
