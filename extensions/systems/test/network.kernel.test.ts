@@ -20,7 +20,7 @@ describe.skipIf(await whySystemCannotRun('node', 'install Node.js'))('a relay on
   /** A busy host only adds time, so the upper limit just rules out that the network applies twice. */
   async function expectDissemination(expectedMs: number, ...flags: string[]): Promise<void> {
     const attempt = async () => {
-      const { verdict } = await runs.run(...flags, '--time=6s', '--seed=1');
+      const { verdict } = await runs.run(...flags, '--time=6s');
       return { ...verdict, ms: readMetric(verdict, 'broadcast_all_ms.p50')?.value ?? Number.NaN };
     };
     const { ms, verdict } = await retryIfOverloaded(attempt, (result) => result.ms < 2 * expectedMs);

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { callCli } from '../../cli/call-cli.testkit.ts';
+import { readSection } from '../../gates/suite/file/read-suite.ts';
 import { readMetric } from '../../model/results/measurements.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { collectUplink } from '../../plan/uplinks.ts';
@@ -87,6 +88,7 @@ it('takes the network from hearsay.yaml, where a scenario may replace it', async
   writeFileSync(file, JSON.stringify({ protocol: 'swim', cluster: 'sim', runs: 2, ...network, scenarios }));
   const { code, stdout, stderr } = await callCli('test', '--file', file, '--out', join(root, 'out'));
   expect(code, stdout + stderr).toBe(0);
+  expect(readSection('capacity', file).notes).toHaveLength(3);
   const conditionsOf = (name: string) =>
     JSON.parse(readFileSync(join(root, 'out', name, 'summary.json'), 'utf8')).conditions;
   expect(conditionsOf('a')).toMatchObject({ RTT: '40 ms between 2 regions', uplink: '10 Mbit/s, 1 Mbit/s at 30%' });

@@ -53,13 +53,19 @@ export function parseSuite(text: string, path: string): Suite {
   throw new UserError(`${scenariosAt}: there are no scenarios`, undefined, `write scenarios: ${SCENARIOS_EXAMPLE}`);
 }
 
+const NETWORK = ['regions', 'rtt', 'uplink'];
+
 /** The file needs neither the section nor scenarios. */
 export function readSection(name: SectionName, given?: string): Section {
   const { text, path } = readSuiteText(given);
   const file = parseFile(text, path);
   const { options, slos } = file[name];
   const expect = [...file[name].expect, ...carriedExpectations(file.scenarios, options)];
-  return { path, build: file.build, slos, expect, ...usableOptions(options, PLACES[name], path) };
+  const usable = usableOptions(options, PLACES[name], path);
+  // The scenarios' network may name members, so it is not inherited. Latencies without it would mislead.
+  const missing = NETWORK.filter((key) => name === 'capacity' && key in file.shared && !(key in options));
+  const notes = missing.map((key) => `capacity ignores ${key} at the top of ${path}; repeat it under capacity`);
+  return { path, build: file.build, slos, expect, options: usable.options, notes: [...usable.notes, ...notes] };
 }
 
 const find = (entries: readonly Entry[], name: string): Entry | undefined => entries.find(({ key }) => key === name);
