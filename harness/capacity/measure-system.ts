@@ -156,7 +156,7 @@ async function measure(
   const rate =
     options.find &&
     (await findRate(searched, slos ?? [], async (trial) => {
-      const spec: RunSpec = { ...searched, ...trial };
+      const spec: RunSpec = { ...searched, ...trial, isInTurns: options.uplink && slos === undefined };
       const [run] = await runs.run([spec], 1);
       if (runs.measured.size === 0) throw nothingMeasured(runs);
       return run === undefined ? 'the cluster did not start' : { ...run, plan: runs.planOf(spec).plan };

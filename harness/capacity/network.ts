@@ -28,16 +28,20 @@ export function networkAt({ regions: given, uplink }: Network, members: number, 
 }
 
 /**
- * Gives all members equally many of the window's messages, in random order, if the plan has uplinks. In a short run,
- * chance would otherwise decide whose uplink is full.
+ * Lets the members take turns to send, if the plan has uplinks. In a short run, chance would otherwise decide whose
+ * uplink is full. The turns in the window are shuffled, so that its latencies include the queues that bursts cause.
  */
 export function withEvenLoad(plan: Plan, [fromMs, untilMs]: readonly [number, number]): Plan {
   const { network, operations, members, seed } = plan;
   if (network.uplinks === undefined) return plan;
+  const startedMs = Math.max(...members.map(({ startAtMs }) => startAtMs));
+  // A member's own key can be written only there.
   const isMovable = ({ f, value, atMs, member }: PlannedOperation): boolean =>
-    atMs >= fromMs && atMs < untilMs && carriedValue({ f, value }) !== undefined && fieldsOf(value).key !== member;
+    atMs >= startedMs && carriedValue({ f, value }) !== undefined && fieldsOf(value).key !== member;
   const stream = streamKeyOf(seed, 'even-load');
-  const shuffled = operations.filter(isMovable).sort((a, b) => randomAt(stream, a.id) - randomAt(stream, b.id));
-  const senders = new Map(shuffled.map(({ id }, index) => [id, members[index % members.length]?.name]));
+  const turnOf = ({ id, atMs }: PlannedOperation): number =>
+    atMs >= fromMs && atMs < untilMs ? fromMs + randomAt(stream, id) * (untilMs - fromMs) : atMs;
+  const turns = operations.filter(isMovable).sort((a, b) => turnOf(a) - turnOf(b));
+  const senders = new Map(turns.map(({ id }, index) => [id, members[index % members.length]?.name]));
   return { ...plan, operations: operations.map((each) => ({ ...each, member: senders.get(each.id) ?? each.member })) };
 }

@@ -18,8 +18,8 @@ const GROWTH = 3;
 const PRECISION = { limit: 1.05, bound: 1.4 } as const;
 /** Just above the limit, a backlog grows too slowly to show in a short run. So the answer stays below it. */
 const MARGIN = 0.95;
-/** The utilization of an uplink that the answer aims for, the range that will do, and one that shows the limit. */
-const UPLINK = { aim: 0.935, min: 0.91, max: 0.955, over: 1.05 } as const;
+/** The utilization of an uplink that the answer aims for, the lowest that is near enough to aim from, and one that shows the limit. */
+const UPLINK = { aim: 0.935, min: 0.92, over: 1.05 } as const;
 
 /** A run without a crash. */
 export interface Trial extends LoadEvidence {
@@ -136,8 +136,9 @@ export async function findRate(
   let highest = low;
   if (low > 0 && failed !== undefined) {
     // Throughput may collapse under overload, so what was carried then lowers the answer only so far.
-    if (!isAtUplinkLimit(trials, failed))
-      highest = roundTo(3, MARGIN * Math.min(low, Math.max(failed.carriedPerSecond ?? low, 0.9 * low)));
+    highest = roundTo(3, MARGIN * Math.min(low, Math.max(failed.carriedPerSecond ?? low, 0.9 * low)));
+    if (isAtUplinkLimit(trials, failed))
+      highest = roundTo(3, Math.min(rateAtUtilization(trials, UPLINK.aim), (low + failed.ratePerSecond) / 2));
     const isConfirmed = () => passes({ ratePerSecond: highest, kind: 'confirmation' });
     for (let step = MARGIN; highest >= MIN_RATE && hasResults && !(await isConfirmed()); step *= step)
       highest = roundTo(3, step * highest);
@@ -158,18 +159,19 @@ export async function findRate(
   };
 }
 
-/** Returns the rate at which the fullest uplink would have this utilization, from the last two rates that passed. */
+/** Returns the rate at which the fullest uplink would have this utilization, from the rates that passed. */
 function rateAtUtilization(trials: readonly Tried[], wanted: number): number {
-  const [last, before] = trials.filter(({ limit }) => limit === undefined).reverse();
-  const { ratePerSecond = 0, utilization = 0 } = last ?? {};
+  const passed = trials.filter(({ limit }) => limit === undefined);
+  const { ratePerSecond = 0, utilization = 0 } = passed.at(-1) ?? {};
+  // Between close rates, the slope would be mostly noise.
+  const before = passed.findLast((each) => 1.2 * each.ratePerSecond < ratePerSecond);
   const slope = (utilization - (before?.utilization ?? 0)) / (ratePerSecond - (before?.ratePerSecond ?? 0));
   return slope > 0 ? ratePerSecond + (wanted - utilization) / slope : Infinity;
 }
 
-/** The highest rate that passed already leaves the uplink a margin, and no more than that. */
 function isAtUplinkLimit(trials: readonly Tried[], failed: RateLimit | undefined): boolean {
   const { utilization = 0 } = trials.findLast(({ limit }) => limit === undefined) ?? {};
-  return failed?.by === 'uplink' && utilization >= UPLINK.min && utilization <= UPLINK.max;
+  return failed?.by === 'uplink' && utilization >= UPLINK.min;
 }
 
 function nextRate(
@@ -186,7 +188,9 @@ function nextRate(
   if (high <= low * PRECISION[isOwn(failed) ? 'limit' : 'bound']) return undefined;
   if (failed.by === 'uplink' && aimed < high / 1.02) return roundTo(3, aimed);
   // What a saturated service carried is near its limit, so the rates on either side of that come first.
-  const guesses = [0.98, 1.025, 1.075].map((factor) => factor * (failed.carriedPerSecond ?? 0));
+  const guesses = [failed.by === 'uplink' ? UPLINK.aim : 0.98, 1.025, 1.075].map(
+    (factor) => factor * (failed.carriedPerSecond ?? 0),
+  );
   const guess = guesses.find((rate) => rate > Math.max(MIN_RATE, 1.02 * low) && rate < high / 1.1);
   const next = roundTo(3, guess ?? (low === 0 ? high / GROWTH : Math.sqrt(low * high)));
   return next < MIN_RATE ? undefined : next;

@@ -54,6 +54,8 @@ export interface SystemSetup {
 export interface RunSpec extends Point {
   /** Only `crash` goes on after the steady state. `confirmation` has one of twice the length, and `catch-up` none. */
   readonly kind: 'crash' | 'steady' | 'confirmation' | 'catch-up';
+  /** The members send strictly in turns, which measures the use of uplinks exactly, but understates latency. */
+  readonly isInTurns?: boolean | undefined;
   /** The warm-up lasts until every timer has fired. */
   readonly awaitsTimers?: boolean | undefined;
   /** Takes the place of a run of the same plan, during which the host was overloaded. */
@@ -180,7 +182,10 @@ export function systemPlan(setup: SystemSetup, spec: RunSpec, seed: string, run:
   const atMs = timedUntilMs + (version1 ? 0 : GAP_MS + shiftMs);
   const [backMs, endMs] = [atMs + downMs, atMs + downMs + restartMs];
   const hasCrash = spec.kind === 'crash';
-  let plan = withEvenLoad(loadPlan(setup, spec, seed, hasCrash ? endMs : timedUntilMs + GAP_MS), [fromMs, untilMs]);
+  let plan = withEvenLoad(
+    loadPlan(setup, spec, seed, hasCrash ? endMs : timedUntilMs + GAP_MS),
+    spec.isInTurns ? [0, 0] : [fromMs, untilMs],
+  );
   if (readsBack && plan.systemData) plan = { ...plan, systemData: { ...plan.systemData, readsFromMs: untilMs } };
   plan = withDeadline(hasCrash ? withCrash(plan, atMs, backMs) : plan, [subject.only]);
   const events = hasCrash ? ({ crash: [atMs, backMs], restart: [backMs, endMs] } as const) : {};

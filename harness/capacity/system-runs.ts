@@ -112,7 +112,16 @@ export class SystemRuns implements Executor {
   }
 
   #directoryOf(
-    { members, ratePerSecond: rate, messageBytes: bytes, preloadKeys, kind, awaitsTimers, isRepeat }: RunSpec,
+    {
+      members,
+      ratePerSecond: rate,
+      messageBytes: bytes,
+      preloadKeys,
+      kind,
+      awaitsTimers,
+      isInTurns,
+      isRepeat,
+    }: RunSpec,
     run: number,
   ): string {
     const { setup, out } = this.#execution;
@@ -122,6 +131,7 @@ export class SystemRuns implements Executor {
       preloadKeys && `${preloadKeys}-keys`,
       kind !== 'crash' && kind,
       awaitsTimers && 'warm',
+      isInTurns && 'turns',
       isRepeat && 'repeat',
     ];
     return join(out, `${members}-members`, setup.version1 ? '' : parts.filter(Boolean).join('-'), `run-${run}`);
