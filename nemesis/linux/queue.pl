@@ -45,15 +45,17 @@ close $_ for $stream, STDIN, STDOUT;
 
 # Messages wait here while the program is busy, since the socket's buffer is small without root.
 fcntl $_, 4, 2048 for $kernel, $program; # F_SETFL, O_NONBLOCK
+my ($TIMEOUT_S, $GATHER_S) = (60, 0.0003);
 my ($both, $output) = ('', '');
 vec($both, fileno $_, 1) = 1 for $kernel, $program;
 vec($output, fileno $program, 1) = 1;
 while (1) {
-  select(my $readable = $both, my $writable = length $messages ? $output : '', undef, undef) > 0 or next;
+  my ($ready, $left) = select my $readable = $both, my $writable = length $messages ? $output : '', undef, $TIMEOUT_S;
+  next if $ready < 1;
   exit if vec $readable, fileno $program, 1;
   my $count = 0;
   $count++ while $count < 512 && sysread $kernel, $messages, 512, length $messages;
   substr $messages, 0, syswrite($program, $messages), '';
   # Waking up costs more than a packet does, so the next packets of a burst are left to gather.
-  select undef, undef, undef, 0.0002 if $count > 1 && $count < 512;
+  select undef, undef, undef, $GATHER_S if $TIMEOUT_S - $left < $GATHER_S && $count < 512;
 }

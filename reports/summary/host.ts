@@ -32,7 +32,7 @@ export function injectorText(
   runs: readonly { readonly injectorLimit?: InjectorLimit | undefined }[],
 ): string | undefined {
   const all = runs.flatMap(({ injectorLimit }) => injectorLimit ?? []);
-  const where = runs.length > 1 ? `in ${all.length} of ${runs.length} runs, ` : '';
+  const where = runs.length > 1 ? `${all.length} of ${runs.length} runs reached a limit. In the first, ` : '';
   const meaning = 'The service may be faster and carry more than was measured';
   return all[0] && `${where}${describeInjectorLimit(all[0])}. ${meaning}: ${INJECTOR_LIMIT_HINT}`;
 }

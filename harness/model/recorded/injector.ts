@@ -31,7 +31,7 @@ export interface InjectorLimit extends Omit<InjectorCounts, 'busyMs'> {
 
 export const INJECTOR_LIMIT = "hearsay's packet queue could not keep up";
 export const INJECTOR_LIMIT_HINT =
-  'lower the rate, the message size or the number of members, or cap the traffic with --uplink';
+  'use an idle or faster machine, or lower the rate, the message size or the number of members';
 
 /** Has no full stop. */
 export function describeInjectorLimit({ late, dropped, maxLateMs, packetsPerSecond }: InjectorLimit): string {

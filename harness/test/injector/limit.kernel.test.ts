@@ -51,7 +51,7 @@ describe.skipIf(await whySystemCannotRun('python3', 'install Python'))("the pack
     ['--loss', '0.001%'],
   ])('is named with %s %s, also from the stored run, and does not excuse the flood', async (...fault) => {
     const { stored, text, verdict } = await bulk(10_000, ...fault, ...IN_QUEUE, '--slo', slo);
-    expect(text).toMatch(/packet queue could not keep up at [\d,]+ packets\/s.*--uplink/);
+    expect(text).toMatch(/packet queue could not keep up at [\d,]+ packets\/s.*lower the rate/);
     expect(verdict.slos).toMatchObject([{ status: 'missed' }]);
     expect(JSON.parse((await callCli('check', ...stored, '--json')).stdout).injectorLimit).toEqual(
       verdict.injectorLimit,
