@@ -52,6 +52,11 @@ test('with --exact, does not start a size that would swamp the host, and says wh
   expect(mostCores).toBeLessThan(2);
 });
 
+test('with --exact, runs a size that the small clusters make look too large', async () => {
+  const { stop } = await measure({ sent: relay, cores: (n) => 0.015 + 0.3 / n }, { members: [90], exact: true });
+  expect(stop).toBeUndefined();
+});
+
 test('with --exact, answers from the sizes in question alone, under every load', async () => {
   const loads = [{ ...ASKED, ratePerSecond: 10 }, ASKED];
   const { runs } = await measure(bounded, { members: [3, 90], exact: true, loads });

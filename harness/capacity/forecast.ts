@@ -17,12 +17,8 @@ export interface TimedRun extends MeasuredRun {
   readonly elapsedMs: number;
 }
 
-/** What hearsay itself needs for each member. */
-const DRIVER_BYTES = 30e6;
-
 export const coresOf = (run: MeasuredRun): number => run.spec.members * (readMetric(run, 'cpu_cores')?.value ?? 0);
-const memoryOf = (run: MeasuredRun): number =>
-  run.spec.members * (DRIVER_BYTES + (readMetric(run, 'memory_bytes')?.value ?? 0));
+const memoryOf = (run: MeasuredRun): number => run.spec.members * (readMetric(run, 'memory_bytes')?.value ?? 0);
 
 /** The forecast is for the rate of the last of `runs`, whose sizes ascend. */
 export function forecast(runs: readonly TimedRun[], spec: RunSpec, plannedMs: (spec: RunSpec) => number): Needs {

@@ -1,7 +1,8 @@
 /** Answers a question about a service whose costs are formulas, on a host of two cores and 16 GB. */
 import { split } from '../util/rng.ts';
 import { metric, run } from './capacity.testkit.ts';
-import { Climb, STEPS } from './design.ts';
+import { Climb } from './climb.ts';
+import { STEPS } from './design.ts';
 import { CPU, Estimates, MEAN, MEMORY, payloadOf } from './estimates.ts';
 import { coresOf, type TimedRun } from './forecast.ts';
 import type { Load } from './load.ts';

@@ -20,10 +20,13 @@ const bySize =
   ({ members }) =>
     of(members);
 const shape = (name: string, prior: number, ...terms: Term[]): Shape => ({ name, prior, terms });
+const curve = (name: string, prior: number, of: BySize): Shape => shape(name, prior, bySize(of));
 const times = (terms: readonly Term[], factor: Term): Term[] => terms.map((term) => (at) => term(at) * factor(at));
 
 const one: Term = () => 1;
 const others = bySize((n) => n - 1);
+const pairs = bySize((n) => n * (n - 1));
+const periods = bySize((n) => Math.ceil(Math.log(n + 1)) - 1);
 const inverse = bySize((n) => 1 / n);
 const log = bySize(Math.log);
 /** Beside a constant, this also gives curves that are steeper than log n. */
@@ -68,47 +71,21 @@ function copyShapes({ largest, fanouts }: Known): Shape[] {
     ]),
     // Random peers hide the fanout, so the other shapes do without the observed one.
     shape('constant', 1, one),
-    ...limits([4, 6, 8, 12, 16, 24]).map((degree) =>
-      shape(
-        'constant',
-        0.05,
-        bySize((n) => Math.min(n - 1, degree)),
-      ),
-    ),
+    ...limits([4, 6, 8, 12, 16, 24]).map((degree) => curve('constant', 0.05, (n) => Math.min(n - 1, degree))),
     // A tree reaches every member but the origin. Duplicates approach their limit more slowly.
-    shape(
-      'constant',
-      0.5,
-      bySize((n) => (n - 1) / n),
-    ),
-    ...[2, 6].map((delay) =>
-      shape(
-        'constant',
-        0.15,
-        bySize((n) => (n - 1) / (n + delay)),
-      ),
-    ),
+    curve('constant', 0.5, (n) => (n - 1) / n),
+    ...[2, 6].map((delay) => curve('constant', 0.15, (n) => (n - 1) / (n + delay))),
     shape('log n', 0.4, log),
     shape('log n', 0.5, one, steepLog),
     shape('log n in steps', 0.05, retransmissions),
     // Members flood, or send announcements to all peers or a digest of all members.
     shape('linear', 0.5, others),
-    shape(
-      'linear',
-      0.2,
-      bySize((n) => (n - 1) ** 2 / n),
-    ),
+    curve('linear', 0.2, (n) => (n - 1) ** 2 / n),
     shape('linear', 1, one, others),
     // A fixed number of replicas or servers handle it.
     shape('inverse', 0.3, inverse),
     shape('inverse', 0.3, one, inverse),
-    ...limits([4, 7]).map((copies) =>
-      shape(
-        'inverse',
-        0.05,
-        bySize((n) => Math.min(n - 1, copies) / n),
-      ),
-    ),
+    ...limits([4, 7]).map((copies) => curve('inverse', 0.05, (n) => Math.min(n - 1, copies) / n)),
   ];
 }
 
@@ -118,12 +95,7 @@ const IDLE = [
   shape('', 0.5, one),
   shape('linear', 0.2, others),
   shape('linear', 0.2, one, others),
-  shape(
-    'quadratic',
-    0.05,
-    others,
-    bySize((n) => n * (n - 1)),
-  ),
+  shape('quadratic', 0.05, others, pairs),
 ];
 
 /** An idle part, plus the copies times the rate times a header and the message. */
@@ -152,11 +124,7 @@ export function costShapes(known: Known): Shape[] {
 
 /** The fraction of the traffic that crosses regions: with random peers, with a quota, or through a few gateways. */
 export const CROSSING_SHAPES = [
-  shape(
-    'constant',
-    2,
-    bySize((n) => n / (n - 1)),
-  ),
+  curve('constant', 2, (n) => n / (n - 1)),
   shape('constant', 1, one),
   shape('inverse', 0.5, inverse),
   shape('inverse', 0.5, one, inverse),
@@ -188,14 +156,7 @@ export const latencyShapes = (known: Known): Shape[] =>
 
 /** A timeout, and the time to spread the news. `isStepped` is for a timeout of a whole number of protocol periods. */
 export const detectionShapes = (isStepped: boolean): Shape[] => [
-  isStepped
-    ? shape(
-        'log n in steps',
-        1,
-        one,
-        bySize((n) => Math.ceil(Math.log(n + 1)) - 1),
-      )
-    : shape('log n', 1, one, steepLog),
+  isStepped ? shape('log n in steps', 1, one, periods) : shape('log n', 1, one, steepLog),
   shape('log n', 0.02, log),
   shape('constant', 0.03, one),
   shape('linear', 0.005, one, others),

@@ -14,7 +14,7 @@ import type { Build } from '../model/recorded/build.ts';
 import { OVERLOADED } from '../model/recorded/overload.ts';
 import { readHistory } from '../run/store/history-file.ts';
 import { FILES, MARKERS, writeAtomically } from '../run/store/store.ts';
-import type { Executor } from './design.ts';
+import type { Executor } from './climb.ts';
 import type { TimedRun } from './forecast.ts';
 import { pointText } from './load.ts';
 import { measureStored } from './measured-run.ts';

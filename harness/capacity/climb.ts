@@ -1,0 +1,211 @@
+/** Climbs from a small cluster of a real system to the size in question, as far as the host and the time allow. */
+import { type Design, furtherRuns, MAX_RATE_REACH, type Sampled, type Stop, slower } from './design.ts';
+import { coresOf, forecast, type Needs, type TimedRun } from './forecast.ts';
+import { MIN_SIZES } from './growth.ts';
+import { isSameLoad, isSamePoint, type Load, loadOf } from './load.ts';
+import type { MeasuredRun } from './measured-run.ts';
+import type { RunSpec } from './system-plan.ts';
+
+/** The ratio of consecutive sizes. */
+const STEP = { min: 1.3, max: 5 } as const;
+/** The members may have this part of the host. The rest is for hearsay, for bursts, and for errors of the forecast. */
+const SHARE = 0.6;
+
+export interface Executor {
+  /** Includes the time that stored runs took, so that a resumed call makes the same choices. */
+  readonly spentMs: number;
+  /** Announces about how many runs are left. */
+  expect(runs: number): void;
+  /** Resolves to the runs that finished before `spentMs` reached the budget. */
+  run(specs: readonly RunSpec[], runs: number, budgetMs: number): Promise<TimedRun[]>;
+}
+
+/** Members that all wake at once wait for each other on an idle host too, so contention alone is not enough. */
+const strainsHost = (run: MeasuredRun): boolean =>
+  run.limit?.by === 'host' ||
+  run.limit?.by === 'hearsay' ||
+  (run.contention !== undefined && coresOf(run) > (SHARE / 2) * run.contention.cores);
+
+export class Climb {
+  readonly #design: Design;
+  readonly #executor: Executor;
+  readonly #asked: Load;
+  /** The runs on the way up. The last has the size, the rate and the warm-up from which to go on. */
+  readonly #path: TimedRun[] = [];
+  readonly #runs = new Set<TimedRun>();
+  #hasTriedWarmUp = false;
+  #mayLowerRate: boolean;
+
+  constructor(design: Design, executor: Executor) {
+    this.#design = design;
+    this.#executor = executor;
+    this.#asked = design.loads.at(-1) ?? {};
+    this.#mayLowerRate = design.mode !== 'exact';
+  }
+
+  async sample(): Promise<Sampled> {
+    const { mode, sizes, target, host } = this.#design;
+    const ended = await this.#ascend();
+    if (this.#size > 0) await this.#complete();
+    const all = [...this.#runs].filter(({ spec }) => mode !== 'exact' || sizes.includes(spec.members));
+    const repeatOf = (run: TimedRun) => all.find(({ spec }) => spec.isRepeat && isSamePoint(spec, run.spec));
+    const runs = [...new Set(all.map((run) => repeatOf(run) ?? run))];
+    const reference = loadOf(this.#specAt(this.#size));
+    const limit = ended ?? (isSameLoad(reference, this.#asked) ? undefined : 'cpu');
+    if (limit === undefined || target === Infinity) return { runs, reference };
+    const { cores, memoryBytes, runMs } = this.needs(target);
+    const faster = (this.#asked.ratePerSecond ?? 1) / (reference.ratePerSecond ?? 1);
+    const needs = { cores: (faster * cores) / SHARE, memoryBytes: memoryBytes / SHARE, runMs };
+    return { runs, reference, stop: { limit, point: { ...this.#asked, members: target }, needs, host } };
+  }
+
+  needs(members: number, spec = this.#specAt(members)): Needs {
+    return forecast(this.#path, spec, this.#design.plannedMs);
+  }
+
+  get #size(): number {
+    return this.#path.at(-1)?.spec.members ?? 0;
+  }
+
+  #specAt(members: number, kind: RunSpec['kind'] = 'crash'): RunSpec {
+    return { ...(this.#path.at(-1)?.spec ?? this.#asked), members, kind };
+  }
+
+  /** Resolves to what kept it from the largest size that is wanted. */
+  async #ascend(): Promise<Stop['limit'] | undefined> {
+    const { sizes, target, mode, loads, runs, laterRuns, maxMembers } = this.#design;
+    for (const goal of sizes) {
+      while (this.#size < goal) {
+        const members = this.#nextSize(goal);
+        const steps = mode === 'fit' ? 0 : stepsBetween(members ?? goal, Math.min(goal, maxMembers));
+        const isFitted = target > Math.min(maxMembers, sizes.at(-1) ?? 0);
+        const later = sizes.filter((size) => size > goal).length + sizes.length * (runs.max - 1) + laterRuns;
+        this.#executor.expect(steps + later + loads.length + Number(isFitted));
+        // A step that the CPU shortens is worth less than a full one at a lower rate.
+        const fullStep = mode === 'fit' ? goal : Math.min(goal, maxMembers, 2 * this.#size);
+        if (this.#size > 0 && this.#limitAt(fullStep) === 'cpu' && (await this.#lowerRate('steady'))) continue;
+        if (members === undefined)
+          return this.#sizesUpTo(goal)
+            .map((size) => this.#limitAt(size))
+            .find(Boolean);
+        // A crash on the way is of use only to an extrapolation.
+        const hasCrash = members === goal || (mode === 'climb' && this.#limitAt(target) !== undefined);
+        const [run] = await this.#run(this.#specAt(members, hasCrash ? 'crash' : 'steady'));
+        if (run === undefined) return this.#executor.spentMs < this.#design.budgetMs ? 'start' : 'time';
+        this.#path.push(await this.#settled(run));
+      }
+    }
+    while (this.#path.slice(-1).some(strainsHost) && (await this.#lowerRate('crash')));
+    return undefined;
+  }
+
+  #sizesUpTo(goal: number): number[] {
+    const { mode, steps } = this.#design;
+    return [
+      ...steps.filter((size) => mode !== 'fit' && size >= STEP.min * this.#size && STEP.min * size <= goal),
+      goal,
+    ];
+  }
+
+  /** Divides the way into equal steps, and shortens the next one to what the host carries. */
+  #nextSize(goal: number): number | undefined {
+    const { mode, firstSize, host } = this.#design;
+    const size = this.#size;
+    if (size === 0) return mode === 'fit' || goal <= 1.5 * firstSize ? goal : firstSize;
+    const carried = this.#sizesUpTo(goal).filter((each) => this.#limitAt(each) === undefined);
+    const end = carried.at(-1);
+    if (end === undefined || mode === 'fit') return end;
+    // A forecast from afar can be too high, so only a clear excess ends the way to a size that the user insists on.
+    if (mode === 'exact' && this.needs(goal).cores > 2 * host.cores && this.#path.length > 1) return undefined;
+    // One size does not show whether a member's cost grows with the cluster, so the host must survive it if it does.
+    const safe = this.#path.length > 1 ? end : size * Math.sqrt(host.cores / this.needs(size).cores);
+    const even = carried.find((each) => each + 0.5 >= size * (end / size) ** (1 / stepsBetween(size, end))) ?? end;
+    return carried.findLast((each) => each <= Math.min(even, safe)) ?? carried[0];
+  }
+
+  /** Returns what a run of this size is forecast to exceed. A size that the user insists on may fill the host. */
+  #limitAt(members: number): Stop['limit'] | undefined {
+    const { mode, host, maxMembers, target, loads, sizes } = this.#design;
+    if (members > maxMembers) return 'backend';
+    const [{ cores, memoryBytes }, share] = [
+      this.needs(members),
+      mode !== 'climb' && sizes.includes(members) ? 1 : SHARE,
+    ];
+    if (memoryBytes > share * host.memoryBytes) return 'memory';
+    const needsMore =
+      members < target && (this.#path.length < MIN_SIZES - 1 || slower(this.#specAt(members)) !== undefined);
+    const followers = Math.min(2, loads.length - 1) + Number(needsMore);
+    if (!this.#hasTime(this.#specAt(members), 1, followers)) return 'time';
+    const isStrained = mode === 'climb' && this.#path.slice(-1).some(strainsHost);
+    return isStrained || cores > share * host.cores ? 'cpu' : undefined;
+  }
+
+  /** `followers` counts the runs without a crash for which time must remain. */
+  #hasTime(spec: RunSpec, runs = 1, followers = 0): boolean {
+    const { budgetMs, laterRuns } = this.#design;
+    const largest = Math.max(spec.members, this.#size);
+    const reservedMs = (followers + laterRuns) * this.needs(largest, this.#specAt(largest, 'steady')).runMs;
+    return this.#executor.spentMs + 1.1 * runs * this.needs(spec.members, spec).runMs + reservedMs <= budgetMs;
+  }
+
+  /** Repeats the last size at a lower rate, and goes on with that rate if it relieves the host. */
+  async #lowerRate(kind: RunSpec['kind']): Promise<boolean> {
+    const [last, spec] = [this.#path.at(-1), slower(this.#specAt(this.#size, kind))];
+    if (!this.#mayLowerRate || last === undefined || spec === undefined || !this.#hasTime(spec)) return false;
+    if (MAX_RATE_REACH * spec.ratePerSecond < (this.#asked.ratePerSecond ?? 0)) return false;
+    const [run] = await this.#run(spec);
+    // A saturated cluster uses all CPU at either rate.
+    const helps =
+      run && (last.limit || STEP.min * coresOf(run) < coresOf(last) || (strainsHost(last) && !strainsHost(run)));
+    if (helps) this.#path.push(run);
+    this.#mayLowerRate = Boolean(helps);
+    return this.#mayLowerRate;
+  }
+
+  /** Tries the long warm-up once. Under load, traffic may grow with the stored data, which no warm-up ends. */
+  async #settled(run: TimedRun): Promise<TimedRun> {
+    const [spec, { plannedMs }] = [{ ...run.spec, awaitsTimers: true }, this.#design];
+    if (run.isSteady || run.limit || this.#hasTriedWarmUp) return run;
+    if (plannedMs(spec) === plannedMs(run.spec) || !this.#hasTime(spec)) return run;
+    this.#hasTriedWarmUp = true;
+    const [warm] = await this.#run(spec);
+    if (warm === undefined) return run;
+    const isBetter = warm.isSteady || spec.ratePerSecond === undefined;
+    this.#runs.delete(isBetter ? run : warm);
+    return isBetter ? warm : run;
+  }
+
+  /** Runs the other points and the repeats, in the order of their use, while there is time. */
+  async #complete(): Promise<void> {
+    const { sizes, runs, loads } = this.#design;
+    const open = furtherRuns(this.#design, this.#path, [...this.#runs]);
+    const repeated = [...this.#path.map(({ spec }) => spec), ...open].filter(
+      (spec) =>
+        (sizes.includes(spec.members) || spec.members === this.#size) &&
+        !spec.isRepeat &&
+        (spec.kind === 'crash' || loads.some((load) => isSameLoad(load, spec))),
+    );
+    let left = open.length + repeated.length * (runs.max - 1) + this.#design.laterRuns;
+    for (const spec of open) {
+      this.#executor.expect(left--);
+      // Without its crash, a further size still gives the steady state. A repeat must not lose values.
+      const affordable = spec.isRepeat || this.#hasTime(spec) ? spec : ({ ...spec, kind: 'steady' } as const);
+      if (this.#hasTime(affordable)) await this.#run(affordable);
+    }
+    this.#executor.expect(left);
+    for (const spec of runs.max > 1 ? repeated : []) {
+      if (runs.min > 1) await this.#run(spec, runs.min, Infinity);
+      else if (this.#hasTime(spec, runs.max - 1)) await this.#run(spec, runs.max);
+    }
+  }
+
+  /** The first run has no time limit, since without it there is no answer. */
+  async #run(spec: RunSpec, runs = 1, budgetMs = this.#runs.size === 0 ? Infinity : this.#design.budgetMs) {
+    const finished = await this.#executor.run([spec], runs, budgetMs);
+    for (const run of finished) this.#runs.add(run);
+    return finished;
+  }
+}
+
+const stepsBetween = (from: number, to: number): number =>
+  to > from ? Math.ceil(Math.log(to / from) / Math.log(STEP.max) - 1e-9) : 0;
