@@ -165,7 +165,8 @@ export class Climb {
   /** Tries the long warm-up once. Under load, traffic may grow with the stored data, which no warm-up ends. */
   async #settled(run: TimedRun): Promise<TimedRun> {
     const [spec, { plannedMs }] = [{ ...run.spec, awaitsTimers: true }, this.#design];
-    if (run.isSteady || run.limit || this.#hasTriedWarmUp) return run;
+    // On an overloaded host, traffic varies whatever the warm-up.
+    if (run.isSteady || run.isOverloaded || run.limit || this.#hasTriedWarmUp) return run;
     if (plannedMs(spec) === plannedMs(run.spec) || !this.#hasTime(spec)) return run;
     this.#hasTriedWarmUp = true;
     const [warm] = await this.#run(spec);

@@ -1,4 +1,6 @@
 /** Answers a question about a service whose costs are formulas, on a host of two cores and 16 GB. */
+
+import { CROSS_REGION } from '../facts/metrics/declarations/cross-region.ts';
 import { split } from '../util/rng.ts';
 import { metric, run } from './capacity.testkit.ts';
 import { Climb } from './climb.ts';
@@ -6,7 +8,7 @@ import { STEPS } from './design.ts';
 import { CPU, Estimates, MEAN, MEMORY, payloadOf } from './estimates.ts';
 import { coresOf, type TimedRun } from './forecast.ts';
 import type { Load } from './load.ts';
-import { COPIES, CROSS_REGION, PEERS } from './rows.ts';
+import { COPIES, PEERS } from './rows.ts';
 import type { RunSpec } from './system-plan.ts';
 import { systemRows } from './system-rows.ts';
 
@@ -55,7 +57,7 @@ function runOf(service: Service, spec: RunSpec, seed = 0): TimedRun[] {
   const measured = run(n, {
     [MEAN.sent]: sent,
     [payloadOf(MEAN.sent)]: sent,
-    [CROSS_REGION.wire]: (sent * (2 / 3) * n) / (n - 1),
+    [CROSS_REGION.wireBytes]: (sent * (2 / 3) * n) / (n - 1),
     [COPIES]: sent / (rate * bytes),
     [PEERS]: service.peers?.(n) ?? n - 1,
     [CPU]: noise * (service.cores?.(n, rate) ?? 0.002),

@@ -1,8 +1,9 @@
 /** The model, on services whose costs are formulas. */
 import { expect, test } from 'vitest';
+import { CROSS_REGION } from '../facts/metrics/declarations/cross-region.ts';
 import { type CapacityEstimate, MEAN } from './estimates.ts';
 import { ASKED, type Formula, LATENCY, measure, mesh, relay, type Service } from './formula-service.testkit.ts';
-import { COPIES, CROSS_REGION, PEERS } from './rows.ts';
+import { COPIES, PEERS } from './rows.ts';
 
 const SEEDS = [1, 2, 3, 4, 5];
 
@@ -23,7 +24,7 @@ test.each<[string, Service]>([
     const { estimates } = await measure(service, { members: [1000], seed });
     const sent = service.sent(1000, 200, 4000);
     expectNear(estimates.valueAt(1000, MEAN.sent), sent, 0.25);
-    expectNear(estimates.valueAt(1000, CROSS_REGION.wire), (2 / 3) * sent, 0.25);
+    expectNear(estimates.valueAt(1000, CROSS_REGION.wireBytes), (2 / 3) * sent, 0.25);
     expectNear(estimates.valueAt(1000, COPIES), sent / (200 * 4000), 0.25);
     expectNear(estimates.valueAt(1000, PEERS), service.peers?.(1000) ?? 0, 0.25);
     expect(estimates.isFullMesh).toBe(name === 'full');
