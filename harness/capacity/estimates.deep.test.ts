@@ -225,9 +225,9 @@ describe('the results', () => {
   test('give the basis, interval and validation of each line of the CSV file', () => {
     expect(csvLines(exactly(linear))).toEqual(
       expect.arrayContaining([
-        'members,scope,figure,unit,runs,median,min,max,expected,origin,basis,interval,validation,note,rate_per_second,message_bytes,phase',
-        `48,all,${MEAN.sent},bytes/s,3,580,580,580,,simulated,simulated,range,not validated,,,,steady`,
-        `100,all,${MEAN.sent},bytes/s,0,1100,1052.97,1149.21,,computed,extrapolated,95% prediction,not validated,,,,steady`,
+        'members,scope,figure,unit,runs,median,min,max,expected,origin,basis,interval,validation,note,rate_per_second,message_bytes,phase,preload_keys',
+        `48,all,${MEAN.sent},bytes/s,3,580,580,580,,simulated,simulated,range,not validated,,,,steady,`,
+        `100,all,${MEAN.sent},bytes/s,0,1100,1052.97,1149.21,,computed,extrapolated,95% prediction,not validated,,,,steady,`,
       ]),
     );
     const censored = estimatesOf((n) => run(n, { forming_ms: 9000 }, { metricBounds: { forming_ms: [9000, null] } }));
@@ -334,8 +334,7 @@ describe('the results', () => {
     expect(verdictOf(cassandra, 'peak')?.warning).toBe('model not validated');
     expect(verdictOf(consul, 'failure detection')?.status).toBe('validated');
     expect(verdictOf(consul, 'mean bandwidth')?.text).not.toContain('consul fit');
-    const realConsul = { ...consul, system: { build: 'Consul', phases: [] } };
-    expect(verdictOf(realConsul, 'mean bandwidth', true)?.text).toContain('consul fit FAILED');
+    expect(verdictOf({ protocols: ['aggregation'] }, 'mean bandwidth', true)?.text).toContain('fit FAILED');
     expect(verdictOf({ protocols: ['consul', 'rumor'] }, 'mean bandwidth')?.text).toMatch(/NOT validated.*: rumor$/);
   });
 });

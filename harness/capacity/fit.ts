@@ -50,15 +50,21 @@ const dot = (a: readonly number[], b: readonly number[]): number =>
 export function fitShapes(samples: readonly Sample[], shapes: readonly Shape[], minScatter: number) {
   const largest = Math.max(...samples.map(({ members }) => members));
   const floor = 0.05 * Math.max(...samples.flatMap(({ values }) => values)) || 1;
-  // Errors are relative, and count less in small clusters, which say less about large ones.
-  const rows = samples.map((point) => {
-    const mean = meanOf(point.values);
-    return { point, mean, weight: (point.members / largest) ** 0.75 / Math.max(mean, floor) };
-  });
-  const targets = rows.map(({ mean, weight }) => mean * weight);
-  const deviations = rows.flatMap(({ point, mean, weight }) => point.values.map((value) => weight * (value - mean)));
-  const betweenRuns = dot(deviations, deviations) / Math.max(1, deviations.length - rows.length);
-  const assumed = minScatter ** 2 + (betweenRuns * rows.length) / deviations.length;
+  const scaleOf = ({ values }: Sample): number => Math.max(meanOf(values), floor);
+  const deviations = samples.flatMap((each) =>
+    each.values.map((value) => (value - meanOf(each.values)) / scaleOf(each)),
+  );
+  const betweenRuns = dot(deviations, deviations) / Math.max(1, deviations.length - samples.length);
+  // Errors are relative. A shape may miss a small cluster by more, and its runs average over fewer members.
+  const varianceAt = (members: number): number =>
+    minScatter ** 2 * (largest / members) ** 1.5 +
+    ((betweenRuns * samples.length) / deviations.length) * Math.sqrt(largest / members);
+  const assumed = varianceAt(largest);
+  const rows = samples.map((point) => ({
+    point,
+    weight: Math.sqrt(assumed / varianceAt(point.members)) / scaleOf(point),
+  }));
+  const targets = rows.map(({ point, weight }) => weight * meanOf(point.values));
 
   const fits = shapes.flatMap(({ name, prior, terms, isKnown }) => {
     if (terms.length > rows.length) return [];

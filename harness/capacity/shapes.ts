@@ -102,10 +102,15 @@ const IDLE = [
 export function costShapes(known: Known): Shape[] {
   const { variesRate, variesBytes, syncScale } = known;
   const syncs = syncScale ? [bySize((n) => 1 / syncScale(n)), bySize((n) => n / syncScale(n))] : [];
-  const withSyncs = [syncs, syncs.slice(1)].flatMap((terms) =>
-    // These messages are known to carry syncs, so a shape without them needs the evidence.
-    syncScale ? [shape('whole states', 100, ...terms), shape('inverse and linear', 20, inverse, ...terms)] : [],
-  );
+  // These messages are known to carry syncs, so a shape without them needs the evidence.
+  const withSyncs = syncScale
+    ? [
+        shape('whole states', 100, ...syncs),
+        shape('whole states', 100, ...syncs.slice(1)),
+        shape('inverse and linear', 20, inverse, ...syncs),
+        shape('inverse and linear', 1, inverse, ...syncs.slice(1)),
+      ]
+    : [];
   const loaded = copyShapes(known).flatMap(({ name, prior, terms }) => {
     const perMessage = times(terms, rate);
     const perByte = times(perMessage, bytes);

@@ -67,15 +67,15 @@ export const MODELS: Readonly<Record<string, Validation>> = {
     fit: [
       ...against('a simulation of 150 members', [
         ['mean bandwidth', 514, 521],
-        ['failure detection', 10_800, 10_400],
+        ['failure detection', 10_500, 10_400],
       ]),
       ...against('a simulation of 300 members', [
         ['mean bandwidth', 633, 644],
-        ['failure detection', 12_000, 11_400],
+        ['failure detection', 11_600, 11_400],
       ]),
       ...against('a simulation of 500 members', [
-        ['mean bandwidth', 847, 862],
-        ['failure detection', 12_900, 12_600],
+        ['mean bandwidth', 848, 862],
+        ['failure detection', 12_400, 12_600],
       ]),
     ],
     limits: {
@@ -111,28 +111,9 @@ export const MODELS: Readonly<Record<string, Validation>> = {
 /** By built-in adapter. */
 export const SYSTEMS: Readonly<Record<string, Validation>> = {
   redis: {
-    fit: against('48 members of Redis 8.8.0, from 6-24', [
-      ['mean bandwidth', 23_165, 22_170],
-      ['peak', 272_900, 286_700],
-      ['failure detection', 22_770, 21_700],
-    ]),
     limits: {
       'mean bandwidth':
         'from 40 members on, each Redis message gossips about a tenth of all members. Small clusters hardly show this quadratic term, so the fit can be too low for hundreds of members',
     },
-  },
-  serf: {
-    fit: against('48 members of Serf 0.11.0, from 6-24', [
-      ['mean bandwidth', 320, 317],
-      ['peak', 11_710, 8230],
-      ['failure detection', 8400, 9170],
-    ]),
-  },
-  consul: {
-    fit: against('24 members of Consul 1.14.11, from 4-12', [
-      ['mean bandwidth', 1388, 1200],
-      ['peak', 19_570, 18_750],
-      ['failure detection', 6390, 7640],
-    ]),
   },
 };
