@@ -157,7 +157,7 @@ export class NamespaceFaults {
     else this.#lease?.stop();
     const output = await this.#options.shell.run(
       ['nft', '-f', '-'],
-      this.#filter.batch(filtered, matches, this.#hasDetour),
+      this.#filter.batch(filtered, matches, { hasDetour: this.#hasDetour, restamped: this.#restamped }),
     );
     this.#filterCounts = this.#filter.read(output);
     this.#installedRules = rulesJson;
@@ -173,6 +173,13 @@ export class NamespaceFaults {
     });
     const pairs = this.#pairsOf(faults);
     return pairs.length === 0 ? delayed : [...delayed, `ip saddr . ip daddr { ${pairs.join(', ')} }`];
+  }
+
+  /** A packet that the hub has delayed gets its timestamp afterwards, from the receiver's device. */
+  get #restamped(): string[] {
+    const { addresses, capabilities, network } = this.#options;
+    const isNeeded = network !== undefined && this.#queue !== undefined && !this.#isHub;
+    return isNeeded && capabilities.features.has('copy') ? [...addresses.values()].flat() : [];
   }
 
   get #uplink(): number | undefined {

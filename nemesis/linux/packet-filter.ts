@@ -15,6 +15,8 @@ import { DETOUR } from './detour.ts';
 export const QUEUED = 0x4ea5;
 /** Packet mark: released by NFQUEUE, and to be duplicated. */
 export const COPIED = 0x4ea6;
+/** Packet mark: delivered again over loopback, for a new timestamp. */
+const RESTAMPED = 0x4ea7;
 export const QUEUE_NUMBER = 5;
 const QUEUE_TARGET = `NFQUEUE --queue-num ${QUEUE_NUMBER} --queue-bypass`;
 /**
@@ -38,6 +40,28 @@ const DETOUR_RULES = [
   `passed iifname "${DETOUR.in}" accept`,
   `copy iifname != "${DETOUR.in}" accept`,
 ];
+
+interface PacketPath {
+  readonly hasDetour?: boolean;
+  /** The senders whose packets get a new receive timestamp. */
+  readonly restamped?: readonly string[];
+}
+
+/**
+ * A receiver's kernel takes the timestamp that ping and SO_TIMESTAMP read before NFQUEUE holds the packet. Loopback
+ * takes a new one, so a datagram is replaced by a copy over it, after NAT and after it was counted as received.
+ */
+function restampRules(senders: readonly string[]): string[] {
+  if (senders.length === 0) return [];
+  // The kernel refuses to send a copy of a reassembled datagram, and fragments none of this size.
+  const small = 'meta l4proto { 1, 17 } meta length <= 552';
+  const match = `iif != lo meta pkttype host ${small} ip saddr { ${senders.join(', ')} }`;
+  return [
+    chainOf('restamp', 'input', 400),
+    `add rule ${FILTER_TABLE} restamp ${copyRule(`${match} meta mark set ${RESTAMPED}`)} drop`,
+    `add rule ${FILTER_TABLE} copied meta mark ${RESTAMPED} accept`,
+  ];
+}
 
 export interface FilterFault {
   readonly id: string;
@@ -82,7 +106,11 @@ export class PacketFilter {
    * Returns the nft commands that replace the active faults, each for its fraction (`share`) of the packets. The last
    * one prints the counters so far, for `read`. `queued` has nft matches for the packets that go to NFQUEUE.
    */
-  batch(faults: readonly FilterFault[], queued: readonly string[], hasDetour = false): string {
+  batch(
+    faults: readonly FilterFault[],
+    queued: readonly string[],
+    { hasDetour = false, restamped = [] }: PacketPath = {},
+  ): string {
     const setup: string[] = [];
     const rules: string[] = [];
     for (const { id, rule, pairs } of faults) {
@@ -117,6 +145,7 @@ export class PacketFilter {
       `flush table ${FILTER_TABLE}`,
       ...Object.keys(PRIORITY).map((chain) => `add rule ${FILTER_TABLE} ${chain} iif lo accept`),
       ...(hasDetour ? DETOUR_RULES.map((rule) => `add rule ${FILTER_TABLE} ${rule}`) : []),
+      ...restampRules(restamped),
       ...this.#leaseRules(),
       ...setup,
       ...rules,

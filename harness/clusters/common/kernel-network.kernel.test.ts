@@ -25,6 +25,28 @@ describe.skipIf(!rootless && (await netnsSkipReason('root')) !== undefined)("the
     expect(Math.min(...(await delaysOf(one, two, 20)))).toBeGreaterThan(199);
   });
 
+  it("shows a container's whole round trip in receive timestamps, and delivers and counts a datagram once", async () => {
+    const links = [{ from: ['n1', 'n2'], to: ['n1', 'n2'], latencyMs: 100, jitterMs: 0 }];
+    const copy: PlannedFault = { type: 'duplicate', id: 'copy', ...EVERY_LINK, probability: 1 };
+    const { kernel, one, two, datagrams } = await openStar({
+      rootless,
+      network: { links },
+      faults: [copy],
+      asContainers: true,
+    });
+    await delaysOf(one, two, 20);
+    const ping = (bytes: number) => one.shell.run(['ping', '-n', '-c', '1', '-s', `${bytes}`, two.address], '');
+    // A fragmented packet must arrive too.
+    await ping(4000);
+    const reply = await ping(56);
+    expect(Number(/time=([\d.]+)/.exec(reply)?.[1])).toBeGreaterThan(198);
+    expect([await two.tcp('InDatagrams'), (await datagrams(one, two)).received]).toEqual([20, 20]);
+    await kernel.apply([copy], 0);
+    await one.send(two, 20);
+    await until(async () => (await two.tcp('InDatagrams')) === 60, 'each copy has arrived');
+    expect(await kernel.effects()).toEqual({ copy: [20, 20] });
+  });
+
   it('shares an uplink among peers, spares clients, and counts what it drops', async () => {
     const uplinks = [{ members: ['n1'], bitsPerSecond: 20 * FRAME_BITS }];
     const { kernel, one, two, three, client } = await openStar({ rootless, network: { uplinks } });

@@ -20,10 +20,12 @@ interface StarOptions {
   readonly rootless: boolean;
   readonly network?: Partial<Plan['network']>;
   readonly faults?: readonly PlannedFault[];
+  /** Applies everything in the members' own namespaces, as in containers. Only n2 counts traffic then. */
+  readonly asContainers?: boolean;
   readonly without?: KernelFeature;
 }
 
-export async function openStar({ rootless, faults = [], without, ...options }: StarOptions) {
+export async function openStar({ rootless, faults = [], without, asContainers, ...options }: StarOptions) {
   const guard = new GuardianClient();
   const holder = await NamespaceHolder.create({ count: 4, rootless, guard });
   const peers = [0, 1, 2, 3].map((index) => new SocketPeer(holder, index));
@@ -31,7 +33,7 @@ export async function openStar({ rootless, faults = [], without, ...options }: S
   const hub = holder.shell();
   const probed = await probeKernel((script) => hub.run(['unshare', '--net', 'sh'], script));
   const features = new Set([...probed.features].filter((feature) => feature !== without));
-  const capabilities = { ...probed, features, hub: { hosts: peers.length } };
+  const capabilities = { ...probed, features, ...(asContainers ? {} : { hub: { hosts: peers.length } }) };
   const network = kernelNetworkOf({ faults, network: { latencyMs: 0, jitterMs: 0, ...options.network } }, true);
   const kernel = new KernelFaults({
     addresses: new Map(NAMES.map((name, index) => [name, [addressOf(index)]])),
@@ -41,7 +43,7 @@ export async function openStar({ rootless, faults = [], without, ...options }: S
     expected: faults,
     queueCommand: [process.execPath, programPath('queue.js')],
   });
-  const counter = new TrafficCounter(hub, 'hub', HUB);
+  const counter = asContainers ? new TrafficCounter(two.shell, 'member', HUB) : new TrafficCounter(hub, 'hub', HUB);
   onTestFinished(async () => {
     await Promise.all([kernel.close(), counter.close(), ...peers.map((peer) => peer.end())]);
     await holder.end();
@@ -49,7 +51,10 @@ export async function openStar({ rootless, faults = [], without, ...options }: S
   });
   expect(unsupportedFaults(faults, capabilities, network)).toEqual([]);
   for (const peer of peers) expect(await peer.nextResponse()).toBe('ready');
-  await kernel.open('the hub', { shell: hub, receivers: NAMES });
+  if (asContainers)
+    for (const [index, name] of NAMES.entries())
+      await kernel.open(name, { shell: holder.memberShell(index), receivers: [name] });
+  else await kernel.open('the hub', { shell: hub, receivers: NAMES });
   if (network?.uplinks.has('n1'))
     await kernel.open('n1', { shell: one.shell, receivers: [], sender: { name: 'n1', devices: [DEVICE] } });
   await counter.take();
