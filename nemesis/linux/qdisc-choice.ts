@@ -80,7 +80,7 @@ function fitsKernel(
   for (const ms of [-1, ...changesMs]) {
     const active = shaped.filter(({ atMs, untilMs }) => atMs <= ms && ms <= untilMs);
     if (active.length + delayed.length === 0) continue;
-    const blocks = [...delayed, ...active.flatMap((fault) => linksOf(fault) ?? []).filter((links) => links !== 'all')];
+    const blocks = [...delayed, ...active.map(linksOf).flatMap((links) => (links === 'all' ? [] : (links ?? [])))];
     const groups = (side: 'from' | 'to'): number =>
       active.some(hasLinkState) ? hosts : Math.min(hosts, groupCount(blocks, side));
     tables += groups('from');

@@ -20,7 +20,7 @@ const network = {
 const window = { id: 'f', atMs: 0, untilMs: 1 };
 
 it('gives a twin the delays and the rate of its original, and leaves protocols to apply their own', () => {
-  const twin = { type: 'twin', ...window, targets: ['n1'], peers: ['n200'] } as const;
+  const twin = { type: 'twin', ...window, targets: ['n1'], peers: ['n200'], channel: 'system' } as const;
   const name = copyNameOf(twin, 'n1');
   const applied = kernelNetworkOf({ network, faults: [twin] }, true);
   expect([applied?.delayMs(name, 'n200'), applied?.delayMs('n200', name), applied?.delayMs(name, 'n2')]).toEqual([
