@@ -50,6 +50,7 @@ function layersOf(points: readonly Plotted[], xTitle: string, yTitle: string, co
 /** The rates that `--find rate` ran at this size. They show the approach to the limit, of which a fit knows nothing. */
 const searchedRates = ({ rateRuns = [] }: Study, members: number, figure: string): Plotted[] =>
   rateRuns.flatMap((run) => {
+    if (run.spec.isInTurns && specOfName(figure)?.unit === 'ms') return [];
     const { value = 0, high = Infinity } = (run.spec.members === members && readMetric(run, figure)) || {};
     return Number.isFinite(high) ? { x: run.spec.ratePerSecond ?? 0, value, low: value, high: value, isRun: true } : [];
   });

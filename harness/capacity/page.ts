@@ -50,7 +50,7 @@ export function capacityPage(study: Study, summary: CapacitySummary, draw: Chart
 <div class="cards" id="growth">${answerCharts(study, summary, registry)}</div></section>
 <div class="plan">${tables.map(tableOf)}</div>
 <div class="plan"><div id="method"><h2>Method</h2><table class="pairs"><tbody>${methods}</tbody></table></div>
-<div id="validation"><h2>How far it was validated</h2>${validation(request)}</div></div>
+<div id="validation"><h2>How far it was validated</h2>${validation(request, basis === 'extrapolated')}</div></div>
 <h2>Reproduce</h2><pre class="repeat"><code>${capacityCommand(request, protocols)}</code></pre>
 ${detailSections(heaviest(study))}
 </main>${footerOf(html`The same values are in capacity.csv beside this file.`)}`;
@@ -73,7 +73,7 @@ function tableOf({ title, labels, rows, columns, caveats }: CapacityTable): Mark
   return html`<div><h2>${title}</h2><div class="scroll" ${SCROLL_ATTRS}><table><thead><tr><th scope="col">${labels ?? (rows[0]?.note ? 'members' : 'metric')}</th>${heads}</tr></thead><tbody>${lines}</tbody></table></div>${below}</div>`;
 }
 
-function validation(request: CapacityRequest): Markup {
+function validation(request: CapacityRequest, isExtrapolated: boolean): Markup {
   const all = validationRows(request);
   const columns = [{ text: 'metric' }, { text: 'compared with' }, 'hearsay', 'reference', 'error'];
   const section = (of: 'model' | 'fit', title: string, missing: string): Markup => {
@@ -87,6 +87,6 @@ function validation(request: CapacityRequest): Markup {
 ${untested.length > 0 && html`<p class="warning">${capitalize(missing)}: ${listed(untested)}.</p>`}`;
   };
   return html`${isSimulated(request) ? section('model', 'The model', 'never compared with a real system') : html`<p>The real system ran, so no model is involved.</p>`}
-${section('fit', 'The extrapolation', 'never compared with a cluster beyond the sizes on this page')}
-<p class="note">These comparisons were made with default settings. Metrics that are not listed were not validated.</p>`;
+${isExtrapolated && section('fit', 'The extrapolation', 'never compared with a cluster beyond the sizes on this page')}
+${all.length > 0 && html`<p class="note">These comparisons were made with default settings. Metrics that are not listed were not validated.</p>`}`;
 }

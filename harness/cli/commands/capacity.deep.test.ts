@@ -119,7 +119,7 @@ describe('capacity', () => {
 
       The state is only the keys that clients write, at most 100; set its size with --preload.
       With 5 members, a new one caught up with 100 keys (50 kB) within #, and received 472 kB.
-      Too few samples, so a p99 is only a run's maximum (propagation p99 of 4); raise --time.
+      A p99 of only 4 samples is their maximum, and may be too low; raise --time.
       Model not validated: bandwidth, propagation and peak.
       Costs are per member, in the steady state; intervals are in brackets.
       A simulation measures no CPU or memory; a real cluster does (--system).
