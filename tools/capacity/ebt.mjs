@@ -1,0 +1,3 @@
+import { broadcastAdapter } from './broadcast-adapter.mjs';
+
+export default broadcastAdapter('ebt', 3);
