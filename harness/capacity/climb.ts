@@ -80,7 +80,9 @@ export class Climb {
         const steps = mode === 'fit' ? 0 : stepsBetween(members ?? goal, Math.min(goal, maxMembers));
         const isFitted = target > Math.min(maxMembers, sizes.at(-1) ?? 0);
         const later = sizes.filter((size) => size > goal).length + sizes.length * (runs.max - 1) + laterRuns;
-        this.#executor.expect(steps + later + loads.length + Number(isFitted));
+        this.#executor.expect(
+          steps + later + loads.length + Number(isFitted && slower(this.#specAt(goal)) !== undefined),
+        );
         // A step that the CPU shortens is worth less than a full one at a lower rate.
         const fullStep = mode === 'fit' ? goal : Math.min(goal, maxMembers, 2 * this.#size);
         if (this.#size > 0 && this.#limitAt(fullStep) === 'cpu' && (await this.#lowerRate('steady'))) continue;

@@ -1,7 +1,7 @@
 /** The model, on services whose costs are formulas. */
 import { expect, test } from 'vitest';
 import { CROSS_REGION } from '../facts/metrics/declarations/cross-region.ts';
-import { type CapacityEstimate, MEAN } from './estimates.ts';
+import { type CapacityEstimate, CPU, MEAN } from './estimates.ts';
 import { ASKED, type Formula, LATENCY, measure, mesh, relay, type Service } from './formula-service.testkit.ts';
 import { COPIES, PEERS } from './rows.ts';
 
@@ -39,6 +39,12 @@ test('covers a fanout that stops and one that grows, while the largest cluster i
   const [low, high] = estimates.valueAt(90, MEAN.sent)?.between ?? [];
   expect(low).toBeLessThan(11 * 200 * 4028);
   expect(high).toBeGreaterThan(89 * 200 * 4028);
+});
+
+test('allows for CPU time that grows with the traffic, but is too small to show yet', async () => {
+  const cores = (n: number): number => 0.002 + n * 1e-5;
+  const { estimates } = await measure({ ...mesh((n) => n), cores }, { members: [1000], fit: [6, 18, 42] });
+  expect(estimates.valueAt(1000, CPU)?.between[1]).toBeGreaterThan(cores(1000));
 });
 
 test('takes a fanout for bounded that only the largest size has outgrown', async () => {

@@ -13,6 +13,8 @@ import { type BySize, CROSSING_SHAPES, costShapes, detectionShapes, fanoutsOf, i
 /** A fit needs two sizes, and its test a third. */
 export const MIN_SIZES = 3;
 
+/** CPU time scatters so much that this part of it may grow with the traffic, without a fit showing that. */
+const HIDDEN_CPU = 0.4;
 const MEANS = BYTE_COUNTS.map(meanKey);
 /** The kinds of message that carry full-state syncs. */
 const SYNC_KIND = /\.(sync[^.]*|tcp)$/;
@@ -122,6 +124,7 @@ export class Model {
   #predictor(kind: MetricKind, figure: string, scope: string, upTo: number, drift: number): Curve {
     const curve = this.#curve(kind, figure, scope, upTo);
     const { ratePerSecond: measuredRate = 1 } = this.#nearest(this.rowsOf(figure, scope), upTo) ?? {};
+    const traffic = kind === 'cpu' ? this.#curve('mean', meanKey('wire_bytes'), '', upTo) : undefined;
     const at = (point: Point): Prediction => {
       let { value, low, high } = curve.at(point);
       if (point.members > upTo && this.isFullMesh(upTo)) {
@@ -129,6 +132,11 @@ export class Model {
         const last = curve.at({ ...point, members: upTo });
         low = Math.min(low, last.low);
         if (kind === 'latency') high = Math.max(high, last.value * Math.ceil(Math.log(point.members) / Math.log(upTo)));
+      }
+      if (point.members > upTo && traffic !== undefined) {
+        const last = { ...point, members: upTo };
+        const growth = traffic.at(point).value / (traffic.at(last).value || Infinity);
+        high = Math.max(high, HIDDEN_CPU * curve.at(last).value * growth);
       }
       const beyond = Math.max(1, point.members / upTo) * Math.max(1, (point.ratePerSecond ?? 1) / measuredRate);
       const factor = Math.exp(drift * Math.log2(beyond));
