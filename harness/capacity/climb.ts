@@ -180,11 +180,11 @@ export class Climb {
 
   /** Runs the other points and the repeats, in the order of their use, while there is time. */
   async #complete(): Promise<void> {
-    const { sizes, runs, loads } = this.#design;
+    const { sizes, runs, loads, mode } = this.#design;
     const open = furtherRuns(this.#design, this.#path, [...this.#runs]);
     const repeated = [...this.#path.map(({ spec }) => spec), ...open].filter(
       (spec) =>
-        (sizes.includes(spec.members) || spec.members === this.#size) &&
+        (sizes.includes(spec.members) || (mode === 'climb' && spec.members === this.#size)) &&
         !spec.isRepeat &&
         (spec.kind === 'crash' || loads.some((load) => isSameLoad(load, spec))),
     );

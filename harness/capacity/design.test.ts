@@ -46,8 +46,12 @@ test('does not swamp the host with a full mesh, whose cost is quadratic', async 
 });
 
 test('with --exact, does not start a size that would swamp the host, and says what it takes', async () => {
-  const { runs, stop, mostCores } = await measure({ sent: relay, cores: () => 0.15 }, { members: [24], exact: true });
+  const { runs, specs, stop, mostCores } = await measure(
+    { sent: relay, cores: () => 0.15 },
+    { members: [24], exact: true, runs: 3 },
+  );
   expect([runs, stop?.limit]).toEqual([[], 'cpu']);
+  expect(specs.map(({ members }) => members)).toEqual([6]);
   expect(stop?.needs.cores).toBeGreaterThan(24 * 0.15);
   expect(mostCores).toBeLessThan(2);
 });

@@ -30,6 +30,7 @@ interface Question {
   readonly exact?: true;
   readonly loads?: readonly Load[];
   readonly uplinkBytesPerSecond?: number;
+  readonly runs?: number;
   readonly seed?: number;
 }
 
@@ -99,7 +100,7 @@ export async function measure(service: Service, question: Question) {
     maxMembers: 200,
     host: { cores: 2, memoryBytes: 16e9 },
     budgetMs: (exact ?? fit) ? Infinity : BUDGET_MS,
-    runs: { min: 1, max: 1 },
+    runs: { min: 1, max: question.runs ?? 1 },
     laterRuns: 0,
     plannedMs,
   } as const;

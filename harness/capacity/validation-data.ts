@@ -83,7 +83,7 @@ export const MODELS: Readonly<Record<string, Validation>> = {
         "the model is of Consul's gossip alone, without servers and Raft; --system consul includes them",
     },
   },
-  aggregation: { fit: against('a simulation of 150 members', [['mean bandwidth', 1394, 885]]) },
+  aggregation: { fit: against('a simulation of 150 members', [['mean bandwidth', 1364, 885]]) },
   cassandra: {
     model: against(
       'Cassandra, 5 members',
