@@ -16,6 +16,7 @@ const PLAN = {
   channels: [{ name: 'swim' }],
   faults: [{ type: 'loss', id: 'loss-1', atMs: 1000, untilMs: 19_000, links: 'all', probability: 0.1 }],
   closing: { healAtMs: 20_000 },
+  network: { latencyMs: 0, jitterMs: 0 },
 } as unknown as PlanWithoutOps;
 
 const held = (name: string, channel?: string): PropertyResult => ({
