@@ -50,3 +50,9 @@ test.each(['hello', '42', '[1, 2]', 'null'])('what an adapter writes to stdout i
   expect(String(write.mock.lastCall?.[0]).endsWith(`${line}\n`)).toBe(true);
   expect(reports).toEqual([]);
 });
+
+test('reports that were cut off are not printed', () => {
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  connected().receive(JSON.stringify(Array(1000).fill({ boot: 'n1/1/1' })).slice(0, -9));
+  expect(write.mock.calls).toEqual([[expect.stringMatching(/^[^{]*cut off\n$/)]]);
+});

@@ -57,7 +57,8 @@ function parseLine<T extends object>(line: string): readonly (T | AdapterOutput)
     const reports: unknown[] = Array.isArray(parsed) ? parsed : [parsed];
     if (reports.every((report) => typeof report === 'object' && report !== null)) return reports as T[];
   } catch {
-    // Not JSON: treat it as printed text.
+    // A signal can end the driver in the middle of a line.
+    if (line.startsWith('[{"')) return [{ printed: "note: a line of the driver's reports was cut off" }];
   }
   return [{ printed: line }];
 }
