@@ -35,6 +35,7 @@ import { keyPrefixOf } from './member-proxy.ts';
 import { NameServer, type NameServerCommand, type NameServerReport } from './name-server.ts';
 import { OperationScheduler } from './operation-scheduler.ts';
 import type { PreloadCommand, PreloadResponse } from './preload.ts';
+import { watchEventLoop } from './read-keys.ts';
 import { readAllSettings } from './read-settings.ts';
 import { type RejoinCommand, type RejoinResponse, rejoinMembers } from './rejoin.ts';
 import { type DriverCommand, type DriverReport, RunDriver } from './run-driver.ts';
@@ -109,6 +110,7 @@ const driver = new RunDriver({
   system: isRemoteAdapter || systems.has(systemArg) ? system : blocking.watch(system),
   isCustomAdapter,
   send,
+  watchSaturation: watchEventLoop,
   isPaced: !hasFormed,
   existing: hasFormed ? { isAttached, isAnyway: mode === 'anyway' } : undefined,
   keyPrefix: keyPrefixOf(runId, isAttached ? 'attached' : isShared ? 'reused' : 'single-run'),

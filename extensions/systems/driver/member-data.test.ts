@@ -178,3 +178,48 @@ describe('polls', () => {
     );
   });
 });
+
+describe('polls of a member that holds all data', () => {
+  /** It has 100 keys, each read takes a second, and the heal is at 5 s. */
+  function createMember(isSaturated: boolean, viewEveryMs?: number) {
+    const operate = vi.fn(
+      () => new Promise<Outcome>((resolve) => setTimeout(resolve, 1000, { type: 'ok', value: { value: 'a' } })),
+    );
+    const data = new MemberData({
+      member: 'n1',
+      client: { holdsAllData: true },
+      written: { keys: new Set(Array.from({ length: 100 }, (_, i) => `k${i}`)), hasNumbers: false, firstNumber: 0 },
+      keyPrefix: '',
+      checks: createDataChecks({ isCompared: true, healAtMs: 5000 }, now),
+      viewEveryMs,
+      watchSaturation: () => () => isSaturated,
+      operate,
+      observe: () => undefined,
+      now,
+    });
+    return { data, operate };
+  }
+
+  it('read only after the heal, if the plan spaces them out', async () => {
+    const { data, operate } = createMember(false, 500);
+    expect(data.poll(1, false)).toBeUndefined();
+    await pass(5000);
+    void data.poll(2, false);
+    await pass(5000);
+    expect(operate).toHaveBeenCalledTimes(100);
+  });
+
+  it.each([
+    ['a slow member', false, 32],
+    ['a saturated driver', true, 8],
+  ])('read every key with %s', async (_, isSaturated, inFlight) => {
+    const { data, operate } = createMember(isSaturated);
+    const polled = data.poll(1, false);
+    await pass(900);
+    expect([operate.mock.calls.length, data.isBehind]).toEqual([inFlight, isSaturated]);
+    await pass(5000);
+    expect(data.isBehind).toBe(false);
+    await pass(8000);
+    expect(Object.keys((await polled)?.compared.values ?? {})).toHaveLength(100);
+  });
+});

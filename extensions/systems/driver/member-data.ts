@@ -6,17 +6,12 @@ import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
 import { awaitCatchUp } from './catch-up.ts';
 import { DataRounds } from './data-rounds.ts';
 import { ReadBack } from './read-back.ts';
+import { readKeys, type WatchSaturation } from './read-keys.ts';
 import type { StoredKeyReads } from './stored-key-reads.ts';
 import { SET, type Write } from './write-tracker.ts';
 
 /** The poll at the heal may come a little before its planned time. */
 const HEAL_MARGIN_MS = 50;
-
-/**
- * Enough for an adapter to batch reads. All at once would make an HTTP client open a connection for each. A slow read
- * frees its place.
- */
-const [CONCURRENT_READS, SLOW_READ_MS] = [8, 250];
 
 type Fields = { readonly [field: string]: Data | undefined };
 
@@ -64,6 +59,10 @@ interface MemberDataOptions {
   readonly written: WrittenData;
   readonly keyPrefix: string;
   readonly checks?: DataChecks | undefined;
+  /** Set if the plan spaces out its polls, so that they add little to the costs that it measures. */
+  readonly viewEveryMs?: number | undefined;
+  /** Undefined in the simulator, where reads take none of the driver's time. */
+  readonly watchSaturation?: WatchSaturation | undefined;
   /** Never rejects. */
   operate(f: string, value: Data): Promise<Outcome>;
   observe(observation: Observation): void;
@@ -73,6 +72,8 @@ interface MemberDataOptions {
 export class MemberData {
   readonly #options: MemberDataOptions;
   #isStopped = false;
+  /** The latest poll's reads of all data, while they are pending. */
+  #sweep: { readonly isHealed: boolean; readonly isSaturated: (() => boolean) | undefined } | undefined;
 
   constructor(options: MemberDataOptions) {
     this.#options = options;
@@ -139,6 +140,18 @@ export class MemberData {
     return ofThisRun?.map((number) => number - written.firstNumber).sort((a, b) => a - b);
   }
 
+  get #isHealed(): boolean {
+    return this.#options.now() >= (this.#options.checks?.comparesFrom ?? 0);
+  }
+
+  /**
+   * Whether a further poll would only add to a backlog in the driver. A poll of the load does not hold up one after the
+   * heal, which times convergence.
+   */
+  get isBehind(): boolean {
+    return this.#sweep?.isSaturated?.() === true && this.#sweep.isHealed === this.#isHealed;
+  }
+
   /**
    * Reads the data for a poll. Returns the fields to add to its digest and to its full view, or undefined if it has
    * none.
@@ -155,42 +168,27 @@ export class MemberData {
   }
 
   #pollWritten(number: number, isFull: boolean): Promise<PolledData> | undefined {
-    const { client, written, checks, now } = this.#options;
+    const { client, written, checks, now, viewEveryMs, watchSaturation } = this.#options;
     const hasKeys = written.keys.size > 0 && (checks !== undefined || !written.hasNumbers);
     const keys = [...(hasKeys ? written.keys : []), ...(written.hasNumbers ? [SET] : [])];
     if (keys.length === 0) return undefined;
     // An interactive run heals before its planned time.
     if (isFull && checks !== undefined) checks.comparesFrom = 0;
+    const isHealed = this.#isHealed;
+    // No checker uses the polls of the load, and their reads can cost a real member more than the load itself.
+    if (!isHealed && viewEveryMs !== undefined && watchSaturation !== undefined) return undefined;
     const isWhole = client.holdsAllData === true && (checks === undefined || checks.rounds !== undefined);
-    const isCompared = !isWhole && checks !== undefined && now() >= checks.comparesFrom;
+    const isCompared = !isWhole && checks !== undefined && isHealed;
     const round = isCompared ? checks.rounds?.roundOf(number, keys, isFull, now()) : undefined;
     if (!isFull && !isWhole && round === undefined) return undefined;
-    return this.#readAll(round?.keys ?? keys).then((read) => {
+    const sweep = isWhole ? { isHealed, isSaturated: watchSaturation?.() } : undefined;
+    this.#sweep = sweep;
+    return readKeys(round?.keys ?? keys, (key) => this.read(key), watchSaturation).then((read) => {
+      if (this.#sweep === sweep) this.#sweep = undefined;
       const { [SET]: numbers, ...values } = Object.fromEntries(read);
       const full = hasKeys ? { values, ...(numbers !== undefined && { numbers }) } : { values: numbers };
       const differences = round?.differences(read) ?? [];
       return { full, compared: isWhole ? full : differences.length === 0 ? {} : { differences } };
     });
-  }
-
-  /** Omits what cannot be read. */
-  async #readAll(keys: readonly string[]): Promise<ReadonlyMap<string, Data>> {
-    const sorted = keys.toSorted();
-    const reads: Promise<Data | undefined>[] = [];
-    const startReads = async (): Promise<void> => {
-      while (reads.length < sorted.length) {
-        const read = this.read(sorted[reads.length] as string);
-        reads.push(read);
-        await new Promise((resolve) => {
-          const timer = setTimeout(resolve, SLOW_READ_MS);
-          void read.then(() => clearTimeout(timer)).then(resolve);
-        });
-      }
-    };
-    await Promise.all(Array.from({ length: CONCURRENT_READS }, startReads));
-    const values = await Promise.all(reads);
-    return new Map(
-      sorted.flatMap((key, index) => (values[index] === undefined ? [] : [[key, values[index]] as const])),
-    );
   }
 }

@@ -25,6 +25,7 @@ import { areEntries, type EntryReporter } from './entry-reporter.ts';
 import { type DataChecks, MemberData, type WrittenData } from './member-data.ts';
 import type { PreloadResult } from './preload.ts';
 import type { ProbeKeys } from './probe-keys.ts';
+import type { WatchSaturation } from './read-keys.ts';
 import { setStallAwareTimeout } from './timeouts.ts';
 
 /**
@@ -107,6 +108,7 @@ export interface MemberProxyOptions {
   /** What clients have written through any member, for the final reads. */
   readonly written: WrittenData;
   readonly checks?: DataChecks | undefined;
+  readonly watchSaturation?: WatchSaturation | undefined;
   /** Prepended to each key, so that a run never touches existing data in the cluster. */
   readonly keyPrefix: string;
   readonly probeKeys: ProbeKeys;
@@ -464,6 +466,8 @@ export class MemberProxy {
       return;
     }
     const { round, full } = request;
+    // A round that lacks a response is no evidence of agreement.
+    if (!full && this.#data.isBehind) return;
     const reading = this.#data.poll(round, full);
     const data = reading && (await reading);
     const digest = digestOf({ ...view, ...data?.compared });

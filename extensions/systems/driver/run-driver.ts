@@ -24,6 +24,7 @@ import { createStepRunner } from './operators.ts';
 import { type PreloadResponse, type PreloadResult, preloadKeys, writeOnce } from './preload.ts';
 import { ProbeKeys, TRIAL_VALUES } from './probe-keys.ts';
 import { PublishedValues } from './published-values.ts';
+import type { WatchSaturation } from './read-keys.ts';
 import { withSizedValues } from './sized-client.ts';
 import { StoredKeyReads } from './stored-key-reads.ts';
 import { formTimeoutMs, setStallAwareTimeout } from './timeouts.ts';
@@ -75,6 +76,8 @@ export interface RunDriverOptions {
   readonly existing?: { readonly isAttached: boolean; readonly isAnyway: boolean } | undefined;
   /** The controller times the start, because only it sees members wait for a CPU. It is told of their progress. */
   readonly isPaced?: boolean;
+  /** Set in real time. */
+  readonly watchSaturation?: WatchSaturation;
   /** Keep this run's keys and numbers apart from other data in the cluster. */
   readonly keyPrefix?: string;
   readonly firstNumber?: number;
@@ -287,6 +290,7 @@ export class RunDriver {
       channel: this.#system.name,
       client,
       viewEveryMs,
+      watchSaturation: this.#options.watchSaturation,
       report: (report) => send({ boot, report }),
       onAdapterProblem,
       api: new ApiCaller(this.#system.api, member, this.lists.members),

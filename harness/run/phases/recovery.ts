@@ -14,6 +14,8 @@ import { decideWait, isPastDeadline, isResponseOverdue, type WaitState } from '.
 /** Timeout for a member's final read, which may cover many keys. */
 const READ_TIMEOUT_MS = 10_000;
 const MIN_REREAD_MS = 500;
+/** The time that a busy driver gets for each read of a stored key, and for all of them. */
+const DRIVER_MS = { perRead: 3, max: 60_000 } as const;
 
 /**
  * `repeat`: the views differ again, for example by a short suspicion, or keys were unreadable, and there is time left.
@@ -78,8 +80,7 @@ export class Recovery {
   /** Returns whether all members responded in time. */
   *#readViews(): Coroutine<boolean> {
     const { run, poller } = this.#parts;
-    const readsStored = run.plan.systemData?.writeOnceKeys !== undefined;
-    const timeoutMs = READ_TIMEOUT_MS + (readsStored ? readBudgetMs(plannedStoredKeys(run.plan)) : 0);
+    const timeoutMs = READ_TIMEOUT_MS + this.#storedKeysMs();
     run.phase = 'final';
     run.record({ type: 'phase', time: run.now(), phase: 'final' });
     let isComplete = false;
@@ -91,6 +92,15 @@ export class Recovery {
       run.after(timeoutMs, resume);
     };
     return isComplete;
+  }
+
+  /** One driver reads for all members, and their budgets do not advance while it is behind. */
+  #storedKeysMs(): number {
+    const { plan, quiescence } = this.#parts.run;
+    if (plan.systemData?.writeOnceKeys === undefined) return 0;
+    const keys = plannedStoredKeys(plan);
+    const reads = quiescence.context.cluster === 'sim' ? 0 : plan.members.length * (keys.writeOnce + keys.preload);
+    return readBudgetMs(keys) + Math.min(DRIVER_MS.max, DRIVER_MS.perRead * reads);
   }
 
   /** A poll that reads a real system's data may outlast the interval. It is awaited, so that reads do not pile up. */
