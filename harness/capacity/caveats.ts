@@ -13,13 +13,13 @@ import { formatChange, formatDuration, formatNumber, listed, plural } from '../u
 import type { Headline } from './answer.ts';
 import { type Caveat, cellOf, exact } from './cells.ts';
 import type { Stop } from './design.ts';
-import type { Decline } from './estimates.ts';
 import { CPU, MAX_PEAK_REACH, MEAN, MEMORY } from './estimates.ts';
 import { isSameLoad, pointText, rateText, roundTo, valuesOf } from './load.ts';
 import { megabitsText } from './load-limit.ts';
 import { isCoarse } from './rate-search.ts';
 import { capacityCommand, loadsOf } from './request.ts';
 import { heaviest, type Study } from './study.ts';
+import { type Decline, withUsableMetrics } from './system-rows.ts';
 import { aspectOf, limitsOf, validationRows, verdictOn } from './validation.ts';
 
 /** A member with this multiple of the mean is a hot spot. */
@@ -112,12 +112,12 @@ function stopText({ limit, point, needs, host }: Stop): string {
   return `${pointText(point)} did not run, because ${reason}. It would take about ${takes}`;
 }
 
-/** Returns the command that gives the declined values, if more runs can. */
+/** Says how to get the declined values, if more runs can give them. */
 export function nextStepOf(
   study: Study,
   declines: readonly Decline[],
   members: number,
-): { text: string; command: string } | undefined {
+): { text: string; command?: string } | undefined {
   const { request, out, protocols, runMsAt, byLoad } = study;
   const estimates = heaviest(study);
   const { largestRun, runBasis, sampled } = estimates;
@@ -141,9 +141,11 @@ export function nextStepOf(
       ? undefined
       : propose('finds the highest rate', ['--find', 'rate'], Array(6).fill(members), change);
   }
+  // The same directory would resume with the overloaded runs.
+  if (declines.some(({ cause }) => cause === 'host'))
+    return { text: 'repeat this with a new --out on an idle or larger machine, or choose smaller sizes with --fit' };
   // The same command cannot do better on this machine, and another remark says what it would take.
-  if ((sampled?.stop && sampled.stop.limit !== 'time') || declines.some(({ cause }) => cause === 'host'))
-    return undefined;
+  if (sampled?.stop && sampled.stop.limit !== 'time') return undefined;
   const max = Math.min(maxMembersOn(request.system?.cluster ?? 'sim'), EXACT_REACH * largestRun);
   if (members <= max) return propose('measures that', ['--exact'], Array(byLoad.length).fill(members));
   const added = Math.min(max, Math.ceil(members / MAX_PEAK_REACH[runBasis]));
@@ -160,13 +162,14 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
   const { sampled, load, largestRun, capacity } = estimates;
   const { reference = load, runs = [] } = sampled ?? {};
   const largest = runs.findLast(({ spec }) => spec.members === largestRun && isSameLoad(spec, reference));
+  const usable = largest && withUsableMetrics(largest);
   const valueFor = (figure: string): number => estimates.valueAt(members, figure)?.value ?? Number.NaN;
-  const measured = (name: string): number => (largest && readMetric(largest, name)?.value) ?? 0;
+  const measured = (name: string): number => (usable && readMetric(usable, name)?.value) ?? 0;
   const busiest = [
     ['busiest_wire_bytes_per_second', MEAN.sent],
     [`busiest_${CPU}`, CPU],
   ].flatMap(([figure = '', mean = '']) =>
-    measured(figure) > UNEVEN * measured(mean) ? (cellOf(estimates.at(members, figure))?.text ?? []) : [],
+    measured(figure) > UNEVEN * measured(mean) ? (cellOf(estimates.valueAt(members, figure))?.text ?? []) : [],
   );
   const growth = measured(MEMORY_GROWTH);
   const unvalidated = new Map<string, string[]>();
@@ -186,7 +189,7 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
     return worst === undefined ? [] : `${name} ${formatChange(worst)}`;
   });
   const polled = headlines.find(
-    ({ figure }) => largest && figure.endsWith('.p50') && isCoarse(readMetric(largest, figure)),
+    ({ figure }) => usable && figure.endsWith('.p50') && isCoarse(readMetric(usable, figure)),
   );
   const lastRun = largest ?? capacity.runs.at(-1);
   const rare = headlines.flatMap(({ figure }) => {
@@ -214,7 +217,7 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
     busiest.length > 0 && `the load is uneven: the busiest member needs ${listed(busiest)}`,
     growth * DOUBLING_SECONDS > valueFor(MEMORY) &&
       `memory was still growing by ${exact(MEMORY_GROWTH, growth)}; raise --time to see where it ends`,
-    largest?.isSteady === false && 'the traffic was still changing; raise --time',
+    largest?.isSteady === false && !largest.limit && 'the traffic was still changing; raise --time',
     ...[...unvalidated].map(([warning, names]) => `${warning}: ${listed([...new Set(names)])}`),
     modelErrors.length > 0 &&
       `the intervals leave out the model's error against real systems: ${modelErrors.join(', ')}`,

@@ -3,6 +3,7 @@ import { type Design, furtherRuns, MAX_RATE_REACH, type Sampled, type Stop, slow
 import { coresOf, forecast, type Needs, type TimedRun } from './forecast.ts';
 import { MIN_SIZES } from './growth.ts';
 import { isSameLoad, isSamePoint, type Load, loadOf } from './load.ts';
+import { isHostLimit } from './load-limit.ts';
 import type { MeasuredRun } from './measured-run.ts';
 import type { RunSpec } from './system-plan.ts';
 
@@ -22,9 +23,7 @@ export interface Executor {
 
 /** Members that all wake at once wait for each other on an idle host too, so contention alone is not enough. */
 const strainsHost = (run: MeasuredRun): boolean =>
-  run.limit?.by === 'host' ||
-  run.limit?.by === 'hearsay' ||
-  (run.contention !== undefined && coresOf(run) > (SHARE / 2) * run.contention.cores);
+  isHostLimit(run.limit) || (run.contention !== undefined && coresOf(run) > (SHARE / 2) * run.contention.cores);
 
 export class Climb {
   readonly #design: Design;
@@ -47,7 +46,10 @@ export class Climb {
     const { mode, sizes, target, host } = this.#design;
     const ended = await this.#ascend();
     if (this.#size > 0) await this.#complete();
-    const all = [...this.#runs].filter(({ spec }) => mode !== 'exact' || sizes.includes(spec.members));
+    const all = [...this.#runs]
+      .filter(({ spec }) => mode !== 'exact' || sizes.includes(spec.members))
+      // A repeat that the host did not carry has no values, while the first attempt still has its traffic.
+      .filter(({ spec, limit }) => !(spec.isRepeat && isHostLimit(limit)));
     const repeatOf = (run: TimedRun) => all.find(({ spec }) => spec.isRepeat && isSamePoint(spec, run.spec));
     const runs = [...new Set(all.map((run) => repeatOf(run) ?? run))];
     const reference = loadOf(this.#specAt(this.#size));
@@ -191,6 +193,8 @@ export class Climb {
     let left = open.length + repeated.length * (runs.max - 1) + this.#design.laterRuns;
     for (const spec of open) {
       this.#executor.expect(left--);
+      // A host that overloads a repeat too is likely to stay busy.
+      if (spec.isRepeat && [...this.#runs].some((run) => run.spec.isRepeat && run.isOverloaded)) continue;
       // Without its crash, a further size still gives the steady state. A repeat must not lose values.
       const affordable = spec.isRepeat || this.#hasTime(spec) ? spec : ({ ...spec, kind: 'steady' } as const);
       if (this.#hasTime(affordable)) await this.#run(affordable);

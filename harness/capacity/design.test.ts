@@ -4,9 +4,12 @@ import { studyOf } from './capacity.testkit.ts';
 import { nextStepOf } from './caveats.ts';
 import { CPU, MEAN } from './estimates.ts';
 import { ASKED, BUDGET_MS, LATENCY, measure, mesh, relay, type Service } from './formula-service.testkit.ts';
+import { HOST_LIMIT } from './load-limit.ts';
+import type { MeasuredRun } from './measured-run.ts';
 import { requestOf } from './options.ts';
 import type { CapacityRequest } from './request.ts';
 import type { RunSpec } from './system-plan.ts';
+import { withoutUndecidedAttempts } from './system-rows.ts';
 
 const bounded = mesh(() => 12);
 const carries75: Service['alter'] = ({ ratePerSecond = 0 }) =>
@@ -85,6 +88,25 @@ test('repeats a run that something else disturbed, and takes no latency from it'
   const always = await measure({ sent: relay, alter: () => ({ isOverloaded: true }) }, { members: [24] });
   expect(always.estimates.at(24, LATENCY)).toHaveProperty('cause', 'host');
   expect(always.estimates.valueAt(24, MEAN.sent)?.basis).toBe('measured');
+});
+
+test('keeps the first attempt if the host does not carry its repeat, and repeats no other', async () => {
+  const alter: Service['alter'] = ({ isRepeat }) => ({ isOverloaded: true, limit: isRepeat ? HOST_LIMIT : undefined });
+  const { estimates, specs } = await measure({ sent: relay, alter }, { members: [36], fit: [6, 9, 12] });
+  expect(specs.filter(({ isRepeat }) => isRepeat)).toHaveLength(1);
+  expect(estimates.valueAt(12, MEAN.sent)?.basis).toBe('measured');
+});
+
+test.each([
+  ['unknown', 'valid', ['valid']],
+  ['invalid', 'valid', ['invalid', 'valid']],
+  ['unknown', 'unknown', ['unknown', 'unknown']],
+])('an overloaded attempt that is %s, and a repeat that is %s, count as %j', (first, second, counted) => {
+  const runs = [
+    { spec: { kind: 'crash', members: 6 }, verdict: first, isOverloaded: true },
+    { spec: { kind: 'crash', members: 6, isRepeat: true }, verdict: second },
+  ] as unknown as MeasuredRun[];
+  expect(withoutUndecidedAttempts(runs).map(({ verdict }) => verdict)).toEqual(counted);
 });
 
 test('gives no value for a rate that the service does not carry', async () => {

@@ -8,7 +8,7 @@ import { channelOf } from '../facts/traffic.ts';
 import { STATISTICS, splitStatistic } from '../model/results/measurements.ts';
 import { formatChange, formatNumber } from '../util/format.ts';
 import type { Prediction } from './fit.ts';
-import { type Growth, type HoldOut, MIN_SIZES, Model, type SyncScales } from './growth.ts';
+import { type Growth, MIN_SIZES, Model, type SyncScales } from './growth.ts';
 import { isSameLoad, isSamePoint, type Load, loadOf, pointText } from './load.ts';
 import { allTrafficOf, kindOfMetric, TOLERANCES } from './metric-kinds.ts';
 import { MAX_SIZE } from './request.ts';
@@ -27,8 +27,6 @@ import {
 } from './rows.ts';
 import { canFit, type Decline, type SystemRows, saturatedAt, whyUnusable } from './system-rows.ts';
 import { MODELS } from './validation-data.ts';
-
-export type { Decline };
 
 export const MEAN = {
   sent: 'wire_bytes_per_member_second',
@@ -134,11 +132,6 @@ export class Estimates {
     return saturatedAt(this.sampled?.runs ?? [], { ...this.load, members });
   }
 
-  /** Returns how well the metric's fit predicted the runs that it had not seen. */
-  testsOf(figure: string): readonly HoldOut[] {
-    return [this.growth(figure)?.holdOut ?? []].flat();
-  }
-
   /** Returns what a real system's tested fit gives at a size, also at one that ran. */
   fitted(members: number, figure: string): Prediction | undefined {
     const growth = this.sampled && this.growth(figure);
@@ -219,7 +212,9 @@ export class Estimates {
     if (rows.some((row) => isCensored(row, 'max')))
       return { declined: 'in some runs it never reached all members', cause: 'incomplete' };
     if (!canFit(rows, members)) return { declined: `it was measured at fewer than ${MIN_SIZES} sizes` };
-    const { holdOut } = this.growth(figure, scope) ?? {};
+    const { holdOut, fitsRates } = this.growth(figure, scope) ?? {};
+    if (fitsRates === false)
+      return { declined: 'it is not linear in the rate, and the largest cluster ran at other rates' };
     // Growth that slows down is what a real system's climb is there to find. Such a miss only widens the interval.
     const hasSlowed = this.sampled !== undefined && (holdOut?.error ?? 0) > 0;
     if (holdOut?.isWithinTolerance === false && !hasSlowed && rows.every((row) => row.members !== members)) {

@@ -103,3 +103,19 @@ test('gives no latency for a size whose traffic exceeds the uplink', async () =>
   expect(estimates.at(24, LATENCY)).toHaveProperty('value');
   expect(estimates.at(90, LATENCY)).toHaveProperty('declined', expect.stringContaining('uplink'));
 });
+
+test.each<[string, (rate: number) => number, boolean]>([
+  ['linear', (rate) => rate, true],
+  ['linear with an idle part', (rate) => 30 + rate, true],
+  ['superlinear', (rate) => rate ** 1.5, false],
+  ['quadratic at high rates', (rate) => rate + rate ** 2 / 200, false],
+  ['sublinear', Math.sqrt, false],
+  ['capped', (rate) => Math.min(rate, 60), false],
+])('after lowering the rate, estimates only a linear cost: %s', async (_, cost, isLinear) => {
+  const service: Service = { sent: (_n, r, s) => s * cost(r), cores: (_n, rate) => 0.001 + rate / 4000 };
+  for (const seed of SEEDS) {
+    const { estimates } = await measure(service, { members: [90], seed });
+    if (isLinear) expectNear(estimates.valueAt(90, MEAN.sent), 4000 * cost(200), 0.15);
+    else expect(estimates.at(90, MEAN.sent)).toMatchObject({ declined: expect.stringContaining('not linear') });
+  }
+});

@@ -36,6 +36,8 @@ export interface Growth {
   readonly law: string;
   /** Undefined with fewer than `MIN_SIZES` sizes. */
   readonly holdOut: HoldOut | undefined;
+  /** False if the value rests on runs at other rates, and these contradict a cost that is linear in the rate. */
+  readonly fitsRates: boolean;
   at(members: number): Prediction;
 }
 
@@ -91,7 +93,9 @@ export class Model {
     const miss = holdOut?.isInside === false ? Math.abs(Math.log1p(holdOut.error)) : 0;
     const shown = Math.min(1, miss / Math.max(1, Math.log2(largest / previous)));
     const { name, at } = this.#predictor(kind, figure, scope, largest, Math.max(drift, shown));
-    return { law: name, holdOut, at: (members) => at({ ...this.#load, members }) };
+    const needsRates = (kind === 'mean' || kind === 'cpu') && tested.ratePerSecond !== this.#load.ratePerSecond;
+    const fitsRates = !needsRates || followsRates(at, rows, TOLERANCES[kind]);
+    return { law: name, holdOut, fitsRates, at: (members) => at({ ...this.#load, members }) };
   }
 
   /** Each event has its own shape, since the one with the highest peak may change with the size. */
@@ -232,6 +236,19 @@ export class Model {
     const own = all.filter((each) => isSameLoad(each, this.#load));
     return kind !== 'mean' && own.length >= MIN_SIZES && sizesOf(own).at(-1) === sizesOf(all).at(-1) ? own : all;
   }
+}
+
+/** Whether a fit gives the ratio between any two samples that differ only in their rate. */
+function followsRates(at: Curve['at'], samples: readonly Sample[], [min, max]: readonly [number, number]): boolean {
+  const errorOf = (sample: Sample): number => at(sample).value / median(sample.values);
+  return !samples.some((fast) =>
+    samples.some((slow) => {
+      const { ratePerSecond = 0 } = fast;
+      if ((slow.ratePerSecond ?? 0) >= ratePerSecond || !isSamePoint({ ...slow, ratePerSecond }, fast)) return false;
+      const ratio = errorOf(fast) / errorOf(slow);
+      return ratio < min || ratio > max;
+    }),
+  );
 }
 
 function combined(curves: readonly Curve[], point: Point, combine: (...values: number[]) => number): Prediction {

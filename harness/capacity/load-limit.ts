@@ -27,6 +27,9 @@ export interface LoadEvidence extends SloInput, Partial<SteadyLoad> {
 
 export const HOST_LIMIT = { by: 'host', reason: 'this machine could not keep up' } as const;
 
+/** Such a limit says nothing about the service. */
+export const isHostLimit = (limit: LoadLimit | undefined): boolean => limit?.by === 'host' || limit?.by === 'hearsay';
+
 export const megabitsText = (bitsPerSecond: number): string => `${formatNumber(bitsPerSecond / 1e6)} Mbit/s`;
 
 function uplinkLimit({ uplink }: LoadEvidence, from: number): LoadLimit | undefined {

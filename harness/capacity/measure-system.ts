@@ -26,6 +26,7 @@ import type { Stop } from './design.ts';
 import { Estimates } from './estimates.ts';
 import { figureOf } from './largest-cluster.ts';
 import { loadOf, pointText, roundTo } from './load.ts';
+import { isHostLimit } from './load-limit.ts';
 import { type CapacityOptions, requestOf, slosOf, withSystemLoad } from './options.ts';
 import { findRate } from './rate-search.ts';
 import { atFoundRate, loadsOf } from './request.ts';
@@ -33,7 +34,7 @@ import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.
 import { lossFaults } from './simulated-runs.ts';
 import { designOf } from './system-design.ts';
 import { type RunSpec, type SystemSetup, systemPlan } from './system-plan.ts';
-import { systemRows, withUsableMetrics } from './system-rows.ts';
+import { systemRows, withoutUndecidedAttempts, withUsableMetrics } from './system-rows.ts';
 import { SystemRuns } from './system-runs.ts';
 
 /** Marks a directory that can be resumed, and holds the seed of its runs. */
@@ -195,10 +196,14 @@ async function measure(
     request: { ...request, members, seeds, system },
     byLoad: design.loads.map((load) => new Estimates(capacity, () => subject.only.syncIntervalScale, load, rows)),
     // A run that gives no values still has its verdict. Those of a search are meant to fail.
-    runs: [...runs.measured.values()].filter((run, at) => at >= searchRuns || sampled.runs.includes(run)),
+    runs: withoutUndecidedAttempts(
+      [...runs.measured.values()].filter((run, at) => at >= searchRuns || sampled.runs.includes(run)),
+    ),
     failed: [...runs.failed.values()],
     runMsAt: (members: number) => climb.needs(members).runMs,
   };
+  // A catch-up would only time the host, if that carried no load at the largest size.
+  if (sampled.runs.every(({ spec, limit }) => spec.members < Math.max(...members) || isHostLimit(limit))) return study;
   // These runs have no load, so their verdicts do not count.
   const specs = states?.map(
     (preloadKeys): RunSpec => ({ members: Math.max(...members), preloadKeys, kind: 'catch-up' }),

@@ -88,11 +88,10 @@ export function capacityJson(study: Study, slo: SloAnswer | undefined, summary?:
     answers: answers.filter(({ scope }) => scope === ''),
     answersByScope: answers.filter(({ scope }) => scope !== ''),
     declined: all.filter((estimate) => 'declined' in estimate),
-    holdOut: tested.flatMap((figure) =>
-      heaviest(study)
-        .testsOf(figure)
-        .map((test) => ({ figure, ...test })),
-    ),
+    holdOut: tested.flatMap((figure) => {
+      const test = heaviest(study).growth(figure)?.holdOut;
+      return test ? { figure, ...test } : [];
+    }),
     validation: validationRows(request),
     slo,
     catchUp: study.catchUp,

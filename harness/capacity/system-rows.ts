@@ -3,7 +3,7 @@ import { OVERLOADED } from '../model/recorded/overload.ts';
 import { splitStatistic } from '../model/results/measurements.ts';
 import { MAX_RATE_REACH, type Sampled } from './design.ts';
 import { MIN_SIZES, type RunsByLoad } from './growth.ts';
-import { distinctLoads, isSameLoad, type Point, pointText, rateText, valuesOf } from './load.ts';
+import { distinctLoads, isSameLoad, isSamePoint, type Point, pointText, rateText, valuesOf } from './load.ts';
 import type { MeasuredRun } from './measured-run.ts';
 import { aggregateCapacity, type Capacity, scopedName } from './rows.ts';
 
@@ -31,6 +31,16 @@ export function withUsableMetrics(run: MeasuredRun): MeasuredRun {
   const isUsable = (name: string) =>
     !isSpoilt(run, name) && (run.spec.kind === 'crash' || !/^([^:]+\/)?peak_/.test(name));
   return { ...run, metrics: Object.fromEntries(Object.entries(run.metrics).filter(([name]) => isUsable(name))) };
+}
+
+/** Leaves out an attempt that an overloaded host left undecided, if the other attempt at its plan is valid. */
+export function withoutUndecidedAttempts(runs: readonly MeasuredRun[]): MeasuredRun[] {
+  const isValidOtherwise = ({ spec }: MeasuredRun): boolean =>
+    runs.some(
+      ({ spec: other, verdict }) =>
+        verdict === 'valid' && other.isRepeat !== spec.isRepeat && other.kind === spec.kind && isSamePoint(other, spec),
+    );
+  return runs.filter((run) => !(run.verdict === 'unknown' && run.isOverloaded && isValidOtherwise(run)));
 }
 
 export function systemRows(sampled: Sampled, wanted?: readonly string[]): SystemRows {

@@ -54,6 +54,18 @@ function legacyMarkerIn(directory: string): LegacyMarker | undefined {
   return { file, version };
 }
 
+/** Tells the runs of one point apart. */
+function runText(spec: RunSpec, run: number): string {
+  const labels = [
+    spec.kind === 'catch-up' && 'catch-up of a new member',
+    spec.kind === 'confirmation' && 'confirmation',
+    spec.awaitsTimers && 'long warm-up',
+    spec.isRepeat && 'repeated after an overload',
+    run > 1 && `sample ${run}`,
+  ].filter(Boolean);
+  return pointText(spec) + (labels.length > 0 ? ` (${labels.join(', ')})` : '');
+}
+
 export class SystemRuns implements Executor {
   /** Both by directory. */
   readonly measured = new Map<string, TimedRun>();
@@ -149,7 +161,7 @@ export class SystemRuns implements Executor {
       directoryOf: (run) => this.#directoryOf(spec, run),
       progressOf: (run) => {
         const number = this.measured.size + this.failed.size + started.add(run).size;
-        return void progress(`run ${number} of about ${Math.max(number, this.#expected)}: ${pointText(spec)}`);
+        return void progress(`run ${number} of about ${Math.max(number, this.#expected)}: ${runText(spec, run)}`);
       },
     };
     const onError = (error: unknown): void => {

@@ -98,9 +98,10 @@ export function sizeTables(request: CapacityRequest, estimates: Estimates, sizes
 
 /** How well the fits of the answer's metrics predict the points that they have not seen. */
 export function holdOutTables(estimates: Estimates, headlines: readonly Headline[]): CapacityTable[] {
-  const all = headlines.flatMap((headline) =>
-    estimates.testsOf(headline.figure).map((test) => ({ ...headline, ...estimates.sampled?.reference, ...test })),
-  );
+  const all = headlines.flatMap((headline) => {
+    const test = estimates.growth(headline.figure)?.holdOut;
+    return test ? { ...headline, ...test } : [];
+  });
   return Array.from(groupBy(all, pointText), ([point, tests]) => {
     const column = (head: string, text: (test: (typeof tests)[number]) => string): Column => ({
       head,

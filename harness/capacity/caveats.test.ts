@@ -1,0 +1,42 @@
+/** The remarks on an answer, for services whose costs are formulas. */
+import { expect, test } from 'vitest';
+import { studyOf } from './capacity.testkit.ts';
+import { MEAN } from './estimates.ts';
+import { measure, mesh, relay, type Service } from './formula-service.testkit.ts';
+import { HOST_LIMIT } from './load-limit.ts';
+import { requestOf } from './options.ts';
+import { summarizeCapacity } from './summary.ts';
+
+const bounded = mesh(() => 12);
+
+async function remarksOn(service: Service, question: { fit?: number[] } = {}): Promise<string> {
+  const { estimates } = await measure(service, { members: [90], ...question });
+  const { caveats } = summarizeCapacity(studyOf(requestOf({ members: [90] }, 's'), estimates));
+  return caveats.map(({ text }) => text).join('\n');
+}
+
+test('names a full mesh only if the answer is extrapolated from one', async () => {
+  expect(await remarksOn(bounded, { fit: [6, 9, 12] })).toContain('12 members were still a full mesh');
+  expect(await remarksOn(bounded, { fit: [6, 12, 24] })).not.toContain('full mesh');
+  expect(await remarksOn({ sent: relay })).not.toMatch(/full mesh|lowered|did not run/);
+});
+
+test('names a lowered rate', async () => {
+  expect(await remarksOn({ ...bounded, cores: (_, rate) => 0.001 + rate / 4000 })).toContain('lowered to 22/s');
+});
+
+test('says what the host would need, of which the members get 60 %', async () => {
+  // These runs have no noise, which the forecast would take for growth.
+  const alter = () => ({ metrics: { cpu_cores: 0.09 } });
+  expect(await remarksOn({ ...bounded, alter })).toContain('has 2 cores. It would take about 14 cores');
+  expect(await remarksOn({ ...bounded, memoryBytes: 800e6 })).toMatch(/has 16 GB free. It would take .* 120 GB/);
+});
+
+test('takes no value or remark from a run that the host did not carry, and says what to do', async () => {
+  const metrics = { [MEAN.sent]: 1, busiest_wire_bytes_per_second: 9 };
+  const alter: Service['alter'] = ({ members }) => (members === 12 ? { limit: HOST_LIMIT, metrics } : {});
+  const remarks = await remarksOn({ ...bounded, alter }, { fit: [6, 9, 12] });
+  expect(remarks).toMatch(/declined: with 12 members.*could not keep up/);
+  expect(remarks).toContain('a new --out on an idle or larger machine');
+  expect(remarks).not.toContain('uneven');
+});
