@@ -274,7 +274,9 @@ export class Estimates {
     const { value, low, high } = growth.at(members);
     const channels = [...this.capacity.sentOnWire.keys()].map(channelOf);
     const hasSyncs = (channels.includes(scope) ? [scope] : channels).every((name) => this.#scales(name) !== undefined);
-    const level = hasSyncs ? low : growth.at(this.largestRun).low;
+    // The fit of the mean knows how syncs grow, and a peak is at least the mean.
+    const mean = hasSyncs ? this.valueAt(members, meanOf(figure.replace('peak_', 'busiest_')), scope) : undefined;
+    const least = hasSyncs ? Math.max(low, mean?.between[0] ?? 0) : Math.min(low, growth.at(this.largestRun).low);
     const near = growth.at(this.#peakReach);
     const quadratic = near.value > 0 ? near.high * (value / near.value) ** 2 : 0;
     // The peak lies between those of the smaller and larger clusters that were simulated, and above that of its
@@ -285,7 +287,7 @@ export class Estimates {
     const payload = floorsOf(figure).map((name) => this.at(members, name, scope)?.between ?? ([0, 0] as const));
     const atLeast = (own: number, end: 0 | 1): number =>
       Math.max(own, ...[...floors, ...payload].map((floor) => floor[end]));
-    return [atLeast(Math.min(low, level), 0), atLeast(Math.max(high, Math.min(quadratic, ...caps)), 1)];
+    return [atLeast(least, 0), atLeast(Math.max(high, mean?.between[1] ?? 0, Math.min(quadratic, ...caps)), 1)];
   }
 
   #nextPercentile(members: number, figure: string, scope: string): CapacityEstimate | undefined {
