@@ -263,7 +263,7 @@ describe('a usage error', () => {
     [['--json=1'], '--json'],
     [['--json', '--markdown'], 'summary.md'],
     [['--max-detection', '5s', '--markdown'], '--markdown'],
-    [['--fit', '5,10,20'], 'at least 4'],
+    [['--fit', '5,10'], 'at least 3'],
     [['--slo', pathTo('none.yaml')], 'SLO file'],
     [['--slo', 'slo.yaml', '--max-detection', '5s'], '--max-detection'],
     [['--config', 'redis.conf'], '--system'],
