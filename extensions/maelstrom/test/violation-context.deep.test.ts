@@ -78,6 +78,7 @@ describe('the space-time diagram in the report of a failing run', () => {
       faults: [{ id: 'cut', type: 'partition', shape: 'one', cuts: [partition], atMs: 3000, untilMs: 9000 }],
       operations: [],
       closing: { healAtMs: 10_000, pollEveryMs: 250, deadlineMs: 9000 },
+      network: { latencyMs: 0, jitterMs: 0 },
     } as unknown as Plan;
     const observed = (time: number, member: string, facts: object) =>
       ({ type: 'observe', time: time * SECOND, member, life: 1, channel: 'redis', ...facts }) as unknown as HistoryLine;
