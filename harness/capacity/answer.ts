@@ -1,7 +1,7 @@
 /** The one table that answers what was asked. */
 
-import { CROSS_REGION } from '../facts/metrics/declarations/cross-region.ts';
 import { specOfName } from '../facts/metrics/format-metric.ts';
+import { CROSS_REGION } from '../model/results/cross-region.ts';
 import { displayUnit, formatNumber } from '../util/format.ts';
 import { type CapacityTable, type Cell, cellOf, DECLINED, totalCell } from './cells.ts';
 import { CPU, DETECTION, type Estimates, MEAN, MEMORY, PEAK } from './estimates.ts';

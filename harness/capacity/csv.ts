@@ -1,6 +1,6 @@
 /** Formats capacity results as CSV: a line per metric at each size that was run, and one per extrapolated value. */
 
-import { CROSS_REGION } from '../facts/metrics/declarations/cross-region.ts';
+import { CROSS_REGION } from '../model/results/cross-region.ts';
 import { csvLine } from '../util/csv.ts';
 import type { CatchUp } from './catch-up.ts';
 import { type Estimates, MEAN, payloadOf } from './estimates.ts';

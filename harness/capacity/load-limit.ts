@@ -5,6 +5,7 @@ import { describeLag } from '../model/results/lag.ts';
 import type { SloInput } from '../model/verdict.ts';
 import { formatNumber, percent } from '../util/format.ts';
 import { rateText } from './load.ts';
+import type { LoadLimit } from './rows.ts';
 import type { SteadyLoad } from './steady-state.ts';
 
 /** A service that sheds its excess load has no backlog. */
@@ -13,12 +14,6 @@ export const MIN_CARRIED = 0.95;
 const MIN_REFUSED = 3;
 /** Buffers hide a slight overload for longer than a run lasts, so from this utilization on no backlog is needed. */
 const MAX_UTILIZATION = 0.97;
-
-export interface LoadLimit {
-  readonly by: 'service' | 'uplink' | 'host' | 'hearsay';
-  readonly reason: string;
-  readonly carriedPerSecond?: number | undefined;
-}
 
 export interface LoadEvidence extends SloInput, Partial<SteadyLoad> {
   readonly isOverloaded?: true | undefined;

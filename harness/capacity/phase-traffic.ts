@@ -6,10 +6,10 @@
 import { BandwidthLog, BYTE_COUNTS } from '../facts/bandwidth.ts';
 import type { CheckContext } from '../facts/checker.ts';
 import { busiestKey, meanKey, peakKey } from '../facts/metrics/declarations/bandwidth.ts';
-import { CROSS_REGION } from '../facts/metrics/declarations/cross-region.ts';
 import { LATENCY_METRICS } from '../facts/metrics/declarations/load.ts';
 import { resourcesBetween } from '../facts/metrics/resources.ts';
 import type { HistorySink } from '../model/history.ts';
+import { CROSS_REGION } from '../model/results/cross-region.ts';
 import { type Bounds, type Measurements, splitStatistic } from '../model/results/measurements.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import { PEAK_EVENTS, PHASE_SCOPES, type Phase, RESOURCES, scopedName } from './rows.ts';

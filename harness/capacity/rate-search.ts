@@ -8,7 +8,8 @@ import { doubtAbout, prepareSlos } from '../slo/evaluate.ts';
 import type { Slo } from '../slo/slo-file.ts';
 import { percent } from '../util/format.ts';
 import { type Point, roundTo } from './load.ts';
-import { HOST_LIMIT, type LoadEvidence, type LoadLimit, loadLimitOf, MIN_CARRIED, outsideLimit } from './load-limit.ts';
+import { HOST_LIMIT, type LoadEvidence, loadLimitOf, MIN_CARRIED, outsideLimit } from './load-limit.ts';
+import type { LoadLimit } from './rows.ts';
 import type { RunSpec } from './system-plan.ts';
 
 const FIRST_RATE = 20;

@@ -1,8 +1,8 @@
 /** Aggregates runs of several sizes and seeds into a row per metric, scope and size, with the theoretical value. */
 
 import { addTo, groupBy } from '../../impl/primitives/entries.ts';
-import { CROSS_REGION } from '../facts/metrics/declarations/cross-region.ts';
 import type { Plan } from '../model/plan.ts';
+import { CROSS_REGION } from '../model/results/cross-region.ts';
 import { type ExpectationResult, sumExpectationResults } from '../model/results/expectation.ts';
 import {
   type Measurements,
@@ -13,7 +13,12 @@ import {
 } from '../model/results/measurements.ts';
 import type { PropertyResult } from '../model/verdict.ts';
 import { meanOf, median, quantile } from '../util/statistics.ts';
-import type { LoadLimit } from './load-limit.ts';
+
+export interface LoadLimit {
+  readonly by: 'service' | 'uplink' | 'host' | 'hearsay';
+  readonly reason: string;
+  readonly carriedPerSecond?: number | undefined;
+}
 
 export interface CapacityRun extends Measurements {
   /** Where a system ran. */

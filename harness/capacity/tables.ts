@@ -1,8 +1,8 @@
 /** The tables of `capacity`: estimates by cluster size, the test of the fits, and the SLOs. */
 
 import { groupBy } from '../../impl/primitives/entries.ts';
-import { CROSS_REGION } from '../facts/metrics/declarations/cross-region.ts';
 import { formatReading } from '../facts/metrics/format-metric.ts';
+import { CROSS_REGION } from '../model/results/cross-region.ts';
 import { splitStatistic } from '../model/results/measurements.ts';
 import { capitalize, formatChange, formatNumber } from '../util/format.ts';
 import type { Headline } from './answer.ts';

@@ -3,7 +3,8 @@ import { posix } from 'node:path';
 import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
 import type { InjectorReport } from '../../harness/model/recorded/injector.ts';
 import { QUEUE_NUMBER } from './packet-filter.ts';
-import type { QueueCommand, QueueOutput } from './queue.ts';
+import type { QueueOutput } from './queue.ts';
+import type { QueueCommand } from './queue-rules.ts';
 import { CommandError, type NamespaceShell, type RunningProgram } from './shell.ts';
 
 export class QueueProgram {

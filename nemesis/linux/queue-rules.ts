@@ -2,11 +2,23 @@
 import { ETHERNET_HEADER_BYTES } from '../../harness/model/plans/uplink-queue.ts';
 import { Effects } from '../../harness/model/recorded/effects.ts';
 import { type Link, LinkShaper } from '../../harness/shaping/shaper.ts';
-import type { QueueCommand } from './queue.ts';
+import type { PlannedFault } from '../registry.ts';
 import { addressKey, type QueuedPacket, type Verdict } from './queue-netlink.ts';
 
 /** Keeps rounding errors from placing the end of a block inside it. */
 const BLOCK_MARGIN_MS = 0.001;
+
+export interface QueueCommand {
+  readonly seed: string;
+  /** Member names by address. */
+  readonly names: { readonly [address: string]: string };
+  /** The network's one-way delays by sender and receiver, to which faults add. A pair that is missing has none. */
+  readonly delaysMs?: { readonly [from: string]: { readonly [to: string]: number } } | undefined;
+  /** Replaces the active faults. */
+  readonly faults: readonly PlannedFault[];
+  /** Time since the start of the run. */
+  readonly nowMs: number;
+}
 
 export interface Decision {
   readonly id: number;

@@ -1,7 +1,7 @@
 /** The bandwidth table: what a member sent and received, in total, by protocol and by phase. */
 
 import { busiestKey, meanKey, peakKey } from '../../harness/facts/metrics/declarations/bandwidth.ts';
-import { CROSS_REGION } from '../../harness/facts/metrics/declarations/cross-region.ts';
+import { CROSS_REGION } from '../../harness/model/results/cross-region.ts';
 import type { Measurements } from '../../harness/model/results/measurements.ts';
 import type { BandwidthRow } from './model.ts';
 import { readValue } from './values.ts';

@@ -1,9 +1,9 @@
 /** Measures the traffic between regions. */
 import { regionsOf } from '../../model/plans/network.ts';
+import { CROSS_REGION } from '../../model/results/cross-region.ts';
 import type { CheckContext } from '../checker.ts';
 import type { PairTraffic } from '../pair-traffic.ts';
 import { phasesNotDue } from './bandwidth.ts';
-import { CROSS_REGION } from './declarations/cross-region.ts';
 import type { MetricSink } from './sink.ts';
 
 /** Returns the values by key, or none if there are no regions or nothing was counted by pair. */

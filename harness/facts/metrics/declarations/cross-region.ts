@@ -1,10 +1,5 @@
+import { CROSS_REGION } from '../../../model/results/cross-region.ts';
 import { type MetricSpec, number } from '../declaration.ts';
-
-export const CROSS_REGION = {
-  bytes: 'cross_region_bytes_per_member_second',
-  wireBytes: 'cross_region_wire_bytes_per_member_second',
-  fraction: 'cross_region_fraction',
-} as const;
 
 const SAME_COUNTS = `Over the same counts as \`${CROSS_REGION.bytes}\``;
 const resolution = {
