@@ -1,12 +1,10 @@
 /** The runs of the reference service, and the metrics that each calibrates. */
-
-import { CROSS_REGION } from '../../../model/results/cross-region.ts';
 import { CLIENTS, OUTAGES } from './clients.testkit.ts';
 import { CATCH_UP, PROPAGATION } from './data.testkit.ts';
 import { MEMBERS, type Truths } from './event-log.testkit.ts';
 import { KEYS } from './keys.testkit.ts';
 import { HOST_FAILURE, LEAVES, MEMBERSHIP, PARTITION, PROCESSES, VICTIM } from './membership.testkit.ts';
-import { REDUNDANCY, SETTLED, TRAFFIC } from './traffic.testkit.ts';
+import { CROSS_REGION, REDUNDANCY, SETTLED, TRAFFIC } from './traffic.testkit.ts';
 
 export interface SystemCalibration {
   readonly flags: readonly string[];
