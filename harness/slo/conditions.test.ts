@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { testPlan } from '../facts/metrics/metrics.testkit.ts';
 import { userErrorMessage } from '../model/user-error.testkit.ts';
-import { checkSameConditions, loadAndFaultsOf, loadTimeOf, runConditionsOf } from './conditions.ts';
+import { checkSameConditions, conditionsHeading, loadAndFaultsOf, loadTimeOf, runConditionsOf } from './conditions.ts';
 
 const side = (type: string, strength: string) => ({
   ran: `5 members, 10 s, sim; ${type} ${strength}`,
@@ -76,6 +76,14 @@ test('the conditions of a run say whether it has churn', () => {
     conditions: { load: 'broadcast 1/s + register 1/s' },
   });
   expect(runConditionsOf(testPlan([], [pauseAt(1), CHURN]), 'sim').hasChurn).toBe(true);
+});
+
+test('a heading has the network before the faults', () => {
+  const ran = '5 members, 10 s, sim; partition; loss 10 %';
+  expect(conditionsHeading({ ran })).toBe(ran);
+  expect(conditionsHeading({ ran, conditions: { RTT: '80 ms', uplink: '5 Mbit/s' } })).toBe(
+    '5 members, 10 s, sim, RTT 80 ms, uplink 5 Mbit/s; partition; loss 10 %',
+  );
 });
 
 test('reads the length of the load from the conditions', () => {

@@ -7,7 +7,7 @@ import { kindOf, type PlannedFault } from '../../nemesis/registry.ts';
 import { UserError } from '../model/errors.ts';
 import { linksOf } from '../model/fault.ts';
 import { nominalTimes, type Plan, type PlanWithoutOps } from '../model/plan.ts';
-import { describeNetwork } from '../model/plans/describe-network.ts';
+import { describeNetwork, networkHeading } from '../model/plans/describe-network.ts';
 import { describePreload } from '../model/plans/preload.ts';
 import { describeRoleTargets } from '../model/plans/role-targets.ts';
 import { plural } from '../util/format.ts';
@@ -67,6 +67,12 @@ export function runConditionsOf(plan: Plan, cluster: string): RunConditions {
     conditions: loadAndFaultsOf(plan),
     ...(hasChurn(plan) && { hasChurn: true }),
   };
+}
+
+/** Returns `7 members, 20 s, sim, RTT 80 ms; partition`. The stored `ran` is compared, and lacks the network. */
+export function conditionsHeading({ ran, conditions }: RunConditions): string {
+  const [cluster, ...faults] = ran.split('; ');
+  return [[cluster, ...networkHeading(conditions)].join(', '), ...faults].join('; ');
 }
 
 /** Returns the planned length of the load, in ms. */

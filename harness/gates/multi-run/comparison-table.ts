@@ -10,6 +10,7 @@ import { formatMetric } from '../../facts/metrics/format-metric.ts';
 import { isSameBuild } from '../../model/recorded/build.ts';
 import { ALPHA, type ComparedRow, DEFAULT_CHANGE, type MetricChange, marginOf } from '../../slo/compare.ts';
 import { selectRuns } from '../../slo/compared-runs.ts';
+import { conditionsHeading } from '../../slo/conditions.ts';
 import { difference } from '../../slo/rank-tests.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { formatDuration, percent, plural } from '../../util/format.ts';
@@ -178,7 +179,7 @@ function headerOf({ before, after }: ComparisonTable): string[] {
   const changes = setupChanges(before, after);
   const subject = after.subject?.protocols === undefined ? '' : `${after.subject.protocols}: `;
   return [
-    `${subject}${after.ran}`,
+    `${subject}${conditionsHeading(after)}`,
     ...(changes.length === 0 ? [] : [`changed: ${changes.join('; ')}`]),
     ...comparedBuildLines(before.build, after.build),
   ];
