@@ -1,3 +1,4 @@
+// @module-tag slow
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { callCli } from '../../cli/call-cli.testkit.ts';
