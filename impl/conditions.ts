@@ -32,6 +32,8 @@ export interface FaultEffect {
    * calls.
    */
   readonly failsCalls?: 'sockets' | 'files' | undefined;
+  /** Its loss is confined to single TCP connections. Datagrams and other connections are unaffected. */
+  readonly connection?: 'reset' | 'silenced' | undefined;
   /** It changes only how members notice other faults, and impairs nobody. */
   readonly isPassive?: true | undefined;
   /** The fault caps a resource. Its loss or stall occurs only if members reach the cap. */

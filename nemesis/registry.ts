@@ -37,6 +37,7 @@ import { rollout } from './rollout.ts';
 import { add, remove, scale } from './scale.ts';
 import { slow } from './slow.ts';
 import { syscallError } from './syscall-error.ts';
+import { tcpFault } from './tcp-fault.ts';
 
 const LINK_KINDS = [partition, loss, delay, duplicate, reorder, corrupt, bandwidth, mtu] as const;
 const MEMBER_KINDS = [clockSkew, clockDrift, clockStrobe, timerDrift, pause, slow, cpu, diskFull, kill] as const;
@@ -50,8 +51,8 @@ export const DEPLOYMENT_KINDS = [restart, add, remove, discovery] as const;
 export const SYSTEM_CALL_KINDS = [syscallError, rejectRoutes] as const;
 
 /**
- * All fault kinds that a plan can contain. `replace` and copies apply only to real systems, `operator` to subjects that
- * define steps.
+ * All fault kinds that a plan can contain. `replace`, copies and TCP faults apply only to real systems, `operator` to
+ * subjects that define steps.
  */
 export const FAULT_KINDS = [
   ...PROTOCOL_FAULT_KINDS,
@@ -62,6 +63,7 @@ export const FAULT_KINDS = [
   replace,
   operator,
   ...COPY_KINDS,
+  tcpFault,
 ] as const;
 
 /** The nemeses that can be sampled for any protocol. */
@@ -73,6 +75,7 @@ export const SEARCHED_NEMESES: readonly Nemesis[] = [...NEMESES, ...SYSTEM_CALL_
 /** All nemeses that have a flag, in the order of `--help` and of the plan. */
 export const CLI_NEMESES: readonly RequestedNemesis[] = [
   ...SEARCHED_NEMESES,
+  tcpFault,
   hostFailure,
   preempt,
   replaceOrRestart,
@@ -127,11 +130,11 @@ export function effectOf(fault: FaultBase): PlannedEffect {
 
 /**
  * Returns the fraction of messages that the fault drops whatever members send: 0 for a limit, which they may never
- * reach.
+ * reach, and for a single connection, which they can replace.
  */
 export function lossRateOf(fault: FaultBase): number {
-  const { lossRate = 0, limit } = kindOf(fault).effect(fault);
-  return limit === undefined ? lossRate : 0;
+  const { lossRate = 0, limit, connection } = kindOf(fault).effect(fault);
+  return limit === undefined && connection === undefined ? lossRate : 0;
 }
 
 /** Returns whether the fault blocks all traffic on its links, including streams. */
@@ -242,7 +245,7 @@ export function changesSeeds(fault: FaultBase): boolean {
 /** Returns how long after the fault ends the messages that it delayed may still arrive. */
 export function drainMs(fault: FaultBase): number {
   const kind = kindOf(fault);
-  return kind.stall?.catchUpMs(fault) ?? kind.effect(fault).delayMs ?? 0;
+  return kind.drainMs?.(fault) ?? kind.stall?.catchUpMs(fault) ?? kind.effect(fault).delayMs ?? 0;
 }
 
 /** Returns whether faults of this type have an effect only on members that are busy or have something to store. */

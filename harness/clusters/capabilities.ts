@@ -32,6 +32,7 @@ const SYSTEM_IN_DOCKER = [
   'new-build',
   'new-address',
   'copies',
+  'tcp-connections',
   'congestion-control',
 ] as const;
 const SYSTEM = [...MANAGED, 'host-failure', 'wall-clock', 'new-build', ...ADDRESSES, ...SEEDS] as const;
@@ -47,7 +48,7 @@ const BACKENDS = {
   },
   netns: {
     protocols: [...PROCESSES, 'host-failure', 'congestion-control'],
-    system: [...SYSTEM, ...RESOURCES, 'copies', 'congestion-control'],
+    system: [...SYSTEM, ...RESOURCES, 'copies', 'tcp-connections', 'congestion-control'],
   },
   local: {
     protocols: PROCESSES,

@@ -9,6 +9,7 @@
 
 import type { Data, Observation } from '../../impl/protocol.ts';
 import type { Resources } from './plans/idle.ts';
+import type { FaultedConnection } from './recorded/connections.ts';
 import type { EffectCounts } from './recorded/effects.ts';
 import type { InjectorCounts } from './recorded/injector.ts';
 import type { DroppedMulticast } from './recorded/multicast.ts';
@@ -405,6 +406,8 @@ export interface HostsReport {
   readonly congestionControl?: string | undefined;
   /** Counted from the first launch of a real system. Undefined if there was none. */
   readonly droppedMulticast?: DroppedMulticast | undefined;
+  /** The connections that TCP faults chose. */
+  readonly connections?: readonly FaultedConnection[] | undefined;
 }
 
 export interface EndLine {

@@ -158,6 +158,8 @@ export interface FaultKind<Fault extends FaultBase = FaultBase> extends Injectio
    * fault's type.
    */
   effect(fault: Fault): FaultEffect;
+  /** Returns how long after its end the fault may still hold up messages. Defaults to the delay of its effect. */
+  drainMs?(fault: Fault): number;
   /**
    * What the backend and the subject must support for every fault of this kind. `needsOf` adds what a fault's fields
    * ask for.

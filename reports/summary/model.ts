@@ -49,6 +49,8 @@ export interface FaultRow {
     | {
         readonly seen: number;
         readonly affected: number;
+        /** For a TCP fault: the connections that it chose, and what happened to them. */
+        readonly connections?: string | undefined;
         /** For a limit that members stayed below: how close they came. */
         readonly peak?: string | undefined;
         readonly unit: string;

@@ -13,6 +13,7 @@ import { formatDuration, formatNumber, percent, plural } from '../../harness/uti
 import { nameList } from '../../harness/util/member-names.ts';
 import { runsCopies } from '../../nemesis/copies.ts';
 import { isPartitionFault, kindOf, type PlannedFault } from '../../nemesis/registry.ts';
+import { isTcpFault } from '../../nemesis/tcp-fault.ts';
 import { actualSystemName } from '../system-version.ts';
 import type { FaultRow, Setup } from './model.ts';
 
@@ -48,6 +49,7 @@ interface StoredEffect {
   readonly hit: number;
   readonly found?: string;
   readonly peak?: string;
+  readonly connections?: string;
   /** The actual window, if the run decided it. */
   readonly atMs?: number;
   readonly untilMs?: number;
@@ -65,14 +67,21 @@ export function faultRows({ faults }: PlanWithoutOps, { properties }: Pick<RunVe
       untilMs: effect?.untilMs ?? fault.untilMs,
       parameters: faultParameters(fault, effect?.found),
       isSkipped: effect === undefined && fault.after !== undefined && effects.size > 0,
-      effect: effect && { seen: effect.met, affected: effect.hit, unit: effect.what, peak: effect.peak },
+      effect: effect && {
+        seen: effect.met,
+        affected: effect.hit,
+        unit: effect.what,
+        peak: effect.peak,
+        connections: effect.connections,
+      },
     };
   });
 }
 
 /** Describes a fault's planned strength and targets, such as `10 % · all links`. */
 export function faultParameters(fault: PlannedFault, roleHolders = describeRoleTargets(fault)): string {
-  const targets = roleHolders ?? (linksOf(fault) === 'all' ? 'all links' : nameList(targetsOf(fault)));
+  const targets =
+    roleHolders ?? (linksOf(fault) === 'all' && !isTcpFault(fault) ? 'all links' : nameList(targetsOf(fault)));
   if (runsCopies(fault)) return `${fault.type} of ${targets}, ${kindOf(fault).strength(fault)}`;
   return [kindOf(fault).strength(fault), targets].filter((part) => part !== '').join(' · ');
 }
@@ -80,7 +89,8 @@ export function faultParameters(fault: PlannedFault, roleHolders = describeRoleT
 export function effectText({ type, effect, isSkipped }: FaultRow): string {
   if (isSkipped === true) return 'never started';
   if (effect === undefined) return 'effect not counted';
-  const { seen, affected, unit, peak } = effect;
+  const { seen, affected, unit, peak, connections } = effect;
+  if (connections !== undefined) return connections;
   if (peak !== undefined) return `${affected === 0 ? 'never reached' : 'nothing dropped'}: ${peak}`;
   if (seen === 0) return `no ${unit} affected`;
   if (isPartitionFault({ type }) && affected === seen) return `${formatNumber(affected)} ${unit} dropped`;

@@ -63,6 +63,7 @@ const FAULTS: Samples<Faults> = {
   hostFailure: 1,
   syscallError: true,
   rejectRoutes: true,
+  tcpFault: true,
   replace: 1,
   churn: '10/min',
   byzantine: 1,

@@ -6,6 +6,7 @@
 /** Each capability with its name in messages. */
 export const CAPABILITIES = {
   packets: 'network faults',
+  'tcp-connections': 'faults of single TCP connections',
   kill: 'stopping members',
   'host-failure': 'host failures',
   pause: 'pausing members',

@@ -37,6 +37,8 @@ function whyNot(need: Capability, declarations: readonly AnyDeclaration[]): stri
       return `${name} has no Byzantine behaviours`;
     case 'copies':
       return system === undefined ? 'only real systems have twins, clones and stale restarts' : undefined;
+    case 'tcp-connections':
+      return system === undefined ? 'only real systems have faults of single TCP connections' : undefined;
     case 'new-address':
       if (declarations.some(hasAddresses) && !declarations.some(hasOnlyNames)) break;
       return 'only real systems and libraries with hasAddresses can change addresses';

@@ -5,6 +5,7 @@
  * system refused, and an operator step that did not take place (step-effect.ts). Whether the effect is the right one is
  * tested by the clusters' conformance suite, not here.
  */
+
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import type { Facts } from '../../../harness/facts/facts.ts';
 import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
@@ -14,6 +15,7 @@ import type { HistoryLine } from '../../../harness/model/history.ts';
 import { hasOpenTimes } from '../../../harness/model/plans/executed-plan.ts';
 import { isOperatorFault, type StepResult } from '../../../harness/model/plans/operator-steps.ts';
 import { describeRoleTargets } from '../../../harness/model/plans/role-targets.ts';
+import { describeConnections, type FaultedConnection } from '../../../harness/model/recorded/connections.ts';
 import { describePeak, type EffectCounts, stayedBelowLimit } from '../../../harness/model/recorded/effects.ts';
 import { missingEvidence } from '../../../harness/model/results/evidence.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
@@ -21,7 +23,9 @@ import { formatNumber, names, plural } from '../../../harness/util/format.ts';
 import { isCopyFault } from '../../../nemesis/copies.ts';
 import { hitsColdStart, isDiscovery } from '../../../nemesis/discovery.ts';
 import { byzantineBehaviourOf, effectOf, isPermanent, kindOf, type PlannedFault } from '../../../nemesis/registry.ts';
+import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
 import { stepEffectOf } from './step-effect.ts';
+import { withIdleTcpFaults } from './tcp-effect.ts';
 
 const NAME = 'fault-effect';
 
@@ -34,7 +38,9 @@ export function createFaultEffectChecker(context: CheckContext): Checker {
       if (line.type === 'observe' && line.kind === 'operator') steps.push(line);
     },
     end: () => {
-      const effects = checkEffects(plan.faults, { counts: facts.effects, steps }, timeline, sentNoMessages(facts));
+      const evidence = { counts: facts.effects, steps, connections: facts.hosts?.connections };
+      const counted = checkEffects(plan.faults, evidence, timeline, sentNoMessages(facts));
+      const effects = withIdleTcpFaults(counted, plan.faults, facts.effects);
       const bypass = whySeedsWereBypassed(context);
       const result: PropertyResult =
         bypass === undefined ? effects : { ...effects, verdict: 'unknown', reason: bypass };
@@ -122,9 +128,15 @@ function peakBelowLimit(fault: PlannedFault, counts: EffectCounts | undefined): 
   return effect.limit && stayedBelowLimit(effect, counts) ? describePeak(effect.limit, peak) : undefined;
 }
 
+interface Evidence {
+  readonly counts: EffectCounts | undefined;
+  readonly steps: readonly StepResult[];
+  readonly connections: readonly FaultedConnection[] | undefined;
+}
+
 function checkEffects(
   faults: readonly PlannedFault[],
-  { counts, steps }: { readonly counts: EffectCounts | undefined; readonly steps: readonly StepResult[] },
+  { counts, steps, connections }: Evidence,
   timeline: Timeline,
   isSilent: boolean,
 ): PropertyResult {
@@ -142,9 +154,11 @@ function checkEffects(
     const row = { fault: fault.id, kind: fault.type, asked: strength(fault), what: unit, met: seen, hit: affected };
     const found = fault.found && { found: describeRoleTargets(fault) };
     const peak = peakBelowLimit(fault, counts);
+    const broken = describeConnections(connections, fault.id);
     return {
       ...row,
       ...found,
+      ...(broken !== undefined && { connections: broken }),
       ...(peak !== undefined && { peak }),
       ...(hasOpenTimes(fault) && { atMs: fault.atMs, untilMs: fault.untilMs }),
     };
@@ -158,11 +172,17 @@ function checkEffects(
       .filter((fault) => byzantineBehaviourOf(fault) !== undefined && (counts?.[fault.id]?.[1] ?? 0) > 0)
       .map(attackOf),
   );
+  // A system may have fewer busy connections than the plan has TCP faults, so these count together too.
+  const brokeConnection = faults.some((fault) => isTcpFault(fault) && (counts?.[fault.id]?.[1] ?? 0) > 0);
   const exempt = new Set(
     faults
       .filter((fault) => !isOperatorFault(fault))
       .filter(
-        (fault) => hadNoTraffic(fault) || wereTargetsDown(fault, timeline) || effectiveAttacks.has(attackOf(fault)),
+        (fault) =>
+          hadNoTraffic(fault) ||
+          wereTargetsDown(fault, timeline) ||
+          effectiveAttacks.has(attackOf(fault)) ||
+          (brokeConnection && isTcpFault(fault)),
       )
       .map(({ id }) => id),
   );
@@ -190,7 +210,7 @@ function checkEffects(
     const exemptText =
       ids.length === 0
         ? ''
-        : `; ${names(ids, 3)} affected nothing, because the targets were down or sent no messages${effectiveAttacks.size > 0 ? ' to tamper with' : ''}`;
+        : `; ${names(ids, 3)} affected nothing, because the targets were down or sent no messages${effectiveAttacks.size > 0 ? ' to tamper with' : ''}${brokeConnection ? ' on another connection' : ''}`;
     const redundant = [...new Set(steps.filter(({ refused }) => refused !== undefined).map(({ fault }) => fault))];
     const redundantText =
       redundant.length === 0 ? '' : `; ${names(redundant, 3)} arrived, but another attempt did the work`;

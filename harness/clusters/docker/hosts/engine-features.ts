@@ -2,8 +2,11 @@
  * What some engines cannot do to a container, such as rootless ones. Each is tried on a helper, as it would be done to
  * a member.
  */
+
 import type Docker from 'dockerode';
 import { clockShifterOf } from '../../../../nemesis/linux/process-clock.ts';
+import type { NamespaceShell } from '../../../../nemesis/linux/shell.ts';
+import { TCP_FEATURE, whyNoTcpFaults } from '../../../../nemesis/linux/tcp-probe.ts';
 import type { Capability } from '../../../model/support/capabilities.ts';
 import { quotaUpdate } from '../container-cpu.ts';
 import { reasonOf, statusOf, supportsCpuQuotas } from '../engine/engine.ts';
@@ -12,6 +15,8 @@ import { clockShifterIn, type Helper } from '../engine/sidecar.ts';
 export interface ProbeTarget {
   readonly engine: Docker;
   readonly helper: Helper;
+  /** Runs commands in the helper's network namespace. */
+  readonly shell: NamespaceShell;
   /** This process can reach the helper's. */
   readonly isDirect: boolean;
   /** Why the helper did not get the capabilities that it asked for. */
@@ -40,6 +45,13 @@ export const ENGINE_FEATURES = {
     async probe({ helper, isDirect, refusal }: ProbeTarget) {
       if (refusal !== undefined && !isDirect) throw new Error(refusal);
       await (isDirect ? clockShifterOf(helper.pid) : clockShifterIn(helper))(0);
+    },
+  },
+  'tcp-connections': {
+    ...TCP_FEATURE,
+    async probe({ shell }: ProbeTarget) {
+      const reason = await whyNoTcpFaults((script) => shell.run(['sh'], script));
+      if (reason !== undefined) throw new Error(reason);
     },
   },
 } as const;
