@@ -44,7 +44,7 @@ export function expectationsOf({ channels, workloads }: Plan, members: number, l
         runs: Math.min(MAX_RUNS, Math.max(3, Math.floor(MEMBER_RUN_BUDGET / members))),
       });
       const timeToCoverageMs = (fraction: number): number | undefined => {
-        const round = summary.coverage.findIndex(({ mean }) => (mean * members - 1) / (members - 1) >= fraction);
+        const round = summary.coverage.findIndex((mean) => (mean * members - 1) / (members - 1) >= fraction);
         return round < 0 ? undefined : round * Number(settings.intervalMs);
       };
       // Delivery is measured per member, so the coverage curve without the origin is the CDF of the delivery round.

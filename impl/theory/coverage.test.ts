@@ -1,6 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type DisseminationModel, meanFieldCoverage, meanFieldMissing, meanFieldResult } from './coverage.ts';
+import { type DisseminationModel, meanFieldMissing, meanFieldResult } from './coverage.ts';
+
+const meanFieldCoverage = (model: DisseminationModel, rounds: number): number[] =>
+  meanFieldMissing(model, rounds).map((missing) => 1 - missing / (model.n - (model.absent ?? 0)));
 
 const MODEL: DisseminationModel = {
   n: 1000,

@@ -30,13 +30,6 @@ export interface DisseminationModel {
 }
 
 /**
- * Returns the expected fraction of running members informed after 0, 1, .. `rounds` rounds, starting from one member.
- */
-export function meanFieldCoverage(model: DisseminationModel, rounds: number): number[] {
-  return meanFieldMissing(model, rounds).map((missing) => 1 - missing / upCount(model));
-}
-
-/**
  * Returns the expected number of running members still uninformed after 0, 1, .. `rounds` rounds, starting from
  * `informed` members.
  */

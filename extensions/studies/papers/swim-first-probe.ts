@@ -1,7 +1,7 @@
 /** Measures the time until a crashed member is first probed, using the SWIM implementation's own target selection. */
 
 import { FastRandom } from '../../../harness/capacity/lockstep/fast-random.ts';
-import { CompletePartners } from '../../../harness/capacity/lockstep/partners.ts';
+import { pickPartners } from '../../../harness/capacity/lockstep/partners.ts';
 import { split } from '../../../harness/util/rng.ts';
 import { Rotation } from '../../../impl/primitives/rotation.ts';
 
@@ -17,12 +17,11 @@ export interface FirstProbe {
  */
 export function probeRandomTargets(n: number, periods: number, seed: string): FirstProbe {
   const random = new FastRandom(seed, 'swim', 'random targets', n);
-  const partners = new CompletePartners(n);
   const out = new Int32Array(1);
   const waits = new ProbeWaits(n, periods);
   for (let period = 0; period < periods; period++) {
     for (let member = 0; member < n; member++) {
-      partners.pick(member, out, random);
+      pickPartners(n, member, out, random);
       waits.probed(out[0] as number, period);
     }
   }

@@ -3,7 +3,7 @@
  * Montresor and Babaoglu 2005, section 4), and how fast push-sum's potential falls (Kempe, Dobra and Gehrke 2003).
  */
 import { FastRandom } from './fast-random.ts';
-import { CompletePartners, type Partners } from './partners.ts';
+import { pickPartners } from './partners.ts';
 import { type Moments, moments } from './statistics.ts';
 
 export const PAIRINGS = ['random', 'sequential', 'matching', 'push-sum'] as const;
@@ -28,24 +28,22 @@ export interface AveragingOutcome {
 /** Simulates averaging. Deterministic for a given request. */
 export function simulateAveraging(request: AveragingRequest): AveragingOutcome {
   const { n, pairs, runs, seed, cycles } = request;
-  const partners = new CompletePartners(n);
   const factors: number[][] = Array.from({ length: cycles }, () => []);
   for (let run = 0; run < runs; run++) {
     const random = new FastRandom(seed, 'average', run);
-    const runFactors =
-      pairs === 'push-sum' ? pushSumFactors(partners, cycles, random) : pairFactors(request, partners, random);
+    const runFactors = pairs === 'push-sum' ? pushSumFactors(n, cycles, random) : pairFactors(request, random);
     for (const [cycle, factor] of runFactors.entries()) factors[cycle]?.push(factor);
   }
   return { varianceFactor: moments(factors.flat()), byCycle: factors.map(moments) };
 }
 
-function pairFactors(request: AveragingRequest, partners: Partners, random: FastRandom): number[] {
+function pairFactors(request: AveragingRequest, random: FastRandom): number[] {
   const values = Float64Array.from({ length: request.n }, () => random.next() - 0.5);
   const order = Int32Array.from(values, (_, member) => member);
   const factors: number[] = [];
   let before = variance(values);
   for (let cycle = 0; cycle < request.cycles; cycle++) {
-    runCycle(request.pairs, values, order, partners, random);
+    runCycle(request.pairs, values, order, random);
     const after = variance(values);
     factors.push(after / before);
     before = after;
@@ -58,7 +56,7 @@ function runCycle(
   pairs: LockStepPairing,
   values: Float64Array,
   order: Int32Array,
-  partners: Partners,
+
   random: FastRandom,
 ): void {
   const n = values.length;
@@ -73,7 +71,7 @@ function runCycle(
   }
   for (let i = 0; i < n; i++) {
     const initiator = pairs === 'random' ? random.int(n) : i;
-    if (partners.pick(initiator, partner, random) > 0) average(values, initiator, partner[0] as number);
+    if (pickPartners(n, initiator, partner, random) > 0) average(values, initiator, partner[0] as number);
   }
 }
 
@@ -104,8 +102,7 @@ function variance(values: Float64Array): number {
  * that i holds, and w_i = Σ_j v_ij is i's weight. Returns the factor by which each cycle multiplies the potential Φ.
  * Takes O(n²) memory, and O(n²) time per cycle.
  */
-function pushSumFactors(partners: Partners, cycles: number, random: FastRandom): number[] {
-  const { n } = partners;
+function pushSumFactors(n: number, cycles: number, random: FastRandom): number[] {
   let contributions = new Float64Array(n * n);
   let next = new Float64Array(n * n);
   for (let member = 0; member < n; member++) contributions[member * n + member] = 1;
@@ -115,7 +112,7 @@ function pushSumFactors(partners: Partners, cycles: number, random: FastRandom):
   for (let cycle = 0; cycle < cycles; cycle++) {
     for (let i = 0; i < contributions.length; i++) next[i] = (contributions[i] as number) / 2;
     for (let member = 0; member < n; member++) {
-      const target = partners.pick(member, partner, random) > 0 ? (partner[0] as number) : member;
+      const target = pickPartners(n, member, partner, random) > 0 ? (partner[0] as number) : member;
       for (let j = 0; j < n; j++) {
         const at = target * n + j;
         next[at] = (next[at] as number) + (contributions[member * n + j] as number) / 2;

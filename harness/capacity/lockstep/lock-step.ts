@@ -8,7 +8,7 @@ import { afterPullRound, afterPush, outOfRounds, REMOVED } from '../../../impl/r
 import type { DisseminationModel } from '../../../impl/theory/coverage.ts';
 import type { StoppingRule } from '../../../impl/theory/dissemination.ts';
 import type { FastRandom } from './fast-random.ts';
-import type { Partners } from './partners.ts';
+import { pickPartners } from './partners.ts';
 
 /**
  * With `stop: 'rounds'` a member spreads the rumour for k cycles. With `never` it does so until all members are
@@ -24,7 +24,7 @@ export interface LockStepResult {
   readonly messages: number;
 }
 
-export const MAX_CYCLES = 100_000;
+const MAX_CYCLES = 100_000;
 
 /** The infection cycle of a susceptible member: later than any real cycle. */
 const NOT_INFECTED = 0x7fffffff;
@@ -59,8 +59,8 @@ export class LockStep {
     this.#picked = new Int32Array(Math.min(spec.fanout, Math.max(1, n - 1)));
   }
 
-  /** Simulates one run from a random origin. `partners` must have the same cluster size as this model. */
-  run(partners: Partners, random: FastRandom): LockStepResult {
+  /** Simulates one run from a random origin. */
+  run(random: FastRandom): LockStepResult {
     const n = this.#infectedAt.length;
     const { mode, stop } = this.#spec;
     this.#infectedAt.fill(NOT_INFECTED);
@@ -77,8 +77,8 @@ export class LockStep {
       cycle++;
       this.#newlyInfected = 0;
       // Pulls read which members are spreading the rumour, and pushes change that, so pulls go first.
-      if (mode !== 'push') this.#pulls(partners, random, cycle);
-      if (mode !== 'pull') this.#pushes(partners, random, cycle);
+      if (mode !== 'push') this.#pulls(random, cycle);
+      if (mode !== 'pull') this.#pushes(random, cycle);
       else if (this.#rule !== undefined) this.#closePulledCycle(this.#rule, random);
       infected += this.#newlyInfected;
       knownByCycle.push(infected);
@@ -87,13 +87,13 @@ export class LockStep {
     return { infectedByCycle: knownByCycle, messages: this.#messages };
   }
 
-  #pushes(partners: Partners, random: FastRandom, cycle: number): void {
+  #pushes(random: FastRandom, cycle: number): void {
     const { loss, feedback } = this.#spec;
     const rule = this.#rule;
     const sample = (): number => random.next();
     for (let at = 0; at < this.#hotCount; at++) {
       const pusher = this.#hot[at] as number;
-      const count = partners.pick(pusher, this.#picked, random);
+      const count = pickPartners(this.#infectedAt.length, pusher, this.#picked, random);
       this.#messages += count;
       for (let i = 0; i < count; i++) {
         const target = this.#picked[i] as number;
@@ -117,14 +117,14 @@ export class LockStep {
    * Runs one cycle's pulls. In pull mode every member pulls; in push-pull mode hot members, which are spreading the
    * rumour, push instead.
    */
-  #pulls(partners: Partners, random: FastRandom, cycle: number): void {
+  #pulls(random: FastRandom, cycle: number): void {
     const { mode, loss, feedback } = this.#spec;
     const rule = this.#rule;
     const onlyPull = mode === 'pull';
     const n = this.#infectedAt.length;
     for (let puller = 0; puller < n; puller++) {
       if (!onlyPull && this.#isHot(puller, cycle)) continue;
-      const count = partners.pick(puller, this.#picked, random);
+      const count = pickPartners(n, puller, this.#picked, random);
       for (let i = 0; i < count; i++) {
         const source = this.#picked[i] as number;
         if (loss > 0 && random.next() < loss) continue;

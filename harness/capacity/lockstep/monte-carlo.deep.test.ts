@@ -1,11 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { meanFieldResult } from '../../../impl/theory/coverage.ts';
 import { residueOfCounter } from '../../../impl/theory/residue.testkit.ts';
-import { roundsUntilAll } from '../../../impl/theory/rounds-distribution.ts';
+import { expectedCoverage, roundsUntilAll } from '../../../impl/theory/rounds-distribution.ts';
 import { FastRandom } from './fast-random.ts';
 import { LockStep } from './lock-step.ts';
 import { type DisseminationRequest, simulateDissemination } from './monte-carlo.ts';
-import { CompletePartners } from './partners.ts';
 
 const BASE: DisseminationRequest = {
   n: 300,
@@ -34,7 +33,7 @@ describe('lock-step', () => {
       const summary = simulate({ n: 2, mode });
       expect([summary.roundsToAll.mean, summary.roundsToAll.sd]).toEqual([1, 0]);
       expect(summary.residue.mean).toBe(0);
-      expect(summary.coverage.map((point) => point.mean)).toEqual([0.5, 1]);
+      expect(summary.coverage).toEqual([0.5, 1]);
     }
     expect(simulate({ n: 2 }).traffic.mean).toBe(0.5);
   });
@@ -42,12 +41,12 @@ describe('lock-step', () => {
   it('spreads from the cycle after infection: push at most doubles coverage, push-pull may exceed that', () => {
     const model = new LockStep(500, BASE);
     for (let run = 0; run < 50; run++) {
-      const { infectedByCycle } = model.run(new CompletePartners(500), new FastRandom('double', run));
+      const { infectedByCycle } = model.run(new FastRandom('double', run));
       for (let cycle = 1; cycle < infectedByCycle.length; cycle++) {
         expect(infectedByCycle[cycle]).toBeLessThanOrEqual(2 * (infectedByCycle[cycle - 1] ?? 0));
       }
     }
-    const both = new LockStep(500, { ...BASE, mode: 'push-pull' }).run(new CompletePartners(500), new FastRandom('x'));
+    const both = new LockStep(500, { ...BASE, mode: 'push-pull' }).run(new FastRandom('x'));
     expect(both.infectedByCycle.some((known, cycle) => known > 2 * (both.infectedByCycle[cycle - 1] ?? known))).toBe(
       true,
     );
@@ -81,17 +80,13 @@ describe('lock-step', () => {
     }
   });
 
-  it.each(['push', 'pull', 'push-pull'] as const)(
-    '%s: mean coverage per cycle is close to theory, and p10 does not exceed p90',
-    (mode) => {
-      const { coverage } = simulate({ mode, n: 1000, runs: 500 });
-      for (const { mean, p10, p90, theory } of coverage) {
-        expect(Math.abs(mean - (theory ?? Number.NaN))).toBeLessThan(0.03);
-        expect(p10).toBeLessThanOrEqual(p90);
-      }
-      expect(coverage.at(-1)?.mean).toBe(1);
-    },
-  );
+  it.each(['push', 'pull', 'push-pull'] as const)('%s: mean coverage per cycle is close to theory', (mode) => {
+    const { coverage } = simulate({ mode, n: 1000, runs: 500 });
+    const theory = expectedCoverage({ ...BASE, mode, n: 1000 }, coverage.length);
+    for (const [cycle, mean] of coverage.entries())
+      expect(Math.abs(mean - (theory?.[cycle] ?? Number.NaN))).toBeLessThan(0.03);
+    expect(coverage.at(-1)).toBe(1);
+  });
 
   it.each([
     ['push', 'counter', 'feedback', 2, 1, 0],

@@ -1,25 +1,13 @@
 /** Monte Carlo statistics over many runs of the lock-step model. */
-import { meanFieldCoverage } from '../../../impl/theory/coverage.ts';
-import { expectedCoverage } from '../../../impl/theory/rounds-distribution.ts';
-import { quantile } from '../../util/statistics.ts';
+import { meanOf } from '../../util/statistics.ts';
 import { FastRandom } from './fast-random.ts';
-import { LockStep, type LockStepResult, type LockStepSpec } from './lock-step.ts';
-import { CompletePartners } from './partners.ts';
+import { LockStep, type LockStepSpec } from './lock-step.ts';
 import { type Moments, moments } from './statistics.ts';
 
 export interface DisseminationRequest extends LockStepSpec {
   readonly n: number;
   readonly runs: number;
   readonly seed: string;
-}
-
-export interface CoveragePoint {
-  /** Mean fraction of members infected after this cycle. Entry 0 is the initial state. */
-  readonly mean: number;
-  readonly p10: number;
-  readonly p90: number;
-  /** The fraction that theory predicts. */
-  readonly theory: number;
 }
 
 export interface DisseminationSummary {
@@ -33,20 +21,15 @@ export interface DisseminationSummary {
   readonly lastArrival: Moments;
   /** Cycles until all members were infected, over the runs that reached all. */
   readonly roundsToAll: Moments;
-  readonly coverage: readonly CoveragePoint[];
+  /** Mean fraction of members infected after each cycle. Entry 0 is the initial state. */
+  readonly coverage: readonly number[];
 }
 
 /** Simulates many runs. Deterministic for a given request. */
 export function simulateDissemination(request: DisseminationRequest): DisseminationSummary {
   const { n, runs, seed } = request;
   const model = new LockStep(n, request);
-  const partners = new CompletePartners(n);
-  const results = Array.from({ length: runs }, (_, run) => model.run(partners, new FastRandom(seed, 'spread', run)));
-  return summarize(request, results);
-}
-
-function summarize(request: DisseminationRequest, results: readonly LockStepResult[]): DisseminationSummary {
-  const { n } = request;
+  const results = Array.from({ length: runs }, (_, run) => model.run(new FastRandom(seed, 'spread', run)));
   const curves = results.map((result) => result.infectedByCycle);
   const reached = curves.map((curve) => curve.at(-1) ?? 1);
   const complete = curves.filter((curve) => curve.at(-1) === n);
@@ -56,7 +39,7 @@ function summarize(request: DisseminationRequest, results: readonly LockStepResu
     meanArrival: moments(curves.filter((curve) => (curve.at(-1) ?? 1) > 1).map(meanArrival)),
     lastArrival: moments(curves.map(lastArrival)),
     roundsToAll: moments(complete.map(lastArrival)),
-    coverage: coverage(request, curves),
+    coverage: coverage(n, curves),
   };
 }
 
@@ -70,28 +53,8 @@ function meanArrival(curve: readonly number[]): number {
   return sum / ((curve.at(-1) ?? 1) - 1);
 }
 
-function coverage(request: DisseminationRequest, curves: readonly (readonly number[])[]): CoveragePoint[] {
-  const cycles = Math.max(...curves.map(lastArrival));
-  const theory = theoryOf(request, cycles);
-  const fractions = new Float64Array(curves.length);
-  const points: CoveragePoint[] = [];
-  for (let cycle = 0; cycle <= cycles; cycle++) {
-    curves.forEach((curve, run) => {
-      // A finished run keeps its final coverage.
-      fractions[run] = (curve[Math.min(cycle, curve.length - 1)] ?? 1) / request.n;
-    });
-    fractions.sort();
-    points.push({
-      mean: fractions.reduce((sum, fraction) => sum + fraction, 0) / fractions.length,
-      p10: quantile(fractions, 0.1),
-      p90: quantile(fractions, 0.9),
-      theory: theory[cycle] ?? 1,
-    });
-  }
-  return points;
-}
-
-function theoryOf(request: DisseminationRequest, cycles: number): readonly number[] {
-  const withoutStopping = request.stop === 'never' ? expectedCoverage(request, cycles) : undefined;
-  return withoutStopping ?? meanFieldCoverage(request, cycles);
+function coverage(n: number, curves: readonly (readonly number[])[]): number[] {
+  const length = Math.max(...curves.map(lastArrival)) + 1;
+  // A finished run keeps its final coverage.
+  return Array.from({ length }, (_, cycle) => meanOf(curves.map((curve) => curve[cycle] ?? curve.at(-1) ?? 1)) / n);
 }

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { FastRandom } from './fast-random.ts';
-import { CompletePartners } from './partners.ts';
+import { pickPartners } from './partners.ts';
 
 it('samples uniformly and never picks the member itself', () => {
   const [random, out, counts] = [new FastRandom('draws'), new Int32Array(1), new Array<number>(6).fill(0)];
   for (let trial = 0; trial < 50_000; trial++) {
-    new CompletePartners(6).pick(2, out, random);
+    pickPartners(6, 2, out, random);
     counts[out[0] as number] = (counts[out[0] as number] ?? 0) + 1;
   }
   expect(counts[2]).toBe(0);
@@ -16,6 +16,6 @@ it('samples uniformly and never picks the member itself', () => {
 
 it('returns all other members if more are requested', () => {
   const out = new Int32Array(9);
-  expect(new CompletePartners(4).pick(1, out, new FastRandom('y'))).toBe(3);
+  expect(pickPartners(4, 1, out, new FastRandom('y'))).toBe(3);
   expect([...out.subarray(0, 3)].sort()).toEqual([0, 2, 3]);
 });
