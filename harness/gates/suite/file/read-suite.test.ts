@@ -159,3 +159,16 @@ it('gives a section the subject, but not the options of runs', () => {
   });
   expect(readSection('explore').options).toEqual(subject);
 });
+
+it.each([
+  ['system: serf', { regions: '3', rtt: '80ms', uplink: '5mbit' }, 0],
+  ['system: serf\ncapacity: { rtt: 9ms, uplink: false }', { regions: '3', rtt: '9ms' }, 0],
+  ['system: serf\ncapacity: { protocol: consul }', {}, 3],
+  ['protocol: swim', {}, 3],
+])("gives a system's network to capacity, and notes a protocol's: %j", (text, network, noteCount) => {
+  enterProject({ 'hearsay.yaml': `regions: 3\nrtt: 80ms\nuplink: 5mbit\n${text}` });
+  const { options, notes } = readSection('capacity');
+  const { regions, rtt, uplink } = options;
+  expect([{ regions, rtt, uplink }, notes.length]).toEqual([network, noteCount]);
+  expect(readSection('explore').options.rtt).toBeUndefined();
+});

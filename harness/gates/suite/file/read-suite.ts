@@ -62,8 +62,9 @@ export function readSection(name: SectionName, given?: string): Section {
   const { options, slos } = file[name];
   const expect = [...file[name].expect, ...carriedExpectations(file.scenarios, options)];
   const usable = usableOptions(options, PLACES[name], path);
-  // The scenarios' network may name members, so it is not inherited. Latencies without it would mislead.
-  const missing = NETWORK.filter((key) => name === 'capacity' && key in file.shared && !(key in options));
+  // Latencies without the scenarios' network would mislead.
+  const isProtocol = name === 'capacity' && options.system === undefined;
+  const missing = NETWORK.filter((key) => isProtocol && key in file.shared && !(key in options));
   const notes = missing.map((key) => `capacity ignores ${key} at the top of ${path}; repeat it under capacity`);
   return { path, build: file.build, slos, expect, options: usable.options, notes: [...usable.notes, ...notes] };
 }
@@ -96,6 +97,7 @@ export function parseFile(text: string, path: string, base = dirname(path)) {
       entry,
       place,
       inheritedSubject(
+        name,
         shared,
         own.map(({ key }) => place.options.get(key)?.name ?? key),
       ),
@@ -184,11 +186,13 @@ const KINDS = ['system', 'protocol', 'program'];
 const DETAILS = ['binary', 'image', 'config', 'set', 'strict', 'cluster', 'attach', 'dockerHost', 'context'];
 
 /** A section that names a subject of another kind, such as a protocol that models the system, inherits nothing. */
-function inheritedSubject(shared: Options, own: readonly string[]): Options {
+function inheritedSubject(section: SectionName, shared: Options, own: readonly string[]): Options {
   if (KINDS.some((kind) => shared[kind] === undefined && own.includes(kind))) return {};
   // Only systems have a choice of backend here.
   const hasBackend = shared.system !== undefined && shared.cluster !== 'auto';
-  const names = [...KINDS, ...DETAILS].filter((name) => name !== 'cluster' || hasBackend);
+  // Released files can have regions for a protocol's scenarios, which must not change its sizes and estimates.
+  const network = section === 'capacity' && shared.system !== undefined ? [...NETWORK, 'congestionControl'] : [];
+  const names = [...KINDS, ...DETAILS, ...network].filter((name) => name !== 'cluster' || hasBackend);
   return Object.fromEntries(Object.entries(shared).filter(([name]) => names.includes(name)));
 }
 
