@@ -3,12 +3,11 @@
 import { specOfName } from '../facts/metrics/format-metric.ts';
 import { CROSS_REGION } from '../model/results/cross-region.ts';
 import { displayUnit, formatNumber } from '../util/format.ts';
-import { type CapacityTable, type Cell, cellOf, DECLINED, totalCell } from './cells.ts';
+import { type CapacityTable, type Cell, cellOf, DECLINED, markOf, totalCell } from './cells.ts';
 import { CPU, DETECTION, type Estimates, MEAN, MEMORY, PEAK } from './estimates.ts';
-import { type Load, pointText, roundTo, valuesOf } from './load.ts';
+import { isLoaded, type Load, pointText, roundTo, valuesOf } from './load.ts';
 import { COPIES, phaseOf } from './rows.ts';
 import { heaviest, type Study } from './study.ts';
-import { dataWorkloads } from './system-plan.ts';
 
 export interface Headline {
   readonly figure: string;
@@ -29,8 +28,8 @@ const WITHOUT_COLUMN = [COPIES, CROSS_REGION.wireBytes];
 export function headlinesOf(estimates: Estimates, members: number): Headline[] {
   const has = (figure: string): boolean => estimates.at(members, figure) !== undefined;
   const timed = LATENCIES.filter(([key]) => has(`${key}.p99`));
-  const isLoaded = dataWorkloads(estimates.capacity.runs[0]?.plan.workloads.map(({ name }) => name)).length > 0;
-  const latencies = (timed.length === 0 && isLoaded ? [CLIENT_LATENCY] : timed).flatMap(([key, name, label]) =>
+  const hasLoad = isLoaded(estimates.capacity.runs[0]?.plan.workloads.map(({ name }) => name));
+  const latencies = (timed.length === 0 && hasLoad ? [CLIENT_LATENCY] : timed).flatMap(([key, name, label]) =>
     ['p50', 'p99'].map((rank) => ({ figure: `${key}.${rank}`, name: `${name} ${rank}`, label: `${label}, ${rank}` })),
   );
   return [
@@ -111,9 +110,8 @@ function severalAnswers(study: Study, sizes: readonly number[]): CapacityTable {
     const cells = all.map((estimate): Cell | undefined => {
       if (estimate === undefined || !('value' in estimate)) return estimate && { text: DECLINED };
       const [low, high] = estimate.between.map((end) => formatNumber(roundTo(2, end / size)));
-      const mark = estimate.basis === 'extrapolated' ? '~' : estimate.isCensored ? '> ' : '';
       return {
-        text: `${mark}${formatNumber(estimate.value / size)}${low === high ? '' : ` (${low}-${high?.replace('Infinity', 'never')})`}`,
+        text: `${markOf(estimate)}${formatNumber(estimate.value / size)}${low === high ? '' : ` (${low}-${high?.replace('Infinity', 'never')})`}`,
       };
     });
     return { head: `${name}, ${unit}`, cells };

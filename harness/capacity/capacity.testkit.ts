@@ -4,7 +4,7 @@ import { builtinProtocols } from '../app/protocol-registry.ts';
 import type { Metric, Metrics } from '../model/results/measurements.ts';
 import { Estimates } from './estimates.ts';
 import type { SyncScales } from './growth.ts';
-import { aggregateCapacity, type CapacityRun } from './rows.ts';
+import { aggregateCapacity, type CapacityRun, type PreformedRun } from './rows.ts';
 import type { Study } from './study.ts';
 
 export const metric = (p50: number, p99: number): Metric => {
@@ -28,9 +28,13 @@ export const metricsOf = (value: number): Metrics => ({
 });
 
 /** Returns the estimates from three runs at each size. */
-export function estimatesOf(runAt: (members: number) => CapacityRun, scales: SyncScales = () => undefined): Estimates {
+export function estimatesOf(
+  runAt: (members: number) => CapacityRun,
+  scales: SyncScales = () => undefined,
+  preformed: readonly PreformedRun[] = [],
+): Estimates {
   const runs = [6, 12, 18, 24, 48].flatMap((members) => [runAt(members), runAt(members), runAt(members)]);
-  return new Estimates(aggregateCapacity(runs, []), scales);
+  return new Estimates(aggregateCapacity(runs, [], [], preformed), scales);
 }
 
 export const studyOf = (request: Study['request'], estimates: Estimates): Study => ({

@@ -30,16 +30,6 @@ const DOUBLING_SECONDS = 600;
 /** Up to this multiple of the largest size that ran, the size in question is worth running itself. */
 const EXACT_REACH = 5;
 
-/** Returns the names of the headlines that have no value, by reason. */
-export function declinedOf(study: Study, headlines: readonly Headline[], members: number): Map<string, string[]> {
-  const byReason = new Map<string, string[]>();
-  for (const { figure, name } of headlines) {
-    const estimate = heaviest(study).at(members, figure);
-    if (estimate !== undefined && 'declined' in estimate) addTo(byReason, estimate.declined, name);
-  }
-  return byReason;
-}
-
 /** Names the first property that failed, and the first run that gave no result. */
 export function failuresOf({ runs, failed = [] }: Study): string[] {
   const findings = (['invalid', 'unknown'] as const).flatMap((verdict) => {
@@ -133,9 +123,8 @@ export function nextStepOf(
     const command = capacityCommand({ ...request, asked: [members], ...change, flags }, protocols);
     return { text: `the command below ${what}, in about ${formatNumber(minutes)} min`, command };
   };
-  const { by } = estimates.saturatedAt(members)?.limit ?? {};
   // A larger cluster may carry what the measured ones did not, as a sharded store does.
-  if ((by === 'service' || by === 'uplink') && members <= largestRun) {
+  if (estimates.saturatedAt(members) && members <= largestRun) {
     const change = { ratePerSecond: undefined, loads: undefined };
     return study.rate
       ? undefined

@@ -40,14 +40,15 @@ export const DECLINED = 'declined';
 export const exact = (metric: string, value: number): string => formatReading(metric, { low: value, high: value });
 export const titleOf = (metric: string): string => specOfName(metric)?.title ?? metric;
 
+export const markOf = ({ basis, isCensored }: CapacityEstimate): string =>
+  basis === 'extrapolated' ? '~' : isCensored ? '> ' : '';
+
 export function cellOf(estimate: CapacityEstimate | DeclinedEstimate | undefined): Cell | undefined {
   if (estimate === undefined) return undefined;
   const { figure, between: [low, high] = [0, 0] } = estimate;
   const interval = low < high ? formatReading(figure, { low, high }) : undefined;
   if ('declined' in estimate) return { text: DECLINED, interval };
-  const { basis, value, isCensored } = estimate;
-  const mark = basis === 'extrapolated' ? '~' : isCensored ? '> ' : '';
-  return { text: mark + exact(figure, value), interval };
+  return { text: markOf(estimate) + exact(figure, estimate.value), interval };
 }
 
 /** Formats the sum of a mean over all members, in Mbit/s. */
@@ -56,7 +57,7 @@ export function totalCell(mean: CapacityEstimate | DeclinedEstimate | undefined)
   const { members } = mean;
   const [value, low, high] = [mean.value, ...mean.between].map((bytes) => formatNumber((8 * bytes * members) / 1e6));
   return {
-    text: `${mean.basis === 'extrapolated' ? '~' : ''}${value} Mbit/s`,
+    text: `${markOf(mean)}${value} Mbit/s`,
     interval: low === high ? undefined : `${low}-${high} Mbit/s`,
   };
 }

@@ -18,7 +18,7 @@ export interface Executor {
   /** Announces about how many runs are left. */
   expect(runs: number): void;
   /** Resolves to the runs that finished before `spentMs` reached the budget. */
-  run(specs: readonly RunSpec[], runs: number, budgetMs: number): Promise<TimedRun[]>;
+  run(spec: RunSpec, runs: number, budgetMs: number): Promise<TimedRun[]>;
 }
 
 /** Members that all wake at once wait for each other on an idle host too, so contention alone is not enough. */
@@ -208,7 +208,7 @@ export class Climb {
 
   /** The first run has no time limit, since without it there is no answer. */
   async #run(spec: RunSpec, runs = 1, budgetMs = this.#runs.size === 0 ? Infinity : this.#design.budgetMs) {
-    const finished = await this.#executor.run([spec], runs, budgetMs);
+    const finished = await this.#executor.run(spec, runs, budgetMs);
     for (const run of finished) this.#runs.add(run);
     return finished;
   }

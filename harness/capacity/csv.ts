@@ -26,6 +26,8 @@ interface CsvRow extends Pick<CapacityRow, 'members' | 'scope' | 'figure' | 'uni
   readonly note?: string;
 }
 
+type Value = string | number | null | undefined;
+
 const INTERVALS = {
   measured: 'range',
   simulated: 'range',
@@ -34,9 +36,8 @@ const INTERVALS = {
 } as const;
 
 /** A lower bound is written as `>12000`, so that nothing reads it as an exact number. */
-function cellOf(row: CsvRow, statistic: RowStatistic): string | number | null {
-  const value = row[statistic] ?? null;
-  return isCensored(row, statistic) ? `>${rounded(value)}` : value;
+function cellOf(row: CsvRow, statistic: RowStatistic): Value {
+  return isCensored(row, statistic) ? `>${rounded(row[statistic])}` : row[statistic];
 }
 
 /** The traffic of the whole cluster and between regions, each with the mean that it sums. */
@@ -56,53 +57,50 @@ function totalsOf(estimates: Estimates, members: number): CsvRow[] {
   });
 }
 
-function catchUpRows({ members, ms, wireBytes, isComplete }: CatchUp, basis: Basis): CsvRow[] {
+function catchUpRows({ members, ms, wireBytes: bytes, isComplete }: CatchUp, basis: Basis): CsvRow[] {
   const shared = { members, basis, scope: '', runs: 1, expected: null, censored: isComplete ? [] : ROW_STATISTICS };
-  const row = (figure: string, unit: string, [min, max]: CatchUp['ms']) => ({
-    ...shared,
-    figure,
-    unit,
-    min,
-    max,
-    median: max,
-  });
-  return [row('catch_up_ms', 'ms', ms), row('catch_up_wire_bytes', 'bytes', wireBytes)];
+  return [
+    { ...shared, figure: 'catch_up_ms', unit: 'ms', min: ms[0], median: ms[1], max: ms[1] },
+    { ...shared, figure: 'catch_up_wire_bytes', unit: 'bytes', min: bytes[0], median: bytes[1], max: bytes[1] },
+  ];
 }
 
 /** `sizes` are those to extrapolate to, if they were not run, and to give totals for. */
-export const capacityCsv = (study: Study, sizes: readonly number[]): string =>
-  study.byLoad.flatMap((estimates, index) => linesOf(study, estimates, sizes).slice(index === 0 ? 0 : 1)).join('');
+export function capacityCsv(study: Study, sizes: readonly number[]): string {
+  const { request, byLoad } = study;
+  const columns: Record<string, (row: CsvRow, estimates: Estimates) => Value> = {
+    members: (row) => row.members,
+    scope: (row) => row.scope || 'all',
+    figure: (row) => row.figure,
+    unit: (row) => row.unit,
+    runs: (row) => row.runs,
+    median: (row) => cellOf(row, 'median'),
+    min: (row) => cellOf(row, 'min'),
+    max: (row) => cellOf(row, 'max'),
+    expected: (row) => row.expected,
+    origin: (row) => (row.runs === 0 ? 'computed' : row.basis),
+    basis: (row) => row.basis,
+    interval: (row) => (row.min === undefined ? null : INTERVALS[row.basis]),
+    validation: (row, estimates) => verdictOn(request, estimates, { ...row, figure: row.source ?? row.figure })?.status,
+    note: (row) => [row.note ?? [], request.system?.caveats ?? []].flat().join('; ') || null,
+    rate_per_second: (_, { load }) => load.ratePerSecond,
+    message_bytes: (_, { load }) => load.messageBytes,
+    phase: phaseOf,
+    preload_keys: (_, { load }) => load.preloadKeys,
+  };
+  const lines = byLoad.flatMap((estimates) =>
+    rowsOfLoad(study, estimates, sizes).map((row) =>
+      Object.values(columns).map((read) => rounded(read(row, estimates))),
+    ),
+  );
+  return [Object.keys(columns), ...lines].map(csvLine).join('');
+}
 
-/** Returns the header, and the lines of one load. */
-function linesOf({ request, catchUp }: Study, estimates: Estimates, sizes: readonly number[]): string[] {
-  const { capacity } = estimates;
-  const columns: readonly (readonly [string, (line: CsvRow) => string | number | null])[] = [
-    ['members', (row) => row.members],
-    ['scope', (row) => (row.scope === '' ? 'all' : row.scope)],
-    ['figure', (row) => row.figure],
-    ['unit', (row) => row.unit],
-    ['runs', (row) => row.runs],
-    ['median', (row) => cellOf(row, 'median')],
-    ['min', (row) => cellOf(row, 'min')],
-    ['max', (row) => cellOf(row, 'max')],
-    ['expected', (row) => row.expected],
-    ['origin', (row) => (row.runs === 0 ? 'computed' : row.basis)],
-    ['basis', (row) => row.basis],
-    ['interval', (row) => (row.min === undefined ? null : INTERVALS[row.basis])],
-    [
-      'validation',
-      (row) => verdictOn(request, estimates, { ...row, figure: row.source ?? row.figure })?.status ?? null,
-    ],
-    ['note', (row) => [row.note ?? [], request.system?.caveats ?? []].flat().join('; ') || null],
-    ['rate_per_second', () => estimates.load.ratePerSecond ?? null],
-    ['message_bytes', () => estimates.load.messageBytes ?? null],
-    ['phase', (row) => phaseOf(row) ?? null],
-    ['preload_keys', () => estimates.load.preloadKeys ?? null],
-  ];
+function rowsOfLoad({ catchUp }: Study, estimates: Estimates, sizes: readonly number[]): CsvRow[] {
   const extrapolated = estimates.all(sizes).flatMap((estimate): CsvRow | CsvRow[] => {
     const { members, scope, figure } = estimate;
     if ('basis' in estimate && estimate.basis !== 'extrapolated')
-      return rowsOf({ rows: capacity.preformedRows }, figure, scope).filter((row) => row.members === members);
+      return rowsOf({ rows: estimates.capacity.preformedRows }, figure, scope).filter((row) => row.members === members);
     const unit = rowsOf({ rows: estimates.allRows }, figure, scope)[0]?.unit ?? '';
     const [min, max] = estimate.between ?? [];
     const line = { members, scope, figure, unit, runs: 0, expected: null, min, max };
@@ -111,18 +109,15 @@ function linesOf({ request, catchUp }: Study, estimates: Estimates, sizes: reado
   });
   const { preloadKeys } = estimates.load;
   const caughtUp = catchUp?.find((each) => preloadKeys === undefined || each.preloadKeys === preloadKeys);
-  const rows = [
+  return [
     ...estimates.rows,
     ...extrapolated,
     ...sizes.flatMap((members) => totalsOf(estimates, members)),
     ...(caughtUp ? catchUpRows(caughtUp, estimates.runBasis) : []),
   ];
-  return [columns.map(([name]) => name), ...rows.map((row) => columns.map(([, read]) => rounded(read(row))))].map(
-    csvLine,
-  );
 }
 
 /** Rounds to six significant digits; more would overstate the precision. */
-function rounded(value: string | number | null): string | number | null {
+function rounded(value: Value = null): string | number | null {
   return typeof value === 'number' ? Number(value.toPrecision(6)) : value;
 }

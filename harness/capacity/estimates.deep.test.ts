@@ -15,7 +15,7 @@ import { requestOf } from './options.ts';
 import { capacityPage } from './page.ts';
 import { type CapacityRequest, describeCapacity } from './request.ts';
 import { capacityJson } from './results.ts';
-import { aggregateCapacity, type CapacityRun } from './rows.ts';
+import { aggregateCapacity, type PreformedRun } from './rows.ts';
 import { summarizeCapacity } from './summary.ts';
 import { capacityMarkdown } from './text.ts';
 import { verdictOf } from './validation.ts';
@@ -28,7 +28,7 @@ const cubic: Truth = (n) => n ** 3;
 /** With restarts at 500 members, whose peaks are four times those of the fit. */
 const withRestarts = (): Estimates => {
   const restarts = [19_000, 20_000, 23_000].map((peak) => ({ members: 500, metrics: { [PEAK.sent]: peak } }));
-  return estimatesOf((n) => run(n, metricsOf(linear(n)), n === 48 ? { preformed: restarts } : {}));
+  return estimatesOf((n) => run(n, metricsOf(linear(n))), undefined, restarts);
 };
 
 describe('extrapolation', () => {
@@ -112,16 +112,20 @@ describe('extrapolation', () => {
   });
 
   /** `protocol` sends `part` of a linear mean, and `rumor` the rest. */
-  const mixOf = (protocol: string, part: number, preformed: CapacityRun['preformed'] = []) =>
-    estimatesOf((n) => {
-      const parts = Object.entries({ [protocol]: part, rumor: 1 - part });
-      const means = parts.flatMap(([name, share]) =>
-        [name, `${name}.sync`].map((scope) => [`${scope}/${MEAN.sent}`, share * linear(n)]),
-      );
-      const each = run(n, { [MEAN.sent]: linear(n), ...Object.fromEntries(means) }, { preformed });
-      const channels = parts.map(([name]) => ({ name, protocol: name, settings: {} }));
-      return { ...each, plan: { ...each.plan, channels } };
-    });
+  const mixOf = (protocol: string, part: number, preformed: PreformedRun[] = []) =>
+    estimatesOf(
+      (n) => {
+        const parts = Object.entries({ [protocol]: part, rumor: 1 - part });
+        const means = parts.flatMap(([name, share]) =>
+          [name, `${name}.sync`].map((scope) => [`${scope}/${MEAN.sent}`, share * linear(n)]),
+        );
+        const each = run(n, { [MEAN.sent]: linear(n), ...Object.fromEntries(means) });
+        const channels = parts.map(([name]) => ({ name, protocol: name, settings: {} }));
+        return { ...each, plan: { ...each.plan, channels } };
+      },
+      undefined,
+      preformed,
+    );
 
   test('declines a mean above the last simulation that agrees, and gives the one that does not', () => {
     const simulated = (members: number, factor: number) => ({

@@ -82,9 +82,9 @@ export async function measure(service: Service, question: Question) {
     expect(runs: number) {
       this.announced[this.specs.length] = this.specs.length + runs;
     },
-    async run(specs: readonly RunSpec[]) {
-      const runs = specs.flatMap((spec) => runOf(service, spec, seed));
-      this.specs.push(...specs);
+    async run(spec: RunSpec) {
+      const runs = runOf(service, spec, seed);
+      this.specs.push(spec);
       this.spentMs += runs[0]?.elapsedMs ?? 0;
       this.mostCores = Math.max(this.mostCores, ...runs.map(coresOf));
       return runs;

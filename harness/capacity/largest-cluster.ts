@@ -6,7 +6,7 @@ import { meetsThreshold } from '../slo/threshold.ts';
 import { formatNumber } from '../util/format.ts';
 import type { Estimates } from './estimates.ts';
 import { kindOfMetric } from './metric-kinds.ts';
-import { type Basis, RESOURCES, rowsOf } from './rows.ts';
+import { type Basis, rowsOf } from './rows.ts';
 
 interface SloAtSize {
   readonly status: 'met' | 'missed' | 'unknown';
@@ -38,7 +38,7 @@ export interface SloAnswer {
 export const figureOf = ({ name, scope }: Slo): string => (scope === undefined ? name : name.slice(scope.length + 1));
 
 function whyNotEvaluated(slo: Slo, estimates: Estimates): string | undefined {
-  if ((kindOfMetric(figureOf(slo)) === undefined && !(figureOf(slo) in RESOURCES)) || slo.statistic === 'count')
+  if (kindOfMetric(figureOf(slo)) === undefined || slo.statistic === 'count')
     return 'capacity evaluates only bandwidth, CPU, memory, failure detection and dissemination; use nemesis --slo';
   if (estimates.has(figureOf(slo), slo.scope ?? '')) return undefined;
   return estimates.has(figureOf(slo), '')

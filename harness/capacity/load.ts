@@ -29,6 +29,11 @@ export const isSamePoint = (a: Point, b: Point): boolean => a.members === b.memb
 export const distinctLoads = (loads: readonly Load[]): Load[] =>
   loads.filter((load, index) => loads.findIndex((other) => isSameLoad(load, other)) === index).map(loadOf);
 
+export const dataWorkloads = (workloads: readonly string[] = []): string[] =>
+  workloads.filter((name) => name !== 'membership');
+
+export const isLoaded = (workloads: readonly string[] | undefined): boolean => dataWorkloads(workloads).length > 0;
+
 /** Returns the values that occur, ascending. */
 export const valuesOf = <Each>(all: readonly Each[], read: (each: Each) => number | undefined): number[] =>
   [...new Set(all.flatMap((each) => read(each) ?? []))].sort((a, b) => a - b);
@@ -38,12 +43,7 @@ export const roundTo = (digits: number, value: number): number => Number(value.t
 export const rateText = (ratePerSecond: number): string => `${formatNumber(ratePerSecond)}/s`;
 
 /** `50 members, 200/s, 1 kB` */
-export const pointText = ({
-  members,
-  ratePerSecond,
-  messageBytes,
-  preloadKeys,
-}: Load & { readonly members?: number | undefined }): string =>
+export const pointText = ({ members, ratePerSecond, messageBytes, preloadKeys }: Partial<Point>): string =>
   [
     members && plural(members, 'member'),
     ratePerSecond && rateText(ratePerSecond),

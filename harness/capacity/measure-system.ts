@@ -20,7 +20,7 @@ import { bytesText } from '../model/units.ts';
 import { FILES, writeAllAtomically } from '../run/store/store.ts';
 import { plural } from '../util/format.ts';
 import { shellQuote } from '../util/shell-quote.ts';
-import { catchUpKeys } from './catch-up.ts';
+import { type CatchUp, catchUpKeys } from './catch-up.ts';
 import { Climb } from './climb.ts';
 import type { Stop } from './design.ts';
 import { Estimates } from './estimates.ts';
@@ -28,12 +28,13 @@ import { figureOf } from './largest-cluster.ts';
 import { loadOf, pointText, roundTo } from './load.ts';
 import { isHostLimit } from './load-limit.ts';
 import { type CapacityOptions, requestOf, slosOf, withSystemLoad } from './options.ts';
-import { findRate } from './rate-search.ts';
+import { Progress } from './progress.ts';
+import { findRate, searchedSpec, USUAL_SEARCH_RUNS } from './rate-search.ts';
 import { atFoundRate, loadsOf } from './request.ts';
 import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.ts';
 import { lossFaults } from './simulated-runs.ts';
 import { designOf } from './system-design.ts';
-import { type RunSpec, type SystemSetup, systemPlan } from './system-plan.ts';
+import { type SystemSetup, systemPlan } from './system-plan.ts';
 import { systemRows, withoutUndecidedAttempts, withUsableMetrics } from './system-rows.ts';
 import { SystemRuns } from './system-runs.ts';
 
@@ -41,7 +42,6 @@ import { SystemRuns } from './system-runs.ts';
 const SEED_FILE = 'capacity-seed.txt';
 /** A directory of version 1 lacks this file. */
 const VERSION_FILE = 'capacity-version.txt';
-const USUAL_SEARCH_RUNS = 9;
 
 const sizeDirectories = (out: string): string[] =>
   readdirSync(out).flatMap((name) => (/^\d+-members$/.test(name) ? join(out, name) : []));
@@ -103,7 +103,8 @@ export async function measureSystem(
   options: CapacityOptions,
   context: CapacityContext,
 ): Promise<CapacityResults | undefined> {
-  const { protocols, signal, log, progress = () => undefined } = context;
+  const { protocols, signal, log } = context;
+  const progress = new Progress(context.progress);
   const prepared = await prepareSystem(name, options, context);
   const { setup, request, slos, out, seed, earlierSeed } = prepared;
   const created = earlierSeed === undefined ? createOutputDirectory(out, OUT_HINT) : undefined;
@@ -152,14 +153,11 @@ async function measure(
   runs: SystemRuns,
 ) {
   const { subject, config } = setup;
-  const largest = { ...loadOf(given), members: Math.max(...given.members) };
-  const searched = { ...largest, members: Math.min(largest.members, given.asked.at(-1) ?? Infinity) };
   if (options.find) runs.expect(USUAL_SEARCH_RUNS);
   const rate =
     options.find &&
-    (await findRate(searched, slos ?? [], async (trial) => {
-      const spec: RunSpec = { ...searched, ...trial, isInTurns: options.uplink && slos === undefined };
-      const [run] = await runs.run([spec], 1);
+    (await findRate(searchedSpec(given, slos), slos ?? [], async (spec) => {
+      const [run] = await runs.run(spec);
       if (runs.measured.size === 0) throw nothingMeasured(runs);
       return run === undefined ? 'the cluster did not start' : { ...run, plan: runs.planOf(spec).plan };
     }));
@@ -202,13 +200,15 @@ async function measure(
     failed: [...runs.failed.values()],
     runMsAt: (members: number) => climb.needs(members).runMs,
   };
+  const largest = Math.max(...members);
   // A catch-up would only time the host, if that carried no load at the largest size.
-  if (sampled.runs.every(({ spec, limit }) => spec.members < Math.max(...members) || isHostLimit(limit))) return study;
+  if (!states || sampled.runs.every(({ spec, limit }) => spec.members < largest || isHostLimit(limit))) return study;
   // These runs have no load, so their verdicts do not count.
-  const specs = states?.map(
-    (preloadKeys): RunSpec => ({ members: Math.max(...members), preloadKeys, kind: 'catch-up' }),
-  );
-  const catchUp = specs && (await runs.run(specs, 1, design.budgetMs)).flatMap((run) => run.catchUp ?? []);
+  const catchUp: CatchUp[] = [];
+  for (const preloadKeys of states) {
+    const [run] = await runs.run({ members: largest, preloadKeys, kind: 'catch-up' }, 1, design.budgetMs);
+    if (run?.catchUp) catchUp.push(run.catchUp);
+  }
   return { ...study, catchUp };
 }
 

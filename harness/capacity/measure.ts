@@ -7,16 +7,19 @@ import { Estimates } from './estimates.ts';
 import { figureOf } from './largest-cluster.ts';
 import { loadOf } from './load.ts';
 import { type CapacityOptions, requestOf, slosOf } from './options.ts';
-import { findRate, type TrialSpec } from './rate-search.ts';
+import { Progress } from './progress.ts';
+import { findRate, searchedSpec, USUAL_SEARCH_RUNS } from './rate-search.ts';
 import { atFoundRate, type CapacityRequest, hasProfiles, loadsOf } from './request.ts';
 import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.ts';
 import {
+  expectedRuns,
   type SimulationOptions,
   simulateCapacity,
   simulateCatchUp,
   simulatedPlan,
   simulateTrial,
 } from './simulated-runs.ts';
+import type { RunSpec } from './system-plan.ts';
 
 /** Operations a second times members. The simulator has no CPU to run out of, so its search needs an end. */
 const MAX_SIMULATED_WORK = 10_000;
@@ -59,23 +62,24 @@ export async function measureCapacity(
 ): Promise<CapacityResults | undefined> {
   if (options.system !== undefined)
     return (await import('./measure-system.ts')).measureSystem(options.system, options, context);
-  const { protocols, log, progress, signal } = context;
+  const { protocols, log, signal } = context;
   const { seed, request: given, slos, write } = await prepareSimulation(options, context);
   log(`seed ${seed}\n`);
-  const members = Math.min(Math.max(...given.members), given.asked.at(-1) ?? Infinity);
-  const simulation = { log: (text: string) => progress?.(text.trimEnd()), signal, wanted: slos?.map(figureOf) ?? [] };
-  const trialAt = ({ ratePerSecond, kind }: TrialSpec) =>
-    simulateTrial({ ...given, ratePerSecond }, members, kind === 'confirmation', protocols, simulation);
+  const progress = new Progress(context.progress);
+  const simulation = { progress, signal, wanted: slos?.map(figureOf) ?? [] };
+  const searched = searchedSpec(given, slos);
+  const trialAt = (spec: RunSpec) => simulateTrial(given, spec, protocols, simulation);
+  progress.expect(USUAL_SEARCH_RUNS + expectedRuns(given, protocols));
   const rate =
-    options.find &&
-    (await findRate({ ...loadOf(given), members }, slos ?? [], trialAt, Math.ceil(MAX_SIMULATED_WORK / members)));
+    options.find && (await findRate(searched, slos ?? [], trialAt, Math.ceil(MAX_SIMULATED_WORK / searched.members)));
   const request = atFoundRate(given, rate);
+  progress.expect(expectedRuns(request, protocols));
   const startMs = performance.now();
   const byLoad: Estimates[] = [];
   for (const load of loadsOf(request)) byLoad.push(await estimate({ ...request, ...load }, protocols, simulation));
   const runs = byLoad.flatMap(({ capacity }) => capacity.runs);
   // The cost of a simulation grows with the number of pairs of members.
   const perPairMs = (performance.now() - startMs) / runs.reduce((sum, { plan }) => sum + plan.members.length ** 2, 0);
-  const catchUp = simulateCatchUp(request, protocols);
+  const catchUp = simulateCatchUp(request, protocols, simulation);
   return { request, byLoad, runs, catchUp, rate, runMsAt: (size) => perPairMs * size ** 2, slos, protocols, write };
 }

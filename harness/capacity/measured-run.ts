@@ -9,15 +9,15 @@ import { readHistory } from '../run/store/history-file.ts';
 import { FILES } from '../run/store/store.ts';
 import { withExpectedFailures } from '../slo/expected-failures.ts';
 import { type CatchUp, watchCatchUp } from './catch-up.ts';
-import { loadLimitOf } from './load-limit.ts';
+import { isLoaded } from './load.ts';
+import { type LoadEvidence, loadLimitOf } from './load-limit.ts';
 import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
-import type { Trial } from './rate-search.ts';
 import type { CapacityRun } from './rows.ts';
-import { dataWorkloads, type PhasedPlan, type RunSpec, type SystemPhases, type SystemSetup } from './system-plan.ts';
+import type { PhasedPlan, RunSpec, SystemPhases, SystemSetup } from './system-plan.ts';
 
 export interface MeasuredRun
   extends CapacityRun,
-    Pick<Trial, 'backlog' | 'isOverloaded' | 'stall' | 'uplink' | 'injectorLimit'> {
+    Pick<LoadEvidence, 'backlog' | 'isOverloaded' | 'stall' | 'uplink' | 'injectorLimit'> {
   readonly spec: RunSpec;
   readonly phases: SystemPhases;
   readonly contention?: Contention | undefined;
@@ -95,6 +95,6 @@ export function measureStored(
     plan: { members, channels, workloads },
     verdict: combineVerdicts(run.properties),
     limit: loadLimitOf(evidence),
-    isSteady: isLevel(bytesBySecond, dataWorkloads(options.workload).length > 0 ? MIN_ERRORS : 0),
+    isSteady: isLevel(bytesBySecond, isLoaded(options.workload) ? MIN_ERRORS : 0),
   };
 }

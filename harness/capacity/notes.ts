@@ -1,5 +1,6 @@
 import { formatDuration, formatNumber, percent, plural } from '../util/format.ts';
 import { type Estimates, MEAN } from './estimates.ts';
+import { isLoaded } from './load.ts';
 import { type CapacityRequest, loadMs } from './request.ts';
 import { type Capacity, COPIES, rowsOf } from './rows.ts';
 import { CRASH_SAMPLES } from './simulated-runs.ts';
@@ -49,7 +50,6 @@ function systemNotes(request: CapacityRequest, { phases, cluster }: NonNullable<
     const times = phases.map((each) => each[phase]);
     return [...new Set([Math.min(...times), Math.max(...times)])].map(formatDuration).join(' to ');
   };
-  const isIdle = request.workloads?.every((name) => name === 'membership') ?? true;
   return {
     Resources:
       cluster !== 'sim' &&
@@ -57,7 +57,7 @@ function systemNotes(request: CapacityRequest, { phases, cluster }: NonNullable<
     Runs: `a warm-up of at least ${span('warmUpMs')}, then ${span('steadyMs')} of steady state. The last member crashes, restarts with its state after ${span('downMs')}, and is watched for ${span('restartMs')}`,
     Wire: `all IP packets between members, counted by the ${cluster === 'sim' ? 'simulator' : 'kernel'}, without Ethernet. Clients' packets and hearsay's polling are not counted, and no probes run`,
     'Failure detection': `percentiles are over the members that observe one crash. Views are polled, so times are up to ${formatDuration(VIEW_EVERY_MS)} too long`,
-    'Not measured': `${isIdle ? 'client load and dissemination (add --workload), ' : ''}work that is less frequent than the steady state is long (raise --time), and bootstrap`,
+    'Not measured': `${isLoaded(request.workloads) ? '' : 'client load and dissemination (add --workload), '}work that is less frequent than the steady state is long (raise --time), and bootstrap`,
   };
 }
 

@@ -13,9 +13,8 @@ import { checkBetween, sizeOf } from '../plan/regions.ts';
 import type { Slo } from '../slo/slo-file.ts';
 import type { Threshold } from '../slo/threshold.ts';
 import { MIN_SIZES } from './growth.ts';
-import { valuesOf } from './load.ts';
+import { dataWorkloads, isLoaded, valuesOf } from './load.ts';
 import { type CapacityRequest, hasProfiles, MAX_SIMULATED_SIZE, MAX_SIZE } from './request.ts';
-import { dataWorkloads } from './system-plan.ts';
 
 export const DEFAULTS = {
   members: [10, 30, 100],
@@ -127,7 +126,7 @@ export function withSystemLoad(options: CapacityOptions, { only, choices }: Syst
   const needsLoad = (rate ?? messageSize ?? preload ?? find) !== undefined || !only.workloads.includes('membership');
   const workload = options.workload ?? (needsLoad && implied !== undefined ? [implied] : undefined);
   const loaded = choices.workloads.filter(({ name }) => dataWorkloads(workload).includes(name));
-  if (find !== undefined && dataWorkloads(workload).length === 0)
+  if (find !== undefined && !isLoaded(workload))
     throw new UserError('--find rate needs a workload with data', undefined, 'use --workload broadcast or register');
   const usual = valuesOf(loaded, ({ defaultRate }) => defaultRate(Math.max(...members)) || undefined);
   return { ...options, workload, rate: rate ?? (find === undefined && usual.length === 1 ? usual : undefined) };
@@ -171,7 +170,6 @@ export function requestOf(
   isVersion1 = false,
 ): CapacityRequest {
   checkBetween(options.regions, options.rtt);
-  const isLoaded = !isVersion1 && dataWorkloads(options.workload).length > 0;
   const isClimb = system !== undefined && climbs(options, isVersion1);
   const sizes = sizesOf(options, system, isClimb);
   const loads = (options.preload ?? [undefined]).flatMap((preloadKeys) =>
@@ -183,7 +181,7 @@ export function requestOf(
   const points = (isClimb ? sizes.asked : sizes.members).length * loads.length;
   const hasManyPoints =
     (isClimb && (sizes.asked.at(-1) ?? Infinity) > MAX_REPEATED_SIZE) ||
-    (isLoaded && (points >= MIN_SIZES || options.find !== undefined));
+    (!isVersion1 && isLoaded(options.workload) && (points >= MIN_SIZES || options.find !== undefined));
   const runs = options.runs ?? (system === undefined ? DEFAULTS.runs : hasManyPoints ? 1 : DEFAULTS.systemRuns);
   const seeds = Array.from({ length: runs }, (_, index) => `${seed}-${index + 1}`);
   // Each seed must be valid for `hearsay nemesis --seed`.

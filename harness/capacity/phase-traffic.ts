@@ -38,7 +38,7 @@ interface PhaseRates {
 export class PhaseTraffic {
   readonly #windows: PhaseWindows;
   readonly #latencyWindows: PhaseWindows;
-  readonly #logs = new Map<string, BandwidthLog>();
+  #logs: readonly { phase: Phase; log: BandwidthLog; from: number; until: number }[] = [];
   #context: CheckContext | undefined;
   #steady: SteadyState | undefined;
 
@@ -56,10 +56,9 @@ export class PhaseTraffic {
     this.#context = context;
     this.#steady = this.#windows.steady && new SteadyState(context, this.#windows.steady);
     const channels = context.channels.map(({ name }) => name);
-    const phases = Object.entries(this.#windows).map(([phase, [fromMs, untilMs]]) => {
+    this.#logs = Object.entries(this.#windows).map(([phase, [fromMs, untilMs]]) => {
       const log = new BandwidthLog(context.timeline, channels, () => 0);
-      this.#logs.set(phase, log);
-      return { log, from: fromMs * NS_PER_MS, until: untilMs * NS_PER_MS };
+      return { phase: phase as Phase, log, from: fromMs * NS_PER_MS, until: untilMs * NS_PER_MS };
     });
     const timed = Object.entries(this.#latencyWindows);
     context.facts.operations.phaseAt = (time) => {
@@ -69,7 +68,7 @@ export class PhaseTraffic {
     return (line) => {
       this.#steady?.add(line);
       if (line.type === 'traffic')
-        phases.find(({ from, until }) => line.time > from && line.time <= until)?.log.add(line);
+        this.#logs.find(({ from, until }) => line.time > from && line.time <= until)?.log.add(line);
     };
   };
 
@@ -82,25 +81,15 @@ export class PhaseTraffic {
     const context = this.#context as CheckContext;
     // A backend that cannot count packets writes empty lines.
     const isCounted = context.cluster === 'sim' || context.facts.traffic.kinds.size > 0;
-    return Object.fromEntries(
-      Object.entries(this.#windows).flatMap(([phase, [fromMs, untilMs]]) => {
-        const log = this.#logs.get(phase);
-        log?.flush();
-        if (!log?.scopes.has('')) return [];
-        const resources = resourcesBetween(context, fromMs * NS_PER_MS, untilMs * NS_PER_MS);
-        return [
-          [
-            phase,
-            {
-              resources,
-              ...(isCounted
-                ? ratesOf(log, phase === 'steady' ? this.#steady?.metrics(log) : {})
-                : { means: {}, peaks: {} }),
-            },
-          ],
-        ];
-      }),
-    );
+    const phases: { [phase in Phase]?: PhaseRates } = {};
+    for (const { phase, log, from, until } of this.#logs) {
+      log.flush();
+      if (!log.scopes.has('')) continue;
+      const steady = phase === 'steady' ? this.#steady : undefined;
+      const rates = isCounted ? ratesOf(log, steady?.metrics(log)) : { means: {}, peaks: {} };
+      phases[phase] = { resources: resourcesBetween(context, from, until), ...rates };
+    }
+    return phases;
   }
 }
 

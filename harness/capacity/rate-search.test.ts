@@ -5,20 +5,20 @@ import { sampled } from '../slo/measured.testkit.ts';
 import { parseSloFile } from '../slo/slo-file.ts';
 import { findRate, type Trial } from './rate-search.ts';
 
-type Service = (rate: number, limit: number) => Partial<Trial>;
+type Service = (rate: number, limit: number, isInTurns?: boolean) => Partial<Trial>;
 
 const search = (service: Service, limit: number, slo = 'cpu_cores: "< 1 cores"') =>
   findRate(
-    { members: 3 },
+    { members: 3, kind: 'steady' },
     parseSloFile(slo, 'slo.yaml', { workloads: [], channels: [] }),
-    async ({ ratePerSecond }) => {
+    async ({ ratePerSecond, isInTurns }) => {
       const plan = {
         workloads: [{ name: 'broadcast', ratePerSecond }],
         channels: [],
         faults: [],
         operations: [{}],
       } as unknown as Plan;
-      const trial = service(ratePerSecond, limit);
+      const trial = service(ratePerSecond, limit, isInTurns);
       return { plan, ...trial, metrics: { cpu_cores: 0, ...trial.metrics } };
     },
   );
@@ -54,6 +54,11 @@ test.each<[string, Service, string]>([
     'a service with a wide uplink',
     (rate, limit) => ({ ...uplinkAt(Math.min(1, rate / limit) / 2), ...(rate > limit && backlogOf(limit)) }),
     'service',
+  ],
+  [
+    'an uplink that bursts fill at 80 % of its rate',
+    (rate, limit, isInTurns) => uplinkAt(!isInTurns && rate > 0.8 * limit ? 1 : rate / limit),
+    'uplink',
   ],
   ['an SLO', (rate, limit) => ({ metrics: { cpu_cores: rate / limit } }), 'slo'],
 ])('ends just below the limit of %s', async (_, service, by) => {
@@ -126,4 +131,10 @@ test('takes an SLO that the measurement cannot decide for no limit of the servic
   expect(coarse).toMatchObject({ highestRatePerSecond: null, limit: { by: 'unknown' }, trials: { length: 1 } });
   const close = await search((rate, limit) => between((0.6 * rate) / limit, rate / limit), 100);
   expect(close).toMatchObject({ isLowerBound: true, limit: { by: 'unknown' } });
+});
+
+test('passes no rate whose SLO is met only if the members send in turns', async () => {
+  const service: Service = (rate, limit, isInTurns) =>
+    !isInTurns && rate > 0.8 * limit ? { ...uplinkAt(1), metrics: { cpu_cores: 2 } } : uplinkAt(rate / limit);
+  expect((await search(service, 100)).highestRatePerSecond).toSatisfy((rate) => rate > 68 && rate <= 80);
 });

@@ -7,14 +7,16 @@ import type { PropertyResult, SloEvaluation } from '../model/verdict.ts';
 import { doubtAbout, prepareSlos } from '../slo/evaluate.ts';
 import type { Slo } from '../slo/slo-file.ts';
 import { percent } from '../util/format.ts';
-import { type Point, roundTo } from './load.ts';
+import { loadOf, type Point, roundTo } from './load.ts';
 import { HOST_LIMIT, type LoadEvidence, loadLimitOf, MIN_CARRIED, outsideLimit } from './load-limit.ts';
+import type { CapacityRequest } from './request.ts';
 import type { LoadLimit } from './rows.ts';
 import type { RunSpec } from './system-plan.ts';
 
 const FIRST_RATE = 20;
 const [MIN_RATE, MAX_RATE] = [0.5, 20_000];
 const GROWTH = 3;
+export const USUAL_SEARCH_RUNS = 9;
 /** The search ends when a rate that passed and one that failed are this close. A lower bound needs less precision. */
 const PRECISION = { limit: 1.05, bound: 1.4 } as const;
 /** Just above the limit, a backlog grows too slowly to show in a short run. So the answer stays below it. */
@@ -33,7 +35,7 @@ export interface RateLimit extends Omit<LoadLimit, 'by'> {
   readonly by: LoadLimit['by'] | 'slo' | 'unknown';
 }
 
-export type TrialSpec = Pick<RunSpec, 'kind' | 'isRepeat'> & { readonly ratePerSecond: number };
+type TrialSpec = RunSpec & { readonly ratePerSecond: number };
 
 interface Tried {
   readonly ratePerSecond: number;
@@ -63,10 +65,9 @@ export const isCoarse = (reading: Reading | undefined): boolean =>
 
 const isOwn = ({ by }: RateLimit): boolean => by === 'slo' || by === 'service' || by === 'uplink';
 
-function limitOf(trial: Trial, { slos }: SloEvaluation, given: readonly Slo[]): RateLimit | undefined {
+/** Returns the first property, workload or SLO that a run did not pass. */
+function missOf(trial: Trial, { slos }: SloEvaluation, given: readonly Slo[]): RateLimit | undefined {
   const { properties = [], plan } = trial;
-  const overload = loadLimitOf(trial);
-  if (overload !== undefined) return overload;
   const blame = (limit: RateLimit): RateLimit => outsideLimit(trial) ?? limit;
   const violated = properties.find(({ verdict }) => verdict === 'invalid');
   if (violated !== undefined) return { by: 'service', reason: `${violated.name} was violated: ${violated.reason}` };
@@ -93,13 +94,22 @@ function limitOf(trial: Trial, { slos }: SloEvaluation, given: readonly Slo[]): 
   return open && blame({ by: 'unknown', reason: `${open.name} is unknown: ${open.reason}` });
 }
 
+/** The limit is not extrapolated, so the search is at the largest size that runs. */
+export const searchedSpec = (request: CapacityRequest, slos: readonly Slo[] | undefined): RunSpec => ({
+  ...loadOf(request),
+  members: Math.min(Math.max(...request.members), request.asked.at(-1) ?? Infinity),
+  kind: 'steady',
+  isInTurns: request.uplinks && slos === undefined,
+});
+
 /** `run` resolves to why it gave no result, if so. */
 export async function findRate(
-  { members, messageBytes, preloadKeys, ratePerSecond: first = FIRST_RATE }: Point,
+  searched: RunSpec,
   slos: readonly Slo[],
   run: (spec: TrialSpec) => Promise<Trial | string>,
   maxRate = MAX_RATE,
 ): Promise<RateAnswer> {
+  const { members, messageBytes, preloadKeys, ratePerSecond: first = FIRST_RATE } = searched;
   // The steady state is what `load/` selects in other runs.
   const steady = slos.map((slo) =>
     slo.scope === 'load' ? { ...slo, name: slo.name.slice('load/'.length), scope: undefined } : slo,
@@ -116,7 +126,10 @@ export async function findRate(
     else {
       const evaluation = prepareSlos(steady, trial.plan)(trial);
       notDue = evaluation.slosLeftOut.map(({ metric }) => metric);
-      limit = limitOf(trial, evaluation, steady);
+      const miss = missOf(trial, evaluation, steady);
+      limit = loadLimitOf(trial) ?? miss;
+      // SLOs need a random order of senders, whose bursts can fill an uplink that carries the rate in the long run.
+      if (limit?.by === 'uplink' && miss === undefined && !spec.isInTurns) return passes({ ...spec, isInTurns: true });
       // A lower rate does not make polling more exact.
       const isTooCoarse = evaluation.slos.some(({ met, metric }) => !met && isCoarse(readMetric(trial, metric)));
       if (limit?.by === 'unknown' && isTooCoarse && trials.length === 0) hasResults = false;
@@ -133,14 +146,14 @@ export async function findRate(
   };
   let low = 0;
   for (let rate: number | undefined = first; rate !== undefined && hasResults; rate = nextRate(trials, failed, maxRate))
-    if (await passes({ ratePerSecond: rate, kind: 'steady' })) low = rate;
+    if (await passes({ ...searched, ratePerSecond: rate })) low = rate;
   let highest = low;
   if (low > 0 && failed !== undefined) {
     // Throughput may collapse under overload, so what was carried then lowers the answer only so far.
     highest = roundTo(3, MARGIN * Math.min(low, Math.max(failed.carriedPerSecond ?? low, 0.9 * low)));
     if (isAtUplinkLimit(trials, failed))
       highest = roundTo(3, Math.min(rateAtUtilization(trials, UPLINK.aim), (low + failed.ratePerSecond) / 2));
-    const isConfirmed = () => passes({ ratePerSecond: highest, kind: 'confirmation' });
+    const isConfirmed = () => passes({ ...searched, ratePerSecond: highest, kind: 'confirmation' });
     for (let step = MARGIN; highest >= MIN_RATE && hasResults && !(await isConfirmed()); step *= step)
       highest = roundTo(3, step * highest);
   }

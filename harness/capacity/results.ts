@@ -80,7 +80,7 @@ export function capacityJson(study: Study, slo: SloAnswer | undefined, summary?:
     ...request,
     ...(request.flags && { flags: request.flags.map(mask) }),
     ...capacity,
-    rows: byLoad.flatMap(({ rows, load }) => rows.map((row) => ({ ...row, ...load }))),
+    rows: byLoad.flatMap(({ rows }) => rows),
     rowsOfOtherLoads:
       request.system && heaviest(study).allRows.filter((row) => byLoad.every(({ load }) => !isSameLoad(row, load))),
     sent: Object.fromEntries(capacity.sent),

@@ -1,6 +1,6 @@
 /** Aggregates runs of several sizes and seeds into a row per metric, scope and size, with the theoretical value. */
 
-import { addTo, groupBy } from '../../impl/primitives/entries.ts';
+import { groupBy } from '../../impl/primitives/entries.ts';
 import type { Plan } from '../model/plan.ts';
 import { CROSS_REGION } from '../model/results/cross-region.ts';
 import { type ExpectationResult, sumExpectationResults } from '../model/results/expectation.ts';
@@ -12,7 +12,7 @@ import {
   splitStatistic,
 } from '../model/results/measurements.ts';
 import type { PropertyResult } from '../model/verdict.ts';
-import { meanOf, median, quantile } from '../util/statistics.ts';
+import { meanOf, median } from '../util/statistics.ts';
 
 export interface LoadLimit {
   readonly by: 'service' | 'uplink' | 'host' | 'hearsay';
@@ -38,9 +38,10 @@ export interface CapacityRun extends Measurements {
    * run.
    */
   readonly crashes?: readonly Measurements[] | undefined;
-  /** Further runs of this seed in larger clusters that start formed. Each measures either peaks or means. */
-  readonly preformed?: readonly (Measurements & { readonly members: number })[] | undefined;
 }
+
+/** A short run of a larger cluster that starts formed. It measures either peaks or means. */
+export type PreformedRun = Measurements & { readonly members: number };
 
 /** Where a number comes from: a real cluster, a simulation of that size, or a fit to smaller sizes. */
 export type Basis = 'measured' | 'simulated' | 'extrapolated';
@@ -205,14 +206,13 @@ export function aggregateCapacity(
   runs: readonly CapacityRun[],
   expectations: readonly Expectation[],
   wanted: readonly string[] = [],
+  preformed: readonly PreformedRun[] = [],
 ): Capacity {
   const bySize = groupBy(runs, (run) => run.plan.members.length);
   const sizes = [...bySize].sort(([a], [b]) => a - b);
   const expected = new Map(expectations.map((each) => [keyOf(each), each.value]));
   const systems = runs[0]?.plan.channels.filter(({ system }) => system === true) ?? [];
   const basis = systems.length > 0 && runs[0]?.cluster !== 'sim' ? 'measured' : 'simulated';
-  const preformed = new Map<number, Measurements[]>();
-  for (const each of runs.flatMap((run) => run.preformed ?? [])) addTo(preformed, each.members, each);
   const rows: CapacityRow[] = [];
   for (const { metric, unit, quantiles, scope: kind } of CAPACITY_METRICS) {
     const scopes = [
@@ -226,7 +226,7 @@ export function aggregateCapacity(
     const samplesOf = (run: CapacityRun) => (metric === 'detection_ms' && run.crashes) || run;
     const sampled = [
       ...sizes.map(([members, sizeRuns]) => [members, sizeRuns.flatMap(samplesOf)] as const),
-      ...preformed,
+      ...groupBy(preformed, ({ members }) => members),
     ];
     for (const scope of scopes) {
       for (const figure of figures) {
@@ -259,14 +259,16 @@ export const rowsOf = ({ rows }: Pick<Capacity, 'rows'>, figure: string, scope =
 
 function summarize(readings: readonly Reading[]) {
   const values = readings.map(({ value }) => value);
-  const highs = statsOf(readings.map(({ high }) => high));
-  const censored = ROW_STATISTICS.filter((statistic) => highs[statistic] === Number.POSITIVE_INFINITY);
+  const highs = readings.map(({ high }) => high);
+  const bounds = { median: median(highs), min: Math.min(...highs), max: Math.max(...highs) };
+  const censored = ROW_STATISTICS.filter((statistic) => bounds[statistic] === Number.POSITIVE_INFINITY);
   return {
     runs: values.length,
     values,
-    ...statsOf(values),
+    median: median(values),
     min: Math.min(...readings.map(({ low }) => low)),
     max: Math.max(...readings.map(({ value, high }) => (Number.isFinite(high) ? high : value))),
+    mean: meanOf(values),
     ...(censored.length > 0 && { censored }),
   };
 }
@@ -280,7 +282,7 @@ function bandwidthByMessageType(sizes: readonly [number, CapacityRun[]][], suffi
       sizes.map(([members, runs]) => {
         // A run without this message type sent 0 bytes of it.
         const values = runs.map((run) => readMetric(run, name)?.value ?? 0);
-        return { members, value: statsOf(values).mean, values };
+        return { members, value: meanOf(values), values };
       }),
     ]),
   );
@@ -294,11 +296,6 @@ function scopesOf(plan: CapacityRun['plan'], kind: CapacityMetricSpec['scope']):
   return (kind === 'channel' ? plan.channels : plan.workloads).map(({ name }) => name);
 }
 
-function statsOf(values: readonly number[]): { median: number; min: number; max: number; mean: number } {
-  const sorted = [...values].sort((a, b) => a - b);
-  return { median: median(sorted), min: quantile(sorted, 0), max: quantile(sorted, 1), mean: meanOf(values) };
-}
-
 function sizeOf(members: number, runs: readonly CapacityRun[]): CapacitySize {
   const count = (verdict: CapacityRun['verdict']): number => runs.filter((run) => run.verdict === verdict).length;
   const workloads = runs[0]?.plan.workloads ?? [];
@@ -310,6 +307,6 @@ function sizeOf(members: number, runs: readonly CapacityRun[]): CapacitySize {
     invalid: count('invalid'),
     unknown: count('unknown'),
     rates: Object.fromEntries(workloads.map((load) => [`${load.channel}/${load.name}`, load.ratePerSecond])),
-    ...(peaks.length > 0 && { peakAfterBootstrap: statsOf(peaks).median }),
+    ...(peaks.length > 0 && { peakAfterBootstrap: median(peaks) }),
   };
 }

@@ -23,18 +23,18 @@ import type { PlanRequest, RequestedFault } from '../plan/plan-request.ts';
 import { runPlanSync } from '../run/run-plan.ts';
 import { withExpectedFailures } from '../slo/expected-failures.ts';
 import { rerunIfStalled } from '../subjects/watchdog/watchdog.ts';
-import { formatDuration, plural } from '../util/format.ts';
 import { median } from '../util/statistics.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import { type CatchUp, catchUpKeys, watchCatchUp, withCatchUp } from './catch-up.ts';
 import { withCrash } from './crash.ts';
-import { pointText } from './load.ts';
 import { loadLimitOf } from './load-limit.ts';
 import { networkAt, withEvenLoad } from './network.ts';
-import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
+import { PhaseTraffic, type PhaseWindows, withTraffic } from './phase-traffic.ts';
+import type { Progress } from './progress.ts';
 import type { Trial } from './rate-search.ts';
-import { type CapacityRequest, loadMs, loadsOf, MAX_SIMULATED_SIZE } from './request.ts';
-import { aggregateCapacity, type Capacity, type CapacityRun, scopedName } from './rows.ts';
+import { type CapacityRequest, loadMs, loadsOf } from './request.ts';
+import { aggregateCapacity, type Capacity, type CapacityRun, type PreformedRun, scopedName } from './rows.ts';
+import type { RunSpec } from './system-plan.ts';
 import { expectationsOf } from './theory.ts';
 
 /** One crash is a poor sample: it may happen just before or just after the victim's turn to be probed. */
@@ -46,7 +46,7 @@ const PREFORMED_CRASH_AT_MS = 5000;
 /** Without data to catch up on, the syncs of a rejoin are over within three seconds. */
 const PREFORMED_REJOIN_MS = 5000;
 
-type SimulatedRequest = CapacityRequest & Pick<PlanRequest, 'hasFormed'>;
+type SimulatedRequest = CapacityRequest & Pick<PlanRequest, 'hasFormed'> & Pick<RunSpec, 'isInTurns'>;
 
 const crashSeeds = (seed: string): string[] =>
   Array.from({ length: CRASH_SAMPLES }, (_, index) => `${seed}-${index + 1}`);
@@ -64,12 +64,10 @@ export function simulatedPlan(request: SimulatedRequest, nodes: number, seed: st
   const [faults, timeMs] = [lossFaults(request.loss), loadMs(request, nodes)];
   const plan = makePlan({ ...request, regions, uplinks, faults, nodes, seed, timeMs }, protocols.catalog);
   checkMessageSize(plan, protocols.catalog.protocols);
-  return withEvenLoad(plan, [timeMs / 2, timeMs]);
+  return withEvenLoad(plan, request.isInTurns ? [0, 0] : [timeMs / 2, timeMs]);
 }
 
-type Windows = ConstructorParameters<typeof PhaseTraffic>[0];
-
-function simulate(plan: Plan, protocols: ProtocolSet, windows: Windows) {
+function simulate(plan: Plan, protocols: ProtocolSet, windows: PhaseWindows) {
   return rerunIfStalled(() => {
     const traffic = new PhaseTraffic(windows);
     const [open, deps] = [createOpenSim(protocols.byName), protocols.analyzerDeps];
@@ -85,7 +83,7 @@ const withoutViewReads = (plan: Plan): Plan => ({
 });
 
 /** Returns the traffic in each set of windows. The run has no verdict and no metrics, and ends after the load. */
-function simulateTraffic(plan: Plan, protocols: ProtocolSet, windows: readonly Windows[]) {
+function simulateTraffic(plan: Plan, protocols: ProtocolSet, windows: readonly PhaseWindows[]) {
   return rerunIfStalled(() => {
     const traffic = windows.map((each) => new PhaseTraffic(each));
     runPlanSync({
@@ -180,12 +178,12 @@ function peaksAgree(runs: readonly Measurements[]): boolean {
 }
 
 /** Yields the peaks in larger clusters: of one restart per seed, and up to `CRASH_SAMPLES` while they scatter. */
-function* preformedPeaks(request: CapacityRequest, protocols: ProtocolSet, { log, skipsRestart }: SimulationOptions) {
-  for (const members of skipsRestart ? [] : restartSizes(request, protocols)) {
+function* preformedPeaks(request: CapacityRequest, protocols: ProtocolSet, options: SimulationOptions) {
+  for (const members of options.skipsRestart ? [] : restartSizes(request, protocols)) {
     const runs: Measurements[] = [];
     for (const seed of request.seeds.flatMap(crashSeeds)) {
       if (runs.length >= request.seeds.length && peaksAgree(runs)) break;
-      log?.(`${members} members: simulating restart ${runs.length + 1}\n`);
+      options.progress?.start({ ...request, members }, runs.length + 1);
       const phases = restartTraffic({ ...request, hasFormed: true }, members, seed, PREFORMED_CRASH_AT_MS, protocols);
       const run = withTraffic({ members, metrics: {} }, phases);
       runs.push(run);
@@ -195,7 +193,7 @@ function* preformedPeaks(request: CapacityRequest, protocols: ProtocolSet, { log
 }
 
 /** Yields the means in larger clusters, of the protocols that can start formed: of one window per seed. */
-function* preformedMeans(request: CapacityRequest, protocols: ProtocolSet, { log }: SimulationOptions) {
+function* preformedMeans(request: CapacityRequest, protocols: ProtocolSet, { progress }: SimulationOptions) {
   const able = request.protocols.filter((name) => protocols.byName.get(name)?.startsFormed);
   if (able.length === 0) return;
   const windowMs = CRASH_AT_MS[request.profile] / 2;
@@ -204,9 +202,9 @@ function* preformedMeans(request: CapacityRequest, protocols: ProtocolSet, { log
   for (const members of steadySizes(request)) {
     const windowsPerRun = Math.floor(MAX_MEMBER_WINDOWS / members);
     for (let first = 0; first < request.seeds.length; first += windowsPerRun) {
-      log?.(`${members} members: simulating the steady state\n`);
+      progress?.start({ ...request, members }, first + 1);
       const seeds = request.seeds.slice(first, first + windowsPerRun);
-      const windows = seeds.map((_, at): Windows => ({ steady: [(at + 1) * windowMs, (at + 2) * windowMs] }));
+      const windows = seeds.map((_, at): PhaseWindows => ({ steady: [(at + 1) * windowMs, (at + 2) * windowMs] }));
       const timeMs = (seeds.length + 1) * windowMs;
       const plan = simulatedPlan(
         { ...withOnly(able, request, protocols), timeMs, hasFormed: true },
@@ -223,7 +221,7 @@ function* preformedMeans(request: CapacityRequest, protocols: ProtocolSet, { log
 }
 
 export interface SimulationOptions {
-  readonly log?: (text: string) => void;
+  readonly progress?: Progress;
   /** Checked before each seed. */
   readonly signal?: AbortSignal | undefined;
   /** Further statistics to aggregate; see `aggregateCapacity`. */
@@ -266,39 +264,32 @@ async function throwIfAborted({ signal }: SimulationOptions): Promise<void> {
 /** Simulates the steady state for `--find rate`. */
 export async function simulateTrial(
   request: CapacityRequest,
-  members: number,
-  isLong: boolean,
+  { members, ...spec }: RunSpec,
   protocols: ProtocolSet,
-  { log, signal }: SimulationOptions,
+  options: SimulationOptions,
 ): Promise<Trial> {
-  await throwIfAborted({ signal });
-  log?.(`${pointText({ ...request, members })}\n`);
-  const timeMs = loadMs(request, members) * (isLong ? 2 : 1);
-  const plan = simulatedPlan({ ...request, timeMs }, members, request.seeds[0] ?? '', protocols);
+  await throwIfAborted(options);
+  options.progress?.start({ ...spec, members });
+  const timeMs = loadMs(request, members) * (spec.kind === 'confirmation' ? 2 : 1);
+  const plan = simulatedPlan({ ...request, ...spec, timeMs }, members, request.seeds[0] ?? '', protocols);
   const run = simulate(plan, protocols, { steady: [timeMs / 2, timeMs] });
   return { ...withExpectedFailures(withTraffic(run, run.phases), plan, request.expect), plan };
 }
 
-/** Only the protocols with shared state take part, and only if clients write to it or it is preloaded. */
-export function simulateCatchUp(request: CapacityRequest, protocols: ProtocolSet): CatchUp[] {
-  const stores = request.protocols.flatMap((name) => protocols.byName.get(name) ?? []).filter(maxPreloadKeys);
-  const isUsed = request.preloadKeys !== undefined || request.workloads?.includes('register') !== false;
-  const timeMs = CRASH_AT_MS[request.profile];
-  const alone = {
-    ...withOnly(
-      stores.map(({ name }) => name),
-      request,
-      protocols,
-    ),
-    timeMs,
-  };
-  return catchUpKeys(loadsOf(request), isUsed ? stores : []).map((preloadKeys) => {
-    const base = simulatedPlan(
-      { ...alone, preloadKeys },
-      Math.max(...request.members),
-      request.seeds[0] ?? '',
-      protocols,
-    );
+/** Returns the protocols with shared state, if clients write to it or it is preloaded. */
+function storesOf({ protocols, preloadKeys, workloads }: CapacityRequest, { byName }: ProtocolSet): AnyProtocol[] {
+  const isUsed = preloadKeys !== undefined || workloads?.includes('register') !== false;
+  return isUsed ? protocols.flatMap((name) => byName.get(name) ?? []).filter(maxPreloadKeys) : [];
+}
+
+export function simulateCatchUp(request: CapacityRequest, protocols: ProtocolSet, { progress }: SimulationOptions) {
+  const stores = storesOf(request, protocols);
+  const names = stores.map(({ name }) => name);
+  const [members, timeMs] = [Math.max(...request.members), CRASH_AT_MS[request.profile]];
+  return catchUpKeys(loadsOf(request), stores).map((preloadKeys): CatchUp => {
+    progress?.start({ members, preloadKeys, kind: 'catch-up' });
+    const alone = { ...withOnly(names, request, protocols), timeMs, preloadKeys };
+    const base = simulatedPlan(alone, members, request.seeds[0] ?? '', protocols);
     const plan = withDeadline(withCatchUp(base, timeMs / 2, timeMs), stores);
     return rerunIfStalled(() => {
       const { line, result } = watchCatchUp(plan);
@@ -315,12 +306,9 @@ async function simulateSize(
   protocols: ProtocolSet,
   options: SimulationOptions,
 ): Promise<CapacityRun[]> {
-  const log = (line: string): void => options.log?.(`${line}\n`);
+  const log = (line: string): void => options.progress?.log(line);
   const { seeds } = request;
   const runs: CapacityRun[] = [];
-  const isSlow = nodes > MAX_SIMULATED_SIZE;
-  const started = performance.now();
-  if (isSlow) log(`${nodes} members: simulating ${plural(seeds.length, 'run')}; each can take minutes`);
   const planOf = (run: number): Plan => simulatedPlan(request, nodes, seeds[run - 1] ?? '', protocols);
   await runExperiment({
     arms: [{ target: { cluster: 'sim', subject: protocolSubject(protocols) }, planOf }],
@@ -329,22 +317,19 @@ async function simulateSize(
     signal: new AbortController().signal,
     log,
     executor: {
-      async execute({ plan }) {
+      async execute({ plan }, { run }) {
         await throwIfAborted(options);
+        options.progress?.start({ ...request, members: nodes }, run);
         return { result: withExpectedFailures(simulateSeed(request, plan, protocols, options), plan, request.expect) };
       },
     },
     observer: {
-      finished({ properties, ...measured }, _, run) {
-        const verdict = combineVerdicts(properties);
-        runs.push({ ...measured, properties, verdict });
-        log(`${nodes} members, run ${run} of ${seeds.length}: ${verdict}`);
+      finished({ properties, ...measured }) {
+        runs.push({ ...measured, properties, verdict: combineVerdicts(properties) });
         for (const { name, channel, verdict, reason } of properties) {
           if (verdict === 'invalid' || verdict === 'unknown')
             log(`  ${verdict}: ${name} (${channel ?? 'all'}): ${reason}`);
         }
-        const leftMs = ((performance.now() - started) / run) * (seeds.length - run);
-        if (isSlow && run < seeds.length) log(`${nodes} members: about ${formatDuration(leftMs)} left`);
       },
     },
   });
@@ -360,7 +345,7 @@ export async function simulateCapacity(
   const { seeds } = request;
   const runs: CapacityRun[] = [];
   for (const nodes of request.members) runs.push(...(await simulateSize(request, nodes, protocols, options)));
-  const preformed: (Measurements & { members: number })[] = [];
+  const preformed: PreformedRun[] = [];
   for (const samples of [preformedMeans, preformedPeaks]) {
     for (const sample of samples(request, protocols, options)) {
       preformed.push(sample);
@@ -370,8 +355,16 @@ export async function simulateCapacity(
   const plan = simulatedPlan(request, request.members[0] ?? 0, seeds[0] ?? '', protocols);
   const sizes = new Set([...request.members, ...request.asked]);
   const expectations = [...sizes].flatMap((nodes) => expectationsOf(plan, nodes, request.loss));
-  const all = runs.map((run) => (run === runs.at(-1) ? { ...run, preformed } : run));
-  return aggregateCapacity(all, expectations, options.wanted);
+  return aggregateCapacity(runs, expectations, options.wanted, preformed);
+}
+
+/** The simulations of one size and seed count as one run. */
+export function expectedRuns(request: CapacityRequest, protocols: ProtocolSet): number {
+  const [loads, seeds] = [loadsOf(request), request.seeds.length];
+  const preformed =
+    steadySizes(request).length + restartSizes(request, protocols).length * Math.max(seeds, MIN_RESTARTS);
+  const catchUps = catchUpKeys(loads, storesOf(request, protocols)).length;
+  return loads.length * (request.members.length * seeds + preformed) + catchUps;
 }
 
 // Short runs of a cluster that starts formed. Without the bootstrap, they are cheap at sizes that are otherwise

@@ -1,5 +1,6 @@
 /** What `capacity` shows, independent of any format: the answer, its caveats, the details and a result line. */
 
+import { groupBy } from '../../impl/primitives/entries.ts';
 import type { Result } from '../../reports/summary/model.ts';
 import { type Detail, fitResult, withWarning, wordOf } from '../../reports/summary/result.ts';
 import { exitCodeFor } from '../model/results/exit-code.ts';
@@ -7,7 +8,7 @@ import { expectedPhrase } from '../model/results/expectation.ts';
 import { configPhrase } from '../model/systems/omitted-keys.ts';
 import { formatNumber, listed, plural } from '../util/format.ts';
 import { answerTable, headlinesOf, mainHeadlines, omittedOf } from './answer.ts';
-import { caveatsOf, declinedOf, failuresOf, nextStepOf, stateOf, uplinkExcessOf } from './caveats.ts';
+import { caveatsOf, failuresOf, nextStepOf, stateOf, uplinkExcessOf } from './caveats.ts';
 import { type CapacityTable, type Caveat, cellOf, DECLINED } from './cells.ts';
 import { type Estimates, MEAN } from './estimates.ts';
 import type { SloAnswer } from './largest-cluster.ts';
@@ -98,11 +99,11 @@ export function summarizeCapacity(study: Study, answer?: SloAnswer): CapacitySum
   const all = headlinesOf(estimates, members);
   const table = answerTable(study, request.asked.length > 0 ? request.asked : [members]);
   const headlines = table.labels === undefined ? all : mainHeadlines(all);
-  const byReason = declinedOf(study, headlines, members);
-  const declined = [...byReason.values()].flat();
-  const declines = headlines
-    .flatMap(({ figure }) => estimates.at(members, figure) ?? [])
-    .filter((one) => 'declined' in one);
+  const declines = headlines.flatMap(({ figure, name }) => {
+    const estimate = estimates.at(members, figure);
+    return estimate !== undefined && 'declined' in estimate ? { ...estimate, name } : [];
+  });
+  const declined = declines.map(({ name }) => name);
   const nextStep = nextStepOf(study, declines, members);
   // Without a mean there is no answer.
   const status = answer?.status ?? rateStatus(study) ?? (estimates.valueAt(members, MEAN.sent) ? 'met' : 'unknown');
@@ -137,8 +138,9 @@ export function summarizeCapacity(study: Study, answer?: SloAnswer): CapacitySum
     answer?.limits.filter(({ largest, isEvaluated }) => !isEvaluated || largest === answer.largest) ?? [];
   const gaps = [
     ...limiting.map(({ metric, threshold, reason }) => `SLO ${metric} ${threshold}: ${reason}`),
-    ...[...byReason].map(
-      ([reason, names]) => `${names.length === headlines.length ? 'all' : listed(names)} ${DECLINED}: ${reason}`,
+    ...[...groupBy(declines, (each) => each.declined)].map(
+      ([reason, some]) =>
+        `${some.length === headlines.length ? 'all' : listed(some.map(({ name }) => name))} ${DECLINED}: ${reason}`,
     ),
     ...(nextStep ? [nextStep.text] : []),
   ];

@@ -14,7 +14,7 @@ import { withDeadline } from '../plan/make-plan.ts';
 import { withReadBack } from '../plan/read-back.ts';
 import { withCatchUp } from './catch-up.ts';
 import { withCrash } from './crash.ts';
-import type { Point } from './load.ts';
+import { dataWorkloads, isLoaded, type Point } from './load.ts';
 import { networkAt, withEvenLoad } from './network.ts';
 import type { PhaseWindows } from './phase-traffic.ts';
 
@@ -78,9 +78,6 @@ export interface PhasedPlan {
   readonly latencyWindows: PhaseWindows;
 }
 
-export const dataWorkloads = (workloads: readonly string[] = []): string[] =>
-  workloads.filter((name) => name !== 'membership');
-
 function loadPlan(setup: SystemSetup, point: Point, seed: string, time: number): Plan {
   const { subject, config, options, version1 } = setup;
   const views = subject.only.workloads.filter((name) => name === 'membership');
@@ -102,7 +99,7 @@ function loadPlan(setup: SystemSetup, point: Point, seed: string, time: number):
     { config },
   );
   const polled = { ...plan, viewEveryMs: VIEW_EVERY_MS, closing: { ...plan.closing, pollEveryMs: 2 * VIEW_EVERY_MS } };
-  if (version1 !== undefined || workload.length === views.length) return polled;
+  if (version1 !== undefined || !isLoaded(workload)) return polled;
   return withFewViewReads(setup.timesWrites ? withReadBack(polled) : polled, Math.ceil(load.rate ?? 1));
 }
 
@@ -129,7 +126,7 @@ function phasesOf(
   const { syncIntervalScale } = subject.only;
   const timerMs = windowMs > 1000 ? windowMs : FALLBACK_TIMER_MS;
   const periodMs = timerMs * (syncIntervalScale?.(spec.members) ?? 1);
-  const mode = version1 === undefined && dataWorkloads(options.workload).length > 0 ? 'loaded' : 'idle';
+  const mode = version1 === undefined && isLoaded(options.workload) ? 'loaded' : 'idle';
   const stepMs = mode === 'idle' || windowMs > 1000 ? periodMs : 1;
   // Traffic looks steady before the first full-state sync, but is not.
   const awaitsTimers = spec.awaitsTimers || (version1 ?? syncIntervalScale) !== undefined;

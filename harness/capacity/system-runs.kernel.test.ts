@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { builtinProtocols } from '../app/protocol-registry.ts';
 import { whySystemCannotRun } from '../clusters/netns/requirements.testkit.ts';
 import { prepareSystem } from './measure-system.ts';
+import { Progress } from './progress.ts';
 import { SystemRuns } from './system-runs.ts';
 
 const RELAY = fileURLToPath(new URL('../test/load/adapter.mjs', import.meta.url));
@@ -17,8 +18,8 @@ test.skipIf(await whySystemCannotRun('node', 'install Node.js'))(
     onTestFinished(() => rmSync(out, { recursive: true, force: true }));
     const ignore = () => undefined;
     const prepared = await prepareSystem(RELAY, { members: [3], out }, { protocols: builtinProtocols(), log: ignore });
-    const runs = new SystemRuns({ ...prepared, seeds: ['s-1'], parallel: 1, progress: ignore });
-    expect(await runs.run([{ members: 3, kind: 'crash' }], 1, 4000)).toEqual([]);
+    const runs = new SystemRuns({ ...prepared, seeds: ['s-1'], parallel: 1, progress: new Progress() });
+    expect(await runs.run({ members: 3, kind: 'crash' }, 1, 4000)).toEqual([]);
     expect(runs.failed.size).toBe(0);
     expect(runs.spentMs).toBeGreaterThanOrEqual(4000);
   },

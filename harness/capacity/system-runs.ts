@@ -16,9 +16,10 @@ import { readHistory } from '../run/store/history-file.ts';
 import { FILES, MARKERS, writeAtomically } from '../run/store/store.ts';
 import type { Executor } from './climb.ts';
 import type { TimedRun } from './forecast.ts';
-import { pointText } from './load.ts';
+import { isLoaded } from './load.ts';
 import { measureStored } from './measured-run.ts';
-import { dataWorkloads, type RunSpec, type SystemSetup, systemPlan } from './system-plan.ts';
+import type { Progress } from './progress.ts';
+import { type RunSpec, type SystemSetup, systemPlan } from './system-plan.ts';
 
 /** A run that gave no result. */
 export interface FailedRun {
@@ -34,7 +35,7 @@ export interface SystemExecution {
   readonly out: string;
   readonly parallel: number | undefined;
   readonly signal?: AbortSignal | undefined;
-  progress(line: string): void;
+  readonly progress: Progress;
 }
 
 /** Holds how long a run took, with the start of its cluster. */
@@ -54,24 +55,11 @@ function legacyMarkerIn(directory: string): LegacyMarker | undefined {
   return { file, version };
 }
 
-/** Tells the runs of one point apart. */
-function runText(spec: RunSpec, run: number): string {
-  const labels = [
-    spec.kind === 'catch-up' && 'catch-up of a new member',
-    spec.kind === 'confirmation' && 'confirmation',
-    spec.awaitsTimers && 'long warm-up',
-    spec.isRepeat && 'repeated after an overload',
-    run > 1 && `sample ${run}`,
-  ].filter(Boolean);
-  return pointText(spec) + (labels.length > 0 ? ` (${labels.join(', ')})` : '');
-}
-
 export class SystemRuns implements Executor {
   /** Both by directory. */
   readonly measured = new Map<string, TimedRun>();
   readonly failed = new Map<string, FailedRun>();
   spentMs = 0;
-  #expected = 0;
   readonly #execution: SystemExecution;
   /** By the directory of a first run. A build that cannot be identified gets another digest each time it is asked. */
   readonly #builds = new Map<string, Promise<Build>>();
@@ -81,32 +69,28 @@ export class SystemRuns implements Executor {
   }
 
   expect(runs: number): void {
-    this.#expected = this.measured.size + this.failed.size + runs;
+    this.#execution.progress.expect(runs);
   }
 
   /**
-   * Returns the runs of these specifications that finished, after executing the missing ones. Rejects with a UserError
+   * Returns the runs of this specification that finished, after executing the missing ones. Rejects with a UserError
    * if a stored run has another plan or build, since one fit must not mix them.
    */
-  readonly run = async (specs: readonly RunSpec[], runs = 1, budgetMs = Infinity): Promise<TimedRun[]> => {
-    const finished: TimedRun[] = [];
-    for (const spec of specs) {
-      const directories = Array.from({ length: runs }, (_, index) => this.#directoryOf(spec, index + 1));
-      const open = directories.filter((directory) => !this.measured.has(directory) && !this.failed.has(directory));
-      const missing = open.filter((directory) => markerIn(directory) === undefined);
-      const startedAt = performance.now();
-      const reason = open.length === 0 ? undefined : await this.#execute(spec, runs, budgetMs - this.spentMs);
-      const eachMs = Math.ceil((performance.now() - startedAt) / missing.length);
-      for (const directory of open) {
-        if (markerIn(directory) !== undefined)
-          this.#read(spec, directories.indexOf(directory) + 1, missing.includes(directory) ? eachMs : undefined);
-        else if (reason !== undefined) this.failed.set(directory, { spec, directory, reason });
-        this.spentMs += this.measured.get(directory)?.elapsedMs ?? eachMs;
-      }
-      finished.push(...directories.flatMap((directory) => this.measured.get(directory) ?? []));
+  async run(spec: RunSpec, runs = 1, budgetMs = Infinity): Promise<TimedRun[]> {
+    const directories = Array.from({ length: runs }, (_, index) => this.#directoryOf(spec, index + 1));
+    const open = directories.filter((directory) => !this.measured.has(directory) && !this.failed.has(directory));
+    const missing = open.filter((directory) => markerIn(directory) === undefined);
+    const startedAt = performance.now();
+    const reason = open.length === 0 ? undefined : await this.#execute(spec, runs, budgetMs - this.spentMs);
+    const eachMs = Math.ceil((performance.now() - startedAt) / missing.length);
+    for (const directory of open) {
+      if (markerIn(directory) !== undefined)
+        this.#read(spec, directories.indexOf(directory) + 1, missing.includes(directory) ? eachMs : undefined);
+      else if (reason !== undefined) this.failed.set(directory, { spec, directory, reason });
+      this.spentMs += this.measured.get(directory)?.elapsedMs ?? eachMs;
     }
-    return finished;
-  };
+    return directories.flatMap((directory) => this.measured.get(directory) ?? []);
+  }
 
   /** `runMs` is undefined for a run of an earlier call. */
   #read(spec: RunSpec, run: number, runMs: number | undefined): void {
@@ -123,51 +107,35 @@ export class SystemRuns implements Executor {
     return systemPlan(this.#execution.setup, spec, this.#execution.seeds[run - 1] ?? '', run);
   }
 
-  #directoryOf(
-    {
-      members,
-      ratePerSecond: rate,
-      messageBytes: bytes,
-      preloadKeys,
-      kind,
-      awaitsTimers,
-      isInTurns,
-      isRepeat,
-    }: RunSpec,
-    run: number,
-  ): string {
+  #directoryOf(spec: RunSpec, run: number): string {
     const { setup, out } = this.#execution;
     const parts = [
-      rate && `${rate}-per-second`,
-      bytes && `${bytes}-bytes`,
-      preloadKeys && `${preloadKeys}-keys`,
-      kind !== 'crash' && kind,
-      awaitsTimers && 'warm',
-      isInTurns && 'turns',
-      isRepeat && 'repeat',
+      spec.ratePerSecond && `${spec.ratePerSecond}-per-second`,
+      spec.messageBytes && `${spec.messageBytes}-bytes`,
+      spec.preloadKeys && `${spec.preloadKeys}-keys`,
+      spec.kind !== 'crash' && spec.kind,
+      spec.awaitsTimers && 'warm',
+      spec.isInTurns && 'turns',
+      spec.isRepeat && 'repeat',
     ];
-    return join(out, `${members}-members`, setup.version1 ? '' : parts.filter(Boolean).join('-'), `run-${run}`);
+    return join(out, `${spec.members}-members`, setup.version1 ? '' : parts.filter(Boolean).join('-'), `run-${run}`);
   }
 
   /** Returns why a run gave no result, if one is missing. A run that the time limit ends has not failed. */
   async #execute(spec: RunSpec, runs: number, withinMs: number): Promise<string | undefined> {
     const { setup, target, parallel, signal, progress } = this.#execution;
     const identify = () => identifyBuild(setup.subject, this.planOf(spec).plan);
-    const started = new Set<number>();
     const arm: Arm = {
       target,
       build: (await entryOf(this.#builds, this.#directoryOf(spec, 1), identify)).digest,
       planOf: (run) => this.planOf(spec, run).plan,
       directoryOf: (run) => this.#directoryOf(spec, run),
-      progressOf: (run) => {
-        const number = this.measured.size + this.failed.size + started.add(run).size;
-        return void progress(`run ${number} of about ${Math.max(number, this.#expected)}: ${runText(spec, run)}`);
-      },
+      progressOf: (run) => void progress.start(spec, run),
     };
     const onError = (error: unknown): void => {
       if (!isStartFailure(error)) throw error;
     };
-    const isLoaded = dataWorkloads(setup.options.workload).length > 0;
+    const hasLoad = isLoaded(setup.options.workload);
     const interrupt = signal === undefined ? trapInterrupt() : undefined;
     const timeout = withinMs < 2 ** 31 ? AbortSignal.timeout(Math.max(0, Math.ceil(withinMs))) : undefined;
     let reason = OVERLOADED;
@@ -177,12 +145,12 @@ export class SystemRuns implements Executor {
       signal: AbortSignal.any([signal, interrupt?.signal, timeout].filter((each) => each !== undefined)),
       onError,
       // Clusters under load would add to each other's latency.
-      parallel: parallel ?? (isLoaded ? 1 : undefined),
-      log: progress,
+      parallel: parallel ?? (hasLoad ? 1 : undefined),
+      log: progress.log,
       records: { legacyMarkerIn, isOfOtherRelease: setup.version1 !== undefined },
       measure: () => true,
       // The traffic of an overloaded run still counts. Only one that had others beside it is repeated here.
-      isConclusive: () => isLoaded || runs === 1,
+      isConclusive: () => hasLoad || runs === 1,
       observer: {
         discarded: (why) => {
           reason = why;

@@ -204,7 +204,16 @@ test('answers for every rate and message size in at most 25 lines, and charts th
   expect(sent).toHaveLength(10);
   expect(at(40, 100)).toBeGreaterThan(2 * at(10, 100));
   expect(at(10, 400)).toBeGreaterThan(2 * at(10, 100));
-  expect(stderr.trimEnd().split('\n').length).toBeLessThanOrEqual(25);
+  const lines = stderr.trimEnd().split('\n');
+  const progress = lines.filter((line) => line.startsWith('run '));
+  expect(progress).toHaveLength(20);
+  expect([progress[0], progress[19]]).toMatchInlineSnapshot(`
+    [
+      "run 1 of about 20: 4 members, 10/s, 100 B",
+      "run 20 of about 20: 6 members, 40/s, 400 B",
+    ]
+  `);
+  expect(lines.length - progress.length).toBeLessThanOrEqual(25);
   const page = readFileSync(pathTo('loads/capacity.html'), 'utf8');
   for (const axis of ['rate', 'members', 'message size']) expect(page).toContain(`Bandwidth by ${axis}`);
 });

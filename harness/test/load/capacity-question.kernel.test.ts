@@ -1,6 +1,8 @@
 // @module-tag slow
+
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { enterProject } from '../../app/subjects/project.testkit.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
 import { watchHostLoad } from '../e2e/host-load.testkit.ts';
@@ -38,6 +40,12 @@ describe.skipIf(await whySystemCannotRun('node', 'install Node.js'))('capacity',
     const { ms: [, ms] = [0, 0], wireBytes: [, bytes] = [0, 0] } = json.catchUp?.[0] ?? {};
     expect(bytes).toBeGreaterThan(stateBytes);
     expect(bytes).toBeLessThan(1.1 * stateBytes * (3 + ms / 1000));
+  });
+
+  it('runs no other size for an SLO with --exact', async () => {
+    enterProject({ 'slo.yaml': 'bytes_per_member_second: "< 1 MB/s"' });
+    const { json, stderr } = await askOf('adapter.mjs', '--members 3 --exact --slo slo.yaml --rate 5/s --time 3s');
+    expect(json, stderr).toMatchObject({ sizes: [{ members: 3, runs: 1 }], slo: { status: 'met' } });
   });
 
   it('declines a load of which most is refused', async () => {
