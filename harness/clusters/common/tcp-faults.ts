@@ -142,11 +142,11 @@ export class TcpFaults implements FaultInjector {
       this.#resets.push({ ...recordOf(fault, member, connection), isReset: true, droppedPackets: 0 });
       return true;
     }
+    await filters.read();
     if (await filters.run((shell) => isEstablished(shell, connection))) {
       if (isSilence) return true;
       throw noTcpFaultsError(CANNOT_RESET);
     }
-    await filters.read();
     if (filter?.state?.droppedPackets) return true;
     await filters.keep((other) => other !== filter);
     return false;
