@@ -16,9 +16,11 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { UserError } from '../model/errors.ts';
 import { attempt } from '../util/attempt.ts';
 import { quoteOutput } from '../util/mask.ts';
+import { sumOf } from '../util/statistics.ts';
 import { adoptDirectory, createDirectory, createNewDirectory, removeDirectory } from './directories.ts';
 import { Scratch } from './scratch.ts';
 
@@ -61,6 +63,17 @@ export class MemberFiles {
     }
   }
 
+  /** Copies what a member logged faster than the timer copies, without stalling concurrent runs as `remove` would. */
+  async catchUp(): Promise<void> {
+    // The count is fixed, in case a stray process still writes.
+    for (
+      let chunks = (2 * bytesIn(join(this.path, 'members'))) / CHUNK_BYTES;
+      chunks >= 1 && this.#copyLogs(false);
+      chunks--
+    )
+      await setImmediate();
+  }
+
   /** Completes the copy of the logs, and removes the directory. Call once the members have exited. */
   remove(): void {
     clearInterval(this.#timer);
@@ -96,15 +109,18 @@ export class MemberFiles {
     return `${kept}\nThis directory has the members' data, until that of later failures replaces it. ${hint}`;
   }
 
-  #copyLogs(isFinal: boolean): void {
+  /** Returns whether there was anything to copy. */
+  #copyLogs(isFinal: boolean): boolean {
     const [logs, results] = [join(this.path, 'members'), this.#results];
-    if (results === undefined || !existsSync(logs)) return;
+    if (results === undefined || !existsSync(logs)) return false;
+    const before = sumOf([...this.#copied.values()]);
     for (const name of readdirSync(logs)) {
       // A full disk is reported by the run, and one that is interrupted at its start has removed its directory.
       attempt(() => {
         while (this.#copyChunk(join(logs, name), join(results, 'members', name), isFinal) && isFinal);
       });
     }
+    return sumOf([...this.#copied.values()]) > before;
   }
 
   /** Returns whether there was anything to copy. An unfinished line may end within a secret, so it waits. */

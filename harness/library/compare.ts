@@ -3,6 +3,7 @@
 import { SYSTEMS } from '../app/extension-points.ts';
 import { loadProtocols } from '../app/load-custom-protocols.ts';
 import { checkComparisonFlags, compareStored } from '../gates/multi-run/compare-stored.ts';
+import { eventsJson } from '../gates/multi-run/event-findings.ts';
 import { seriesMarkdown } from '../gates/multi-run/series-summary.ts';
 import { UserError } from '../model/errors.ts';
 import { parseFraction } from '../model/units.ts';
@@ -37,7 +38,7 @@ export async function executeCompare(
   const { protocols } = await loadProtocols([], process.env);
   const series = await compareStored(before, after, { ...flags, system, out, protocols, log: () => undefined });
   const { exitCode } = series.model.result;
-  const { rows = [], skipped = [] } = series.compared?.comparison ?? {};
+  const { rows = [], skipped = [], events } = series.compared?.comparison ?? {};
   return {
     hearsay: HEARSAY_VERSION,
     passed: exitCode === EXIT.ok,
@@ -46,6 +47,7 @@ export async function executeCompare(
     folder: out,
     metrics: rows.map(metricOf),
     skipped: skipped.map(({ figure, reason }) => ({ metric: figure.name, reason })),
+    ...eventsJson(events),
   };
 }
 

@@ -6,7 +6,9 @@ import { definitionOf, PROPERTY_NAMES, type PropertyName, uncheckedName } from '
 import { type CountTest, hasAmounts, isDataRow, testCounts } from './amounts.ts';
 import { ALPHA, type ComparedRow, estimateOf, FAR_MARGINS, possibleHarmOf } from './compare.ts';
 import type { SelectedRuns } from './compared-runs.ts';
+import type { Look } from './looks.ts';
 import { holm, mannWhitneyP } from './rank-tests.ts';
+import { fisherP } from './rare-events.ts';
 import { sampleOf } from './run-values.ts';
 import type { SummarizedRun } from './summary.ts';
 
@@ -14,7 +16,7 @@ type Runs = readonly SummarizedRun[];
 
 /** Something that a run has or has not. `occursIn` is undefined for a run that cannot show it. */
 interface Finding {
-  readonly name: 'violation' | 'anomaly' | 'unchecked';
+  readonly name: 'violation' | 'anomaly' | 'unchecked' | 'logs' | 'outliers';
   readonly doc: string;
   readonly property?: PropertyName | undefined;
   occursIn(run: SummarizedRun): boolean | undefined;
@@ -24,7 +26,7 @@ interface Finding {
  * On zeros and ones, the Mann-Whitney test is Fisher's exact test. For pairs that share their seed or their noise, it
  * is conservative.
  */
-function testFrequency({ name, doc, property, occursIn }: Finding, before: Runs, after: Runs): CountTest {
+function testFrequency({ name, doc, property, occursIn }: Finding, before: Runs, after: Runs, p?: number): CountTest {
   const sampleIn = (runs: Runs) =>
     sampleOf(
       runs.flatMap((run) => occursIn(run) ?? []).map((occurs) => ({ figures: { [name]: Number(occurs) } })),
@@ -32,10 +34,21 @@ function testFrequency({ name, doc, property, occursIn }: Finding, before: Runs,
     );
   const [a, b] = [sampleIn(before), sampleIn(after)];
   const [from = 0, to = 0] = [a, b].map(({ values }) => values.filter(Boolean).length / values.length);
-  const higherP = mannWhitneyP(a.values, b.values);
+  const higherP = p ?? mannWhitneyP(a.values, b.values);
   const figure = { name, doc, least: 0, isFrequency: true, ...(property && { property }) } as const;
   const row = { ...estimateOf(figure, a, b, Math.min(1, 2 * higherP), undefined), before: from, after: to };
   return { row, higherP, lowerP: 1, varies: new Set([...a.values, ...b.values]).size > 1 };
+}
+
+/** Returns the row of a regression that the runs with these indexes show. */
+export function frequencyRow(
+  finding: Pick<Finding, 'name' | 'doc'>,
+  runs: { readonly before?: readonly number[]; readonly after: readonly number[] },
+  { before, after }: SelectedRuns,
+): ComparedRow {
+  const p = fisherP(runs.before?.length ?? 0, runs.after.length, { before, after });
+  const found = new Set([...(runs.before ?? []).map((run) => before[run]), ...runs.after.map((run) => after[run])]);
+  return { ...testFrequency({ ...finding, occursIn: (run) => found.has(run) }, before, after, p).row, change: 'worse' };
 }
 
 /** One violation proves a defect, so it needs no test if no run of the baseline violated that property. */
@@ -143,6 +156,8 @@ export function testAnomalies(selected: SelectedRuns, hasSameProtocols: boolean)
  */
 const NEW_SUSPECTED_P = { data: 0.25, other: 0.125 };
 const NEW_UNDECIDED_P = 0.02;
+/** An early look passes no failure that only the new build had, however rare. */
+const EARLY_SUSPECTED_P = { new: 1, known: 0.25 };
 
 /**
  * Small totals differ several times over by chance. A rise must exceed this many standard deviations of independent
@@ -156,12 +171,7 @@ function deviationsOfRise({ before, after, totals }: CountTest['row']): number {
 }
 
 /** Decides the tests, which together have the level `alpha`. A rise of a count must also exceed the relative margin. */
-export function decideCounts(
-  tests: readonly CountTest[],
-  alpha: number,
-  margin: number,
-  isPaired = false,
-): ComparedRow[] {
+export function decideCounts(tests: readonly CountTest[], alpha: number, margin: number, look?: Look): ComparedRow[] {
   const varying = tests.filter(({ varies }) => varies).length;
   const isHigher = holm(tests, ({ higherP }) => higherP, varying, alpha);
   const isLower = holm(tests, ({ lowerP }) => lowerP, varying, alpha);
@@ -171,14 +181,18 @@ export function decideCounts(
     const least = totals === undefined ? 0 : Math.max(figure.least, margin * before);
     if (-rise > least && isLower[index]) return { ...row, change: 'better' };
     // The minimum allows for the host's timing, which pairs share. It excuses no failure that the old build hardly had.
-    const isMultiplied = isPaired && rise > Math.max(FAR_MARGINS, margin) * before;
+    const isMultiplied = look !== undefined && rise > Math.max(FAR_MARGINS, margin) * before;
     if ((rise > least || isMultiplied) && isHigher[index]) return { ...row, change: 'worse' };
     const possibleHarm = varies && (totals !== undefined || rise > 0) ? possibleHarmOf(row, least) : undefined;
     if (rise <= least) return { ...row, change: possibleHarm || -rise > least ? 'unclear' : 'same', possibleHarm };
     // Ranks and trimmed means overlook a few runs that lose everything, so the total of lost data needs no significance.
     const deviations = isDataRow(row) && rise > FAR_MARGINS * least ? deviationsOfRise(row) : 0;
     const isNew = figure.name === 'unchecked' ? after === 1 : before === 0;
-    const suspectedP = isNew ? NEW_SUSPECTED_P[isDataRow(row) ? 'data' : 'other'] : ALPHA;
+    const suspectedP = look?.isEarly
+      ? EARLY_SUSPECTED_P[isNew ? 'new' : 'known']
+      : isNew
+        ? NEW_SUSPECTED_P[isDataRow(row) ? 'data' : 'other']
+        : ALPHA;
     const isSuspected = higherP <= suspectedP || deviations > TOTAL_DEVIATIONS.suspected || undefined;
     const isFarWorse = (isNew && higherP <= NEW_UNDECIDED_P) || deviations > TOTAL_DEVIATIONS.far || undefined;
     return {

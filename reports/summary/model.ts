@@ -283,6 +283,8 @@ export interface Change {
   readonly name: string;
   readonly status: 'worse' | 'accepted' | 'better' | 'same' | 'unclear';
   readonly detail: string;
+  /** As for a finding. */
+  readonly evidence?: readonly string[];
 }
 
 /** What decides the exit code of a series or a comparison. */

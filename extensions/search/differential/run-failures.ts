@@ -3,6 +3,8 @@
  * edits of the code.
  */
 
+import type { MemberLogs } from '../../../harness/facts/logs/member-logs.ts';
+import { templateOf, withoutClosures } from '../../../harness/facts/logs/templates.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import { describeExitReason, parseExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import { causesFirst } from '../../../harness/model/results/harm.ts';
@@ -10,7 +12,6 @@ import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp } from '../../../harness/util/format.ts';
 import { undecidedProperties } from '../tally.ts';
 import { violatedProperties } from '../trial.ts';
-import { type MemberLogs, templateOf, withoutClosures } from './member-logs.ts';
 import type { RunFailure } from './pair.ts';
 
 export const NO_CRASH = 'no-crash';

@@ -2,14 +2,17 @@
  * What a differential search compares between two runs: declared metrics, and counts from the history and the logs.
  * Traffic and logs are counted until the heal, because a run's length after it depends on the build.
  */
+
+import type { MemberLogs } from '../../../harness/facts/logs/member-logs.ts';
 import { metricSpec } from '../../../harness/facts/metrics/catalogue.ts';
 import { AMOUNT_SPECS } from '../../../harness/facts/metrics/declarations/amounts.ts';
 import { type HistoryLine, MEMBER_DOWN, type MemberLine, type ObserveLine } from '../../../harness/model/history.ts';
+import type { RunLogs } from '../../../harness/model/recorded/run-logs.ts';
 import { readMetric } from '../../../harness/model/results/measurements.ts';
 import { excusedViolations } from '../../../harness/model/results/verdict-display.ts';
+import { sumOf } from '../../../harness/util/statistics.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { TrialResult } from '../trial.ts';
-import type { LogCounts, MemberLogs } from './member-logs.ts';
 import type { Measure, RunOutcome } from './pair.ts';
 
 type Scale = Omit<Measure, 'value'>;
@@ -65,7 +68,7 @@ export class RunMeasures {
   /** By topic and payload. */
   readonly #sends = new Map<string, Send>();
   #errorsBeforeFaults: number | undefined;
-  #logsAtHeal: LogCounts | undefined;
+  #logsAtHeal: RunLogs | undefined;
 
   constructor(logs: MemberLogs) {
     this.#logs = logs;
@@ -74,7 +77,7 @@ export class RunMeasures {
   line(line: HistoryLine): void {
     if (line.type === 'observe') this.#observed(line);
     else if (line.type === 'member') this.#memberEvent(line);
-    else if (line.type === 'fault') this.#errorsBeforeFaults ??= this.#logs.snapshot().errors;
+    else if (line.type === 'fault') this.#errorsBeforeFaults ??= errorsIn(this.#logs.snapshot());
     else if (line.type === 'phase' && line.phase === 'heal') this.#logsAtHeal = this.#logs.snapshot();
     else if ((line.type === 'fail' || line.type === 'info') && line.error !== MEMBER_DOWN)
       this.#add(`failed ${line.f} operations`, { ...EVENTS, error: line.error }, 1);
@@ -114,10 +117,16 @@ export class RunMeasures {
       const excused = excusedViolations([property]);
       if (excused > 0) this.#add(`excused violations of ${property.name}`, EVENTS, excused);
     }
-    const { lines, errors, warnings } = this.#logsAtHeal ?? this.#logs.snapshot();
-    this.#add('log lines', LOG_LINES, lines);
-    this.#add('errors logged before any fault', { ...WARNINGS, type: 'count' }, this.#errorsBeforeFaults ?? errors);
-    for (const [template, times] of warnings) this.#add(`log lines like '${template}'`, WARNINGS, times);
+    const logs = this.#logsAtHeal ?? this.#logs.snapshot();
+    this.#add('log lines', LOG_LINES, logs.lines);
+    this.#add(
+      'errors logged before any fault',
+      { ...WARNINGS, type: 'count' },
+      this.#errorsBeforeFaults ?? errorsIn(logs),
+    );
+    // A panic is a failure of its own.
+    for (const { level, template, count } of logs.messages)
+      if (level !== 'panic') this.#add(`${level}s like '${template}'`, WARNINGS, count);
     return new Map(
       [...this.#sums].map(([title, { scale, sum, samples }]) => [
         title,
@@ -162,4 +171,8 @@ export class RunMeasures {
     entry.sum += value;
     entry.samples++;
   }
+}
+
+function errorsIn({ messages }: RunLogs): number {
+  return sumOf(messages.map(({ level, count }) => (level === 'error' ? count : 0)));
 }

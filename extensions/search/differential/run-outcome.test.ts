@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
+import { MemberLogs } from '../../../harness/facts/logs/member-logs.ts';
+import { templateOf } from '../../../harness/facts/logs/templates.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { firstVersionOf, versionSetBy } from '../../../harness/model/plans/upgrade.ts';
 import { emptyCoverage } from '../coverage.ts';
-import { MemberLogs, templateOf } from './member-logs.ts';
 import { withMixedVersions, withOneBuild } from './mixed-versions.ts';
 import { RunFailures } from './run-failures.ts';
 import { RunMeasures } from './run-measures.ts';
@@ -81,7 +82,7 @@ it('counts traffic and warnings until the heal, and calls and leaves throughout'
     bootstrap: 9,
     'bytes of ping': 100,
     'errors logged before any fault': 1,
-    "log lines like '[ERR] no ack from #'": 2,
+    "errors like 'no ack from #'": 2,
     'failed or rejected calls of join': 1,
     'sends of events that reached nobody': 1,
     'first arrival of events': 70,

@@ -1,4 +1,6 @@
 /** Runs one plan and schedule with both builds. */
+
+import { MemberLogs } from '../../../harness/facts/logs/member-logs.ts';
 import { declarationOf } from '../../../harness/model/claims/declarations.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
@@ -14,7 +16,6 @@ import { addTrial, emptyTally, type SearchTally } from '../tally.ts';
 import { claimCountsOf } from '../tested-claims.ts';
 import { type AnyTrialDependencies, attemptTrialOrUnknown, type TrialResult } from '../trial.ts';
 import { leaksAgainst } from './leaks.ts';
-import { MemberLogs } from './member-logs.ts';
 import { needsNewBuild, withOneBuild } from './mixed-versions.ts';
 import type { Pair, PairTask, RunOutcome, Sides } from './pair.ts';
 import { RunFailures, violationsOf } from './run-failures.ts';

@@ -1,6 +1,6 @@
 /** The launcher for a real system: starts its processes, and routes commands and reports through the driver. */
 
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Backend, Launcher, NewBuild } from '../../../harness/clusters/common/backend.ts';
 import type { ControllerCommand, MemberReport } from '../../../harness/clusters/common/control.ts';
@@ -8,6 +8,7 @@ import type { Launch, MemberEvents, MemberHandle, Signal } from '../../../harnes
 import { diskErrorsIn, exitedOnDiskError } from '../../../harness/clusters/common/disk-errors.ts';
 import { RunQueueMonitor } from '../../../harness/clusters/common/run-queue-monitor.ts';
 import { withTimeout } from '../../../harness/clusters/common/timeout.ts';
+import { readLogEnd } from '../../../harness/host/log-end.ts';
 import type { Termination } from '../../../harness/model/cluster.ts';
 import { excerpt, UnavailableError, type UserError } from '../../../harness/model/errors.ts';
 import type { ProcessState } from '../../../harness/model/history.ts';
@@ -146,7 +147,7 @@ export class SystemLauncher implements Launcher {
     };
     let fatalError: UserError | undefined;
     // A run that is interrupted during startup removes its directory before the members have exited.
-    const readOutput = () => (existsSync(log) ? readFileSync(log).subarray(offset).toString() : undefined);
+    const readOutput = () => readLogEnd(log, offset);
     // On other backends, the process ID is not of the member's network namespace.
     const readState = () => stateOf(readOutput(), backend.kind === 'netns' ? started.pid : undefined);
     let lastState: ProcessState | undefined;

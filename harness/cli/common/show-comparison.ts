@@ -1,9 +1,11 @@
 /** Compares two sets of stored runs, and prints and stores the result. */
 
 import { gateText } from '../../../reports/terminal/runs.ts';
+import { findingSections } from '../../../reports/terminal/sections.ts';
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
 import { compareStored, type StoredComparison } from '../../gates/multi-run/compare-stored.ts';
 import { type ComparisonTable, terminalTable } from '../../gates/multi-run/comparison-table.ts';
+import { eventFindings, eventsJson } from '../../gates/multi-run/event-findings.ts';
 import { resultLineOf } from '../../gates/multi-run/result-line.ts';
 import { seriesMarkdown } from '../../gates/multi-run/series-summary.ts';
 import { type CliIo, terminalOf } from './io.ts';
@@ -30,14 +32,20 @@ export async function showComparison(
   const infoStream = json || markdown ? io.stderr : io.stdout;
   if (table === undefined) infoStream.write(`${runs.whyNotCompared}\n\n`);
   else if (json) io.stdout.write(jsonLine(jsonOf(table)));
-  else if (!markdown) io.stdout.write(terminalTable(table, terminalOf(io, io.stdout, verbose)));
+  else if (!markdown) {
+    const terminal = terminalOf(io, io.stdout, verbose);
+    io.stdout.write(terminalTable(table, terminal));
+    // A gate prints them among its other findings.
+    for (const lines of findingSections(gate ? [] : eventFindings(table.comparison.events), terminal))
+      io.stdout.write(`${lines.join('\n')}\n\n`);
+  }
   if (out !== undefined) infoStream.write(`report: ${series.runs.report}\n`);
   if (gate) infoStream.write(`${gateText({ ...model, next: [] }, terminalOf(io, infoStream, verbose))}\n`);
   if (gate || infoStream === io.stdout) infoStream.write(`${resultLineOf(model.result)}\n`);
   return model.result.exitCode;
 }
 
-function jsonOf({ before, after, comparison: { rows, skipped } }: ComparisonTable) {
+function jsonOf({ before, after, comparison: { rows, skipped, events } }: ComparisonTable) {
   const caveats = storedCaveats([...before.runs, ...after.runs]);
-  return { ran: before.ran, rows, skipped, ...(caveats.length > 0 && { caveats }) };
+  return { ran: before.ran, rows, skipped, ...eventsJson(events), ...(caveats.length > 0 && { caveats }) };
 }

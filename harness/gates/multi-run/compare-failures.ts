@@ -52,7 +52,7 @@ export function compareFailures(
       : testAnomalies(selected, before.subject?.protocols === after.subject?.protocols).filter(
           ({ row }) => !isSampledApart || !(row.figure.property === 'lost-writes' || row.figure.doc === EXCUSED.doc),
         );
-  const rows = decideCounts([...amounts.tests, ...others], alpha, margin, selected.look !== undefined);
+  const rows = decideCounts([...amounts.tests, ...others], alpha, margin, selected.look);
   const isAmount = ({ figure }: ComparedRow): boolean => AMOUNT_SPECS.has(figure.name);
   const repeatsAmount = ({ figure, change }: ComparedRow): boolean =>
     rows.some((row) => isAmount(row) && row.change === change && row.figure.property === figure.property);

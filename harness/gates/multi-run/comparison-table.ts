@@ -3,8 +3,11 @@
 import { addTo } from '../../../impl/primitives/entries.ts';
 import { html, type Markup, tableCells, tableFrame } from '../../../reports/html.ts';
 import * as markdown from '../../../reports/markdown/layout.ts';
+import { findingList } from '../../../reports/markdown/summary.ts';
+import { findingsAndNotes } from '../../../reports/sections/overview.ts';
 import { comparedBuildLines } from '../../../reports/summary/build.ts';
 import { alignRows, type Terminal, wrap } from '../../../reports/terminal/layout.ts';
+import { findingSections } from '../../../reports/terminal/sections.ts';
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
 import { formatMetric } from '../../facts/metrics/format-metric.ts';
 import { isSameBuild } from '../../model/recorded/build.ts';
@@ -25,6 +28,7 @@ import {
   setupChanges,
   skippedLines,
 } from './comparison.ts';
+import { logNotes, minorFindings } from './event-findings.ts';
 
 export interface ComparisonTable {
   readonly comparison: ComparedRuns;
@@ -134,6 +138,7 @@ function notesOf(
   return [
     ...[...keysByCaveat].map(([caveat, keys]) => `${keys.join(', ')}: ${caveat}`),
     ...skippedLines(comparison.skipped),
+    ...logNotes(comparison.events),
     ...discardedRunLines(before, after),
     ...(selected.look === undefined ? machineLines(before, after) : []),
     ...congestionLines(before, after),
@@ -224,7 +229,10 @@ export function terminalTable(table: ComparisonTable, terminal: Terminal): strin
   const grid = [...(shown.length === 0 ? [] : head), ...body];
   const wrapped = (texts: readonly string[]): string[] =>
     texts.flatMap((text) => text.split('\n')).flatMap((line) => wrap('', line, terminal, 2));
-  return [...wrapped(headerOf(table)), '', ...grid, '', ...wrapped(notesOf(table, shown)), '', ''].join('\n');
+  const messages = findingSections(minorFindings(table.comparison.events), terminal).flatMap((lines) => [...lines, '']);
+  return [...wrapped(headerOf(table)), '', ...grid, '', ...messages, ...wrapped(notesOf(table, shown)), '', ''].join(
+    '\n',
+  );
 }
 
 export function markdownTable(table: ComparisonTable): string {
@@ -238,7 +246,8 @@ export function markdownTable(table: ComparisonTable): string {
   const [title = '', key = '', ...numbers] = HEADINGS;
   const paragraphs = (lines: readonly string[]): string[] => lines.map((text) => markdownText(text.replace('\n', ' ')));
   const grid = markdown.table({ title, columns: [{ text: key }, ...numbers], rows });
-  return `${[...paragraphs(headerOf(table)), grid, ...paragraphs(notesOf(table, table.comparison.rows))].join('\n\n')}\n`;
+  const messages = findingList(minorFindings(table.comparison.events));
+  return `${[...paragraphs(headerOf(table)), grid, ...(messages ? [messages] : []), ...paragraphs(notesOf(table, table.comparison.rows))].join('\n\n')}\n`;
 }
 
 /** The part of a job summary that compares: what changed, and the whole table folded below it. */
@@ -285,5 +294,5 @@ export function htmlOtherChanges(table: ComparisonTable): Markup {
   const unchanged = table.comparison.rows.filter(({ change }) => change === 'same').length;
   return html`${htmlRows(table, 'better', 'unclear')}
 ${unchanged > 0 && html`<details><summary>${plural(unchanged, 'metric')} unchanged</summary>${htmlRows(table, 'same')}</details>`}
-${notesOf(table, table.comparison.rows).map((note) => html`<p class="note">${note}</p>`)}`;
+${findingsAndNotes(minorFindings(table.comparison.events), [])}${notesOf(table, table.comparison.rows).map((note) => html`<p class="note">${note}</p>`)}`;
 }

@@ -25,7 +25,9 @@ import { difference } from '../../slo/rank-tests.ts';
 import { type Summary, uncountedLines } from '../../slo/summary.ts';
 import { isTime, waitedAlike, waitFloorMs } from '../../slo/wait-floor.ts';
 import { formatChange, formatNumber, names, plural } from '../../util/format.ts';
+import { type ComparedEvents, compareEvents, LOGS } from './compare-events.ts';
 import { compareFailures, OUTDATED, whySampledApart } from './compare-failures.ts';
+import { undecidedEvent } from './event-findings.ts';
 
 const MAX_CHANGES_SHOWN = 5;
 
@@ -34,6 +36,9 @@ export interface ComparedRuns extends RunComparison {
   readonly missing: string | undefined;
   /** The runs per side that an undecided paired gate goes on to. */
   readonly nextLook?: number | undefined;
+  /** The indexes of the pairs with an outlier or a new error that asks for more runs. */
+  readonly suspectPairs: readonly number[];
+  readonly events: ComparedEvents;
   readonly oneSided?: OneSidedDiscards | undefined;
   /** How many runs of the baseline were discarded. */
   readonly discardedBefore?: number | undefined;
@@ -46,7 +51,10 @@ const ANOMALY_LEVEL = 0.5;
 /** So are resources, which therefore cost the other metrics no power, and never make the runs too few. */
 const RESOURCE_LEVEL = 0.5;
 
-type ComparedSummary = Pick<Summary, 'runs' | 'discarded' | 'definitions' | 'pairing' | 'subject' | 'sampling'>;
+type ComparedSummary = Pick<
+  Summary,
+  'runs' | 'discarded' | 'definitions' | 'pairing' | 'subject' | 'sampling' | 'acceptedLogs' | 'expectations'
+>;
 
 /**
  * Compares two sets of runs. Relative changes below `change` are ignored. The significance level is shared by
@@ -98,6 +106,12 @@ export function compareRuns(
   const checked = (runs: typeof a): number => runs.filter(({ verdict }) => verdict !== 'unknown').length;
   const tooFew = missingEvidence('noRegression', { before: checked(a), after: checked(b), isEnough: isConclusive });
   const failures = compareFailures(before, after, selected, { alpha: ANOMALY_LEVEL * levelOf(scope), margin: change });
+  const { events, suspectPairs, ...ofEvents } = compareEvents(
+    after,
+    selected,
+    [...rows, ...resources.rows],
+    comparisons,
+  );
   const all = [
     ...failures.skipped,
     ...skipped.filter(isOpen),
@@ -105,20 +119,43 @@ export function compareRuns(
     ...byInjector,
     ...resources.skipped,
     ...sampledApart,
+    ...ofEvents.skipped,
     ...outdated.map((figure) => ({ figure, reason: OUTDATED, isDue: true })),
   ];
   const [data, others] = [failures.rows.filter(isDataRow), failures.rows.filter((row) => !isDataRow(row))];
   // A build that wastes a resource often gets slower too, and a result line has room for few names.
   const causes = resources.rows.filter((row) => row.change === 'worse');
   const costs = resources.rows.filter((row) => row.change !== 'worse');
-  const inOrderOfHarm = [...data, ...newViolations(before.runs, after.runs), ...others, ...causes, ...rows, ...costs];
+  const inOrderOfHarm = [
+    ...data,
+    ...newViolations(before.runs, after.runs),
+    ...others,
+    ...ofEvents.rows,
+    ...causes,
+    ...rows,
+    ...costs,
+  ];
   const oneSided = look && oneSidedDiscards(before, after);
   const isTooLarge = [before, after].every(({ runs }) => 2 * runs.filter((run) => run.contention).length > runs.length);
   const discardedBefore = before.discarded?.length;
-  const comparison = { rows: inOrderOfHarm, skipped: all, isConclusive, oneSided, discardedBefore, isTooLarge };
+  const comparison = {
+    rows: inOrderOfHarm,
+    skipped: all,
+    isConclusive,
+    oneSided,
+    discardedBefore,
+    isTooLarge,
+    events,
+    suspectPairs,
+  };
   if (look !== undefined && !hasRegression(comparison)) {
+    const lacksEvidence = checked(a) + checked(b) < 2 * look.runs || all.some(({ isDue }) => isDue);
     const isUndecided =
-      tooFew !== undefined || hidden.isSuspected || comparison.rows.some((row) => row.isSuspected || row.isFarWorse);
+      (look.isEarly && lacksEvidence) ||
+      suspectPairs.length > 0 ||
+      tooFew !== undefined ||
+      hidden.isSuspected ||
+      comparison.rows.some((row) => row.isSuspected || row.isFarWorse);
     const nextLook = a.length < look.runs ? look.runs : isUndecided ? look.next : undefined;
     if (nextLook !== undefined) {
       const missing = `the gate has ${a.length} of the ${nextLook} runs per side that it needs: repeat its command to resume it`;
@@ -239,10 +276,11 @@ export function conclusion(comparison: ComparedRuns, maxNamed = Number.POSITIVE_
   const uncompared = skipped.filter(({ figure }) => figure.property !== undefined).length;
   const lacksResources = skipped.some(isResourceRow) && !rows.some(isResourceRow);
   return [
-    undecidedText(rows) ?? 'no regression',
+    undecidedIn([comparison]) ?? 'no regression',
     ...atRisk.slice(0, 1).map(describeChange),
     ...(uncompared === 0 ? [] : [`${plural(uncompared, 'count')} of failures not compared`]),
     ...(lacksResources ? ['resources not compared'] : []),
+    ...(skipped.some(({ figure }) => figure === LOGS) ? ['logs not compared'] : []),
     ...improvements,
   ].join('; ');
 }
@@ -265,6 +303,17 @@ export function undecidedText(rows: readonly ComparedRow[], isBrief = false): st
   const limit = Number.isFinite(amount) ? `up to ${amountText(row, amount)}` : 'has no upper bound';
   const harm = row.figure.isFrequency ? describeChange(row) : `${row.figure.doc} ${limit}`;
   return isBrief ? `undecided: ${harm}` : `${plural(open.length, 'metric')} undecided (${harm})`;
+}
+
+/** Like `undecidedText`, but what a run has shown comes before what an interval allows. */
+export function undecidedIn(comparisons: readonly ComparedRuns[], isBrief = false): string | undefined {
+  const [event] = comparisons.flatMap(({ events }) => undecidedEvent(events) ?? []);
+  const metrics = undecidedText(
+    comparisons.flatMap(({ rows }) => rows),
+    isBrief,
+  );
+  if (event === undefined) return metrics;
+  return `undecided: ${event}${isBrief || metrics === undefined ? '' : `; ${metrics}`}`;
 }
 
 const isResourceRow = ({ figure }: Pick<ComparedRow, 'figure'>): boolean => figure.isResource === true;

@@ -54,10 +54,11 @@ export async function planSides(before: GateSide, after: GateSide, runs: number)
 export interface Gate extends Pick<SeriesExperiment, 'runs' | 'parallel' | 'host' | 'signal' | 'onRun' | 'log'> {
   readonly before: Pick<SeriesRequest, 'target' | 'planOf' | 'scenario'>;
   /** Only this side is held to SLOs. */
-  readonly after: Pick<SeriesRequest, 'target' | 'planOf' | 'scenario'>;
+  readonly after: Pick<SeriesRequest, 'target' | 'planOf' | 'scenario' | 'acceptedLogs'>;
   /** Applies to both sides, so that their expected failures can be compared. */
   readonly expect?: SeriesRequest['expect'];
   readonly maxRuns: number;
+  readonly minRuns?: Pairing['minRuns'];
   readonly comparisons?: Pairing['comparisons'];
   readonly output: OutputDirectory;
   onMoreRuns(runs: number): void;
@@ -69,9 +70,9 @@ export interface Gate extends Pick<SeriesExperiment, 'runs' | 'parallel' | 'host
 export async function runGate(
   gate: Gate,
 ): Promise<{ readonly baseline: Summary; readonly summary: Summary } | undefined> {
-  const { runs, maxRuns, comparisons, output } = gate;
+  const { runs, minRuns, maxRuns, comparisons, output } = gate;
   const dirs = gateDirectories(output.path);
-  const shared = { runs, expect: gate.expect, pairing: { id: randomUUID(), runs, maxRuns, comparisons } };
+  const shared = { runs, expect: gate.expect, pairing: { id: randomUUID(), runs, minRuns, maxRuns, comparisons } };
   // SLOs can add probes and reads to a plan, and both sides need the same load.
   const planOf = (run: number) => planForSlos(gate.before.planOf(run), gate.after.target.slo);
   const before = await seriesArm({ ...gate.before, ...shared, planOf, name: 'before', dir: dirs.before });
@@ -84,7 +85,7 @@ export async function runGate(
     if (next !== undefined) gate.onMoreRuns(next);
     return next;
   };
-  const ended = await runSeries({ ...gate, arms: [before, after], moreRuns });
+  const ended = await runSeries({ ...gate, runs: Math.min(runs, minRuns ?? runs), arms: [before, after], moreRuns });
   const summary = after.series.summary();
   if (ended !== 'all') {
     makeDirectories(dirs.comparison);

@@ -7,20 +7,20 @@ type Run = Partial<SummarizedRun>;
 export type Pair = readonly [before: Run, after: Run];
 
 /** Returns the two sides, as stored directories unless they have the `runs` of a first look. */
-export function sidesOf(pairs: readonly Pair[], runs?: number, comparisons = 1) {
+export function sidesOf(pairs: readonly Pair[], runs?: number, comparisons = 1, minRuns?: number) {
   const sideOf = (side: 0 | 1) => ({
     definitions: DEFINITIONS,
-    pairing: runs === undefined ? undefined : { id: 'gate', runs, maxRuns: 3 * runs, comparisons },
+    pairing: runs === undefined ? undefined : { id: 'gate', runs, minRuns, maxRuns: 3 * runs, comparisons },
     runs: pairs.map((pair, index) => ({ verdict: 'valid', figures: {}, ...pair[side], seed: String(index) })),
   });
   return [sideOf(0), sideOf(1)] as const;
 }
 
-export function pairedGate(pairOf: (index: number) => Pair, runs = 10, comparisons = 1) {
+export function pairedGate(pairOf: (index: number) => Pair, runs = 10, comparisons = 1, minRuns = runs) {
   const pairs: Pair[] = [];
-  for (let look = runs; ; ) {
+  for (let look = minRuns; ; ) {
     while (pairs.length < look) pairs.push(pairOf(pairs.length));
-    const comparison = compareRuns(...sidesOf(pairs, runs, comparisons));
+    const comparison = compareRuns(...sidesOf(pairs, runs, comparisons, minRuns));
     if (comparison.nextLook === undefined) return { comparison, pairs, code: exitCodeOf(comparison) };
     look = comparison.nextLook;
   }

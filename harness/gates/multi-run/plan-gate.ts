@@ -5,7 +5,10 @@ import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { resolveBaseline } from '../../app/subjects/baseline.ts';
 import { subjectOf } from '../../app/subjects/choose-subject.ts';
 import { UserError } from '../../model/errors.ts';
+import { levelOf } from '../../slo/compare.ts';
 import { checkSameConditions, runConditionsOf } from '../../slo/conditions.ts';
+import { PAIRED } from '../../slo/designs.ts';
+import { lookAt } from '../../slo/looks.ts';
 import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
 import { type Gate, type GateSide, planSides } from './gate.ts';
 
@@ -13,6 +16,7 @@ export interface GateFlags {
   /** The values of `--against`, or the old side itself. */
   readonly against: readonly string[] | GateSide;
   readonly maxRuns?: number | undefined;
+  readonly comparisons?: Gate['comparisons'];
 }
 
 export interface PlannedGate extends Pick<Gate, 'before' | 'after' | 'runs' | 'maxRuns'> {
@@ -46,6 +50,25 @@ export async function planGate(
     maxRuns,
     before: { target: baseline, planOf: before.at },
     after: { target, planOf: after.at },
-    notes: [unchecked, after.configSummary, ...after.warnings(cluster)].filter((note) => note !== undefined),
+    notes: [
+      tooFewRunsWarning(runs, maxRuns, flags.comparisons),
+      unchecked,
+      after.configSummary,
+      ...after.warnings(cluster),
+    ].filter((note) => note !== undefined),
   };
+}
+
+/** About this many metrics vary between the runs of a real system. Only the runs show how many do. */
+const USUAL_METRICS = 20;
+
+function tooFewRunsWarning(runs: number, maxRuns: number, comparisons = 1): string | undefined {
+  const isEnough = (last: number, metrics: number): boolean =>
+    metrics * PAIRED.smallestP(last, last) <=
+    levelOf({ comparisons, look: lookAt({ id: '', runs, maxRuns: last }, last) });
+  let needed = maxRuns;
+  while (!isEnough(needed, USUAL_METRICS)) needed++;
+  if (needed === maxRuns) return undefined;
+  const outcome = isEnough(maxRuns, 1) ? 'may end as unknown' : 'cannot pass';
+  return `warning: too few runs to detect a regression (${maxRuns} of each build), so the gate ${outcome}; use --max-runs ${needed} or more`;
 }

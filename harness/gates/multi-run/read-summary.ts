@@ -14,13 +14,13 @@ import { storedChangeThreshold } from './output-files.ts';
 import { storedContext } from './result-files.ts';
 import type { FinishedRuns } from './series-summary.ts';
 import type { StoredRunsOptions } from './stored-runs.ts';
-import { hasAllHistories, recheckStoredRuns } from './stored-runs.ts';
+import { hasAllHistories, recheckStoredRuns, withLogs } from './stored-runs.ts';
 
 /** Reads a summary. If its values follow other definitions, they are computed again where the histories are there. */
 export async function readCurrentSummary(path: string, options: StoredRunsOptions): Promise<Summary> {
   const summary = readSummary(path);
   const dir = basename(path) === SUMMARY_FILE ? dirname(path) : path;
-  return (await remeasuredSummary(summary, dir, options)) ?? summary;
+  return (await remeasuredSummary(summary, dir, options)) ?? withLogs(summary, dir);
 }
 
 export function readSummary(path: string): Summary {

@@ -8,8 +8,10 @@ import { identifyBuild } from '../../app/subjects/build-identity.ts';
 import { makeDirectories, removeFile } from '../../host/directories.ts';
 import type { Plan } from '../../model/plan.ts';
 import { runLabel, scenarioLabel } from '../../model/recorded/run-label.ts';
+import type { RunLogs } from '../../model/recorded/run-logs.ts';
 import type { Expectation } from '../../model/results/expectation.ts';
 import { type RunVerdict, sloStatus } from '../../model/verdict.ts';
+import { readLogs } from '../../run/store/read-logs.ts';
 import { FILES, MARKERS } from '../../run/store/store.ts';
 import { verdictExpecting } from '../../slo/expectations.ts';
 import { SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
@@ -31,6 +33,7 @@ export interface SeriesRequest {
   readonly scenario?: string;
   readonly pairing?: Summary['pairing'];
   readonly expect?: readonly Expectation[] | undefined;
+  readonly acceptedLogs?: Summary['acceptedLogs'];
 }
 
 export interface SeriesArm extends Arm, Pick<SeriesRequest, 'dir' | 'name' | 'expect' | 'pairing'> {
@@ -55,6 +58,7 @@ export async function seriesArm(request: SeriesRequest): Promise<SeriesArm> {
       pairing,
       recorded: recordedOn(cluster),
       expect,
+      acceptedLogs: request.acceptedLogs,
     }),
     directoryOf: (run) => join(dir, `run-${String(run).padStart(String(runs).length, '0')}`),
     labelOf(run) {
@@ -68,6 +72,7 @@ export interface SeriesRun {
   readonly verdict: RunVerdict;
   /** Its lines of the events table. */
   readonly events: string;
+  readonly logs?: RunLogs | undefined;
 }
 
 export interface SeriesExperiment
@@ -115,13 +120,17 @@ export async function runSeries({ onRun, ...experiment }: SeriesExperiment): Pro
     // series.
     parallel: experiment.parallel ?? (experiment.arms.length === 1 && experiment.host === undefined ? 1 : undefined),
     replacesOtherBuilds: true,
-    measure: ({ verdict, context }, _, run) => ({ verdict, events: eventLines(run, verdict.seed, context) }),
+    measure: async ({ plan, verdict, context }, _, run) => ({
+      verdict,
+      events: eventLines(run, verdict.seed, context),
+      logs: verdict.runDir === null ? undefined : await readLogs(verdict.runDir, plan, verdict.cluster),
+    }),
     isConclusive: ({ verdict }) => experiment.arms.every((arm) => standsUnderLoad(verdict, arm)),
     onDiscard: (discarded, { series }) => series.discarded.push(discarded),
     onRound(results, run) {
       for (const { arm, result } of results) {
         const { dir, series } = arm;
-        const verdict = series.add(result.verdict);
+        const verdict = series.add(result.verdict, result.logs);
         appendEvents(join(dir, MARKERS.events), result.events, () => storeSummary(dir, series.interimSummary()));
         onRun(verdict, run, arm);
       }

@@ -9,6 +9,7 @@ import { TOO_LARGE, TOO_LARGE_HINT } from '../../model/recorded/overload.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { plural } from '../../util/format.ts';
+import { isEventRow } from './compare-events.ts';
 import {
   type ComparedRuns,
   conclusion,
@@ -16,8 +17,9 @@ import {
   exitCodeOf,
   farWorseText,
   medianText,
-  undecidedText,
+  undecidedIn,
 } from './comparison.ts';
+import { eventFindings } from './event-findings.ts';
 
 /** The maximum number of metrics in the result line. The table lists all. */
 const MAX_NAMED_METRICS = 3;
@@ -43,13 +45,14 @@ export function comparisonOutcome(
   }
   const exitCode = exitCodeOf(comparison);
   const regressions = comparison.rows.filter(({ change }) => change === 'worse').map(({ figure }) => figure.doc);
-  const undecided = undecidedText(comparison.rows, true);
+  const undecided = undecidedIn([comparison], true);
   const passed =
     exitCode === EXIT.ok ? (undecided ?? 'no regression') : (farWorseText(comparison) ?? 'the comparison is undecided');
   const brief = (detail: Detail): string =>
     regressions.length > 0 ? plural(regressions.length, 'regression') + inBrackets(regressions, detail) : passed;
   const [text = ''] = conclusion(comparison, MAX_NAMED_METRICS).split('\n');
   const findings = [
+    ...eventFindings(comparison.events, acceptsRegressions),
     ...regressionFindings(comparison, acceptsRegressions),
     ...hostFindings(comparison, acceptsRegressions),
   ];
@@ -75,6 +78,7 @@ function hostFindings({ oneSided, isTooLarge }: ComparedRuns, areAccepted = fals
 /** New violations are findings of the runs already. */
 function regressionFindings({ rows }: ComparedRuns, areAccepted = false): Finding[] {
   return rows
+    .filter((row) => !isEventRow(row))
     .filter(({ change, figure }) => change === 'worse' && !['violation', 'broken'].includes(figure.name))
     .map((row) => ({
       harm: harmOfMetric(row.figure.name),

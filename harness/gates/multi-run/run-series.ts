@@ -19,6 +19,7 @@ export interface SeriesSetup extends Pick<SummaryInput, 'cluster' | 'version' | 
   /** Undefined without an SLO file. */
   readonly slos: readonly Slo[] | undefined;
   readonly expect?: readonly Expectation[] | undefined;
+  readonly acceptedLogs?: Summary['acceptedLogs'];
 }
 
 export class RunSeries {
@@ -38,12 +39,12 @@ export class RunSeries {
   }
 
   /** Returns the verdict as the series counts it: without the expected failures. */
-  add(run: RunVerdict): RunVerdict {
+  add(run: RunVerdict, logs?: SummarizedRun['logs']): RunVerdict {
     const { expect } = this.#setup;
     const verdict = verdictExpecting(run, expect);
     const results = expectationResults(verdict.properties, expect ?? []);
     this.#expectations = sumExpectationResults([...this.#expectations, ...results]);
-    this.#runs.push(summarize(verdict));
+    this.#runs.push({ ...summarize(verdict), ...(logs && { logs }) });
     this.#slos?.add(verdict);
     this.#totals.add(verdict);
     if (verdict.isOverloaded !== true) this.#pooled.add(verdict);
@@ -60,7 +61,7 @@ export class RunSeries {
 
   /** Lacks the totals, which are too costly to compute after each run. */
   interimSummary(): Summary {
-    const { plan, cluster, version, build, pairing, recorded, expect } = this.#setup;
+    const { plan, cluster, version, build, pairing, recorded, expect, acceptedLogs } = this.#setup;
     const summary = summaryOf(plan, {
       cluster,
       version,
@@ -74,6 +75,7 @@ export class RunSeries {
       ...summary,
       ...(this.discarded.length > 0 && { discarded: [...this.discarded] }),
       ...(expect && { expectations: this.#expectations }),
+      ...(acceptedLogs && { acceptedLogs }),
     };
   }
 

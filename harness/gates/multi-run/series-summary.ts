@@ -1,15 +1,17 @@
 /** The summary of a directory of runs, compared with its baseline if it has one. */
 
 import { dirname, join } from 'node:path';
-import { FOOTER, text as markdownText } from '../../../reports/markdown/layout.ts';
-import { runsMarkdown } from '../../../reports/markdown/summary.ts';
+import { FOOTER, joinBlocks, text as markdownText } from '../../../reports/markdown/layout.ts';
+import { findingList, runsMarkdown } from '../../../reports/markdown/summary.ts';
 import { testedOf } from '../../../reports/summary/build.ts';
 import type { Change, NextStep, Outcome, RunsSummary } from '../../../reports/summary/model.ts';
 import { type RunsContext, summarizeRuns } from '../../../reports/summary/runs.ts';
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
 import type { Summary } from '../../slo/summary.ts';
+import { isEventRow, LOGS } from './compare-events.ts';
 import { type ComparedRuns, compareRuns, isMetric, medianText } from './comparison.ts';
 import { type ComparisonTable, markdownChanges, markdownTable } from './comparison-table.ts';
+import { eventChanges, eventFindings } from './event-findings.ts';
 import { runReportsIn } from './output-files.ts';
 import { comparisonOutcome, type GateContext, resultLineOf, resultOfComparison } from './result-line.ts';
 
@@ -55,7 +57,10 @@ export function summarizeSeries(runs: FinishedRuns): SeriesSummary {
 
 export function seriesMarkdown({ runs: { mode, whyNotCompared = '' }, model, compared }: SeriesSummary): string {
   const line = mode === undefined ? model.result.line : resultLineOf(model.result);
-  if (mode === 'comparison' && compared !== undefined) return `**${line}**\n\n${markdownTable(compared)}\n${FOOTER}\n`;
+  if (mode === 'comparison' && compared !== undefined) {
+    const findings = findingList(eventFindings(compared.comparison.events));
+    return `${joinBlocks([`**${line}**`, findings, markdownTable(compared)])}\n${FOOTER}\n`;
+  }
   const changes = compared === undefined ? markdownText(whyNotCompared) : markdownChanges(compared);
   return runsMarkdown({ ...model, result: { ...model.result, line } }, changes);
 }
@@ -76,17 +81,20 @@ export function outcomeOf({ runs, model, compared }: SeriesSummary): Outcome {
   };
 }
 
-function changesOf({ rows, skipped }: ComparedRuns, acceptsRegressions = false): Change[] {
+function changesOf({ rows, skipped, events }: ComparedRuns, acceptsRegressions = false): Change[] {
   return [
-    ...rows.map(
-      (row): Change => ({
-        name: isMetric(row.figure) ? row.figure.name : row.figure.doc,
-        status: row.change === 'worse' && acceptsRegressions ? 'accepted' : row.change,
-        detail: `${row.figure.doc} from ${medianText(row, 0)} to ${medianText(row, 1)}`,
-      }),
-    ),
+    ...eventChanges(events, acceptsRegressions),
+    ...rows
+      .filter((row) => !isEventRow(row))
+      .map(
+        (row): Change => ({
+          name: isMetric(row.figure) ? row.figure.name : row.figure.doc,
+          status: row.change === 'worse' && acceptsRegressions ? 'accepted' : row.change,
+          detail: `${row.figure.doc} from ${medianText(row, 0)} to ${medianText(row, 1)}`,
+        }),
+      ),
     ...skipped
-      .filter(({ isDue }) => isDue)
+      .filter(({ isDue, figure }) => isDue || figure === LOGS)
       .map(({ figure, reason }): Change => ({ name: figure.name, status: 'unclear', detail: reason })),
   ];
 }

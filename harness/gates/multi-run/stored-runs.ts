@@ -8,10 +8,14 @@ import { recordedOn } from '../../app/execution/run-summary.ts';
 import { recheckStoredRun, type StoredRunOptions } from '../../app/execution/stored-run.ts';
 import { readSlo } from '../../app/options/read-slo.ts';
 import { UserError } from '../../model/errors.ts';
+import type { Plan } from '../../model/plan.ts';
+import { areCurrentLogs } from '../../model/recorded/run-logs.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { readHistory } from '../../run/store/history-file.ts';
+import { readLogs } from '../../run/store/read-logs.ts';
 import { FILES } from '../../run/store/store.ts';
 import { parseSummary, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
+import { attempt } from '../../util/attempt.ts';
 import { plural } from '../../util/format.ts';
 import { runDirectoriesIn } from './output-files.ts';
 import { RunSeries } from './run-series.ts';
@@ -65,7 +69,7 @@ export function hasAllHistories(dir: string): boolean {
 export async function recheckStoredRuns(dir: string, options: StoredRunsOptions = {}): Promise<RunSeries> {
   const all = runsIn(dir);
   const runs = all.filter((run) => run !== undefined);
-  const [first, ...others] = runs;
+  const [first] = runs;
   if (first === undefined || runs.length < all.length) {
     const what = `the plan or the history of ${all.length - runs.length} of ${plural(all.length, 'run')} is missing`;
     throw new UserError(what, dir, 'pass a single run, or repeat the runs with hearsay nemesis --runs');
@@ -79,6 +83,7 @@ export async function recheckStoredRuns(dir: string, options: StoredRunsOptions 
     pairing: storedSummary(dir)?.pairing,
     recorded: storedSummary(dir)?.recorded ?? recordedIn(first),
     expect: storedSummary(dir)?.expectations,
+    acceptedLogs: storedSummary(dir)?.acceptedLogs,
     plan,
     cluster: verdict.cluster,
     version: storedSummary(dir)?.subject?.version ?? verdict.product,
@@ -86,11 +91,27 @@ export async function recheckStoredRuns(dir: string, options: StoredRunsOptions 
     slos: (await readSlo(slo ?? undefined, plan, log, subject))?.slos,
   });
   series.discarded.push(...(storedSummary(dir)?.discarded ?? []));
-  const add = (checked: RunVerdict): void => {
-    const counted = series.add(checked);
+  const stored = storedSummary(dir)?.runs;
+  for (const [index, run] of runs.entries()) {
+    const checked = index === 0 ? { plan, verdict } : await recheck(run);
+    const kept = stored?.[index]?.logs;
+    const logs = areCurrentLogs(kept) ? kept : await readLogs(run, checked.plan, verdict.cluster);
+    const counted = series.add(checked.verdict, logs);
     onRun?.(counted, series.runs.length, runs.length);
-  };
-  add(verdict);
-  for (const run of others) add((await recheck(run)).verdict);
+  }
   return series;
+}
+
+/** Adds the log messages that a summary lacks, where its runs still have their logs. */
+export async function withLogs(summary: Summary, dir: string): Promise<Summary> {
+  const runs = [...summary.runs];
+  if (runs.every(({ logs }) => areCurrentLogs(logs))) return summary;
+  for (const [index, path] of runsIn(dir).entries()) {
+    const run = runs[index];
+    if (run === undefined || path === undefined || !isDirectory(join(path, 'members'))) continue;
+    const plan = attempt((): Plan => JSON.parse(readText(join(path, FILES.plan), 'the plan')));
+    // A comparison needs only the summary, so a damaged run costs it no more than the logs.
+    runs[index] = { ...run, logs: plan && (await readLogs(path, plan).catch(() => undefined)) };
+  }
+  return { ...summary, runs };
 }

@@ -54,7 +54,7 @@ export interface Experiment<A extends Arm, Result> {
   /** Defaults to Ctrl-C. */
   readonly signal?: AbortSignal | undefined;
   /** Reduces a new or a reused run to what the command needs. If it throws, the run has failed. */
-  measure(checked: CheckedRun, arm: A, run: number): Result;
+  measure(checked: CheckedRun, arm: A, run: number): Result | Promise<Result>;
   /** Whether a result holds whatever the load, so that an overloaded run is kept. By default, an invalid run's does. */
   isConclusive?(result: NoInfer<Result>): boolean;
   readonly executor?: Executor<A, Result> | undefined;
@@ -212,7 +212,9 @@ class Runner<A extends Arm, Result> {
     for (const { arm, run, directory, result } of reusable) {
       if (result !== undefined && lacksReport(directory)) this.#unreported.set(directory, arm.target);
       const outcome =
-        result === undefined ? this.#measure(await completeStoredRun(arm.target, directory), arm, run) : { result };
+        result === undefined
+          ? await this.#measure(await completeStoredRun(arm.target, directory), arm, run)
+          : { result };
       reused.get(arm)?.set(run, this.#classify(outcome, arm));
     }
     return reused;
@@ -266,14 +268,14 @@ class Runner<A extends Arm, Result> {
     return this.#measure({ plan: options.plan, verdict, context }, arm, run);
   }
 
-  #measure(checked: CheckedRun, arm: A, run: number): Outcome<Result> {
+  async #measure(checked: CheckedRun, arm: A, run: number): Promise<Outcome<Result>> {
     const { measure } = this.#experiment;
     if (measure === undefined) throw new InvariantError('an experiment that stores runs cannot measure them');
     const { verdict, context } = checked;
     const { host, stalls } = context.timeline;
     const { injectorLimit } = verdict;
     return {
-      result: measure(checked, arm, run),
+      result: await measure(checked, arm, run),
       isInvalid: verdict.verdict === 'invalid',
       isOverloaded: lackedCpu(verdict),
       overload: (injectorLimit && describeInjectorLimit(injectorLimit)) ?? host.load().overload ?? verdict.stall,

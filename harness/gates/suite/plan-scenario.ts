@@ -56,7 +56,7 @@ export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Pr
   const write = (text: string): void => flags.log(text.trimEnd());
   const planned = await (against === undefined
     ? planSeries(side, runs, write)
-    : planGate(side, { against, maxRuns }, protocols, write));
+    : planGate(side, { against, maxRuns, comparisons: scenario.scenariosInFile }, protocols, write));
   const { target, planOf } = planned.after;
   const plan = planOf(1);
   const slos = await slosForPlan([...scenario.sharedSlos, ...scenario.slos], plan, target.subject);

@@ -45,9 +45,9 @@ export function runScenario(planned: PlannedScenario, context: ScenarioContext):
 }
 
 async function runAlone({ scenario, after, runs }: PlannedScenario, context: ScenarioContext): Promise<SeriesSummary> {
-  const { name, expect } = scenario;
+  const { name, expect, acceptedLogs } = scenario;
   const { dir } = context;
-  const arm = await seriesArm({ ...after, scenario: name, expect, dir, runs });
+  const arm = await seriesArm({ ...after, scenario: name, expect, acceptedLogs, dir, runs });
   const onRun = (verdict: RunVerdict, run: number): void => context.onRun(verdict, { scenario: name, run, runs });
   const progressOf = (run: number) => context.progressOf?.(name, run);
   await runSeries({ ...context, arms: [{ ...arm, progressOf }], runs, onRun });
@@ -66,7 +66,7 @@ async function runAlone({ scenario, after, runs }: PlannedScenario, context: Sce
 
 async function runAgainst(
   before: NonNullable<PlannedScenario['before']>,
-  { scenario: { name, expect, scenariosInFile }, after, runs, maxRuns }: PlannedScenario,
+  { scenario: { name, expect, acceptedLogs, scenariosInFile }, after, runs, maxRuns }: PlannedScenario,
   context: ScenarioContext,
 ): Promise<SeriesSummary> {
   let total = runs;
@@ -77,7 +77,7 @@ async function runAgainst(
     maxRuns,
     comparisons: scenariosInFile,
     before: { ...before, scenario: name },
-    after: { ...after, scenario: name },
+    after: { ...after, scenario: name, acceptedLogs },
     output: { path: context.dir, discard: () => undefined },
     onRun: (verdict, run, arm) => context.onRun(verdict, { scenario: name, run, runs: total, side: arm.name }),
     onMoreRuns(more) {

@@ -1,5 +1,6 @@
 /** A project's scenarios, as hearsay.yaml describes them, and their results. */
 import type { RunOptions } from '../../library/types.ts';
+import type { AcceptedLogs } from '../../model/recorded/run-logs.ts';
 import type { Expectation } from '../../model/results/expectation.ts';
 import type { Slo } from '../../slo/slo-file.ts';
 import type { SeriesSummary } from '../multi-run/series-summary.ts';
@@ -16,6 +17,7 @@ export interface Scenario {
   readonly sharedSlos: readonly Slo[];
   readonly slos: readonly Slo[];
   readonly expect: readonly Expectation[];
+  readonly acceptedLogs?: AcceptedLogs | undefined;
   /** They share one significance level, so a scenario has the same result whether or not the others run. */
   readonly scenariosInFile?: number;
 }

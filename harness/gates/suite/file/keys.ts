@@ -92,12 +92,13 @@ export const PLACES = {
   top: place('at the top of the file', 'nemesis', RUN_OPTIONS, [
     'build',
     'slo',
+    'acceptLogs',
     'scenarios',
     'capacity',
     'explore',
     '$schema',
   ]),
-  scenario: place('in a scenario', 'nemesis', RUN_OPTIONS, ['slo', 'expect']),
+  scenario: place('in a scenario', 'nemesis', RUN_OPTIONS, ['slo', 'expect', 'acceptLogs']),
   capacity: place('under capacity', 'capacity', CAPACITY_OPTIONS, ['slo', 'expect']),
   // This module may be loaded before the extension is.
   get explore() {
@@ -125,4 +126,4 @@ export const EXTENSION_KEY = /^x-/;
 export const SCENARIO_NAME = /^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$/;
 
 /** Keys with a mapping, which would look like scenarios if they were indented wrongly. */
-export const RESERVED_NAMES = ['slo', 'expect', 'set', 'capacity', 'explore'];
+export const RESERVED_NAMES = ['slo', 'expect', 'acceptLogs', 'set', 'capacity', 'explore'];

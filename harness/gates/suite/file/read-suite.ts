@@ -8,6 +8,7 @@ import type { Expectation, ScopedExpectation } from '../../../model/results/expe
 import { formsOf, parseExpectations } from '../../../model/results/violation-forms.ts';
 import type { Slo } from '../../../slo/slo-file.ts';
 import type { Scenario, Suite } from '../suite.ts';
+import { acceptedLogsOf } from './accepted-logs.ts';
 import { readSuiteText } from './find-file.ts';
 import { atEntry } from './key-errors.ts';
 import { EXTENSION_KEY, keysOf, PLACES, type Place, RESERVED_NAMES, SCENARIO_NAME } from './keys.ts';
@@ -82,12 +83,14 @@ export function parseFile(text: string, path: string, base = dirname(path)) {
   const top = root.entries.filter(({ key }) => !EXTENSION_KEY.test(key));
   const shared = optionsOf(top, PLACES.top);
   const sharedSlos = slosOf(find(top, 'slo')).slos;
+  const sharedLogs = acceptedLogsOf(find(top, 'acceptLogs'));
   const read = (entry: Entry | undefined, place: Place, inherited: Options, inheritedSlos?: readonly Slo[]) => {
     const entries = entry === undefined ? [] : entriesOf(entry, '{ members: 5 }');
     return {
       options: withResolvedPaths(optionsOf(entries, place, inherited), base),
       ...slosOf(find(entries, 'slo'), inheritedSlos),
       expect: expectationsOf(find(entries, 'expect')),
+      acceptedLogs: acceptedLogsOf(find(entries, 'acceptLogs'), sharedLogs),
     };
   };
   const section = (name: SectionName) => {

@@ -12,6 +12,7 @@ import { HEARSAY_VERSION } from '../../../model/version.ts';
 import { FILES, writeAllAtomically } from '../../../run/store/store.ts';
 import { plural } from '../../../util/format.ts';
 import { markdownChanges } from '../../multi-run/comparison-table.ts';
+import { eventsJson } from '../../multi-run/event-findings.ts';
 import type { SuiteResult } from '../suite.ts';
 import { suitePage } from './suite-page.ts';
 import {
@@ -54,6 +55,7 @@ export function suiteJson(
     report,
     caveats,
     changes,
+    ...eventsJson(series?.compared?.comparison.events),
     verdicts: series?.model.verdicts,
     discardedRuns: series?.model.discardedRuns || undefined,
     slos: series?.runs.summary.slos ?? [],

@@ -13,7 +13,7 @@ import { configPhrase } from '../../../model/systems/omitted-keys.ts';
 import { EXIT } from '../../../model/verdict.ts';
 import { plural } from '../../../util/format.ts';
 import { shellQuote } from '../../../util/shell-quote.ts';
-import { farWorseText, undecidedText } from '../../multi-run/comparison.ts';
+import { farWorseText, undecidedIn, undecidedText } from '../../multi-run/comparison.ts';
 import { outcomeOf, type SeriesSummary } from '../../multi-run/series-summary.ts';
 import type { ScenarioError, ScenarioResult, SuiteResult } from '../suite.ts';
 
@@ -115,14 +115,14 @@ function resultOf({ exitCode, seed, notCompared, untestedChanges }: SuiteResult,
     const titles = [...new Set(briefs.map(([short]) => short))].slice(0, detail === 'names' ? 2 : 1);
     return briefs[0] === undefined ? '' : `${detail === 'values' ? briefs[0][1] : titles.join(', ')}; `;
   };
-  const compared = red.length > 0 ? [] : rows.flatMap(({ series }) => series?.compared?.comparison.rows ?? []);
+  const compared = red.length > 0 ? [] : rows.flatMap(({ series }) => series?.compared?.comparison ?? []);
   const reasonAt = (detail: Detail): string =>
     [
       red.length === 0
         ? `${all} passed`
         : `${harmAt(detail)}${red.length} of ${all} did not pass${inBrackets(red, detail)}`,
-      red.length === 0 && met > 0 && !(detail === 'counts' && undecidedText(compared)) && `${plural(met, 'SLO')} met`,
-      undecidedText(compared, detail !== 'values'),
+      red.length === 0 && met > 0 && !(detail === 'counts' && undecidedIn(compared)) && `${plural(met, 'SLO')} met`,
+      undecidedIn(compared, detail !== 'values'),
       notCompared !== undefined && (detail === 'counts' ? 'not compared' : notCompared),
       untestedChanges && sameBuildPhrase(untestedChanges, detail),
       accepted > 0 && `${plural(accepted, 'regression')} accepted`,

@@ -1,0 +1,103 @@
+/** Finds the level and the text of one line, in the formats that logging libraries write. */
+import type { LogLevel } from '../../model/recorded/run-logs.ts';
+
+export interface LogLine {
+  /** Undefined if the line neither states a level nor reads like an error. */
+  readonly level: LogLevel | 'info' | undefined;
+  /** The message and its cause, without the header and other fields. That of an `info` line may be left whole. */
+  readonly text: string;
+  /** The level was inferred from the words. */
+  readonly isInferred?: boolean;
+}
+
+const NAMES = {
+  panic: 'panic dpanic fatal ftl crit critical emerg alert f',
+  error: 'error err erro eror severe e',
+  warning: 'warning warn wrn w',
+  info: 'info inf information notice note log debug dbg debu trace trc verbose fine i d',
+} as const;
+const LEVELS = new Map(
+  Object.entries(NAMES).flatMap(([level, names]) =>
+    names.split(' ').map((name) => [name, level as keyof typeof NAMES] as const),
+  ),
+);
+/** The numbers of pino and bunyan. */
+for (const [index, level] of (['info', 'info', 'info', 'warning', 'error', 'panic'] as const).entries())
+  LEVELS.set(`${index + 1}0`, level);
+
+const LOWER = [...LEVELS.keys()].filter((name) => name.length > 2).join('|');
+const HEADER_LENGTH = 200;
+/** In capitals, a level stands anywhere. Otherwise it needs brackets, tabs, or no word before it. */
+const PLAIN_LEVELS = [
+  new RegExp(String.raw`(?<![\w=./"'-])(${LOWER.toUpperCase()})(?![\w=./])|(?<= )([FEWID])>`),
+  new RegExp(String.raw`[[<|\t] ?(${LOWER}) {0,8}[\]>|\t]|\[([fewid])\] `, 'i'),
+  /^(?:[^a-z]|\dT|\dZ)*(fatal|error|warn|warning|info|debug)(?=[: ])/i,
+];
+const GLOG = /^([IWEF])\d{4,8} [\d:.]+ +\S+ \S+\] /;
+const REDIS = /^\d+:[A-Z] (?:\d+ \w+ \d+ )?[\d:.T+-]+ ([.*#-]) /;
+const REDIS_CRASH = /^(?:=== ASSERTION FAILED|==> .* is not true|Guru Meditation|\w+ \S+ crashed by signal)/;
+/** A membership service also says "n2 failed" and "failure detector" when all is well. */
+const ERROR_WORDS =
+  /\b(?:failed|unable) to\b|\bfailed:|(?:error|exception|\bpanic)(?: \[\w+\])?: (?!<?nil|null|none|0\b|false)|\b(?:uncaught|unhandled) |(?:^[^a-z]*|[:\]] )(?:error|cannot|can't|could not|couldn't) /i;
+const WARNING_WORDS = /^warning\b|warning: /i;
+
+const QUOTED = String.raw`"((?:[^"\\]|\\.)*)"?`;
+/** Fields are matched and not parsed, so that a line which was cut still counts. */
+const field = (names: string, flags = ''): RegExp =>
+  new RegExp(String.raw`(?:"@?(?:${names})": ?|(?:^|\s)(?:${names})=)(?:${QUOTED}|([^\s,{}]+))`, `i${flags}`);
+const LEVEL_FIELD = field(String.raw`level|lvl|severity|levelname|log\.level`);
+const TEXT_FIELDS = field('msg|message|event', 'g');
+const CAUSE_FIELD = field('err|error|cause');
+const STACK_FIELD = field('stack|stack_?trace|exc_info|exception');
+const ANY_FIELD = new RegExp(String.raw`\s[\w.-]{1,50}=(?:${QUOTED}|\S*)|\t\{".*`, 'g');
+/** What follows the level: its bracket, a thread, a time, a source location, and the logger of logback or Python. */
+const REST_OF_HEADER =
+  /^(?:[\s\]>|:-]|\[[^\]]{0,80}\]|\([^)]{0,80}\)|(?=[^\s\d]{0,80}\d)[^\s{]{1,100}\s|[\w.$]{1,100} +[-:] |[\w-]{1,40} ThreadId\(\d+\))*/;
+
+const textOf = (match: RegExpMatchArray | null): string =>
+  (match?.[1] ?? match?.[2] ?? '').replace(/\\(.)/g, (_, escaped) => ('nrt'.includes(escaped) ? ' ' : escaped));
+
+function withCause(text: string, line: string): string {
+  const cause = textOf(CAUSE_FIELD.exec(line));
+  return /^(?:<?nil>?|null|)$/.test(cause) ? text : `${text.trimEnd().replace(/:$/, '')}: ${cause}`;
+}
+
+function plain(level: LogLine['level'], rest: string): LogLine {
+  if (level === 'info' || level === undefined) return { level, text: rest };
+  const text = withCause(rest.replace(ANY_FIELD, '').replace(REST_OF_HEADER, ''), rest);
+  return { level, text: text || rest };
+}
+
+function structured(level: LogLine['level'], line: string): LogLine {
+  if (level === 'info') return { level, text: line };
+  const text = withCause([...new Set([...line.matchAll(TEXT_FIELDS)].map(textOf))].join(': '), line);
+  const hasStack = level === 'warning' && STACK_FIELD.exec(line)?.[1]?.includes('\\n');
+  return { level: hasStack ? 'stack trace' : level, text: text || line.replaceAll('"', ' ') };
+}
+
+const inferLevel = (text: string): LogLine['level'] =>
+  WARNING_WORDS.test(text) ? 'warning' : ERROR_WORDS.test(text) ? 'error' : undefined;
+
+/** Redis marks warnings, errors and crashes alike. */
+const redisLevel = (text: string): LogLine['level'] =>
+  REDIS_CRASH.test(text) ? 'panic' : (inferLevel(text) ?? 'warning');
+
+const levelIn = (match: RegExpExecArray | null) => LEVELS.get((match?.[1] ?? match?.[2] ?? '').toLowerCase());
+
+export function parseLine(line: string): LogLine {
+  const after = ({ index, 0: { length } }: RegExpExecArray): string => line.slice(index + length);
+  const redis = REDIS.exec(line);
+  if (redis !== null) return plain(redis[1] === '#' ? redisLevel(after(redis)) : 'info', after(redis));
+  const [header, stated] = [line.slice(0, HEADER_LENGTH), LEVEL_FIELD.exec(line)];
+  if (levelIn(stated) !== undefined && /^(?:\{|[\w@.]+=)/.test(header)) return structured(levelIn(stated), line);
+  // The first level counts, because a message may mention another.
+  let first = levelIn(stated) === undefined ? null : stated;
+  for (const pattern of [GLOG, ...PLAIN_LEVELS]) {
+    const match = pattern.exec(header);
+    if (match !== null && (first === null || match.index < first.index)) first = match;
+  }
+  if (first === null) return { ...plain(inferLevel(line), line), isInferred: true };
+  if (first === stated) return structured(levelIn(first), line);
+  // Words before the level are a header only if the message follows it.
+  return plain(levelIn(first), /\p{L}/u.test(after(first)) ? after(first) : line);
+}

@@ -1,0 +1,14 @@
+import { expect, it } from 'vitest';
+import { seedCount } from '../../test/e2e/scenario.testkit.ts';
+import { logRates, newError, SCENARIOS, syntheticService, unchanged } from './log-rates.testkit.ts';
+
+const gates = seedCount(40, 200);
+const service = syntheticService(10);
+
+it('passes 19 of 20 whole gates of identical builds that log rare errors', () => {
+  expect(logRates(service, unchanged, { gates, scenarios: SCENARIOS }).passed).toBeGreaterThanOrEqual(0.95 * gates);
+});
+
+it('finds 9 of 10 new errors that half of the runs of one scenario log', () => {
+  expect(logRates(service, newError(0.5), { gates }).failedByEvents).toBeGreaterThanOrEqual(0.9 * gates);
+});

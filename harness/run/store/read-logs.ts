@@ -1,0 +1,31 @@
+/** Reads the members' logs of a stored run. */
+import { createReadStream, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { MemberLogs } from '../../facts/logs/member-logs.ts';
+import type { Plan } from '../../model/plan.ts';
+import { nonMemberNamesOf } from '../../model/plans/non-members.ts';
+import type { RunLogs } from '../../model/recorded/run-logs.ts';
+import { attempt } from '../../util/attempt.ts';
+
+/** Concurrent runs share the event loop, and get it back after each chunk. */
+const CHUNK_BYTES = 16_384;
+
+/** Resolves to undefined if the logs are gone. Those of dependencies are left out, since they are not the build's. */
+export async function readLogs(
+  directory: string,
+  plan: Pick<Plan, 'members' | 'faults'>,
+  cluster?: string,
+): Promise<RunLogs | undefined> {
+  const pathOf = (member: string): string => join(directory, 'members', `${member}.log`);
+  const members = [...plan.members.map(({ name }) => name), ...nonMemberNamesOf(plan)].filter((member) =>
+    attempt(() => statSync(pathOf(member)).isFile()),
+  );
+  // A simulated member gets its file with its first line.
+  if (members.length === 0 && cluster !== 'sim') return undefined;
+  const logs = new MemberLogs();
+  for (const member of members) {
+    for await (const chunk of createReadStream(pathOf(member), { encoding: 'utf8', highWaterMark: CHUNK_BYTES }))
+      logs.write(member, chunk);
+  }
+  return logs.snapshot();
+}

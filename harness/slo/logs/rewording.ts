@@ -1,0 +1,101 @@
+/**
+ * Tells a reworded message from a new one. The two wordings may share no word, so the evidence is that an old message
+ * is gone, and that the new one occurs as the old one did. Similar words alone prove nothing, since a new cause of a
+ * known failure has them too.
+ */
+import { wordsOf } from '../../facts/logs/templates.ts';
+import { LOG_LEVELS, type LogKind, type LogMessage } from '../../model/recorded/run-logs.ts';
+import { meanOf } from '../../util/statistics.ts';
+import type { SelectedRuns } from '../compared-runs.ts';
+import type { Occurrences } from './occurrences.ts';
+
+/** The numbers of runs with either wording may differ by this factor. */
+const MAX_RUNS_RATIO = 2.5;
+/** A message that fewer old runs had may be absent by chance, so it explains only a similar text. */
+const MIN_RUNS = 3;
+/** Dice's coefficient of the words, from which two texts are similar. */
+const SIMILAR = 0.6;
+/** The factor by which the messages per run may differ beyond their noise. Similar messages may have been merged. */
+const MAX_COUNT_RATIO = { similar: 3, other: 1.5 };
+const STANDARD_ERRORS = 3.5;
+/** Each new kind is tried with each old one, so only this many of the most frequent take part. */
+const MAX_KINDS = 300;
+
+export interface Rewording {
+  readonly old: Occurrences;
+  readonly isSimilar: boolean;
+}
+
+function profileOf(kind: Occurrences, runs: ReadonlyMap<number, LogMessage>, allRuns: number) {
+  const logCounts = [...runs.values()].map(({ count }) => Math.log(count));
+  const logCount = meanOf(logCounts);
+  const variance = meanOf(logCounts.map((each) => (each - logCount) ** 2)) / Math.max(1, runs.size - 1);
+  return { kind, runs, fraction: runs.size / allRuns, words: new Set(wordsOf(kind.template)), logCount, variance };
+}
+type Profile = ReturnType<typeof profileOf>;
+
+/** Returns the old wording of each kind that has one. */
+export function findRewordings(kinds: readonly Occurrences[], selected: SelectedRuns): Map<Occurrences, Rewording> {
+  const onlyOn = (side: 'before' | 'after', other: typeof side): Profile[] =>
+    kinds
+      .filter((kind) => kind[other].size === 0)
+      .sort((a, b) => b[side].size - a[side].size)
+      .slice(0, MAX_KINDS)
+      .map((kind) => profileOf(kind, kind[side], selected[side].length));
+  const gone = onlyOn('before', 'after');
+  const matches = onlyOn('after', 'before').flatMap((added) =>
+    gone.flatMap((old) => matchOf(old, added, selected.look !== undefined) ?? []),
+  );
+  const [found, used] = [new Map<Occurrences, Rewording>(), new Map<Profile, boolean>()];
+  for (const { old, added, isSimilar, isExtended } of matches.sort((a, b) => b.score - a.score)) {
+    // An old message explains one new one, unless it has gained a detail that tells several apart.
+    if (found.has(added.kind) || (used.has(old) && !(isExtended && used.get(old)))) continue;
+    found.set(added.kind, { old: old.kind, isSimilar });
+    used.set(old, isExtended);
+  }
+  return found;
+}
+
+function matchOf(old: Profile, added: Profile, isPaired: boolean) {
+  const shared = [...old.words].filter((word) => added.words.has(word)).length;
+  const similarity = (2 * shared) / Math.max(1, old.words.size + added.words.size);
+  const isExtended = shared > 1 && shared === old.words.size && added.words.size > shared;
+  const isSimilar = isExtended || similarity >= SIMILAR;
+  if (!canBecome(old.kind, added.kind, isSimilar)) return undefined;
+  const [runsRise, countRise] = [Math.log(added.fraction / old.fraction), added.logCount - old.logCount];
+  const noise = STANDARD_ERRORS * Math.sqrt(old.variance + added.variance);
+  const isWithin = (rise: number, limit: number): boolean => (isSimilar ? rise : Math.abs(rise)) <= limit;
+  const occursAlike =
+    isWithin(runsRise, Math.log(MAX_RUNS_RATIO)) &&
+    isWithin(countRise, Math.max(noise, Math.log(MAX_COUNT_RATIO[isSimilar ? 'similar' : 'other']))) &&
+    (isSimilar || (old.runs.size >= MIN_RUNS && !(isPaired && isElsewhere(old, added))));
+  if (!occursAlike) return undefined;
+  const distance = Math.abs(runsRise) + Math.abs(countRise) + Number(old.kind.frame !== added.kind.frame);
+  return { old, added, isSimilar, isExtended, score: similarity - distance / 10 };
+}
+
+const exceptionOf = ({ template }: LogKind) => /\w+(?:Error|Exception)\b|runtime error: \w+/.exec(template)?.[0];
+
+function canBecome(old: LogKind, added: LogKind, isSimilar: boolean): boolean {
+  const hasStack = added.level === 'panic' || added.level === 'stack trace';
+  if (old.level !== added.level)
+    return isSimilar && (!hasStack || LOG_LEVELS.indexOf(old.level) < LOG_LEVELS.indexOf(added.level));
+  if (!hasStack) return true;
+  return (
+    exceptionOf(old) === exceptionOf(added) && (isSimilar || (old.frame !== undefined && old.frame === added.frame))
+  );
+}
+
+/** Chance would give no match at all in fewer than 1 of 100 cases. */
+const MIN_EXPECTED_MATCHES = 5;
+
+/** The runs of a pair share their victims, so a reworded message must sometimes come from the same member in both. */
+function isElsewhere(old: Profile, added: Profile): boolean {
+  const placesOf = ({ runs }: Profile): string[] =>
+    [...runs].flatMap(([run, { members }]) => members.map((member) => `${run} ${member}`));
+  const [before, after] = [new Set(placesOf(old)), placesOf(added)];
+  if (after.some((place) => before.has(place))) return false;
+  const members = new Set([...old.runs.values(), ...added.runs.values()].flatMap((message) => message.members));
+  const places = (members.size * old.runs.size) / old.fraction;
+  return (before.size * after.length) / places >= MIN_EXPECTED_MATCHES;
+}
