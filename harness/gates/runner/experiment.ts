@@ -106,6 +106,8 @@ type Measured<A, Result> = Attempt & Evidence & { readonly arm: A; readonly resu
 const range = (first: number, last: number): number[] =>
   Array.from({ length: last - first + 1 }, (_, index) => first + index);
 
+const targetOf = ({ target }: Arm, run: number): RunTarget => ({ ...target, isRepetition: run > 1 });
+
 class Runner<A extends Arm, Result> {
   hasRuns = false;
   readonly #experiment: AnyExperiment<A, Result>;
@@ -176,7 +178,7 @@ class Runner<A extends Arm, Result> {
     });
     this.#discarded.push(path);
     this.#unreported.delete(directory);
-    if (measured !== undefined && lacksReport(path)) this.#unreported.set(path, arm.target);
+    if (measured !== undefined && lacksReport(path)) this.#unreported.set(path, targetOf(arm, run));
     this.#experiment.onDiscard?.(record, arm);
   }
 
@@ -210,10 +212,10 @@ class Runner<A extends Arm, Result> {
       log(`note: no digest for ${withoutDigest} of them, so the build was matched only by version and file times`);
     const reused = new Map(arms.map((arm) => [arm, new Map<number, Measured<A, Result>>()]));
     for (const { arm, run, directory, result } of reusable) {
-      if (result !== undefined && lacksReport(directory)) this.#unreported.set(directory, arm.target);
+      if (result !== undefined && lacksReport(directory)) this.#unreported.set(directory, targetOf(arm, run));
       const outcome =
         result === undefined
-          ? await this.#measure(await completeStoredRun(arm.target, directory), arm, run)
+          ? await this.#measure(await completeStoredRun(targetOf(arm, run), directory), arm, run)
           : { result };
       reused.get(arm)?.set(run, this.#classify(outcome, arm));
     }
@@ -224,7 +226,7 @@ class Runner<A extends Arm, Result> {
     const { executor, observer, lastStartMs = Number.POSITIVE_INFINITY } = this.#experiment;
     this.#isPastLastStart ||= performance.now() > lastStartMs;
     if (this.#isPastLastStart) return undefined;
-    const { target } = arm;
+    const target = targetOf(arm, run);
     const directory = arm.directoryOf?.(run);
     const watcher = target.cluster === 'sim' ? undefined : this.#host.admission.watch();
     if (directory !== undefined) this.#unreported.delete(directory);
@@ -264,7 +266,7 @@ class Runner<A extends Arm, Result> {
       directory,
     );
     if (verdict === undefined || context === undefined) return undefined;
-    if (directory !== undefined && lacksReport(directory)) this.#unreported.set(directory, arm.target);
+    if (directory !== undefined && lacksReport(directory)) this.#unreported.set(directory, targetOf(arm, run));
     return this.#measure({ plan: options.plan, verdict, context }, arm, run);
   }
 

@@ -93,7 +93,10 @@ export function hasHistoryOf(arm: Arm, plan: Plan, directory: string): boolean {
 }
 
 /** Checks a stored history against the target's SLOs, and writes the run's report if it is missing or outdated. */
-export async function completeStoredRun({ subject, slo }: RunTarget, directory: string): Promise<CheckedRun> {
+export async function completeStoredRun(
+  { subject, slo, isRepetition }: RunTarget,
+  directory: string,
+): Promise<CheckedRun> {
   if (textIn(directory, FILES.slo) !== slo?.text.replaceAll('\r\n', '\n')) {
     for (const file of [FILES.verdict, FILES.slo]) removeFile(join(directory, file));
     if (slo !== undefined) writeAtomically(join(directory, FILES.slo), slo.text);
@@ -101,6 +104,7 @@ export async function completeStoredRun({ subject, slo }: RunTarget, directory: 
   let context: CheckContext | undefined;
   const { plan, verdict } = await recheckStoredRun(directory, {
     subject,
+    isRepetition,
     partial: false,
     slo: undefined,
     write: lacksReport(directory),
