@@ -35,7 +35,7 @@ export interface NamespaceShell {
 // gracefully.
 const STOP_TIMEOUT_MS = 2000;
 /** All commands are short, and one that hangs must not block the run forever. */
-const RUN_TIMEOUT_MS = 20_000;
+export const RUN_TIMEOUT_MS = 20_000;
 
 /**
  * Returns a shell that enters a namespace with this command prefix (`ip netns exec NAME`). An empty prefix runs
