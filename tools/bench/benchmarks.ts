@@ -21,6 +21,7 @@ import {
   trialMs,
   withTempDirectory,
 } from './measurements.ts';
+import { overheadRatio } from './overhead.ts';
 import { faultPlan } from './plans.ts';
 import { queueCostUs } from './queue.ts';
 
@@ -222,4 +223,15 @@ export const BENCHMARKS: readonly PerfBenchmark[] = [
     measure: async (isTiny, cli) =>
       (await costOfRun(['--system', 'serf', ...(isTiny ? ['--time', '3s'] : [])], cli)).cpuS,
   },
+  ...[
+    { name: 'load-overhead', runs: 1, wanted: 15 },
+    { name: 'load-overhead-gate', runs: 10, wanted: 6 },
+  ].map(({ name, runs, wanted }) => ({
+    name,
+    usesCli: true as const,
+    unit: "times Serf's",
+    wanted,
+    what: `--runs ${runs} of 5 Serf members with a crash, 12 s each; CPU time of all other processes; needs serf`,
+    measure: (isTiny: boolean, cli?: string) => overheadRatio(runs, isTiny, cli),
+  })),
 ];
