@@ -33,7 +33,8 @@ jobs:
         with:
           # For an image, end the build with `docker build -t app .`, and use --image app in place of --binary.
           build: go build -o bin/serf ./cmd/serf
-          # Test partitions in a second job, with another `name` and --partition --loss 5%.
+          # Test other faults in further jobs, each with another `name`: --partition --vary shape,duration,idle,
+          # --partition --loss 5%, and --kill one --second-fault same,other,partition.
           args: --system serf --binary bin/serf --profile quick --kill one
           # Your thresholds; start from hearsay's slo.yaml, or leave this out.
           slo: slo.yaml

@@ -6,6 +6,7 @@ import type { Scenario } from '../model/plans/scenario.ts';
 import type { Stratum } from './fault-shift.ts';
 import type { Region, RegionLatencies } from './regions.ts';
 import type { RequestedUplink } from './uplinks.ts';
+import type { SecondFault, Varied } from './variants.ts';
 
 export type Profile = 'quick' | 'default';
 
@@ -46,6 +47,10 @@ export interface PlanRequest {
   readonly plannedFaults?: readonly PlannedFault[] | undefined;
   /** For one of several runs, whose faults are shifted. */
   readonly stratum?: Stratum | undefined;
+  /** What differs between the runs' variants. */
+  readonly vary?: readonly Varied[] | undefined;
+  /** The runs take turns among these. */
+  readonly secondFault?: readonly SecondFault[] | undefined;
   readonly faultEveryMs?: number | undefined;
   readonly faultForMs?: number | undefined;
   /** Random targets are members that no other fault has taken down, as far as there are any. */

@@ -194,6 +194,7 @@ export function createPlanSchema(z: typeof Zod) {
     checksRefutation: flag,
     overlay: perMember(z.strictObject({ member: name, knows: names })).optional(),
     shift: z.strictObject({ byMs: timeMs, windowMs: timeMs }).optional(),
+    variant: z.strictObject({ number: z.int().min(1), idle: names.optional() }).optional(),
     preload: z
       .strictObject({
         keys: z.int().min(1).max(MAX_PRELOAD_KEYS),

@@ -7,7 +7,7 @@ import { fakeClock, MS, operation, type PlanChanges, smallPlan } from './fakes.t
 import { Prober } from './prober.ts';
 
 /** Returns the probes sent in 10 s to a member that never answers, in a plan with one operation `f`. */
-function sentWith(f: string, leadMs?: number, faults: readonly { atMs: number }[] = []): Probe[] {
+function sentWith(f: string, leadMs?: number, faults: readonly { atMs: number }[] = [], idle?: string[]): Probe[] {
   const sent: Probe[] = [];
   const timers: [number, () => void][] = [];
   let now = 0;
@@ -19,7 +19,7 @@ function sentWith(f: string, leadMs?: number, faults: readonly { atMs: number }[
   const plan = { members: [{ name: 'n1' }], operations: [{ channel: 'kv', f }], faults, operationTimeoutMs: 5000 };
   const probes = { everyMs: 100, members: 1, leadMs, channels: [{ channel: 'kv', keys: 1 }] };
   new Prober(
-    plan as unknown as Plan,
+    { ...plan, variant: { number: 1, idle } } as unknown as Plan,
     probes,
     cluster as Cluster,
     () => undefined,
@@ -34,6 +34,10 @@ function sentWith(f: string, leadMs?: number, faults: readonly { atMs: number }[
 
 it('sends no probes where clients do not write, even if the plan asks for them', () => {
   expect([sentWith('members'), sentWith('read')]).toEqual([[], []]);
+});
+
+it('only reads at an idle member', () => {
+  expect(new Set(sentWith('write', undefined, [], ['n1']).map(({ f }) => f))).toEqual(new Set(['read']));
 });
 
 it('begins `leadMs` before the first fault, and never without one', () => {

@@ -87,7 +87,8 @@ export class Prober {
           );
           target.paths.push({ target, f, key, isFirstKey: key === first, streaks, pending: new Map() });
         };
-        for (const key of writesOneKey === true ? [0] : numbers) addPath('write', key);
+        if (plan.variant?.idle?.includes(member) !== true)
+          for (const key of writesOneKey === true ? [0] : numbers) addPath('write', key);
         for (const key of numbers) addPath('read', key);
         return target;
       }),

@@ -30,6 +30,7 @@ const PLAN_FIELDS = [
   'viewEveryMs',
   'loadPollEveryMs',
   'shift',
+  'variant',
   'tracksLimits',
   'systemData',
   'tracksReadiness',

@@ -123,6 +123,8 @@ const RUN: Samples<RunOptions> = {
   faultEvery: '9s',
   faultFor: '3s',
   faultShift: '2s',
+  secondFault: 'same',
+  vary: 'duration',
   plan: join(dir, 'missing.json'),
 };
 /** Options that modify others are tried alone, and together with those. */
@@ -133,6 +135,8 @@ const COMPANIONS: Readonly<Record<string, RunOptions>> = {
   faultEvery: { loss: 0.1 },
   faultFor: { loss: 0.1 },
   faultShift: { kill: 1, runs: 2 },
+  secondFault: { kill: 1 },
+  vary: { kill: 1, runs: 2 },
   parallel: { runs: 2 },
   dockerHost: { cluster: 'docker' },
 };

@@ -163,6 +163,16 @@ export const OPTION_GROUPS = {
       'with --runs: stagger fault times over this window; 0 keeps them (default: the longest timer)',
       ['planning'],
     ),
+    secondFault: commaList(
+      '<kinds>',
+      parsers.parseSecondFaults,
+      'a fault during the recovery from a crash: same, other, partition; runs take turns',
+      ['planning', 'names'],
+    ),
+    vary: commaList('<what>', parsers.parseVaried, 'with --runs: what differs between runs: shape, duration, idle', [
+      'planning',
+      'names',
+    ]),
     seed: parsed('<text>', parsers.parseSeed, 'same seed, same plan; in sim also the same history', [
       'planning',
       'startCluster',

@@ -201,7 +201,7 @@ async function withSettings(
   { subject, request: { planning } }: Baseline,
 ): Promise<readonly SettingOverride[] | undefined> {
   if (settings.length === 0) return planning.set;
-  const { first } = await planRuns(subject, { ...planning, faultShift: undefined });
+  const { first } = await planRuns(subject, { ...planning, faultShift: undefined, vary: undefined });
   const named = settings.map((setting) => {
     const { channel, key } = resolveSetting(setting, targetsOf(first, subject), FLAG);
     return { protocol: channel.name, key, text: setting.text };

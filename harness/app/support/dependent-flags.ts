@@ -1,7 +1,9 @@
 /** The flags that are refused once others are left out, so that a suggested fix has to name them too. */
 import { type DiscoveryArgument, discovery } from '../../../nemesis/discovery.ts';
+import { isCrash } from '../../../nemesis/registry.ts';
 import { rollout } from '../../../nemesis/rollout.ts';
-import type { RequestedFault } from '../../plan/plan-request.ts';
+import type { PlanRequest, RequestedFault } from '../../plan/plan-request.ts';
+import { canVary } from '../../plan/vary-faults.ts';
 import { flagOf } from '../options/aliases.ts';
 import type { Subject } from '../subjects/subject.ts';
 
@@ -12,9 +14,11 @@ export interface FaultOptions {
   readonly grace?: number | undefined;
   readonly faultEvery?: number | undefined;
   readonly faultFor?: number | undefined;
+  readonly secondFault?: PlanRequest['secondFault'];
+  readonly vary?: PlanRequest['vary'];
 }
 
-const FAULT_OPTIONS = ['grace', 'restartWithoutState', 'faultEvery', 'faultFor'] as const;
+const FAULT_OPTIONS = ['grace', 'restartWithoutState', 'faultEvery', 'faultFor', 'secondFault', 'vary'] as const;
 
 const flagOfFault = ({ nemesis }: RequestedFault): string => `--${nemesis.type}`;
 const hitsRestarts = ({ nemesis, argument }: RequestedFault): boolean =>
@@ -32,6 +36,8 @@ export function withoutFlags<Options extends FaultOptions>(options: Options, fla
     ...(!modifiers.includes('--grace') && { grace: undefined }),
     ...(!modifiers.includes('--restart-without-state') && { restartWithoutState: undefined }),
     ...(faults.length === 0 && { faultEvery: undefined, faultFor: undefined }),
+    ...(!faults.some(({ nemesis }) => isCrash(nemesis)) && { secondFault: undefined }),
+    ...(options.vary?.some((what) => !canVary(what, faults)) && { vary: undefined }),
   };
 }
 

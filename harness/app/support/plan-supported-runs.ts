@@ -1,4 +1,5 @@
 import { type Obstacle, omittedFor, Refusal } from '../../model/support/refusal.ts';
+import { hasVariants, VARIANT_COUNT } from '../../plan/variants.ts';
 import { type PlannedRuns, type PlanSourceOptions, planRuns } from '../options/plan-from-options.ts';
 import { subjectOf } from '../subjects/choose-subject.ts';
 import type { Subject } from '../subjects/subject.ts';
@@ -27,7 +28,10 @@ export async function planSupportedRuns(
       options = rest;
     }
   }
-  checkSupport(planned.first, subjectOf(planned.first, given), { ...request, unplanned });
+  // A later variant may have another kind of fault.
+  const variants = hasVariants(options) ? Math.min(runs ?? 1, VARIANT_COUNT) : 1;
+  for (let run = 1; run <= variants; run++)
+    checkSupport(planned.at(run), subjectOf(planned.first, given), { ...request, unplanned });
   const gaps = checkAdapterGaps(given.only, planned.first, options.workload);
   const { warnings } = planned;
   return { ...planned, warnings: (cluster) => [...gaps, ...warnings(cluster)] };

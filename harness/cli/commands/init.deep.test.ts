@@ -13,7 +13,7 @@ test('the written file passes with other seeds, and results stay out of git', { 
   const root = enterProject({});
   commit(root);
   expect(await init('--protocol swim --members 4 --runs 3 --seed 1')).toMatchObject({ code: 0 });
-  expect(readSuite().scenarios.filter(({ slos }) => slos.length > 0)).toHaveLength(6);
+  expect(readSuite().scenarios.filter(({ slos }) => slos.length > 0)).toHaveLength(8);
   expect(readSection('capacity').options).toHaveProperty('members');
   const quiet = { log: () => undefined, onRun: () => undefined };
   expect(await runSuite(readSuite(), { seed: '2', ...quiet })).toMatchObject({ exitCode: 0 });
@@ -25,7 +25,7 @@ test('the written file passes with other seeds, and results stay out of git', { 
 });
 
 test('an existing file is measured and left alone, and its failure is proposed for review', async () => {
-  const text = 'protocol: textbook/swim\ncluster: sim\nmembers: 4\nscenarios: { split: { partition: true } }\n';
+  const text = 'cluster: sim\nmembers: 4\nscenarios: { split: { protocol: textbook/swim, partition: true } }\n';
   enterProject({ 'hearsay.yaml': text });
   const { stdout } = await init('--runs 3 --seed 1');
   expect(await init('--protocol swim')).toMatchObject({ code: 64 });
@@ -35,6 +35,21 @@ test('an existing file is measured and left alone, and its failure is proposed f
   expect(scenario?.expect).toContainEqual(
     expect.objectContaining({ property: 'convergence', reason: expect.stringMatching(/^REVIEW/) }),
   );
+});
+
+test('an existing file is offered what it lacks, keeps its bytes, and passes with the offer', async () => {
+  const text =
+    '\ufeffprotocol:  swim # ours\r\ncluster: sim\r\nmembers: 3\r\nslo: { convergence_ms.max: "< 1ms" }\r\nscenarios:\r\n    Lossless-Partition: { slo: false }\r\n';
+  enterProject({ 'hearsay.yaml': text });
+  const { stdout, code } = await init('--runs 3 --seed 1');
+  expect([code, read('hearsay.yaml')]).toEqual([0, text]);
+  const [extended = ''] = /\S+extended\.yaml/.exec(stdout) ?? [];
+  expect(read(extended).slice(0, text.length)).toBe(text);
+  const suite = readSuite(extended);
+  expect(suite.scenarios.map(({ name }) => name)).toEqual(['Lossless-Partition', 'second-fault']);
+  expect(await runSuite(suite, { seed: '2', log: () => undefined, onRun: () => undefined })).toMatchObject({
+    exitCode: 0,
+  });
 });
 
 test.each(['', '--image registry', '--binary ./bin/server'])('init %s first writes only an adapter', async (flags) => {

@@ -38,7 +38,7 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
     .option('--against <revision>', 'also build this git revision, and fail on a regression', textFlag('--against'))
     .option(
       '--runs <n>',
-      `runs per scenario (default: as in the file, or ${DEFAULT_RUNS}; with --against at least ${GATE_DEFAULTS.runs})`,
+      `runs per scenario (default: as in the file, or ${DEFAULT_RUNS}, or one for each variant; with --against usually ${GATE_DEFAULTS.runs})`,
       once('--runs', parseRuns),
     )
     .option(

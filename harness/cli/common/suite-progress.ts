@@ -11,7 +11,8 @@ export function suiteProgress(io: CliIo): Pick<SuiteOptions, 'log' | 'onPlanned'
   return {
     log,
     onPlanned(scenarios) {
-      for (const { scenario, before, after, runs } of scenarios) {
+      for (const { scenario, before, after, minRuns, ...planned } of scenarios) {
+        const runs = minRuns ?? planned.runs;
         totals.set(scenario.name, before === undefined ? runs : 2 * runs);
         const count = `${plural(runs, 'run')}${before === undefined ? '' : ' of each build'}`;
         log(

@@ -6,7 +6,8 @@ import { stubRenderer } from '../../../reports/stub-renderer.testkit.ts';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
 import { runCli } from '../program.ts';
 
-const SUITE = 'protocol: swim\ncluster: sim\nmembers: 3\ntime: 6s\nscenarios: { crash: { kill: one } }\n';
+/** Without a subject at its top, the file is offered no further scenarios. */
+const SUITE = 'cluster: sim\nmembers: 3\ntime: 6s\nscenarios: { crash: { protocol: swim, kill: one } }\n';
 
 /** With `isInterrupted`, Ctrl-C is pressed once the first run has finished. */
 async function init(flags: string, isInterrupted = false) {

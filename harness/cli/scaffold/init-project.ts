@@ -1,36 +1,30 @@
 /** The steps of `init`: scaffold, build, choose scenarios, measure, and write. */
 
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { formatCommand } from '../../app/execution/artifacts.ts';
 import { paragraphs } from '../../app/text/terminal-text.ts';
-import { unfinishedDirectory } from '../../gates/runner/resumable-directory.ts';
 import { withBuilds } from '../../gates/suite/builds.ts';
-import { readSuiteText, suiteFileIn } from '../../gates/suite/file/find-file.ts';
-import { parseSuite } from '../../gates/suite/file/read-suite.ts';
-import { writeSuiteFiles } from '../../gates/suite/output/suite-files.ts';
-import { measureSuite } from '../../gates/suite/proposal/measure.ts';
-import { type Proposal, REVIEW } from '../../gates/suite/proposal/propose.ts';
+import { suiteFileIn } from '../../gates/suite/file/find-file.ts';
+import { LARGER_CLUSTER, whyNoLargerCluster } from '../../gates/suite/proposal/cluster-size.ts';
 import {
   checkedWorkloads,
   type Options,
+  type StandardScenarios,
   standardScenarios,
   withDefaults,
 } from '../../gates/suite/proposal/standard-scenarios.ts';
-import { newSuiteText, withProposals } from '../../gates/suite/proposal/suite-text.ts';
+import { newSuiteText } from '../../gates/suite/proposal/suite-text.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
 import { SUITE_FILE } from '../../gates/suite/suite.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
-import { digestOf } from '../../model/canonical-json.ts';
 import { UserError } from '../../model/errors.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
-import { expectationLabel } from '../../model/results/expectation.ts';
-import { FILES } from '../../run/store/store.ts';
 import { mask } from '../../util/mask.ts';
-import { shellQuote } from '../../util/shell-quote.ts';
 import type { CliIo } from '../common/io.ts';
 import { suiteProgress } from '../common/suite-progress.ts';
 import { chooseInitSubject } from './init-subject.ts';
+import { measureAgain } from './measure-again.ts';
+import { checkCommand, leftOutText, measureDraft } from './measure-scenarios.ts';
 import { ignoreFiles, packageDir } from './project.ts';
 import { workflowFor } from './workflow.ts';
 import { writeNewFiles } from './write-files.ts';
@@ -50,7 +44,12 @@ export interface InitRequest {
 export async function initProject(request: InitRequest, io: CliIo): Promise<number> {
   const { go, measure } = request;
   const existing = suiteFileIn('.');
-  if (existing !== undefined) return measureAgain(existing, request, io);
+  if (existing !== undefined) {
+    if (measure !== undefined && Object.keys(request.options).length === 0 && (go ?? request.build) === undefined)
+      return measureAgain(existing, measure, io);
+    const hint = 'run hearsay init without flags to measure its scenarios again, or move it to start anew';
+    throw new UserError(`${existing} already exists`, undefined, hint);
+  }
   const { options: given, scaffold, containers, install, build: found } = await chooseInitSubject(request.options, go);
   const steps = [install, (request.build ?? found) || undefined, containers?.build].filter(
     (step) => step !== undefined,
@@ -76,19 +75,27 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
     { build: true, log: suiteProgress(io).log },
     async (builds) => {
       const options = await withDefaults(given);
-      const scenarios = await standardScenarios(options);
+      const all = await standardScenarios(options, await sizeFor(options, request, builds.signal, io));
+      const isUnmeasured = measure === undefined && typeof all.connections === 'object';
+      const standard = isUnmeasured ? { ...all, connections: 'only a measurement shows whether members use TCP' } : all;
       const { subject } = await resolveOptions(options);
       const workloads =
         options.workload === undefined ? checkedWorkloads(subject) : String(options.workload).split(',');
-      const draft = newSuiteText({ options, build, scenarios, workloads, packageDir: packageDir() });
+      const textWith = (scenarios: StandardScenarios) =>
+        newSuiteText({ options, build, scenarios, workloads, packageDir: packageDir() });
       const workflow = await workflowFor(subject, options, build);
-      for (const [name, each] of Object.entries(scenarios))
-        if (typeof each === 'string') io.stdout.write(paragraphs(`left out: ${name}: ${each}`));
-      const measured = measure && (await measureText(draft, SUITE_FILE, { ...measure, builds }, io));
+      io.stdout.write(leftOutText(standard));
+      const measured =
+        measure &&
+        (await measureDraft(
+          { path: SUITE_FILE, standard, textWith, whyLeftOut: ({ inapplicable }) => inapplicable },
+          { ...measure, builds },
+          io,
+        ));
       const hasWorkflow = existsSync(workflow.path);
       writeNewFiles(
         [
-          { path: SUITE_FILE, text: measured?.text ?? draft },
+          { path: SUITE_FILE, text: measured?.text ?? textWith(standard) },
           ...(hasWorkflow ? [] : [workflow]),
           ...(await ignoreFiles()),
         ],
@@ -106,90 +113,12 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
   );
 }
 
-async function measureAgain(path: string, { options, go, build, measure }: InitRequest, io: CliIo): Promise<number> {
-  if (measure === undefined || Object.keys(options).length > 0 || (go ?? build) !== undefined)
-    throw new UserError(
-      `${path} already exists`,
-      undefined,
-      'run hearsay init without flags to measure its scenarios again, or move it to start anew',
-    );
-  const { text } = readSuiteText(path);
-  const { exitCode, copy } = await withBuilds(
-    parseSuite(text, path),
-    { build: true, log: suiteProgress(io).log },
-    (builds) => measureText(text, path, { ...measure, builds }, io),
-  );
-  io.stdout.write(
-    `${path} is unchanged\ncompare: diff ${path} ${shellQuote(copy)}\naccept: cp ${shellQuote(copy)} ${path}\n`,
-  );
-  return exitCode;
+/** A size that the user chose applies to all scenarios. */
+async function sizeFor(options: Options, request: InitRequest, signal: AbortSignal | undefined, io: CliIo) {
+  if (request.options.members !== undefined || Number(options.members) >= LARGER_CLUSTER || !request.measure) return {};
+  io.stderr.write(`measuring whether this machine carries ${LARGER_CLUSTER} members\n`);
+  const reason = await whyNoLargerCluster(options, signal);
+  if (reason === undefined) return { members: LARGER_CLUSTER };
+  io.stdout.write(paragraphs(`no scenario has ${LARGER_CLUSTER} members: ${reason}`));
+  return {};
 }
-
-/** Resolves to the text with the proposals. A copy is stored with the runs. */
-async function measureText(draft: string, path: string, options: Partial<SuiteOptions>, io: CliIo) {
-  const suite = parseSuite(draft, path);
-  io.stderr.write('measuring; a real system takes five to ten minutes on two idle cores, and less with --runs 3\n');
-  // Only the same file with the same flags goes on. Runs of another build are replaced.
-  const kind = `init ${digestOf([draft, options.runs ?? null, options.seed ?? null])}`;
-  const out = unfinishedDirectory(kind);
-  if (out !== undefined) io.stderr.write(`resuming ${out}\n`);
-  const { result, proposals, shared } = await measureSuite(suite, { ...options, ...suiteProgress(io), kind, out });
-  const [first] = result.scenarios;
-  if (first !== undefined && 'error' in first && result.scenarios.every((each) => 'error' in each))
-    throw new UserError(
-      `no scenario could run: ${first.error}`,
-      undefined,
-      `check with ${checkCommand(suite.scenarios[0]?.options ?? {})}`,
-      first.exitCode,
-    );
-  const text = withProposals(draft, suite, proposals, shared);
-  await writeSuiteFiles(result);
-  const copy = join(result.dir, 'proposed.yaml');
-  io.stdout.write(
-    `\n${proposalsText(new Map([['all scenarios', { slos: shared, expect: [], notes: [] }], ...proposals]))}report: ${join(result.dir, FILES.report)}\n`,
-  );
-  writeNewFiles([{ path: copy, text }], io);
-  const isReady = [...proposals.values()].every(({ problem }) => problem === undefined);
-  return { text, copy, exitCode: exitCodeFor({ unknown: !isReady }) };
-}
-
-/** Returns a short command that shows whether the subject works. */
-function checkCommand({ system, protocol, program, image, binary, cluster }: Options): string {
-  const isReal = system !== undefined && cluster !== 'sim';
-  const flags = Object.entries({
-    system,
-    protocol,
-    program,
-    image,
-    binary,
-    ...((!isReal || cluster === 'docker') && { cluster }),
-  }).flatMap(([name, value]) => (value === undefined ? [] : `--${name} ${shellQuote(String(value))}`));
-  return formatCommand(`${isReal ? 'doctor' : 'nemesis'} ${flags.join(' ')}`);
-}
-
-/** Prints what `init` has measured, with what needs a decision last. */
-function proposalsText(proposals: ReadonlyMap<string, Proposal>): string {
-  const all = [...proposals];
-  const thresholds = all.flatMap(([scenario, { slos, notes }]) => {
-    const lines = [
-      ...slos.map(
-        ({ name, threshold, comment }) =>
-          `${name} ${threshold}: ${comment.replace(/^measured | in \d+ runs(?=;)/g, '')}`,
-      ),
-      ...notes,
-    ];
-    return lines.length === 0 ? [] : [scenario, ...lines.map((line) => `  ${line}`)];
-  });
-  const failures = all.flatMap(([scenario, { expect }]) =>
-    expect.map((each) => `  ${scenario}: ${expectationLabel(each)}${each.reason.slice(REVIEW.length)}`),
-  );
-  const problems = all.flatMap(([scenario, { problem }]) => (problem === undefined ? [] : `  ${scenario}: ${problem}`));
-  return [
-    section('Proposed SLOs, with the measured range and the headroom', thresholds),
-    section(`Failures, written as expected and marked ${REVIEW}. Fix each, or write why you accept it.`, failures),
-    section('Scenarios that are not ready. Remove the cause or the scenario, and run init again.', problems),
-  ].join('');
-}
-
-const section = (title: string, lines: readonly string[]): string =>
-  lines.length === 0 ? '' : `${paragraphs(title, ...lines)}\n`;

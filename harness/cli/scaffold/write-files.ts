@@ -7,9 +7,9 @@ import { asDiskFull } from '../../model/disk-full.ts';
 import { UserError } from '../../model/errors.ts';
 import type { CliIo } from '../common/io.ts';
 
-export interface NewFile {
+export interface NewFile<Text = string> {
   readonly path: string;
-  readonly text: string;
+  readonly text: Text;
 }
 
 export function checkAbsent(paths: readonly string[]): void {
@@ -19,7 +19,7 @@ export function checkAbsent(paths: readonly string[]): void {
 }
 
 /** Writes all files or none. Throws a UserError rather than overwrite a file. */
-export function writeNewFiles(files: readonly NewFile[], io: CliIo): void {
+export function writeNewFiles(files: readonly NewFile<string | Buffer>[], io: CliIo): void {
   checkAbsent(files.map(({ path }) => path));
   const directories: string[][] = [];
   for (const [index, { path, text }] of files.entries()) {

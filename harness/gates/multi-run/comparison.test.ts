@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import { DEFINITIONS } from '../../slo/definitions.ts';
-import { compareRuns, exitCodeOf, hasRegression, runsOfNextLook } from './comparison.ts';
+import { compareRuns, exitCodeOf, hasRegression } from './comparison.ts';
 import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
 
 /** Seven valid runs, of which the first `losing` lost writes. */
@@ -66,7 +66,7 @@ describe('a paired gate', () => {
   it('takes more runs for an anomaly that may be new, and does not pass before it has them', () => {
     const pairOf = (i: number): Pair => [{}, { harm: i % 3 === 0 ? ['writes were lost'] : [] }];
     const sidesAt = (pairs: number) => sidesOf(pairsOf(pairOf, pairs), 10);
-    expect([6, 10, 12, 30].map((pairs) => runsOfNextLook(...sidesAt(pairs)))).toEqual([10, 20, 20, undefined]);
+    expect([6, 10, 12, 30].map((pairs) => compareRuns(...sidesAt(pairs)).nextLook)).toEqual([10, 20, 20, undefined]);
     expect([6, 10, 12, 30].map((pairs) => exitCodeOf(compareRuns(...sidesAt(pairs))))).toEqual([2, 2, 2, 3]);
   });
 });

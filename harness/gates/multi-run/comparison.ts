@@ -195,11 +195,6 @@ function regressionsDespiteOverload(before: Runs, after: Runs, change: number, s
   return rows.filter((row) => row.change === 'worse' && isCertain(row.figure.name) && Number.isFinite(row.after));
 }
 
-/** Returns the total runs per side that a paired gate goes on to, or undefined if it stops. */
-export function runsOfNextLook(before: ComparedSummary, after: ComparedSummary, change?: number): number | undefined {
-  return compareRuns(before, after, change).nextLook;
-}
-
 /** Names the first change that is not significant, but keeps the comparison from passing. */
 export function farWorseText({ rows }: RunComparison): string | undefined {
   const row = rows.find(({ isFarWorse }) => isFarWorse);

@@ -14,8 +14,9 @@ import type { Subject } from '../../app/subjects/subject.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
 import { makeDirectories } from '../../host/directories.ts';
 import { nominalTimes } from '../../model/plan.ts';
+import { lookAt } from '../../slo/looks.ts';
 import type { Pairing, Summary } from '../../slo/summary.ts';
-import { runsOfNextLook } from './comparison.ts';
+import { compareRuns, hasRegression } from './comparison.ts';
 import { writeRunsPage } from './output-files.ts';
 import { runSeries, type SeriesExperiment, type SeriesRequest, seriesArm } from './repeat-series.ts';
 import { writeSeriesFiles } from './result-files.ts';
@@ -61,8 +62,23 @@ export interface Gate extends Pick<SeriesExperiment, 'runs' | 'parallel' | 'host
   readonly minRuns?: Pairing['minRuns'];
   readonly comparisons?: Pairing['comparisons'];
   readonly output: OutputDirectory;
+  /** No further pair starts once the new build has violated a property. By default, the look is completed. */
+  readonly stopsAtViolation?: boolean | undefined;
+  /**
+   * May choose the plans of the runs up to `nextLook`. Returns whether they are needed even if the comparison of all
+   * pairs would stop.
+   */
+  followUp?(
+    before: Summary['runs'],
+    after: Summary['runs'],
+    suspectPairs: readonly number[],
+    nextLook: number,
+  ): boolean;
   onMoreRuns(runs: number): void;
 }
+
+/** A few pairs show whether the old build has the violation too. */
+const MIN_PAIRS = 3;
 
 /**
  * Runs both sides into their directories, from which `compare` gives the result. Resolves to undefined if interrupted.
@@ -78,14 +94,27 @@ export async function runGate(
   const before = await seriesArm({ ...gate.before, ...shared, planOf, name: 'before', dir: dirs.before });
   const after = await seriesArm({ ...gate.after, ...shared, name: 'after', dir: dirs.after });
   removeResults(dirs.comparison);
+  // More runs cannot take a violation back.
+  const hasViolation = (): boolean => after.series.runs.some(({ verdict }) => verdict === 'invalid');
+  const isDecided = (): boolean =>
+    gate.stopsAtViolation === true && after.series.runs.length >= MIN_PAIRS && hasViolation();
   const moreRuns = (): number | undefined => {
-    // More runs cannot take a violation back.
-    if (after.series.runs.some(({ verdict }) => verdict === 'invalid')) return undefined;
-    const next = runsOfNextLook(before.series.interimSummary(), after.series.interimSummary());
+    if (hasViolation()) return undefined;
+    const comparison = compareRuns(before.series.interimSummary(), after.series.interimSummary());
+    const further = hasRegression(comparison) ? undefined : lookAt(shared.pairing, after.series.runs.length).next;
+    const looksWorse =
+      further && gate.followUp?.(before.series.runs, after.series.runs, comparison.suspectPairs, further);
+    const next = comparison.nextLook ?? (looksWorse ? further : undefined);
     if (next !== undefined) gate.onMoreRuns(next);
     return next;
   };
-  const ended = await runSeries({ ...gate, runs: Math.min(runs, minRuns ?? runs), arms: [before, after], moreRuns });
+  const ended = await runSeries({
+    ...gate,
+    runs: Math.min(runs, minRuns ?? runs),
+    arms: [before, after],
+    moreRuns,
+    isDecided,
+  });
   const summary = after.series.summary();
   if (ended !== 'all') {
     makeDirectories(dirs.comparison);

@@ -89,6 +89,8 @@ export class Admission {
   }
 }
 
+export const hostMemory = (): number => Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
+
 function createUsageReader(): () => HostUsage {
   const read = () => {
     const times = cpus().map((cpu) => cpu.times);
@@ -103,11 +105,10 @@ function createUsageReader(): () => HostUsage {
     const [before, now] = [last, read()];
     last = now;
     const busy = now.busy - before.busy;
-    const memory = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
     return {
       cpuBusy: busy / Math.max(1, busy + now.idle - before.idle),
       eventLoopBusy: performance.eventLoopUtilization(now.loop, before.loop).utilization,
-      freeMemory: process.availableMemory() / memory,
+      freeMemory: process.availableMemory() / hostMemory(),
     };
   };
 }

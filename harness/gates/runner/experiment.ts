@@ -37,6 +37,8 @@ export interface Experiment<A extends Arm, Result> {
   readonly runs: number;
   /** Called when all runs so far are reported. Returns a larger number of runs to go on to, or undefined to stop. */
   moreRuns?(): number | undefined;
+  /** Whether the runs that were reported so far make the others unnecessary. */
+  readonly isDecided?: (() => boolean) | undefined;
   /** Reorders the numbers of the runs, which ascend by default. */
   order?(runs: readonly number[]): readonly number[];
   /** The user's limit on concurrent runs. */
@@ -139,6 +141,7 @@ class Runner<A extends Arm, Result> {
         onError,
         log,
         rounds: order(range(done + 1, runs)),
+        isDecided: this.#experiment.isDecided,
         signal: this.#signal,
         host: this.#host,
         staggerMs: STAGGER_MS,

@@ -41,6 +41,8 @@ export interface Schedule<Arm, Result extends Attempt> {
    * coincide.
    */
   readonly staggerMs?: number;
+  /** Once this holds, no further round starts. Those that have started are finished. */
+  readonly isDecided?: (() => boolean) | undefined;
   /** Returns the result of a run that need not be executed. */
   reuse(arm: Arm, round: number): Result | undefined;
   /** Resolves to undefined if aborted. */
@@ -105,7 +107,7 @@ class Scheduler<Arm, Result extends Attempt> {
     let turn = 0;
     for (const round of this.#schedule.rounds) {
       if (!(await this.#startRound(round, turn++))) {
-        ended = this.#signal.aborted ? 'interrupted' : 'budget';
+        ended = this.#signal.aborted ? 'interrupted' : this.#schedule.isDecided?.() ? 'all' : 'budget';
         break;
       }
     }
@@ -132,7 +134,8 @@ class Scheduler<Arm, Result extends Attempt> {
     this.#countDone(tasks.length - missing.length);
     this.#report();
     while (this.#queue.length > 0 && !this.#signal.aborted) {
-      if (missing.length > 0 && !('startMs' in entry) && !this.#fitsBudget(this.#longestRoundMs)) {
+      const isWanted = this.#fitsBudget(this.#longestRoundMs) && this.#schedule.isDecided?.() !== true;
+      if (missing.length > 0 && !('startMs' in entry) && !isWanted) {
         this.#queue.splice(-missing.length);
         this.#unreported.pop();
         return false;

@@ -7,9 +7,12 @@ import { subjectOf } from '../../app/subjects/choose-subject.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
 import { UserError } from '../../model/errors.ts';
+import { hasVariants, VARIANT_COUNT } from '../../plan/variants.ts';
 import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
-import type { GateSide } from '../multi-run/gate.ts';
+import type { Gate, GateSide } from '../multi-run/gate.ts';
 import { type GateFlags, type PlannedGate, planGate } from '../multi-run/plan-gate.ts';
+import { withEarlyStop } from './early-stop.ts';
+import { withFollowUps } from './follow-up.ts';
 import { withRotatedVictims } from './rotate-victims.ts';
 import type { Scenario } from './suite.ts';
 
@@ -25,7 +28,9 @@ export interface ScenarioFlags extends Pick<GateFlags, 'maxRuns'> {
 }
 
 /** A series, or with `before` a paired gate. */
-export interface PlannedScenario extends Omit<PlannedGate, 'before'> {
+export interface PlannedScenario
+  extends Omit<PlannedGate, 'before'>,
+    Pick<Gate, 'minRuns' | 'stopsAtViolation' | 'followUp'> {
   readonly scenario: Scenario;
   readonly before?: PlannedGate['before'] | undefined;
   readonly parallel: number | undefined;
@@ -51,8 +56,11 @@ export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Pr
   const seed = options.seed ?? (options.plan === undefined ? flags.seed : undefined);
   const { subject, request, protocols } = await resolveOptions({ ...options, seed });
   // The few runs that suffice for SLOs could never show a significant difference.
-  const runs = flags.runs ?? Math.max(request.runs ?? DEFAULT_RUNS, against === undefined ? 1 : GATE_DEFAULTS.runs);
-  const side = { subject, request: { ...request, runs } };
+  const fewest = against === undefined ? 1 : GATE_DEFAULTS.runs;
+  const runs = flags.runs ?? Math.max(request.runs ?? (hasVariants(options) ? VARIANT_COUNT : DEFAULT_RUNS), fewest);
+  // `--runs 1` applies to all scenarios, and the first variant changes nothing.
+  const planning = flags.runs === 1 ? { ...request.planning, vary: undefined } : request.planning;
+  const side = { subject, request: { ...request, planning, runs } };
   const write = (text: string): void => flags.log(text.trimEnd());
   const planned = await (against === undefined
     ? planSeries(side, runs, write)
@@ -60,13 +68,15 @@ export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Pr
   const { target, planOf } = planned.after;
   const plan = planOf(1);
   const slos = await slosForPlan([...scenario.sharedSlos, ...scenario.slos], plan, target.subject);
-  return withRotatedVictims({
+  const drawn: PlannedScenario = {
     ...planned,
     scenario,
     parallel: request.parallel,
     after: { planOf, target: { ...target, slo: loadedSlos(slos) } },
     notes: [...planned.notes, ...slos.flatMap(({ remark }) => (remark === undefined ? [] : `note: ${remark}`))],
-  });
+  };
+  const rotated = withFollowUps(withRotatedVictims(drawn), drawn);
+  return flags.runs === undefined ? withEarlyStop(rotated) : rotated;
 }
 
 /** Adds the text of the SLO file that is stored with each run. */

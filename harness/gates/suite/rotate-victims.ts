@@ -3,42 +3,37 @@
  * first member, which is the seed of the others, and other members, whatever the scenario's seed. `doctor`, `init` and
  * `test` so meet the same kinds of victim.
  */
-import { linksOf, targetsOf } from '../../model/fault.ts';
-import type { Plan } from '../../model/plan.ts';
+import { VARIANT_COUNT } from '../../plan/variants.ts';
+import { victimsOf } from '../../plan/victims.ts';
+import { split } from '../../util/rng.ts';
 import type { PlannedGate } from '../multi-run/plan-gate.ts';
 
-type Sides = Pick<PlannedGate, 'after' | 'runs' | 'maxRuns'> & { readonly before?: PlannedGate['before'] | undefined };
+export type Sides = Pick<PlannedGate, 'after' | 'runs' | 'maxRuns'> & {
+  readonly before?: PlannedGate['before'] | undefined;
+};
 
 /** Drawing a plan of a larger cluster takes long, and most of its members are alike. */
 const MAX_MEMBERS = 16;
 const DRAWS_PER_MEMBER = 8;
 
 /**
- * Returns the targets of the first fault that has any; of a partition, its smaller side. A role is resolved only in the
- * run.
- */
-function victimsOf({ faults, members }: Plan): readonly string[] {
-  const sets = faults.map((fault) => {
-    const links = linksOf(fault);
-    if (fault.role !== undefined || links === 'all') return [];
-    const [block] = links ?? [];
-    return block === undefined ? targetsOf(fault) : block.from.length <= block.to.length ? block.from : block.to;
-  });
-  return sets.find(({ length }) => length > 0 && length < members.length) ?? [];
-}
-
-/**
- * Each run gets the plan of a later run in the same stratum of fault shifts, if that has a victim whose turn it is. The
- * first keeps its own.
+ * Each run gets the plan of a later run with the same variant and stratum of fault shifts, if that has a victim whose
+ * turn it is. The first keeps its own.
  */
 export function withRotatedVictims<Planned extends Sides>(planned: Planned): Planned {
   const { before, after, runs, maxRuns } = planned;
   const first = after.planOf(1);
   const names = first.members.map(({ name }) => name);
   if (names.length > MAX_MEMBERS || victimsOf(first).length === 0) return planned;
-  const stride = runs * Math.ceil(maxRuns / runs);
+  const stride = runs * Math.ceil(maxRuns / runs) * (first.variant === undefined ? 1 : VARIANT_COUNT);
+  // In a fixed order, a variant could get the same victim in every round. The first member still comes early.
+  const random = first.variant && split(first.seed, 'victims');
+  const inTurn = (members: string[]): string[] => {
+    const next = members.splice(0, VARIANT_COUNT - 1);
+    return [...(random?.shuffle(next) ?? next), ...members];
+  };
   const numbers = [1];
-  let waiting = names.filter((name) => !victimsOf(first).includes(name));
+  let waiting = inTurn(names.filter((name) => !victimsOf(first).includes(name)));
   let isFixed = false;
   const draw = (run: number): number => {
     const [wanted = ''] = waiting;
@@ -57,7 +52,7 @@ export function withRotatedVictims<Planned extends Sides>(planned: Planned): Pla
   };
   const numberOf = (run: number): number => {
     while (numbers.length < run) {
-      if (waiting.length === 0) waiting = [...names];
+      if (waiting.length === 0) waiting = inTurn([...names]);
       numbers.push(draw(numbers.length + 1));
     }
     return numbers[run - 1] ?? run;

@@ -66,15 +66,19 @@ async function runAlone({ scenario, after, runs }: PlannedScenario, context: Sce
 
 async function runAgainst(
   before: NonNullable<PlannedScenario['before']>,
-  { scenario: { name, expect, acceptedLogs, scenariosInFile }, after, runs, maxRuns }: PlannedScenario,
+  { scenario: { name, expect, acceptedLogs, scenariosInFile }, after, ...design }: PlannedScenario,
   context: ScenarioContext,
 ): Promise<SeriesSummary> {
-  let total = runs;
+  const { runs, minRuns, maxRuns, stopsAtViolation, followUp } = design;
+  let total = minRuns ?? runs;
   const sides = await runGate({
     ...context,
     expect,
     runs,
+    minRuns,
     maxRuns,
+    stopsAtViolation,
+    ...(followUp && { followUp }),
     comparisons: scenariosInFile,
     before: { ...before, scenario: name },
     after: { ...after, scenario: name, acceptedLogs },

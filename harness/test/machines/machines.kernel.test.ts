@@ -20,7 +20,16 @@ const {
   HEARSAY_MEASURE: measures,
   HEARSAY_PULL_REQUEST: compares,
 } = process.env;
-const SCENARIOS = ['steady', 'partition', 'crash', 'host-failure', 'clock-skew', 'rolling-restart'];
+const SCENARIOS = [
+  'steady',
+  'partition',
+  'lossless-partition',
+  'crash',
+  'host-failure',
+  'second-fault',
+  'clock-skew',
+  'rolling-restart',
+];
 
 function whyUntried({ node, engine, needs = [] }: Row): string | undefined {
   if (process.getuid?.() !== 0) return 'other accounts need root';
@@ -63,8 +72,10 @@ describe("the README's path", () => {
       expect(image).toBe(row.engine && 'shop:hearsay');
       // Clock faults need x86-64.
       const expected = SCENARIOS.filter((each) => each !== 'clock-skew' || (!row.isMac && process.arch === 'x64'));
-      expect(Object.keys(scenarios)).toEqual(expected);
-      expect(summary).toMatch(new RegExp(`\\bvalid: ${compares ? 1 : expected.length} scenarios? passed`));
+      const names = Object.keys(scenarios);
+      // Measurements can add scenarios.
+      expect(names).toEqual(measures ? expect.arrayContaining(expected) : expected);
+      expect(summary).toMatch(new RegExp(`\\bvalid: ${compares ? 1 : names.length} scenarios? passed`));
     },
   );
 });

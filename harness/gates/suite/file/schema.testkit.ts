@@ -40,7 +40,7 @@ const inAnyCase = (names: readonly string[]) => ({ type: 'string', pattern: `^($
 
 /** Where the help of a flag is not true of the file. */
 const RUN_DESCRIPTIONS: Readonly<Record<string, string>> = {
-  runs: 'runs of a scenario, each with another seed (default: 3)',
+  runs: 'runs of a scenario, each with another seed (default: 3, or 5 with variants)',
   parallel: 'maximum concurrent clusters of a scenario',
 };
 

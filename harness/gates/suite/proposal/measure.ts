@@ -3,12 +3,15 @@
 import { addTo } from '../../../../impl/primitives/entries.ts';
 import { InterruptedError } from '../../../model/errors.ts';
 import type { Plan } from '../../../model/plan.ts';
+import { sawNoTcp } from '../../../model/results/no-tcp.ts';
 import { EXIT, type RunVerdict } from '../../../model/verdict.ts';
 import { withDefaultReadBack } from '../../../plan/read-back.ts';
+import { hasVariants, VARIANT_COUNT } from '../../../plan/variants.ts';
+import { plural } from '../../../util/format.ts';
 import type { PlannedScenario } from '../plan-scenario.ts';
 import { runSuite, type SuiteOptions } from '../run-suite.ts';
 import type { Suite, SuiteResult } from '../suite.ts';
-import { type Proposal, propose, proposeShared } from './propose.ts';
+import { type Proposal, propose, proposeShared, unmetSlos } from './propose.ts';
 import { candidatesFor, type ProposedSlo } from './propose-slos.ts';
 
 /** A host carries far fewer clusters of containers at once. */
@@ -23,15 +26,22 @@ export interface Measured {
 
 export async function measureSuite(suite: Suite, options: SuiteOptions): Promise<Measured> {
   const [plans, runs] = [new Map<string, Plan>(), new Map<string, RunVerdict[]>()];
-  const scenarios = suite.scenarios.map((scenario) => ({ ...scenario, slos: [], sharedSlos: [] }));
-  const hasContainers = scenarios.some(
+  const hasContainers = suite.scenarios.some(
     ({ options: { image, cluster } }) => image !== undefined || cluster === 'docker',
   );
+  const count = options.runs ?? MEASURED_RUNS[hasContainers ? 'containers' : 'processes'];
+  const scenarios = suite.scenarios.map((scenario) => ({
+    ...scenario,
+    // A test must not be the first to meet a variant.
+    options: { ...scenario.options, runs: Math.max(count, hasVariants(scenario.options) ? VARIANT_COUNT : 0) },
+    slos: [],
+    sharedSlos: [],
+  }));
   const result = await runSuite(
     { ...suite, scenarios },
     {
       ...options,
-      runs: options.runs ?? MEASURED_RUNS[hasContainers ? 'containers' : 'processes'],
+      runs: undefined,
       adjust: withTimedWrites,
       onPlanned(planned) {
         for (const { scenario, after } of planned) plans.set(scenario.name, after.planOf(1));
@@ -49,13 +59,21 @@ export async function measureSuite(suite: Suite, options: SuiteOptions): Promise
   if (isCutShort || result.exitCode === EXIT.interrupted)
     throw Object.assign(new InterruptedError(), { message: 'interrupted; repeat the command to resume' });
   const shared = proposeShared([...plans].map(([name, plan]) => ({ plan, runs: runs.get(name) ?? [] })));
-  const proposals = result.scenarios.map((each): [string, Proposal] => [
-    each.name,
-    'error' in each
-      ? { slos: [], expect: [], notes: [], problem: each.error }
-      : propose(runs.get(each.name) ?? [], plans.get(each.name) as Plan, shared),
-  ]);
+  const proposals = result.scenarios.map((each, index): [string, Proposal] => {
+    if ('error' in each) return [each.name, { slos: [], expect: [], notes: [], problem: each.error }];
+    const own = { runs: runs.get(each.name) ?? [], plan: plans.get(each.name) as Plan };
+    const proposal = propose(own.runs, own.plan, shared);
+    const unmet = unmetSlos(suite.scenarios[index]?.sharedSlos ?? [], own, proposal);
+    return [each.name, { ...proposal, unmet, inapplicable: whyNoConnections(own.runs) }];
+  });
   return { result, proposals: new Map(proposals), shared };
+}
+
+function whyNoConnections(runs: readonly RunVerdict[]): string | undefined {
+  const { length } = runs.filter(({ properties }) => sawNoTcp(properties));
+  return length === 0
+    ? undefined
+    : `members had no TCP connection to break in ${length} of ${plural(runs.length, 'run')}`;
 }
 
 /** A simulated store is read back only for an SLO on write propagation, which is yet to be proposed. */

@@ -5,7 +5,7 @@ import type { RunVerdict } from '../../../model/verdict.ts';
 import { seedCount } from '../../../test/e2e/scenario.testkit.ts';
 import { planScenario } from '../plan-scenario.ts';
 import { failedTrials, type Pools } from './resample.testkit.ts';
-import { type Options, standardScenarios, withDefaults } from './standard-scenarios.ts';
+import { type Options, standardScenarios, supportedOf, withDefaults } from './standard-scenarios.ts';
 
 const SEEDS = seedCount(20);
 const TRIALS = 10 * SEEDS;
@@ -13,7 +13,7 @@ const TRIALS = 10 * SEEDS;
 async function poolsOf(runs: number, set?: Options['set']): Promise<Pools[]> {
   const shared = await withDefaults({ protocol: 'swim,rumor', members: 5, set });
   const pools: Pools[] = [];
-  for (const [name, own] of Object.entries(await standardScenarios(shared))) {
+  for (const [name, own] of Object.entries(supportedOf(await standardScenarios(shared)))) {
     const scenario = {
       name,
       source: name,

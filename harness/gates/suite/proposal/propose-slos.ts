@@ -6,6 +6,7 @@ import { CPU, MEMORY } from '../../../facts/metrics/declarations/resources.ts';
 import { formatReading, specOfName } from '../../../facts/metrics/format-metric.ts';
 import type { Plan } from '../../../model/plan.ts';
 import { type Measurements, type Reading, readMetric } from '../../../model/results/measurements.ts';
+import { isSecondFault } from '../../../plan/second-fault.ts';
 import { HOST_SPEED_FACTOR } from '../../../slo/compare.ts';
 import { plural } from '../../../util/format.ts';
 import { median } from '../../../util/statistics.ts';
@@ -71,9 +72,13 @@ const RECOVERY: readonly Candidate[] = [
 /** Under a fault, propagation mostly tells how long the fault lasted. A quick restart is detected only by chance. */
 export function candidatesFor({ faults }: Pick<Plan, 'faults'>): Candidate[] {
   const isSteady = faults.every(({ type }) => type.startsWith('clock-'));
-  return [
+  const times = [
     ...(faults.some(({ type }) => type === 'kill' || type === 'host-failure') ? [DETECTION] : []),
     ...(isSteady ? STEADY : RECOVERY),
+  ];
+  return [
+    // A recovery includes the whole second fault if that happens to interrupt it.
+    ...(faults.some(isSecondFault) ? [] : times),
     { name: 'bytes_per_member_second', kind: 'typical' },
     // The number of open files depends on the host: an event loop for each core has several.
     ...resources(CPU.name, MEMORY.level.name),
@@ -88,6 +93,7 @@ export function proposeSlo(
   { name, kind }: Candidate,
   runs: readonly Measurements[],
   isSimulated: boolean,
+  hasVariants = false,
 ): ProposedSlo | OmittedSlo | undefined {
   const readings = runs.flatMap((run) => readMetric(run, name) ?? []);
   if (readings.length === 0) return undefined;
@@ -115,7 +121,8 @@ export function proposeSlo(
   // One slow run must not loosen a threshold so much that a slower build meets it.
   const tail = isRecovery || runs.length < 2 * MIN_RUNS ? highest : second;
   const least = kind === 'resource' ? resourceFloor(name, typical, runs) : isTime ? floor : 0;
-  const needed = Math.max(MEDIAN_HEADROOM * typical, tailHeadroom(runs.length) * tail, least);
+  // The slowest run may be typical of its variant, which a gate may repeat.
+  const needed = Math.max(MEDIAN_HEADROOM * (hasVariants ? highest : typical), tailHeadroom(runs.length) * tail, least);
   if (needed === 0) return undefined;
   const limit = roundUp(kind === 'resource' ? needed : Math.ceil(needed));
   const [unit, thousand] = isTime ? ['ms', 's'] : [' B/s', ' kB/s'];

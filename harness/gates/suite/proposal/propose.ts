@@ -7,7 +7,7 @@ import { hasViolation, type RunVerdict } from '../../../model/verdict.ts';
 import { prepareSlos } from '../../../slo/evaluate.ts';
 import { verdictExpecting, violationsOf } from '../../../slo/expectations.ts';
 import { MultiRunEvaluator, type SloOverRuns } from '../../../slo/over-runs.ts';
-import { parseSlo, UNKNOWN_RUNS } from '../../../slo/slo-file.ts';
+import { parseSlo, type Slo, UNKNOWN_RUNS } from '../../../slo/slo-file.ts';
 import { plural } from '../../../util/format.ts';
 import { proposeAmounts, proposeZeros } from './propose-amounts.ts';
 import { candidatesFor, MIN_RUNS, type ProposedSlo, proposeSlo } from './propose-slos.ts';
@@ -22,6 +22,10 @@ export interface Proposal {
   readonly notes: readonly string[];
   /** Why `test` would not pass reliably, or would pass without thresholds. */
   readonly problem?: string | undefined;
+  /** Why the scenario's faults do not apply to the subject. */
+  readonly inapplicable?: string | undefined;
+  /** The names of the SLOs that the scenario inherits from its file, and that not every run met. */
+  readonly unmet?: readonly string[] | undefined;
 }
 
 export interface MeasuredScenario {
@@ -57,7 +61,10 @@ export function propose(measured: readonly RunVerdict[], plan: Plan, shared: rea
   const slos: ProposedSlo[] = [];
   const notes = counted.length < runs.length ? [`${overloaded}, which are left out`] : [];
   const amounts = proposeAmounts(valid).filter(({ name }) => shared.every((slo) => slo.name !== name));
-  for (const slo of [...amounts, ...candidatesFor(plan).map((each) => proposeSlo(each, valid, isSimulated))]) {
+  for (const slo of [
+    ...amounts,
+    ...candidatesFor(plan).map((each) => proposeSlo(each, valid, isSimulated, plan.variant !== undefined)),
+  ]) {
     if (slo === undefined) continue;
     if ('reason' in slo) notes.push(`no SLO on ${slo.name}: ${slo.reason}`);
     else if (evaluateProposed([slo], valid, plan).every(({ met }) => met)) slos.push(slo);
@@ -75,6 +82,20 @@ export function evaluateProposed(
   plan: Plan,
 ): SloOverRuns[] {
   const slos = proposed.map(({ name, threshold }) => parseSlo(name, threshold, name, { workloads: [], channels: [] }));
+  return evaluateSlos(slos, runs, plan);
+}
+
+/** Each run counts, because a gate may repeat any one variant. */
+export function unmetSlos(slos: readonly Slo[], { runs, plan }: MeasuredScenario, { expect }: Proposal): string[] {
+  const valid = runs
+    .map((run) => verdictExpecting(run, expect))
+    .filter((run) => run.verdict === 'valid' && !run.isOverloaded);
+  return evaluateSlos(slos, valid, plan)
+    .filter(({ met, runs, missed = 0 }) => runs > 0 && (!met || missed > 0))
+    .map(({ metric }) => metric);
+}
+
+function evaluateSlos(slos: readonly Slo[], runs: readonly RunVerdict[], plan: Plan): SloOverRuns[] {
   const [evaluate, evaluator] = [prepareSlos(slos, plan), new MultiRunEvaluator(slos)];
   for (const run of runs) evaluator.add({ ...run, ...evaluate(run) });
   return evaluator.end();

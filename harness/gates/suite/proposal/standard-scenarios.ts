@@ -6,6 +6,7 @@ import type { Subject } from '../../../app/subjects/subject.ts';
 import type { Requirement } from '../../../clusters/requirements.ts';
 import { resolveOptions } from '../../../library/resolve-options.ts';
 import { UserError } from '../../../model/errors.ts';
+import { hasVariants, SECOND_FAULTS, VARIANT_COUNT, VARIED } from '../../../plan/variants.ts';
 import { AdapterSupport, whyUnsupported } from '../../../subjects/adapter/adapter-support.ts';
 import { planScenario } from '../plan-scenario.ts';
 import { type Scenario, SUITE_FILE } from '../suite.ts';
@@ -18,17 +19,20 @@ export type StandardScenarios = Readonly<Record<string, Options | string>>;
 /** A rollout's default length allows 8 s for each restart. Most processes need less than this fraction. */
 const ROLLOUT_SHARE = 0.4;
 
-const plan = (name: string, options: Options) =>
+export const supportedOf = (scenarios: StandardScenarios): StandardScenarios =>
+  Object.fromEntries(Object.entries(scenarios).filter(([, each]) => typeof each !== 'string'));
+
+export const planOptions = (options: Options) =>
   planScenario(
-    { name, options, source: SUITE_FILE, sharedSlos: [], slos: [], expect: [] },
-    { seed: 'init', runs: 1, log: () => undefined },
+    { name: 'standard', options, source: SUITE_FILE, sharedSlos: [], slos: [], expect: [] },
+    { seed: 'init', runs: hasVariants(options) ? VARIANT_COUNT : 1, log: () => undefined },
   );
 
 /** Adds what keeps a suite short: the simulator for protocols, and shortened timeouts for real processes. */
 export async function withDefaults(given: Options): Promise<Options> {
   const { subject } = await resolveOptions(given);
   const cluster = given.cluster ?? (subject.simulation.isSimulated ? 'sim' : undefined);
-  const { after } = await plan('steady', { ...given, cluster });
+  const { after } = await planOptions({ ...given, cluster });
   const { members, channels } = after.planOf(1);
   const hasProfiles = subject.choices.protocols.some(
     ({ name, settings }) =>
@@ -49,8 +53,12 @@ export function checkedWorkloads({ only }: Subject): string[] | undefined {
   return only.workloads.filter((name) => whyUnsupported(support.workload(name)) === undefined);
 }
 
-export async function standardScenarios(shared: Options): Promise<StandardScenarios> {
-  const { target, planOf } = (await plan('steady', shared)).after;
+/** `size` is for the scenarios that gain most from more members. In all of them, it would double the time of a gate. */
+export async function standardScenarios(
+  shared: Options,
+  size: Pick<Options, 'members'> = {},
+): Promise<StandardScenarios> {
+  const { target, planOf } = (await planOptions(shared)).after;
   const { only } = target.subject;
   // An adapter names its most important role first.
   const [victim = 'one'] = Object.keys((isAdapter(only) && only.memberRoles) || {});
@@ -58,15 +66,27 @@ export async function standardScenarios(shared: Options): Promise<StandardScenar
   const load = shared.workload === undefined && all.length > planOf(1).workloads.length ? { workload: all } : {};
   // A new adapter claims nothing, so even a write that is lost without any fault would be excused.
   const strict = isAdapter(only) && !isBuiltIn(only) ? { strict: true } : {};
-  /** The first variant that is supported is taken. */
-  const variants: Record<string, readonly Options[]> = {
+  const loaded = (options: Options): Options[] => [{ ...options, ...load }, options];
+  const secondFault = (kinds: readonly string[]) =>
+    loaded({ kill: 'one', secondFault: kinds, vary: ['duration', 'idle'], ...size });
+  /** The first choice that is supported is taken. */
+  const choices: Record<string, readonly Options[]> = {
     steady: [{ ...load, ...strict }, strict],
-    partition: [{ partition: true, loss: '10%', ...load }, { partition: true, loss: '10%' }, { partition: true }],
+    partition: [...loaded({ partition: true, loss: '10%' }), { partition: true }],
+    // Loss causes retries and reconnections, which can repair what a partition alone would leave broken.
+    'lossless-partition': loaded({
+      partition: true,
+      vary: VARIED,
+      ...size,
+    }),
+    // Each run breaks only some of the connections.
+    connections: loaded({ tcpFault: true, runs: VARIANT_COUNT }),
     crash: [{ kill: victim }, { kill: 'one' }],
     // The runs take turns among the members, so this also covers the seed and the other roles.
     ...(victim !== 'one' && { 'crash-any': [{ kill: 'one' }] }),
     'host-failure': [{ hostFailure: victim }, { hostFailure: 'one' }],
-    'clock-skew': [{ clockSkew: '500ms', ...load }, { clockSkew: '500ms' }],
+    'second-fault': [...secondFault(SECOND_FAULTS), ...secondFault(['same', 'other'])],
+    'clock-skew': loaded({ clockSkew: '500ms' }),
     'rolling-restart': [await rollingRestart(shared, planOf(1).closing.healAtMs)],
   };
   const requirements =
@@ -75,8 +95,7 @@ export async function standardScenarios(shared: Options): Promise<StandardScenar
       : await clusterOf(target.cluster).requirements(process.env, target.subject.kind);
   const unmet = requirements.filter(({ found }) => !found);
   const scenarios: Record<string, Options | string> = {};
-  for (const [name, each] of Object.entries(variants))
-    scenarios[name] = await firstSupported(name, shared, each, unmet);
+  for (const [name, each] of Object.entries(choices)) scenarios[name] = await firstSupported(shared, each, unmet);
   return scenarios;
 }
 
@@ -85,7 +104,7 @@ async function rollingRestart(shared: Options, usualMs: number): Promise<Options
   // The first process of a container ignores SIGTERM unless it handles it.
   if (shared.image !== undefined || shared.cluster === 'docker') return { ...options, grace: '3s' };
   if (shared.cluster === 'sim') return options;
-  return plan('rolling-restart', { ...shared, ...options }).then(
+  return planOptions({ ...shared, ...options }).then(
     ({ after }) => ({
       rollout: `${options.rollout},extend`,
       time: `${Math.round(Math.max(usualMs, ROLLOUT_SHARE * after.planOf(1).closing.healAtMs) / 1000)}s`,
@@ -95,15 +114,14 @@ async function rollingRestart(shared: Options, usualMs: number): Promise<Options
 }
 
 async function firstSupported(
-  name: string,
   shared: Options,
-  variants: readonly Options[],
+  choices: readonly Options[],
   unmet: readonly Requirement[],
 ): Promise<Options | string> {
   let refusal = '';
-  for (const options of variants) {
+  for (const options of choices) {
     try {
-      const { faults } = (await plan(name, { ...shared, ...options })).after.planOf(1);
+      const { faults } = (await planOptions({ ...shared, ...options })).after.planOf(1);
       const missing = unmet.find(({ brings }) => faults.some(({ type }) => brings?.includes(type)));
       if (missing === undefined) return options;
       refusal = `this machine lacks ${missing.name}`;

@@ -6,7 +6,7 @@ import type { Scenario, Suite } from '../suite.ts';
 import { type Proposal, REVIEW } from './propose.ts';
 import { ZERO_COMMENT } from './propose-amounts.ts';
 import type { ProposedSlo } from './propose-slos.ts';
-import type { Options, StandardScenarios } from './standard-scenarios.ts';
+import { type Options, type StandardScenarios, supportedOf } from './standard-scenarios.ts';
 
 /** Small enough for two cores. `members` is among the sizes that run, so that no value is declined. */
 function firstEstimate({ image, rate = '10/s', messageSize }: Options, workloads: readonly string[]) {
@@ -18,7 +18,7 @@ function firstEstimate({ image, rate = '10/s', messageSize }: Options, workloads
   };
 }
 
-const FORMAT = { lineWidth: 0, flowCollectionPadding: false } as const;
+export const FORMAT = { lineWidth: 0, flowCollectionPadding: false } as const;
 /** Tells the comments that the next measurement replaces from the user's. */
 const NOTE = ' init: ';
 
@@ -40,7 +40,7 @@ export function newSuiteText({ options, build, scenarios, workloads = [], packag
     {
       build,
       ...options,
-      scenarios: Object.fromEntries(entries.filter(([, each]) => typeof each !== 'string')),
+      scenarios: supportedOf(scenarios),
       capacity:
         options.program === undefined
           ? { members: 100, ...(options.system !== undefined && firstEstimate(options, workloads)) }
@@ -81,7 +81,7 @@ export function withProposals(
   text: string,
   suite: Suite,
   proposals: ReadonlyMap<string, Proposal>,
-  shared: readonly ProposedSlo[] = [],
+  shared?: readonly ProposedSlo[],
 ): string {
   const lines = text.split(/\r\n?|\n/).filter((line) => !line.trimStart().startsWith(`#${NOTE}`));
   const document = parseDocument(lines.join('\n'), { merge: true });
@@ -89,13 +89,27 @@ export function withProposals(
   const scenarios = ownMap(document, root, 'scenarios');
   // An SLO file at the top is the user's, so each scenario then gets the shared thresholds.
   const isFile = isScalar(root.get('slo', true));
-  if (!isFile) replaceShared(document, root, shared);
+  if (!isFile && shared !== undefined) replaceShared(document, root, shared);
   for (const scenario of suite.scenarios) {
     const proposal = proposals.get(scenario.name);
     if (proposal === undefined) continue;
-    const slos = [...(isFile ? shared : []), ...proposal.slos];
+    const slos = [...((isFile && shared) || []), ...proposal.slos];
     applyProposal(document, ownMap(document, scenarios, scenario.name), scenario, { ...proposal, slos });
   }
+  return document.toString(FORMAT);
+}
+
+/** Switches off the inherited SLOs that these scenarios did not meet, since they were written for other scenarios. */
+export function withoutUnmetSlos(text: string, suite: Suite, added: ReadonlyMap<string, Proposal>): string {
+  const unmet = suite.scenarios.flatMap(({ name, sharedSlos }) =>
+    sharedSlos.filter((slo) => added.get(name)?.unmet?.includes(slo.name)).map((slo) => [name, slo.name] as const),
+  );
+  if (unmet.length === 0) return text;
+  const document = parseDocument(text, { merge: true });
+  const scenarios = ownMap(document, document.contents as YAMLMap, 'scenarios');
+  const comment = ` ${REVIEW}: the measured runs did not meet the threshold at the top of the file`;
+  for (const [name, slo] of unmet)
+    ownMap(document, ownMap(document, scenarios, name), 'slo').set(slo, Object.assign(new Scalar(false), { comment }));
   return document.toString(FORMAT);
 }
 

@@ -1,0 +1,120 @@
+/** The step of `init` that runs the scenarios, and prints what it proposes. */
+import { join } from 'node:path';
+import { formatCommand } from '../../app/execution/artifacts.ts';
+import { paragraphs } from '../../app/text/terminal-text.ts';
+import { unfinishedDirectory } from '../../gates/runner/resumable-directory.ts';
+import { parseSuite } from '../../gates/suite/file/read-suite.ts';
+import { writeSuiteFiles } from '../../gates/suite/output/suite-files.ts';
+import { measureSuite } from '../../gates/suite/proposal/measure.ts';
+import { type Proposal, REVIEW } from '../../gates/suite/proposal/propose.ts';
+import type { Options, StandardScenarios } from '../../gates/suite/proposal/standard-scenarios.ts';
+import { withoutUnmetSlos, withProposals } from '../../gates/suite/proposal/suite-text.ts';
+import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
+import { digestOf } from '../../model/canonical-json.ts';
+import { UserError } from '../../model/errors.ts';
+import { exitCodeFor } from '../../model/results/exit-code.ts';
+import { expectationLabel } from '../../model/results/expectation.ts';
+import { FILES } from '../../run/store/store.ts';
+import { shellQuote } from '../../util/shell-quote.ts';
+import type { CliIo } from '../common/io.ts';
+import { suiteProgress } from '../common/suite-progress.ts';
+import { writeNewFiles } from './write-files.ts';
+
+interface Draft {
+  readonly path: string;
+  /** The standard scenarios that the file is to get. */
+  readonly standard: StandardScenarios;
+  textWith(standard: StandardScenarios): string;
+  /** Returns why a standard scenario is left out after it was measured, if it is. */
+  whyLeftOut(proposal: Proposal): string | undefined;
+}
+
+export const leftOutText = (scenarios: StandardScenarios): string =>
+  Object.entries(scenarios)
+    .map(([name, each]) => (typeof each === 'string' ? paragraphs(`left out: ${name}: ${each}`) : ''))
+    .join('');
+
+/** Resolves to the text with the proposals. A copy is stored with the runs. */
+export async function measureDraft(
+  { path, standard, textWith, whyLeftOut }: Draft,
+  options: Partial<SuiteOptions>,
+  io: CliIo,
+) {
+  const draft = textWith(standard);
+  const suite = parseSuite(draft, path);
+  io.stderr.write('measuring; a real system takes five to fifteen minutes on two idle cores, and less with --runs 3\n');
+  // Only the same file with the same flags goes on. Runs of another build are replaced.
+  const kind = `init ${digestOf([draft, options.runs ?? null, options.seed ?? null])}`;
+  const out = unfinishedDirectory(kind);
+  if (out !== undefined) io.stderr.write(`resuming ${out}\n`);
+  const { result, proposals: all, shared } = await measureSuite(suite, { ...options, ...suiteProgress(io), kind, out });
+  const [first] = result.scenarios;
+  if (first !== undefined && 'error' in first && result.scenarios.every((each) => 'error' in each))
+    throw new UserError(
+      `no scenario could run: ${first.error}`,
+      undefined,
+      `check with ${checkCommand(suite.scenarios[0]?.options ?? {})}`,
+      first.exitCode,
+    );
+  const isStandard = ([name]: readonly [string, Proposal]): boolean => Object.hasOwn(standard, name);
+  const leftOut = Object.fromEntries(
+    [...all].filter(isStandard).flatMap(([name, proposal]) => {
+      const reason = whyLeftOut(proposal);
+      return reason === undefined ? [] : [[name, reason] as const];
+    }),
+  );
+  const proposals = new Map([...all].filter(([name]) => !Object.hasOwn(leftOut, name)));
+  const added = new Map([...proposals].filter(isStandard));
+  const kept = textWith({ ...standard, ...leftOut });
+  const proposed = withProposals(kept, parseSuite(kept, path), proposals, shared);
+  const text = withoutUnmetSlos(proposed, parseSuite(proposed, path), added);
+  await writeSuiteFiles(result);
+  const copy = join(result.dir, 'proposed.yaml');
+  io.stdout.write(
+    `\n${proposalsText(new Map([['all scenarios', { slos: shared, expect: [], notes: [] }], ...proposals]))}${leftOutText(leftOut)}report: ${join(result.dir, FILES.report)}\n`,
+  );
+  writeNewFiles([{ path: copy, text }], io);
+  const isReady = [...proposals.values()].every(({ problem }) => problem === undefined);
+  return { text, copy, kept, added, exitCode: exitCodeFor({ unknown: !isReady }) };
+}
+
+/** Returns a short command that shows whether the subject works. */
+export function checkCommand({ system, protocol, program, image, binary, cluster }: Options): string {
+  const isReal = system !== undefined && cluster !== 'sim';
+  const flags = Object.entries({
+    system,
+    protocol,
+    program,
+    image,
+    binary,
+    ...((!isReal || cluster === 'docker') && { cluster }),
+  }).flatMap(([name, value]) => (value === undefined ? [] : `--${name} ${shellQuote(String(value))}`));
+  return formatCommand(`${isReal ? 'doctor' : 'nemesis'} ${flags.join(' ')}`);
+}
+
+/** Prints what `init` has measured, with what needs a decision last. */
+function proposalsText(proposals: ReadonlyMap<string, Proposal>): string {
+  const all = [...proposals];
+  const thresholds = all.flatMap(([scenario, { slos, notes }]) => {
+    const lines = [
+      ...slos.map(
+        ({ name, threshold, comment }) =>
+          `${name} ${threshold}: ${comment.replace(/^measured | in \d+ runs(?=;)/g, '')}`,
+      ),
+      ...notes,
+    ];
+    return lines.length === 0 ? [] : [scenario, ...lines.map((line) => `  ${line}`)];
+  });
+  const failures = all.flatMap(([scenario, { expect }]) =>
+    expect.map((each) => `  ${scenario}: ${expectationLabel(each)}${each.reason.slice(REVIEW.length)}`),
+  );
+  const problems = all.flatMap(([scenario, { problem }]) => (problem === undefined ? [] : `  ${scenario}: ${problem}`));
+  return [
+    section('Proposed SLOs, with the measured range and the headroom', thresholds),
+    section(`Failures, written as expected and marked ${REVIEW}. Fix each, or write why you accept it.`, failures),
+    section('Scenarios that are not ready. Remove the cause or the scenario, and run init again.', problems),
+  ].join('');
+}
+
+const section = (title: string, lines: readonly string[]): string =>
+  lines.length === 0 ? '' : `${paragraphs(title, ...lines)}\n`;

@@ -1,0 +1,91 @@
+/**
+ * Spends the further runs of a gate on the variants that look worse. A regression in one variant of five moves no
+ * median, however many runs take turns. Repetitions get new seeds, so for identical builds each pair is still as likely
+ * to favour either side, and the comparison keeps its significance level.
+ */
+import { groupBy } from '../../../impl/primitives/entries.ts';
+import { AMOUNT_SPECS } from '../../facts/metrics/declarations/amounts.ts';
+import type { Plan } from '../../model/plan.ts';
+import { VARIANT_COUNT } from '../../plan/variants.ts';
+import { victimsOf } from '../../plan/victims.ts';
+import { COMPARED_METRICS, FAR_MARGINS } from '../../slo/compare.ts';
+import { rankOf, readValue } from '../../slo/run-values.ts';
+import type { SummarizedRun } from '../../slo/summary.ts';
+import type { Gate } from '../multi-run/gate.ts';
+import type { Sides } from './rotate-victims.ts';
+
+type Runs = readonly SummarizedRun[];
+
+/** A variant looks worse if each of its new runs exceeds all its old ones by this factor, and by a value's `slack`. */
+const FACTOR = 2;
+const COUNT_SLACK = 2;
+/** No other run takes its plan from a number above this. It is a multiple of the number of variants. */
+const FIRST_DRAW = 1_000_000 * VARIANT_COUNT;
+const DRAWS = 40;
+
+interface Value {
+  readonly slack: number;
+  of(run: SummarizedRun): number | undefined;
+}
+
+const VALUES: readonly Value[] = [
+  ...COMPARED_METRICS.filter(({ isBetterWhenHigher }) => !isBetterWhenHigher).map(
+    ({ name, least }): Value => ({
+      slack: FAR_MARGINS * least,
+      of(run) {
+        const reading = readValue(run, name);
+        return reading && rankOf(reading);
+      },
+    }),
+  ),
+  ...[...AMOUNT_SPECS.keys()].map((name): Value => ({ slack: COUNT_SLACK, of: (run) => run.amounts?.[name]?.[0] })),
+];
+
+/** A failure that is expected because of one variant must not hide that it has spread to another. */
+const expectedFailuresIn = (runs: Runs): Value[] =>
+  [...new Set(runs.flatMap(({ expected = {} }) => Object.keys(expected)))].map((label) => ({
+    slack: 0,
+    of: ({ expected }) => Math.sign(expected?.[label] ?? 0),
+  }));
+
+/** Returns the indexes of the pairs whose variant looks worse. */
+function pairsOfWorseVariants(before: Runs, after: Runs, variantOf: (pair: number) => unknown): number[] {
+  const values = [...VALUES, ...expectedFailuresIn(after)];
+  const looksWorse = (pairs: readonly number[]): boolean =>
+    values.some(({ of, slack }) => {
+      const valuesIn = (runs: Runs) => pairs.map((pair) => (runs[pair] && of(runs[pair])) ?? Number.NaN);
+      return Math.min(...valuesIn(after)) > FACTOR * Math.max(...valuesIn(before)) + slack;
+    });
+  const variants = [...groupBy([...after.keys()], variantOf).values()];
+  return variants.filter((pairs) => pairs.length > 1 && looksWorse(pairs)).flat();
+}
+
+/** `drawn` has the plans before their victims were rotated. */
+export function withFollowUps<Planned extends Sides>(planned: Planned, drawn: Sides): Planned & Pick<Gate, 'followUp'> {
+  if (planned.before === undefined || drawn.before === undefined || !planned.after.planOf(1).variant) return planned;
+  /** For each run that repeats an earlier one, the number of its plan in `drawn`. */
+  const numbers = new Map<number, number>();
+  const redirect = (side: Sides['after'], source: Sides['after']) => ({
+    ...side,
+    planOf(run: number): Plan {
+      const number = numbers.get(run);
+      return number === undefined ? side.planOf(run) : source.planOf(number);
+    },
+  });
+  const [before, after] = [redirect(planned.before, drawn.before), redirect(planned.after, drawn.after)];
+  const drawLike = (model: Plan, run: number): number => {
+    const first = FIRST_DRAW + run * DRAWS * VARIANT_COUNT + (model.variant?.number ?? 1);
+    const draws = Array.from({ length: DRAWS }, (_, index) => first + index * VARIANT_COUNT);
+    return draws.find((number) => `${victimsOf(drawn.after.planOf(number))}` === `${victimsOf(model)}`) ?? first;
+  };
+  const followUp: Gate['followUp'] = (old, runs, suspectPairs, nextLook) => {
+    const worse = pairsOfWorseVariants(old, runs, (pair) => after.planOf(pair + 1).variant?.number);
+    // The pairs of an earlier follow-up stay suspect while the comparison is undecided.
+    const found = [...new Set([...worse, ...suspectPairs])].map((pair) => pair + 1);
+    const models = found.length > 0 ? found : [...numbers.keys()];
+    for (let run = runs.length + 1; run <= nextLook && models.length > 0; run++)
+      numbers.set(run, drawLike(after.planOf(models[run % models.length] as number), run));
+    return worse.length > 0;
+  };
+  return { ...planned, before, after, followUp };
+}

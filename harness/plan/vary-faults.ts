@@ -1,0 +1,54 @@
+/** Plans the faults of a run's variant. The load keeps its length, so that rates are comparable among the variants. */
+import { supportsShape } from '../../nemesis/partition.ts';
+import { isCrash, type PlannedFault } from '../../nemesis/registry.ts';
+import { UserError } from '../model/errors.ts';
+import { originOf } from '../model/fault.ts';
+import type { PlanRequest, RequestedFault } from './plan-request.ts';
+import { checkSecondFault, FIRST_FAULT_WINDOW, planSecondFault } from './second-fault.ts';
+import { type Varied, variantOf } from './variants.ts';
+
+const OUTAGES = ['partition', 'kill', 'host-failure', 'pause'];
+/** A longer outage ends by this fraction of the time until the heal or its own repetition. */
+const LATEST_END = 0.9;
+
+const hasShape = ({ nemesis, argument }: RequestedFault): boolean =>
+  nemesis.type === 'partition' && typeof argument === 'string';
+
+/** `plan` plans the faults of a request. Throws a UserError if there is nothing to vary. */
+export function planVariedFaults(
+  request: PlanRequest,
+  members: readonly string[],
+  plan: (request: PlanRequest) => PlannedFault[],
+): PlannedFault[] {
+  const variant = variantOf(request);
+  if (variant === undefined) return plan(request);
+  checkVaried(request);
+  checkSecondFault(request);
+  const { shape, duration = 1 } = variant;
+  const faults = request.faults.map((fault): RequestedFault => {
+    if (request.secondFault !== undefined && isCrash({ type: fault.nemesis.type }))
+      return { ...fault, nemesis: { ...fault.nemesis, defaultWindow: FIRST_FAULT_WINDOW } };
+    return shape && hasShape(fault) && supportsShape(shape, members.length) ? { ...fault, argument: shape } : fault;
+  });
+  const planned = plan({ ...request, faults }).map((fault) => withDuration(fault, duration, request));
+  return [...planned, ...planSecondFault(request, variant, planned, members)];
+}
+
+export function canVary(what: Varied, faults: readonly RequestedFault[]): boolean {
+  if (what === 'shape') return faults.some(hasShape);
+  return what === 'idle' || faults.some(({ nemesis }) => OUTAGES.includes(nemesis.type));
+}
+
+function checkVaried({ vary = [], faults }: PlanRequest): void {
+  const given = vary.find((what) => !canVary(what, faults));
+  if (given === undefined) return;
+  const needed = given === 'shape' ? '--partition without targets' : '--partition, --kill, --host-failure or --pause';
+  throw new UserError('--vary has no fault to change', given, `add ${needed}, or leave ${given} out`);
+}
+
+function withDuration(fault: PlannedFault, factor: number, { timeMs, faultEveryMs }: PlanRequest): PlannedFault {
+  if (!OUTAGES.includes(originOf(fault))) return fault;
+  const lengthMs = fault.untilMs - fault.atMs;
+  const longestMs = Math.max(lengthMs, LATEST_END * Math.min(timeMs - fault.atMs, faultEveryMs ?? timeMs));
+  return { ...fault, untilMs: fault.atMs + Math.max(1, Math.round(Math.min(factor * lengthMs, longestMs))) };
+}
