@@ -130,7 +130,7 @@ describe('outliers', () => {
     const { code, pairs, comparison } = gateOf((i) => [peak(1000), peak(i === 3 ? 300_000 : 1000)], 6);
     expect([code, pairs.length]).toEqual([0, 20]);
     expect(conclusion(comparison)).toMatch(/^undecided: outlier of .*peak/);
-    expect(eventFindings(comparison.events)[0]?.evidence[0]).toMatch(/^300 kB\/s in run 4, seed 3/);
+    expect(eventFindings(comparison.events)[0]?.evidence[0]).toMatch(/^300 kB in run 4, seed 3/);
   });
 
   it('fail if they recur, although the median stays', () => {
