@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { changesAddress } from '../../nemesis/registry.ts';
 import { planSupportedRuns } from '../app/support/plan-supported-runs.ts';
 import { resolveOptions } from '../library/resolve-options.ts';
 import type { RunOptions } from '../library/types.ts';
@@ -68,10 +69,23 @@ test('second faults take turns, and wait for the restart at different offsets', 
   expect(await plansOf(options)).toEqual(plans);
 });
 
+test('a rollout moves its members in some variants', async () => {
+  const plans = await plansOf({
+    protocol: undefined,
+    cluster: 'netns',
+    system: 'examples/my-system.mjs',
+    rollout: 'same-address',
+    vary: 'address',
+  });
+  expect(plans.map(({ faults }) => faults.filter(changesAddress).length)).toEqual([0, 5, 0, 5, 5]);
+});
+
 test.each<[RunOptions, string, number?]>([
   [{ vary: 'shapes' }, 'shapes'],
   [{ vary: 'shape', partition: 'n1' }, '--partition'],
   [{ vary: 'duration', loss: 0.1 }, '--kill'],
+  [{ vary: 'address', rollout: true }, 'same-address'],
+  [{ vary: 'address', rollout: 'same-address' }, 'address'],
   [{ vary: 'idle' }, '--runs', 1],
   [{ secondFault: 'same', partition: true }, '--kill'],
   [{ secondFault: 'same', kill: 1, faultEvery: '5s' }, '--fault-every'],

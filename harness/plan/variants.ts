@@ -5,7 +5,7 @@
 import type { PartitionShape } from '../../nemesis/partition.ts';
 import type { PlanRequest } from './plan-request.ts';
 
-export const VARIED = ['shape', 'duration', 'idle'] as const;
+export const VARIED = ['shape', 'duration', 'idle', 'address'] as const;
 export type Varied = (typeof VARIED)[number];
 
 export const SECOND_FAULTS = ['same', 'other', 'partition'] as const;
@@ -20,6 +20,8 @@ export interface Variant {
   readonly duration?: number | undefined;
   /** From which members the idle ones are drawn. */
   readonly idle?: 'victims' | 'others' | undefined;
+  /** A rollout with `same-address` moves members to new addresses all the same. */
+  readonly address?: 'new' | undefined;
   /** The second fault's times are fractions of the load. Its offset counts from when the first victims pass `gate`. */
   readonly second: { readonly offset: readonly [number, number]; readonly length: number; readonly gate?: 'started' };
 }
@@ -28,11 +30,11 @@ const VARIANTS: readonly Omit<Variant, 'number'>[] = [
   // Peers have time to notice the first return.
   { second: { offset: [0.04, 0.1], length: 0.3 } },
   // A long outage leaves the most to catch up on.
-  { shape: 'one', duration: 1.4, idle: 'victims', second: { offset: [0, 0.01], length: 0.15 } },
+  { shape: 'one', duration: 1.4, idle: 'victims', address: 'new', second: { offset: [0, 0.01], length: 0.15 } },
   { shape: 'one-way', second: { offset: [0, 0.02], length: 0.3 } },
   // A brief outage ends while peers are still deciding whether there is one.
-  { duration: 0.25, second: { offset: [0, 0.04], length: 0.05 } },
-  { shape: 'bridge', idle: 'others', second: { offset: [0, 0.04], length: 0.3, gate: 'started' } },
+  { duration: 0.25, address: 'new', second: { offset: [0, 0.04], length: 0.05 } },
+  { shape: 'bridge', idle: 'others', address: 'new', second: { offset: [0, 0.04], length: 0.3, gate: 'started' } },
 ];
 
 export const VARIANT_COUNT = VARIANTS.length;

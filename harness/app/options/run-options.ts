@@ -169,10 +169,12 @@ export const OPTION_GROUPS = {
       'a fault during the recovery from a crash: same, other, partition; runs take turns',
       ['planning', 'names'],
     ),
-    vary: commaList('<what>', parsers.parseVaried, 'with --runs: what differs between runs: shape, duration, idle', [
-      'planning',
-      'names',
-    ]),
+    vary: commaList(
+      '<what>',
+      parsers.parseVaried,
+      'with --runs: what differs between runs: shape, duration, idle, address',
+      ['planning', 'names'],
+    ),
     seed: parsed('<text>', parsers.parseSeed, 'same seed, same plan; in sim also the same history', [
       'planning',
       'startCluster',

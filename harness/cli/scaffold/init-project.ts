@@ -5,7 +5,7 @@ import { formatCommand } from '../../app/execution/artifacts.ts';
 import { paragraphs } from '../../app/text/terminal-text.ts';
 import { withBuilds } from '../../gates/suite/builds.ts';
 import { suiteFileIn } from '../../gates/suite/file/find-file.ts';
-import { LARGER_CLUSTER, whyNoLargerCluster } from '../../gates/suite/proposal/cluster-size.ts';
+import { withAdditions } from '../../gates/suite/proposal/preflight.ts';
 import {
   checkedWorkloads,
   type Options,
@@ -70,55 +70,46 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
     );
     return exitCodeFor({});
   }
-  return withBuilds(
-    { path: SUITE_FILE, build, scenarios: [] },
-    { build: true, log: suiteProgress(io).log },
-    async (builds) => {
-      const options = await withDefaults(given);
-      const all = await standardScenarios(options, await sizeFor(options, request, builds.signal, io));
-      const isUnmeasured = measure === undefined && typeof all.connections === 'object';
-      const standard = isUnmeasured ? { ...all, connections: 'only a measurement shows whether members use TCP' } : all;
-      const { subject } = await resolveOptions(options);
-      const workloads =
-        options.workload === undefined ? checkedWorkloads(subject) : String(options.workload).split(',');
-      const textWith = (scenarios: StandardScenarios) =>
-        newSuiteText({ options, build, scenarios, workloads, packageDir: packageDir() });
-      const workflow = await workflowFor(subject, options, build);
-      io.stdout.write(leftOutText(standard));
-      const measured =
-        measure &&
-        (await measureDraft(
-          { path: SUITE_FILE, standard, textWith, whyLeftOut: ({ inapplicable }) => inapplicable },
-          { ...measure, builds },
-          io,
-        ));
-      const hasWorkflow = existsSync(workflow.path);
-      writeNewFiles(
-        [
-          { path: SUITE_FILE, text: measured?.text ?? textWith(standard) },
-          ...(hasWorkflow ? [] : [workflow]),
-          ...(await ignoreFiles()),
-        ],
+  const { log } = suiteProgress(io);
+  return withBuilds({ path: SUITE_FILE, build, scenarios: [] }, { build: true, log }, async (builds) => {
+    const options = await withDefaults(given);
+    const supported = await standardScenarios(options);
+    const preflight = { shared: options, given, signal: builds.signal, parallel: measure?.parallel, log };
+    const standard = measure ? await withAdditions(supported, preflight) : withoutConnections(supported);
+    const { subject } = await resolveOptions(options);
+    const workloads = options.workload === undefined ? checkedWorkloads(subject) : String(options.workload).split(',');
+    const textWith = (scenarios: StandardScenarios) =>
+      newSuiteText({ options, build, scenarios, workloads, packageDir: packageDir() });
+    const workflow = await workflowFor(subject, options, build);
+    io.stdout.write(leftOutText(standard));
+    const measured =
+      measure &&
+      (await measureDraft(
+        { path: SUITE_FILE, standard, textWith, whyLeftOut: ({ inapplicable }) => inapplicable },
+        { ...measure, builds },
         io,
-      );
-      io.stdout.write(
-        hasWorkflow
-          ? `kept: ${workflow.path}\n`
-          : paragraphs(...workflow.gaps.map((gap) => `warning: the workflow lacks ${gap}`)),
-      );
-      if (measured === undefined) io.stdout.write(`to propose SLOs: ${formatCommand('init')}\n`);
-      io.stdout.write(`next: ${formatCommand('test')}\n`);
-      return measured?.exitCode ?? exitCodeFor({});
-    },
-  );
+      ));
+    const hasWorkflow = existsSync(workflow.path);
+    writeNewFiles(
+      [
+        { path: SUITE_FILE, text: measured?.text ?? textWith(standard) },
+        ...(hasWorkflow ? [] : [workflow]),
+        ...(await ignoreFiles()),
+      ],
+      io,
+    );
+    io.stdout.write(
+      hasWorkflow
+        ? `kept: ${workflow.path}\n`
+        : paragraphs(...workflow.gaps.map((gap) => `warning: the workflow lacks ${gap}`)),
+    );
+    if (measured === undefined) io.stdout.write(`to propose SLOs: ${formatCommand('init')}\n`);
+    io.stdout.write(`next: ${formatCommand('test')}\n`);
+    return measured?.exitCode ?? exitCodeFor({});
+  });
 }
 
-/** A size that the user chose applies to all scenarios. */
-async function sizeFor(options: Options, request: InitRequest, signal: AbortSignal | undefined, io: CliIo) {
-  if (request.options.members !== undefined || Number(options.members) >= LARGER_CLUSTER || !request.measure) return {};
-  io.stderr.write(`measuring whether this machine carries ${LARGER_CLUSTER} members\n`);
-  const reason = await whyNoLargerCluster(options, signal);
-  if (reason === undefined) return { members: LARGER_CLUSTER };
-  io.stdout.write(paragraphs(`no scenario has ${LARGER_CLUSTER} members: ${reason}`));
-  return {};
+function withoutConnections(scenarios: StandardScenarios): StandardScenarios {
+  if (typeof scenarios.connections !== 'object') return scenarios;
+  return { ...scenarios, connections: 'only a measurement shows whether members use TCP' };
 }

@@ -7,7 +7,7 @@ import { parseSuite } from '../../gates/suite/file/read-suite.ts';
 import { writeSuiteFiles } from '../../gates/suite/output/suite-files.ts';
 import { measureSuite } from '../../gates/suite/proposal/measure.ts';
 import { type Proposal, REVIEW } from '../../gates/suite/proposal/propose.ts';
-import type { Options, StandardScenarios } from '../../gates/suite/proposal/standard-scenarios.ts';
+import { type Options, type StandardScenarios, supportedOf } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { withoutUnmetSlos, withProposals } from '../../gates/suite/proposal/suite-text.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
 import { digestOf } from '../../model/canonical-json.ts';
@@ -40,7 +40,8 @@ export async function measureDraft(
   options: Partial<SuiteOptions>,
   io: CliIo,
 ) {
-  const draft = textWith(standard);
+  // The reasons for what is left out hold measurements, which would keep an interrupted `init` from resuming.
+  const draft = textWith(supportedOf(standard));
   const suite = parseSuite(draft, path);
   io.stderr.write('measuring; a real system takes five to fifteen minutes on two idle cores, and less with --runs 3\n');
   // Only the same file with the same flags goes on. Runs of another build are replaced.

@@ -52,9 +52,9 @@ export function propose(measured: readonly RunVerdict[], plan: Plan, shared: rea
   const runs = measured.map((run) => verdictExpecting(run, expect));
   const counted = runs.filter((run) => run.isOverloaded !== true);
   const valid = counted.filter(({ verdict }) => verdict === 'valid');
-  const unknown = describe('unknown', counted);
+  const unknown = describeRuns('unknown', counted);
   const overloaded = `the machine was overloaded in ${runs.length - counted.length} of ${plural(runs.length, 'run')}`;
-  const invalid = describe('invalid', runs);
+  const invalid = describeRuns('invalid', runs);
   if (valid.length < MIN_RUNS) return { slos: [], expect, notes: [], problem: invalid ?? unknown ?? overloaded };
 
   const isSimulated = valid.every(({ cluster }) => cluster === 'sim');
@@ -121,7 +121,7 @@ function expectationsFor(runs: readonly RunVerdict[]): Expectation[] {
 }
 
 /** Undefined if no run has the verdict. */
-function describe(verdict: 'invalid' | 'unknown', runs: readonly RunVerdict[]): string | undefined {
+export function describeRuns(verdict: 'invalid' | 'unknown', runs: readonly RunVerdict[]): string | undefined {
   const found = runs.filter((run) => run.verdict === verdict);
   if (found.length === 0) return undefined;
   const property = causesFirst(found[0]?.properties ?? []).find((each) => each.verdict === verdict);

@@ -6,7 +6,7 @@ import type { Subject } from '../../../app/subjects/subject.ts';
 import type { Requirement } from '../../../clusters/requirements.ts';
 import { resolveOptions } from '../../../library/resolve-options.ts';
 import { UserError } from '../../../model/errors.ts';
-import { hasVariants, SECOND_FAULTS, VARIANT_COUNT, VARIED } from '../../../plan/variants.ts';
+import { hasVariants, SECOND_FAULTS, VARIANT_COUNT } from '../../../plan/variants.ts';
 import { AdapterSupport, whyUnsupported } from '../../../subjects/adapter/adapter-support.ts';
 import { planScenario } from '../plan-scenario.ts';
 import { type Scenario, SUITE_FILE } from '../suite.ts';
@@ -53,11 +53,7 @@ export function checkedWorkloads({ only }: Subject): string[] | undefined {
   return only.workloads.filter((name) => whyUnsupported(support.workload(name)) === undefined);
 }
 
-/** `size` is for the scenarios that gain most from more members. In all of them, it would double the time of a gate. */
-export async function standardScenarios(
-  shared: Options,
-  size: Pick<Options, 'members'> = {},
-): Promise<StandardScenarios> {
+export async function standardScenarios(shared: Options): Promise<StandardScenarios> {
   const { target, planOf } = (await planOptions(shared)).after;
   const { only } = target.subject;
   // An adapter names its most important role first.
@@ -68,17 +64,13 @@ export async function standardScenarios(
   const strict = isAdapter(only) && !isBuiltIn(only) ? { strict: true } : {};
   const loaded = (options: Options): Options[] => [{ ...options, ...load }, options];
   const secondFault = (kinds: readonly string[]) =>
-    loaded({ kill: 'one', secondFault: kinds, vary: ['duration', 'idle'], ...size });
+    loaded({ kill: 'one', secondFault: kinds, vary: ['duration', 'idle'] });
   /** The first choice that is supported is taken. */
   const choices: Record<string, readonly Options[]> = {
     steady: [{ ...load, ...strict }, strict],
     partition: [...loaded({ partition: true, loss: '10%' }), { partition: true }],
     // Loss causes retries and reconnections, which can repair what a partition alone would leave broken.
-    'lossless-partition': loaded({
-      partition: true,
-      vary: VARIED,
-      ...size,
-    }),
+    'lossless-partition': loaded({ partition: true, vary: ['shape', 'duration', 'idle'] }),
     // Each run breaks only some of the connections.
     connections: loaded({ tcpFault: true, runs: VARIANT_COUNT }),
     crash: [{ kill: victim }, { kill: 'one' }],
