@@ -153,10 +153,12 @@ async function measure(
   runs: SystemRuns,
 ) {
   const { subject, config } = setup;
+  // Only SLOs are worth the further runs that a random order of senders needs.
+  const searched = { ...searchedSpec(given), isInTurns: given.uplinks && slos === undefined };
   if (options.find) runs.expect(USUAL_SEARCH_RUNS);
   const rate =
     options.find &&
-    (await findRate(searchedSpec(given, slos), slos ?? [], async (spec) => {
+    (await findRate(searched, slos ?? [], async (spec) => {
       const [run] = await runs.run(spec);
       if (runs.measured.size === 0) throw nothingMeasured(runs);
       return run === undefined ? 'the cluster did not start' : { ...run, plan: runs.planOf(spec).plan };

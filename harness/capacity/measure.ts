@@ -67,7 +67,7 @@ export async function measureCapacity(
   log(`seed ${seed}\n`);
   const progress = new Progress(context.progress);
   const simulation = { progress, signal, wanted: slos?.map(figureOf) ?? [] };
-  const searched = searchedSpec(given, slos);
+  const searched = searchedSpec(given);
   const trialAt = (spec: RunSpec) => simulateTrial(given, spec, protocols, simulation);
   progress.expect(USUAL_SEARCH_RUNS + expectedRuns(given, protocols));
   const rate =

@@ -95,11 +95,10 @@ function missOf(trial: Trial, { slos }: SloEvaluation, given: readonly Slo[]): R
 }
 
 /** The limit is not extrapolated, so the search is at the largest size that runs. */
-export const searchedSpec = (request: CapacityRequest, slos: readonly Slo[] | undefined): RunSpec => ({
+export const searchedSpec = (request: CapacityRequest): RunSpec => ({
   ...loadOf(request),
   members: Math.min(Math.max(...request.members), request.asked.at(-1) ?? Infinity),
   kind: 'steady',
-  isInTurns: request.uplinks && slos === undefined,
 });
 
 /** `run` resolves to why it gave no result, if so. */
@@ -128,7 +127,7 @@ export async function findRate(
       notDue = evaluation.slosLeftOut.map(({ metric }) => metric);
       const miss = missOf(trial, evaluation, steady);
       limit = loadLimitOf(trial) ?? miss;
-      // SLOs need a random order of senders, whose bursts can fill an uplink that carries the rate in the long run.
+      // Bursts of random senders can fill an uplink that carries the rate in the long run.
       if (limit?.by === 'uplink' && miss === undefined && !spec.isInTurns) return passes({ ...spec, isInTurns: true });
       // A lower rate does not make polling more exact.
       const isTooCoarse = evaluation.slos.some(({ met, metric }) => !met && isCoarse(readMetric(trial, metric)));
