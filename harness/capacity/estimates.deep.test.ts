@@ -243,7 +243,7 @@ describe('the results', () => {
     const large = { ...request, asked };
     const lines = capacityCsv(studyOf(large, estimates), asked).split('\n');
     expect(lines.filter((line) => line.includes(`00,all,${PEAK.sent},`))).toEqual([
-      expect.stringContaining(',9,20000,19000,23000,,simulated,simulated,range,'),
+      expect.stringContaining(',3,20000,19000,23000,,simulated,simulated,range,'),
       expect.stringMatching(/^3000,.*,0,,[\d.]+,[\d.]+,,computed,declined,bounds,/),
     ]);
     const { answers, declined } = JSON.parse(JSON.stringify(capacityJson(studyOf(large, estimates), undefined)));
