@@ -50,10 +50,11 @@ export function failuresOf({ runs, failed = [] }: Study): string[] {
 export function stateOf({ request, runs, catchUp = [] }: Study): string[] {
   if (catchUp.length === 0 && !runs[0]?.plan.workloads.some(({ name }) => name === 'register')) return [];
   const preloaded = valuesOf(loadsOf(request), (load) => load.preloadKeys).map(describePreload);
+  const keys = Math.max(0, ...runs.map(({ writtenKeys = 0 }) => writtenKeys)) || MAX_KEYS;
   const state =
     preloaded.length > 0
-      ? `the state is ${listed(preloaded, 'or')}, and up to ${MAX_KEYS} keys that clients write`
-      : `the state is only the keys that clients write, at most ${MAX_KEYS}${catchUp.length > 0 ? '; set its size with --preload' : ''}`;
+      ? `the state is ${listed(preloaded, 'or')}, and up to ${keys} keys that clients write`
+      : `the state is only the keys that clients write, at most ${keys}${catchUp.length > 0 ? '; set its size with --preload' : ''}`;
   const needs = catchUp.map(({ members, preloadKeys, isComplete, ms, wireBytes }) => {
     const [what, time, bytes] = [describePreload(preloadKeys), formatDuration(ms[1]), exact(MEMORY, wireBytes[1])];
     const outcome = isComplete ? `caught up with ${what} within` : `still lacked some of ${what} after`;

@@ -197,14 +197,16 @@ export class Model {
   /** Each kind of message has its own shape. */
   #messageCurves(figure: string, scope: string, upTo: number): Curve[] {
     const sentIn = (capacity: Capacity) => (figure.includes('wire') ? capacity.sentOnWire : capacity.sent);
-    return [...new Set(this.#runs.flatMap(({ capacity }) => [...sentIn(capacity).keys()]))]
+    const kinds = [...new Set(this.#runs.flatMap(({ capacity }) => [...sentIn(capacity).keys()]))];
+    const isOnlyKind = kinds.length === 1;
+    return kinds
       .filter((name) => ['', name, channelOf(name)].includes(scope))
       .map((name) => {
         const samples = this.#runs.flatMap(({ load, capacity }) =>
           (sentIn(capacity).get(name) ?? []).map((each) => ({ ...each, ...load })),
         );
         const syncScale = SYNC_KIND.test(name) ? this.#scales(channelOf(name)) : undefined;
-        return this.#fit('mean', samples, upTo, name, (known) => costShapes({ ...known, syncScale }));
+        return this.#fit('mean', samples, upTo, name, (known) => costShapes({ ...known, syncScale, isOnlyKind }));
       });
   }
 

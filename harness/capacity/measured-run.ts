@@ -13,6 +13,7 @@ import { isLoaded } from './load.ts';
 import { type LoadEvidence, loadLimitOf } from './load-limit.ts';
 import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
 import type { CapacityRun } from './rows.ts';
+import { writtenKeysOf } from './store-load.ts';
 import type { PhasedPlan, RunSpec, SystemPhases, SystemSetup } from './system-plan.ts';
 
 export interface MeasuredRun
@@ -91,6 +92,7 @@ export function measureStored(
     phases,
     metrics,
     isPolled,
+    writtenKeys: writtenKeysOf(plan),
     catchUp: run.properties.some(isPreloaded) ? catchUp?.result() : undefined,
     plan: { members, channels, workloads },
     verdict: combineVerdicts(run.properties),

@@ -21,6 +21,8 @@ export interface LoadLimit {
 }
 
 export interface CapacityRun extends Measurements {
+  /** The number of keys that clients wrote, if it was counted. */
+  readonly writtenKeys?: number | undefined;
   /** Where a system ran. */
   readonly cluster?: string;
   readonly seed: string;

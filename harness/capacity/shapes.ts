@@ -13,6 +13,8 @@ export interface Known {
   readonly variesBytes: boolean;
   /** For messages that carry full-state syncs: the factor by which these are less frequent at a size. */
   readonly syncScale?: BySize | undefined;
+  /** The system has no other kind of message, so these carry its gossip too. */
+  readonly isOnlyKind?: boolean;
 }
 
 const bySize =
@@ -77,7 +79,8 @@ function copyShapes({ largest, fanouts }: Known): Shape[] {
     ...[2, 6].map((delay) => curve('constant', 0.15, (n) => (n - 1) / (n + delay))),
     shape('log n', 0.4, log),
     shape('log n', 0.5, one, steepLog),
-    shape('log n in steps', 0.05, retransmissions),
+    // memberlist, on which many systems are built, retransmits more often from 10 members on, and from 100.
+    shape('log n in steps', 0.4, retransmissions),
     // Members flood, or send announcements to all peers or a digest of all members.
     shape('linear', 0.5, others),
     curve('linear', 0.2, (n) => (n - 1) ** 2 / n),
@@ -100,7 +103,7 @@ const IDLE = [
 
 /** An idle part, plus the copies times the rate times a header and the message. */
 export function costShapes(known: Known): Shape[] {
-  const { variesRate, variesBytes, syncScale } = known;
+  const { variesRate, variesBytes, syncScale, isOnlyKind } = known;
   const syncs = syncScale ? [bySize((n) => 1 / syncScale(n)), bySize((n) => n / syncScale(n))] : [];
   // These messages are known to carry syncs, so a shape without them needs the evidence.
   const withSyncs = syncScale
@@ -111,12 +114,16 @@ export function costShapes(known: Known): Shape[] {
         shape('inverse and linear', 1, inverse, ...syncs.slice(1)),
       ]
     : [];
+  // Beside gossip, the state may be mostly data, which does not grow with the cluster.
+  const beside =
+    isOnlyKind && syncScale ? syncs.map((term, at) => shape('whole states', at === 0 ? 8 : 2, term)) : withSyncs;
   const loaded = copyShapes(known).flatMap(({ name, prior, terms }) => {
     const perMessage = times(terms, rate);
     const perByte = times(perMessage, bytes);
     const parts = variesBytes ? [perMessage, perByte, [...perMessage, ...perByte.slice(0, 1)]] : [perMessage];
     // Batching makes a part of the copies independent of the rate.
-    const idle = variesRate ? [...IDLE, ...withSyncs, shape('', 0.5, ...terms)] : IDLE;
+    const batches = variesRate ? [shape('', 0.5, ...terms)] : [];
+    const idle = [...IDLE, ...(variesRate || isOnlyKind ? beside : []), ...batches];
     return [
       ...parts.flatMap((part) =>
         idle.map((each) => shape(each.name || name, prior * each.prior, ...each.terms, ...part)),
@@ -124,7 +131,8 @@ export function costShapes(known: Known): Shape[] {
       ...(variesRate ? [shape(name, 0.3 * prior, ...terms)] : []),
     ];
   });
-  return [...loaded, ...withSyncs.map((each): Shape => ({ ...each, isKnown: true })), ...IDLE.slice(-1)];
+  const alone = beside.map((each): Shape => (isOnlyKind ? { ...each, prior: 1 } : { ...each, isKnown: true }));
+  return [...loaded, ...alone, ...IDLE.slice(-1)];
 }
 
 /** The fraction of the traffic that crosses regions: with random peers, with a quota, or through a few gateways. */

@@ -6,6 +6,7 @@ import { enterProject } from '../app/subjects/project.testkit.ts';
 import { planText } from '../model/plan.ts';
 import { prepareSystem } from './measure-system.ts';
 import type { CapacityOptions } from './options.ts';
+import { writtenKeysOf } from './store-load.ts';
 import { systemPlan } from './system-plan.ts';
 
 const prepare = (system: string, options: CapacityOptions) =>
@@ -40,4 +41,19 @@ test('neither reads of views nor read-backs add to the load whose cost is measur
   expect(plan.systemData?.readsFromMs).toBe(windows.steady?.[1]);
   expect(latencyWindows.steady?.[1]).toBeGreaterThan(windows.steady?.[1] ?? 0);
   expect(latencyWindows.steady?.[1]).toBeLessThan(plan.faults[0]?.atMs ?? 0);
+});
+
+test('a store has the same state and about as many writes in every steady state', async () => {
+  const { setup } = await prepare('redis', { workload: ['register'], profile: 'quick', time: 22_000 });
+  for (const [seed, kind] of [
+    ['1', 'crash'],
+    ['2', 'steady'],
+    ['3', 'steady'],
+  ] as const) {
+    const { plan, windows } = systemPlan(setup, { members: 3, ratePerSecond: 2, kind }, seed, 1);
+    const [fromMs = 0, untilMs = 0] = windows.steady ?? [];
+    const writes = plan.operations.filter(({ f, atMs }) => f === 'write' && atMs >= fromMs && atMs < untilMs);
+    expect(Math.abs(writes.length - 24)).toBeLessThanOrEqual(1);
+    expect(writtenKeysOf(plan)).toBe(20);
+  }
 });

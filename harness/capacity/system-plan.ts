@@ -17,6 +17,7 @@ import { withCrash } from './crash.ts';
 import { dataWorkloads, isLoaded, type Point } from './load.ts';
 import { networkAt, withEvenLoad } from './network.ts';
 import type { PhaseWindows } from './phase-traffic.ts';
+import { SHORT_WARM_UP_MS, withFixedMix } from './store-load.ts';
 
 /**
  * Polling a large cluster more often would load the host. It is the same at all sizes, so that its delay does not look
@@ -25,7 +26,6 @@ import type { PhaseWindows } from './phase-traffic.ts';
 export const VIEW_EVERY_MS = 500;
 /** Assumed for an adapter that declares no timer of over a second. */
 const FALLBACK_TIMER_MS = 30_000;
-const SHORT_WARM_UP_MS = 10_000;
 const MIN_STEADY_MS = { idle: 60_000, loaded: 20_000 } as const;
 const MAX_RESTART_MS = { idle: 30_000, loaded: 15_000 } as const;
 /** What was sent in the steady state has this long to arrive before the crash, or before the load ends. */
@@ -100,7 +100,8 @@ function loadPlan(setup: SystemSetup, point: Point, seed: string, time: number):
   );
   const polled = { ...plan, viewEveryMs: VIEW_EVERY_MS, closing: { ...plan.closing, pollEveryMs: 2 * VIEW_EVERY_MS } };
   if (version1 !== undefined || !isLoaded(workload)) return polled;
-  return withFewViewReads(setup.timesWrites ? withReadBack(polled) : polled, Math.ceil(load.rate ?? 1));
+  const mixed = withFixedMix(polled, subject.only.hasKeyPerMember);
+  return withFewViewReads(setup.timesWrites ? withReadBack(mixed) : mixed, Math.ceil(load.rate ?? 1));
 }
 
 /** The rate applies to every workload, but reads of views are no part of the load whose cost is measured. */
@@ -127,7 +128,7 @@ function phasesOf(
   const timerMs = windowMs > 1000 ? windowMs : FALLBACK_TIMER_MS;
   const periodMs = timerMs * (syncIntervalScale?.(spec.members) ?? 1);
   const mode = version1 === undefined && isLoaded(options.workload) ? 'loaded' : 'idle';
-  const stepMs = mode === 'idle' || windowMs > 1000 ? periodMs : 1;
+  const stepMs = mode === 'idle' || windowMs > 1000 || syncIntervalScale !== undefined ? periodMs : 1;
   // Traffic looks steady before the first full-state sync, but is not.
   const awaitsTimers = spec.awaitsTimers || (version1 ?? syncIntervalScale) !== undefined;
   const [channel] = checkedChannels(sample, conditionsOf(sample, 'local'), [subject.only]);
