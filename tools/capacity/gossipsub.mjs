@@ -1,3 +1,0 @@
-import { broadcastAdapter } from './broadcast-adapter.mjs';
-
-export default broadcastAdapter('gossipsub', 5);
