@@ -25,6 +25,8 @@ export function buildScript(
   try {
     const { outputFiles } = buildSync({
       entryPoints: [file],
+      // The default is the directory in which esbuild was loaded.
+      absWorkingDir: process.cwd(),
       bundle: true,
       write: false,
       platform: 'node',
