@@ -184,7 +184,11 @@ export function decideCounts(tests: readonly CountTest[], alpha: number, margin:
     const isMultiplied = look !== undefined && rise > Math.max(FAR_MARGINS, margin) * before;
     if ((rise > least || isMultiplied) && isHigher[index]) return { ...row, change: 'worse' };
     const possibleHarm = varies && (totals !== undefined || rise > 0) ? possibleHarmOf(row, least) : undefined;
-    if (rise <= least) return { ...row, change: possibleHarm || -rise > least ? 'unclear' : 'same', possibleHarm };
+    // A bug that acts in few runs multiplies the total long before it is significant.
+    const hasJumped = (isMultiplied && isDataRow(row) && deviationsOfRise(row) > TOTAL_DEVIATIONS.far) || undefined;
+    if (rise <= least && !hasJumped)
+      return { ...row, change: possibleHarm || -rise > least ? 'unclear' : 'same', possibleHarm };
+    if (rise <= least) return { ...row, change: 'unclear', possibleHarm, isSuspected: true };
     // Ranks and trimmed means overlook a few runs that lose everything, so the total of lost data needs no significance.
     const deviations = isDataRow(row) && rise > FAR_MARGINS * least ? deviationsOfRise(row) : 0;
     const isNew = figure.name === 'unchecked' ? after === 1 : before === 0;
@@ -193,7 +197,7 @@ export function decideCounts(tests: readonly CountTest[], alpha: number, margin:
       : isNew
         ? NEW_SUSPECTED_P[isDataRow(row) ? 'data' : 'other']
         : ALPHA;
-    const isSuspected = higherP <= suspectedP || deviations > TOTAL_DEVIATIONS.suspected || undefined;
+    const isSuspected = higherP <= suspectedP || deviations > TOTAL_DEVIATIONS.suspected || hasJumped;
     const isFarWorse = (isNew && higherP <= NEW_UNDECIDED_P) || deviations > TOTAL_DEVIATIONS.far || undefined;
     return {
       ...row,

@@ -36,6 +36,13 @@ describe('logs', () => {
   it.for<[string, (index: number) => Pair]>([
     ['beside a rewording', () => [logging(LOST), logging(`ERROR peer n2 was unreachable\n${CHECKSUM}`)]],
     ['that is a new cause', () => [logging(LOST), logging(`${LOST}ERROR lost contact with n2: corrupt`)]],
+    [
+      'with another cause, at another member',
+      () => [
+        logging('ERROR failed to push the state: timeout'),
+        logging('ERROR failed to push the state: corrupt', 'n2'),
+      ],
+    ],
     ['in place of a rare one', (i) => [logging(i < 3 && LOST), logging(CHECKSUM)]],
     ['in place of a warning', () => [logging('WARN slow disk'), logging(CHECKSUM)]],
     ['in place of one with another count', () => [logging(LOST), logging(CHECKSUM.repeat(2))]],

@@ -297,7 +297,9 @@ export function undecidedText(rows: readonly ComparedRow[], isBrief = false): st
   const { amount } = row.possibleHarm;
   const limit = Number.isFinite(amount) ? `up to ${amountText(row, amount)}` : 'has no upper bound';
   const harm = row.figure.isFrequency ? describeChange(row) : `${row.figure.doc} ${limit}`;
-  return isBrief ? `undecided: ${harm}` : `${plural(open.length, 'metric')} undecided (${harm})`;
+  // A percentage of a few failures says little without their numbers.
+  const totals = row.totals === undefined ? '' : `; ${medianText(row, 1)}, was ${medianText(row, 0)}`;
+  return isBrief ? `undecided: ${harm}` : `${plural(open.length, 'metric')} undecided (${harm}${totals})`;
 }
 
 /** Like `undecidedText`, but what a run has shown comes before what an interval allows. */

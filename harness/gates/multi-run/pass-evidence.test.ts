@@ -58,6 +58,12 @@ it('fails a build that misses a few deliveries in every run, where the old one m
   expect([0, 10].map((old) => pairedGate(() => [missing(old), missing(old + 4)]).code)).toEqual([3, 0]);
 });
 
+it.for([15, 60])('takes more runs if two of ten miss %i deliveries, where the old build hardly missed any', (count) => {
+  const missing = counting('missed_deliveries', 1000);
+  const pairs = tenOf((i) => [missing(Number(i > 7)), missing(i < 2 ? count : 0)]);
+  expect(compareRuns(...sidesOf(pairs, 10, 9)).nextLook).toBe(20);
+});
+
 it('does not count a pair twice if a failure always hits one of its two runs', () => {
   const losing = counting('lost_keys', 82);
   const pairs = tenOf((i) => [losing(i === 0 ? 82 : 0), losing(i === 0 ? 0 : 82)]);

@@ -30,7 +30,20 @@ function profileOf(kind: Occurrences, runs: ReadonlyMap<number, LogMessage>, all
   const logCounts = [...runs.values()].map(({ count }) => Math.log(count));
   const logCount = meanOf(logCounts);
   const variance = meanOf(logCounts.map((each) => (each - logCount) ** 2)) / Math.max(1, runs.size - 1);
-  return { kind, runs, fraction: runs.size / allRuns, words: new Set(wordsOf(kind.template)), logCount, variance };
+  const cause =
+    kind.template
+      .split(': ')
+      .map(wordsOf)
+      .findLast(({ length }) => length > 0) ?? [];
+  return {
+    kind,
+    runs,
+    cause,
+    fraction: runs.size / allRuns,
+    words: new Set(wordsOf(kind.template)),
+    logCount,
+    variance,
+  };
 }
 type Profile = ReturnType<typeof profileOf>;
 
@@ -60,7 +73,8 @@ function matchOf(old: Profile, added: Profile, isPaired: boolean) {
   const shared = [...old.words].filter((word) => added.words.has(word)).length;
   const similarity = (2 * shared) / Math.max(1, old.words.size + added.words.size);
   const isExtended = shared > 1 && shared === old.words.size && added.words.size > shared;
-  const isSimilar = isExtended || similarity >= SIMILAR;
+  // A long prefix must not make two causes look alike.
+  const isSimilar = isExtended || (similarity >= SIMILAR && added.cause.some((word) => old.words.has(word)));
   if (!canBecome(old.kind, added.kind, isSimilar)) return undefined;
   const [runsRise, countRise] = [Math.log(added.fraction / old.fraction), added.logCount - old.logCount];
   const noise = STANDARD_ERRORS * Math.sqrt(old.variance + added.variance);

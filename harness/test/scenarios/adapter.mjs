@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import relay from '../load/adapter.mjs';
 
-const values = ['none', 'no-redial', 'second-return'];
+const values = ['none', 'no-redial', 'second-return', 'logged-error', 'reworded'];
 
 export default {
   ...relay,

@@ -1,5 +1,6 @@
 // A broadcast service with heartbeats over UDP and one TCP connection to each peer. With the FLAW no-redial, a
 // connection that breaks is not opened again. With second-return, a peer gets no messages after its second return.
+// With logged-error, a peer's return logs a stack trace. With reworded, which is no bug, an error has other words.
 import { createSocket } from 'node:dgram';
 import { connect, createServer } from 'node:net';
 import { createInterface } from 'node:readline';
@@ -23,6 +24,12 @@ const heartbeats = createSocket('udp4').on('message', (boot, from) => {
   Object.assign(peer, { heard: performance.now(), boot: `${boot}`, joins: peer.joins + hasJoined });
   if (FLAW === 'second-return' && peer.joins > 2) return;
   if (hasJoined || (peer.link.destroyed && FLAW !== 'no-redial')) dial(peer);
+  if (!hasJoined || peer.joins === 1) return;
+  if (FLAW === 'logged-error')
+    console.error('ERROR the clean-up task has ended:', new TypeError(`no entry for ${peer.address}`));
+  console.error(
+    FLAW === 'reworded' ? `ERROR peer ${peer.address} was unreachable` : `ERROR lost contact with ${peer.address}`,
+  );
 });
 
 createServer({ noDelay: true }, (socket) => {
