@@ -11,6 +11,7 @@ import { watchEpochs } from './checkers/aggregation/aggregate-watch.ts';
 import { createApiChecker, watchApi } from './checkers/api/api.ts';
 import { createFailoverChecker } from './checkers/availability/failover.ts';
 import { createFinalAvailabilityChecker } from './checkers/availability/final-availability.ts';
+import { needsFinalProbes } from './checkers/availability/final-probes.ts';
 import { createJoinBeforeServingChecker } from './checkers/availability/join-before-serving.ts';
 import { createNoResponseChecker } from './checkers/availability/no-response.ts';
 import { createReadinessChecker } from './checkers/availability/readiness.ts';
@@ -97,7 +98,7 @@ export const checkers: readonly RegisteredChecker[] = [
   checker(createGracefulLeaveChecker, ['graceful-leave']),
   checker(createFailoverChecker, ['failover', 'needless-failover']),
   checker(createServiceChecker, ['service']),
-  checker(createFinalAvailabilityChecker, ['final-availability']),
+  checker(createFinalAvailabilityChecker, ['final-availability'], { needsProbes: needsFinalProbes }),
   checker(createJoinBeforeServingChecker, ['join-before-serving']),
   checker(createSurvivalChecker, ['survival']),
   checker(createAccuracyChecker, ['accuracy']),

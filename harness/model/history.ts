@@ -16,9 +16,9 @@ import type { DroppedMulticast } from './recorded/multicast.ts';
 
 export const HISTORY_FORMAT = 'hearsay-history';
 /**
- * Version 3 adds `process` lines, version 4 `usage` lines, and version 5 `hosts` and `non-member` lines, the faults that copy
- * members, `redeliver` and `relist`. A history has the lowest version that it can, so that earlier releases can read
- * it.
+ * Version 3 adds `process` lines, version 4 `usage` lines, and version 5 `hosts`, `non-member` and `final-probe`
+ * lines, the faults that copy members, `redeliver` and `relist`. A history has the lowest version that it can, so that
+ * earlier releases can read it.
  */
 export const HISTORY_VERSIONS = [2, 3, 4, 5] as const;
 
@@ -352,6 +352,18 @@ export interface ProbesLine {
   readonly gap: number;
 }
 
+/** The start of the final probes of one kind of request through one member, or the result of one. */
+export interface FinalProbeLine {
+  readonly type: 'final-probe';
+  readonly time: number;
+  readonly member: string;
+  readonly channel: string;
+  readonly workload: string;
+  readonly f: string;
+  /** `refused` is a definite failure or a prompt error. After `down`, the member gets no more probes. */
+  readonly event: 'start' | 'ok' | 'refused' | 'timeout' | 'down';
+}
+
 /** What a Go process in the simulator holds: before the first fault and operation, or after the final read. */
 export interface ResourcesLine extends Resources {
   readonly type: 'resources';
@@ -435,6 +447,7 @@ export type HistoryLine =
   | HostsLine
   | ViewLine
   | ProbesLine
+  | FinalProbeLine
   | ResourcesLine
   | UsageLine
   | EndLine;

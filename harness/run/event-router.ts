@@ -21,6 +21,8 @@ import { Readiness } from './readiness.ts';
 import type { RunState } from './run-state.ts';
 import type { ViewPoller } from './view-poller.ts';
 
+const OF_DATA: readonly Observation['kind'][] = ['broadcast', 'deliver', 'redeliver', 'relist', 'read-back'];
+
 export class EventRouter implements ClusterEvents {
   readonly #run: RunState;
   readonly #faults: FaultInjector;
@@ -104,6 +106,7 @@ export class EventRouter implements ClusterEvents {
 
   observe(member: string, life: number, channel: string, observation: Observation, time: number): void {
     const run = this.#run;
+    if (this.#load.hasSentFinalProbes && OF_DATA.includes(observation.kind)) return;
     if (run.foreign.observe(member, observation, time)) return;
     if (run.nonMembers.has(member)) {
       const original = run.nonMembers.originalOf(member);
@@ -132,7 +135,8 @@ export class EventRouter implements ClusterEvents {
     time: number,
   ): void {
     if (this.#run.foreign.has(member)) this.#run.foreign.responded(member, time);
-    else this.#poller.respond({ type: 'view', time, member, life, round, channel, digest }, view);
+    else if (!this.#load.hasSentFinalProbes)
+      this.#poller.respond({ type: 'view', time, member, life, round, channel, digest }, view);
   }
 
   traffic(line: TrafficLine): void {

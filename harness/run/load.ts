@@ -12,6 +12,7 @@ import { AdminOperations } from './admin-operations.ts';
 import { scheduleApiCalls } from './api-calls.ts';
 import { ClientPool } from './clients.ts';
 import { type BroadcasterPorts, FinalBroadcaster, finalBroadcastChannels } from './final-broadcaster.ts';
+import { FinalProber, hasFinalProbes } from './final-prober.ts';
 import type { Coroutine } from './phases/coroutine.ts';
 import { Preloader } from './preloader.ts';
 import { Prober } from './prober.ts';
@@ -28,6 +29,7 @@ export class Load {
   #preloader: Preloader | undefined;
   /** Those that are still running. Undefined until they start. */
   #broadcasters: Set<FinalBroadcaster> | undefined;
+  #finalProber: FinalProber | undefined;
 
   constructor(run: RunState, protocols: Declarations) {
     this.#run = run;
@@ -121,6 +123,22 @@ export class Load {
     yield (resume) => {
       for (const one of running) one.run(() => running.delete(one) && running.size === 0 && resume());
     };
+  }
+
+  /** Finds out whether each member of a real system still serves clients. */
+  *probeFinal(): Coroutine {
+    const run = this.#run;
+    const { needsProbes } = run.quiescence;
+    if (needsProbes === undefined || this.#admin === undefined || !hasFinalProbes(run)) return;
+    this.stop();
+    const prober = new FinalProber(run, this.#admin, needsProbes);
+    this.#finalProber = prober;
+    yield (resume) => prober.run(this.#protocols, resume);
+  }
+
+  /** From then on, the members' data and deliveries say nothing about the load. */
+  get hasSentFinalProbes(): boolean {
+    return this.#finalProber?.hasBegun === true;
   }
 
   faultsStarted(faults: readonly PlannedFault[]): void {

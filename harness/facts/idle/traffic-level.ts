@@ -82,7 +82,7 @@ export function finalWindows(context: CheckContext, width: number, coverage: num
   const minSeconds = (coverage * Math.max(1, upAtEnd(timeline).size) * width * traffic.bucketNs) / 1e9;
   const secondsOf = (window: Buckets): number =>
     isAmongLive ? traffic.liveSeconds(window) : traffic.upSeconds(window);
-  const last = bucketOf(Math.min(timeline.lastTime, overdueAt(context) - traffic.bucketNs));
+  const last = bucketOf(Math.min(timeline.finalProbesAt ?? timeline.lastTime, overdueAt(context) - traffic.bucketNs));
   // A real system's last second is never counted. Traffic that is low even under the last of the load will do instead.
   const faultsEnd = Math.max(0, ...timeline.faults.map(({ until }) => until));
   const afterFaults = Math.round(Math.min(faultsEnd, timeline.healedAt ?? Infinity) / traffic.bucketNs);
@@ -193,7 +193,7 @@ export function assessTraffic(context: CheckContext, latest?: Buckets): Assessme
       cause: channel.name,
       summary: `${channel.name} kept sending ${formatNumber(lowest(level))} or more ${unit} per member and second until ${sinceHeal} after the heal; its idle level was at most ${formatNumber(level(idle))}`,
       evidence: { idle: byKind(idle), final: byKind(final.at(-1) ?? []) },
-      isOverdue: timeline.lastTime >= overdueAt(context),
+      isOverdue: (timeline.finalProbesAt ?? timeline.lastTime) >= overdueAt(context),
     });
   }
   return { checked: channels.length - reasons.length, excesses, whyUnchecked: reasons[0] };

@@ -102,9 +102,9 @@ function clocksOf({ plan, timeline }: CheckContext): Clock[] {
   return timeline.healedAt === undefined ? clocks : [...clocks, clockAt(AFTER_LOAD, timeline.healedAt)];
 }
 
-/** Returns when the first member was stopped at the end of the run. */
+/** Returns when the final probes began, or else when the first member was stopped at the end of the run. */
 function watchedUntilOf({ timeline }: CheckContext): number {
-  let until = timeline.lastTime;
+  let until = timeline.finalProbesAt ?? timeline.lastTime;
   for (const uptimes of timeline.actualUptimes.values()) {
     const last = uptimes.at(-1);
     if (last?.endedBy === 'end') until = Math.min(until, last.until);

@@ -159,6 +159,7 @@ const LATER_PHASES = {
   reads: 'waiting until all keys can be read',
   idle: 'waiting for the return to idle',
   coverage: 'sending the final broadcasts',
+  service: 'waiting for a member that does not serve clients',
 };
 
 /** What keeps a run going after the heal: a condition, or one of the phases after the first final read. */

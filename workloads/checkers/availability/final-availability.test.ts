@@ -3,7 +3,8 @@ import { claim, MEMBERS, TestHistory } from '../../../harness/facts/history.test
 import type { ProbesLine } from '../../../harness/model/history.ts';
 import type { Claim, Data } from '../../../impl/protocol.ts';
 import { loss, Scenario as Run } from '../common/scenario.testkit.ts';
-import { createFinalAvailabilityChecker, recoveryTimes } from './final-availability.ts';
+import { createFinalAvailabilityChecker } from './final-availability.ts';
+import { recoveryTimes } from './recovery.ts';
 
 const PROPERTY = 'final-availability';
 

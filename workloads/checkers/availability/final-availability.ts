@@ -11,16 +11,15 @@ import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { groupByForm } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
-import { copiedMembers, withoutCopied } from '../../../harness/model/plans/copied-members.ts';
+import { withoutCopied } from '../../../harness/model/plans/copied-members.ts';
 import { formatDuration, formatTimestamp, listed, names, plural } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { groupBy } from '../../../impl/primitives/entries.ts';
 import type { Form } from '../../../impl/properties/catalogue.ts';
 import { explainWrongState } from '../common/bound-clock.ts';
 import { claimOf, conclude, faultFreeSince, unconditionalClaim, whyIncomplete } from '../common/claims.ts';
-import { recoveryMs } from '../common/exempt-intervals.ts';
 import { lastErrors } from '../common/forms.ts';
-import { FaultEpisodes } from '../common/time-bounds.ts';
+import { checkFinalProbes } from './final-probes.ts';
+import { recoveryTimes, whyOutageIsAllowed } from './recovery.ts';
 
 const PROPERTY = 'final-availability';
 /** A shorter outage at the end may be a single failed request, so it is not a violation. */
@@ -43,8 +42,23 @@ export function createFinalAvailabilityChecker(context: CheckContext): Checker {
     line(line: HistoryLine) {
       if (!('channel' in line) || channels.some(({ name }) => name === line.channel)) reads.line(line);
     },
-    end: () => channels.flatMap((channel) => checkChannel(context, channel, reads) ?? []),
+    end: () =>
+      context.channels.flatMap((channel) => {
+        const atFinalReads = channels.includes(channel) ? checkChannel(context, channel, reads) : undefined;
+        return worseOf(atFinalReads, checkFinalProbes(context, channel)) ?? [];
+      }),
   };
+}
+
+/** Keeps the forms of both, so that keys that are expected to be unreadable do not hide a member that fails. */
+function worseOf(atFinalReads: MaybeResult, probed: MaybeResult): MaybeResult {
+  if (atFinalReads === undefined || probed === undefined) return atFinalReads ?? probed;
+  const { verdict, forms = [], reason } = atFinalReads;
+  if (verdict !== 'invalid') return verdict === 'unknown' && probed.verdict !== 'invalid' ? atFinalReads : probed;
+  if (probed.forms === undefined) return atFinalReads;
+  if (forms.every(({ witness }) => witness.stall !== undefined)) return probed;
+  if (forms.some(({ form }) => form !== 'unreadable')) return atFinalReads;
+  return { ...atFinalReads, reason: `${reason}; ${probed.reason}`, forms: [...forms, ...probed.forms] };
 }
 
 function checkChannel(context: CheckContext, channel: CheckedChannel, reads: FinalReads): MaybeResult {
@@ -106,35 +120,6 @@ function checkChannel(context: CheckContext, channel: CheckedChannel, reads: Fin
         explainWrongState(timeline.delays, { since: faultFreeSince(context), wrongSince, until: finalAt }, boundMs),
     ),
   });
-}
-
-/** Returns how long the system may take to recover, and how long it had before the final reads. */
-export function recoveryTimes(context: CheckContext, channel: CheckedChannel): { boundMs: number; quietMs: number } {
-  const { finalAt = 0 } = context.timeline;
-  const lastEpisode = new FaultEpisodes(context, channel).boundsAt(finalAt);
-  return {
-    boundMs: Math.max(recoveryMs(channel), recoveryMs({ ...channel, bounds: lastEpisode })),
-    quietMs: Math.max(0, finalAt - faultFreeSince(context)) / NS_PER_MS,
-  };
-}
-
-/** Returns why the run's faults may rule out a recovery before the final reads, if they do. */
-export function whyOutageIsAllowed(context: CheckContext, channel: CheckedChannel): string | undefined {
-  const up = upAtEnd(context.timeline);
-  const exited = [...copiedMembers(context.plan)].filter((name) => !up.has(name));
-  if (exited.length > 0 && 2 * up.size <= context.conditions.n) return `no majority ran after ${names(exited)} exited`;
-  const { exemptions } = claimOf(context, channel, PROPERTY) ?? {};
-  if (exemptions === undefined) return whyMembersAreLost(context);
-  const { finalAt = 0 } = context.timeline;
-  const { boundMs } = recoveryTimes(context, channel);
-  return exemptions.ofAny.some(([, until]) => until + boundMs * NS_PER_MS > finalAt)
-    ? exemptions.describe()
-    : undefined;
-}
-
-/** The fault model of a system that declares none: it must recover if all members are back with their state. */
-function whyMembersAreLost({ conditions: { livesLost } }: CheckContext): string | undefined {
-  return livesLost.length === 0 ? undefined : `${names(livesLost)} stayed down or restarted without state`;
 }
 
 const formOf = (affected: readonly string[], members: readonly string[]): Form =>

@@ -18,7 +18,7 @@ import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { addedBy, isPermanent } from '../../../nemesis/registry.ts';
 import { explainWrongState } from '../common/bound-clock.ts';
 import { claimOf, concludeInModel, faultFreeSince, whyIncomplete } from '../common/claims.ts';
-import { recoveryTimes, whyOutageIsAllowed } from './final-availability.ts';
+import { recoveryTimes, whyOutageIsAllowed } from './recovery.ts';
 
 export function createReadinessChecker(context: CheckContext): Checker {
   const memberships = context.channels.filter(({ role }) => role === 'membership');

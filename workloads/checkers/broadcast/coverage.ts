@@ -270,7 +270,7 @@ function takeSample(
   const receivers = log.roster.map((_, i) => i).filter((i) => !byzantineMembers.has(log.member(i)));
   const windowNs = (channel.bounds.deliveryMs ?? context.plan.closing.deadlineMs) * 1e6;
   const isFinal = log === context.facts.finalBroadcasts?.logs.get(channel.name);
-  const endAt = (isFinal ? undefined : timeline.finalAt) ?? timeline.lastTime;
+  const endAt = (isFinal ? timeline.finalProbesAt : timeline.finalAt) ?? timeline.lastTime;
   // The recovery that precedes the final broadcasts is in `disturbed`.
   const recoveryNs = isFinal ? 0 : reconnectMs(channel) * 1e6;
   const formedAt = context.facts.bootstrapEnd() ?? 0;

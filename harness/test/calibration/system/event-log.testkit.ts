@@ -61,9 +61,11 @@ export class EventLog {
   readonly #events: Event<keyof Fields>[];
 
   constructor(directory: string, history: readonly HistoryLine[]) {
-    // The final broadcasts count for no metric.
+    // The final broadcasts and probes count for no metric.
     const finalRead = history.findLastIndex((line) => line.type === 'phase' && line.phase === 'final');
-    const end = history.findIndex((line, index) => index > finalRead && line.type === 'invoke');
+    const end = history.findIndex(
+      (line, index) => index > finalRead && (line.type === 'invoke' || line.type === 'final-probe'),
+    );
     this.#history = end < 0 ? history : history.slice(0, end);
     const endAt = ((history[end] as InvokeLine | undefined)?.time ?? Infinity) / MS;
     this.#events = readdirSync(directory)

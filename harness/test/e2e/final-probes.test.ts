@@ -1,0 +1,112 @@
+/** Members of a fake real system that stop serving, and those that only seem to. */
+import { describe, expect, test } from 'vitest';
+import { ANALYZER_DEPENDENCIES } from '../../app/registry.testkit.ts';
+import type { HistoryLine } from '../../model/history.ts';
+import { createAnalyzer } from '../../run/analyzer.ts';
+import { lineProblem } from '../../run/store/history-validation.ts';
+import { CONVERGENCE_MS, type Flaws, HEAL_MS, KILL_MS, MS, planFor, run, STORE } from './fake-system.testkit.ts';
+
+type Fails = NonNullable<Flaws['fails']>;
+
+const PROPERTY = 'final-availability';
+const STUCK_MS = 7000;
+
+const stuck =
+  (how: ReturnType<Fails>, fromMs = STUCK_MS, untilMs = Infinity): Fails =>
+  ({ member, atMs }) =>
+    member === 'n2' && atMs >= fromMs && atMs < untilMs && how;
+const allStuck: Fails = ({ atMs }) => atMs > STUCK_MS && 'fail';
+/** Only the leader accepts writes: n2 at first, and `next` from `changeMs` on. */
+const leader =
+  (next: string, changeMs = KILL_MS, how: ReturnType<Fails> = 'fail'): Fails =>
+  ({ member, f, atMs }) =>
+    f !== 'read' && member !== (atMs < changeMs ? 'n2' : next) && how;
+const arbiter: Fails = ({ member }) => member === 'n3' && 'info';
+const both =
+  (a: Fails, b: Fails): Fails =>
+  (request) =>
+    a(request) || b(request);
+
+function check(flaws: Flaws) {
+  const { lines, property } = run(flaws);
+  const timesMs = lines.flatMap((line) => (line.type === 'final-probe' ? line.time / MS : []));
+  const endMs = Math.max(...timesMs);
+  return { ...property(PROPERTY), lines, endMs, probedMs: endMs - Math.min(...timesMs) };
+}
+
+describe.each([[[]], [['n2']]])('with %j restarted', (killed) => {
+  test.each<[string, string, Flaws]>([
+    ['refusals', 'partial-outage', { fails: stuck('fail') }],
+    ['errors', 'partial-outage', { fails: stuck('info') }],
+    ['hangs', 'partial-outage', { fails: stuck('hang') }],
+    ['hangs from the start', 'partial-outage', { fails: stuck('hang', 0) }],
+    ['failures after the load', 'partial-outage', { fails: stuck('fail', HEAL_MS + 100) }],
+    ['failed reads', 'partial-outage', { fails: (request) => request.f === 'read' && stuck('fail')(request) }],
+    ['failed writes', 'partial-outage', { fails: (request) => request.f === 'write' && stuck('fail')(request) }],
+    ['failed adds', 'partial-outage', { fails: stuck('fail'), workload: 'g-set' }],
+    ['failures beside an arbiter', 'partial-outage', { fails: both(arbiter, stuck('fail')) }],
+    [
+      'hangs at a former leader',
+      'partial-outage',
+      { fails: both((request) => request.f === 'write' && stuck('hang')(request), leader('n1')) },
+    ],
+    ['failures at all members', 'full-outage', { fails: allStuck }],
+    ['refusals without a new leader', 'full-outage', { fails: leader('none', STUCK_MS) }],
+  ])('%s are a %s after the bound', (_, form, flaws) => {
+    const result = check({ ...flaws, killed });
+    expect(result).toMatchObject({ verdict: 'invalid', forms: [{ form }] });
+    expect(result.endMs).toBeGreaterThan(STUCK_MS + CONVERGENCE_MS);
+  });
+
+  test.each<[string, Fails]>([
+    ['a correct store', () => false],
+    ['an arbiter', arbiter],
+    ['a fixed leader', leader('n2')],
+    ['a new leader', leader('n1')],
+    ['followers that drop writes', leader('n1', KILL_MS, 'hang')],
+    [
+      'members that serve only their own keys',
+      ({ member, key }) => member !== `n${1 + (Number(`${key}`.at(-1)) % 3)}` && 'fail',
+    ],
+  ])('%s passes without waiting for the bound', (_, fails) => {
+    const { verdict, probedMs } = check({ fails, killed });
+    expect(verdict).toBe('valid');
+    expect(probedMs).toBeLessThan(5000);
+  });
+
+  test('a recovery within the bound passes', () => {
+    const untilMs = HEAL_MS + CONVERGENCE_MS - 100;
+    const { verdict, endMs } = check({ killed, fails: stuck('fail', HEAL_MS, untilMs) });
+    expect([verdict, endMs > untilMs]).toEqual(['valid', true]);
+  });
+});
+
+test.each<[string, string, readonly string[], Fails]>([
+  ['needs no probe', 'valid', ['n1'], () => false],
+  ['does not excuse a member while another serves', 'invalid', ['n1'], stuck('fail')],
+  ['may have been the primary', 'not-applicable', ['n1'], allStuck],
+  ['may cost the quorum', 'not-applicable', ['n1', 'n3'], stuck('fail')],
+])('a member that stays down %s', (_, verdict, killed, fails) => {
+  expect(check({ killed, fails, restart: 'never' }).verdict).toBe(verdict);
+});
+
+test.each([
+  ['valid', 22_000, 24_000],
+  ['invalid', 15_000, Infinity],
+  ['unknown', 300_000, Infinity],
+])('is %s with stalls until %i ms and failures until %d ms', (verdict, stallEndMs, untilMs) => {
+  expect(check({ fails: stuck('fail', STUCK_MS, untilMs), stall: [12_000, stallEndMs] }).verdict).toBe(verdict);
+});
+
+test('a stored history is invalid only if it waited out the bound', () => {
+  const flaws = { fails: stuck('fail') };
+  const { lines } = check(flaws);
+  const verdictUntil = (ms: number) => {
+    const analyzer = createAnalyzer(planFor(flaws), 'netns', { ...ANALYZER_DEPENDENCIES, protocols: [STORE] });
+    const isKept = (line: HistoryLine): boolean => line.type !== 'final-probe' || line.time < ms * MS;
+    for (const line of lines.filter(isKept)) analyzer.line(line);
+    return analyzer.end().properties.find(({ name }) => name === PROPERTY)?.verdict;
+  };
+  expect([0, STUCK_MS + CONVERGENCE_MS, Infinity].map(verdictUntil)).toEqual([undefined, 'unknown', 'invalid']);
+  expect(lines.flatMap((line) => lineProblem(line) ?? [])).toEqual([]);
+});

@@ -1,0 +1,113 @@
+/**
+ * Tells a member that has stopped serving from one that refuses a request by design, such as a follower or an arbiter.
+ * Adapters do not declare that, so the evidence is how members answered before the first fault. Times are in ns.
+ */
+
+import type { CheckContext } from '../../../harness/facts/checker.ts';
+import type { ProbedMember } from '../../../harness/facts/final-probes.ts';
+import { OK } from '../../../harness/facts/operations.ts';
+import { RESPONSE_TIMEOUT_NS } from '../../../harness/facts/streaks.ts';
+import { MEMBER_DOWN } from '../../../harness/model/history.ts';
+import { groupBy } from '../../../impl/primitives/entries.ts';
+import { addedBy } from '../../../nemesis/registry.ts';
+
+/** An operation, or a streak of probes. */
+interface Answer {
+  readonly member: string;
+  readonly served: boolean;
+  readonly from: number;
+  readonly until: number;
+}
+
+/** By member, in the order of time. */
+type Answers = ReadonlyMap<string, readonly Answer[]>;
+
+export interface Unserved extends ProbedMember {
+  /** The member's first failure after its last success. */
+  readonly failingSince: number;
+}
+
+/** Returns the members that fail their final probes and should not. `probed` are those of one kind of request. */
+export function unservedOf(context: CheckContext, probed: readonly ProbedMember[]): Unserved[] {
+  const failing = probed.filter(({ state }) => state !== 'ok');
+  if (failing[0] === undefined) return [];
+  const serving = probed.filter(({ state }) => state === 'ok').map(({ member }) => member);
+  const answers = answersOf(context, failing[0]);
+  const isExpected = expectation(context, answers, serving, failing);
+  // A role explains a refusal. It explains a timeout only if that is how most members decline.
+  const mayTimeOut = serving.length <= failing.length && failing.every(({ state }) => state === 'timeout');
+  return failing
+    .filter((one) => isExpected(one) || (one.state === 'timeout' && serving.length > 0 && !mayTimeOut))
+    .map((one) => {
+      const own = answers.get(one.member) ?? [];
+      const lastSuccess = own.reduce((last, { served, until }) => (served ? Math.max(last, until) : last), 0);
+      return { ...one, failingSince: own.find(({ served, from }) => !served && from >= lastSuccess)?.from ?? one.from };
+    });
+}
+
+function expectation(
+  context: CheckContext,
+  answers: Answers,
+  serving: readonly string[],
+  failing: readonly ProbedMember[],
+): (one: ProbedMember) => boolean {
+  const lastSuccessOf = (member: string) => answers.get(member)?.findLast(({ served }) => served)?.until;
+  if (serving.length === 0) return () => [...answers.keys()].some((member) => lastSuccessOf(member) !== undefined);
+  const added = addedBy(context.plan.faults);
+  const hasOtherRole = ({ member, channel }: ProbedMember): boolean => {
+    const roleAt = (name: string, time: number) => context.facts.roleChanges.get(channel)?.roleOf(name, time);
+    const role = roleAt(member, Infinity);
+    const servedInRole = answers.get(member)?.some(({ served, from }) => served && roleAt(member, from) === role);
+    return role !== undefined && !servedInRole && serving.every((name) => roleAt(name, Infinity) !== role);
+  };
+  const { servers, refusers } = beforeFaults(context, answers);
+  const neverServed = failing.filter(({ member }) => lastSuccessOf(member) === undefined && !added.has(member));
+  const hasRoles = refusers.length + neverServed.length > 0 || Math.max(servers.length, serving.length) < 2;
+  if (!hasRoles) return (one) => !hasOtherRole(one);
+  const stopped = failing.filter((one) => servers.includes(one.member) && !hasOtherRole(one));
+  const successors = serving.filter((member) => !servers.includes(member));
+  return (one) => stopped.includes(one) && stopped.length > successors.length;
+}
+
+/** Returns the members that served together before the first fault, and the others that got a request by then. */
+function beforeFaults({ timeline }: CheckContext, answers: Answers): { servers: string[]; refusers: string[] } {
+  const faultAt = timeline.faults.reduce((first, { from }) => Math.min(first, from), Infinity);
+  const members = [...answers].flatMap(([member, all]) => {
+    // A request that was in flight at the fault shows no refusal.
+    const early = all.filter(
+      ({ served, from, until }) => (served ? from : Math.min(until, from + RESPONSE_TIMEOUT_NS)) < faultAt,
+    );
+    const successes = early.filter(({ served }) => served);
+    const from = early[0]?.served ? 0 : (successes[0]?.from ?? Infinity);
+    const failedAt = early.find((answer) => !answer.served && answer.from > from)?.from ?? Infinity;
+    const until = successes.findLast((answer) => answer.from <= failedAt)?.until ?? 0;
+    return early.length === 0 ? [] : { member, from, until };
+  });
+  // A member that began to serve only after another had stopped may be its successor.
+  const firstStop = Math.min(faultAt, ...members.filter(({ from }) => from < Infinity).map(({ until }) => until));
+  const isServer = ({ from }: (typeof members)[number]): boolean => from < Infinity && from <= firstStop;
+  return {
+    servers: members.filter(isServer).map(({ member }) => member),
+    refusers: members.filter((one) => !isServer(one)).map(({ member }) => member),
+  };
+}
+
+function answersOf({ facts: { operations, probes } }: CheckContext, { workload, f }: ProbedMember): Answers {
+  const all: Answer[] = probes.filter((line) => workload === 'register' && line.f === f);
+  const kind = operations.kinds.findIndex((one) => one.workload === workload && one.f === f);
+  for (let op = 0; kind >= 0 && op < operations.size; op++) {
+    if (operations.kind.get(op) !== kind) continue;
+    const served = operations.outcome.get(op) === OK || operations.wasNoOp(op);
+    if (!served && operations.errorOf(op) === MEMBER_DOWN) continue;
+    all.push({
+      member: operations.memberOf(op),
+      served,
+      from: operations.invokedAt.get(op),
+      until: operations.endedAt.get(op),
+    });
+  }
+  return groupBy(
+    all.sort((a, b) => a.from - b.from),
+    ({ member }) => member,
+  );
+}
