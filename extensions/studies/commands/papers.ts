@@ -32,8 +32,7 @@ const DEFAULT_SEED = 'papers';
 const ALL_PAPERS: readonly Paper[] = [...PAPERS, lifeguard];
 
 const HELP: CommandHelp = {
-  description:
-    'Reproduce published tables with the built-in protocols, and compare each cell with its published value.',
+  description: 'Reproduce published tables with models of the protocols, and compare each cell with its reference.',
   notes: { 'Exit codes': ['0 all checked cells match', '1 some do not', EXIT_HELP.usage] },
 };
 
@@ -112,7 +111,7 @@ function summary(tables: readonly PaperTable[], exitCode: number): string[] {
   const count = (wanted: CellVerdict): number => verdicts.filter((verdict) => verdict === wanted).length;
   const counts = `${count('holds')} of ${verdicts.length} values match, ${count('off')} differ, ${count('shown')} not checked;`;
   return [
-    'The difference is relative to the published or the simulated value, whichever is closer.',
+    'The difference is relative to the published value or, without one, to the simulated value.',
     resultLine(exitCode, counts),
   ];
 }

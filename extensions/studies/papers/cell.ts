@@ -3,9 +3,9 @@
 export interface PaperCell {
   readonly row: string;
   readonly figure: string;
-  /** As printed in the paper. Undefined if the only reference is an independent simulation. */
+  /** As printed in the paper, or by its formula. */
   readonly published?: number | undefined;
-  /** A reference, not our result: from an independent simulation of the same model, or from the paper's formula. */
+  /** From a formula, or an unpublished simulation of the same model. It is the reference only without `published`. */
   readonly simulated?: number | undefined;
   readonly measured: number;
   /** Why the value is shown but not checked. Undefined if it is checked. */
@@ -39,25 +39,24 @@ const TOLERANCE = 0.05;
 export const SMALL_VALUE = 0.01;
 const SMALL_TOLERANCE = 0.15;
 
-/** `off` means checked and not within tolerance of the published or simulated value. `shown` means not checked. */
+/** `off` means checked and not within tolerance of the reference. `shown` means not checked. */
 export type CellVerdict = 'holds' | 'off' | 'shown';
 
 export function verdictOf(cell: PaperCell): CellVerdict {
   if (cell.notGated !== undefined) return 'shown';
   if (cell.between !== undefined)
     return cell.measured >= cell.between[0] && cell.measured <= cell.between[1] ? 'holds' : 'off';
-  return referencesOf(cell).some((value) => isNear(cell.measured, value)) ? 'holds' : 'off';
+  const reference = referenceOf(cell);
+  return reference !== undefined && isNear(cell.measured, reference) ? 'holds' : 'off';
 }
 
-/** Returns the relative difference from the closer reference value, or undefined if there is no reference. */
+/** Returns the relative difference from the reference value, or undefined if there is none. */
 export function differenceOf(cell: PaperCell): number | undefined {
-  const differences = referencesOf(cell).map((value) => cell.measured / value - 1);
-  return differences.sort((a, b) => Math.abs(a) - Math.abs(b))[0];
+  const reference = referenceOf(cell);
+  return reference === undefined ? undefined : cell.measured / reference - 1;
 }
 
-function referencesOf({ published, simulated }: PaperCell): number[] {
-  return [published, simulated].filter((value) => value !== undefined);
-}
+const referenceOf = ({ published, simulated }: PaperCell): number | undefined => published ?? simulated;
 
 function isNear(measured: number, value: number): boolean {
   return Math.abs(measured / value - 1) <= (Math.abs(value) < SMALL_VALUE ? SMALL_TOLERANCE : TOLERANCE);

@@ -10,8 +10,8 @@ interface DemersRow {
    * As printed in the paper: the fraction never reached (s), updates sent per member (m), and the last and mean arrival
    * cycle (t_last, t_ave).
    */
-  readonly published: readonly [number, number, number, number];
-  /** The fraction never reached, updates per member and last arrival cycle, from an independent simulation. */
+  readonly published?: readonly [number, number, number, number];
+  /** The fraction never reached, updates per member and last arrival cycle, from an unpublished simulation. */
   readonly simulated?: readonly [number, number, number];
 }
 
@@ -35,13 +35,9 @@ const TABLE_2: readonly DemersRow[] = [
 ];
 
 const IRREPRODUCIBLE_NOTE = 'not reproducible by the definitions in the text';
-const UNVERIFIED_NOTE = 'published value recalled, not re-read';
+const UNCOMPARED_NOTE = 'not compared with the paper';
 
-const PULL: readonly DemersRow[] = [
-  { k: 1, published: [0.031, 2.7, 17.6, 9.97] },
-  { k: 2, published: [0.00058, 4.5, 15.4, 10.07] },
-  { k: 3, published: [0.000004, 6.1, 14, 10.08] },
-];
+const PULL: readonly DemersRow[] = [{ k: 1 }, { k: 2 }, { k: 3 }];
 
 export const demersTable1 = paper(1, TABLE_1, { mode: 'push', stop: 'counter', feedback: 'feedback' });
 export const demersTable2 = paper(2, TABLE_2, { mode: 'push', stop: 'coin', feedback: 'blind' });
@@ -81,10 +77,10 @@ function cellsOf(row: DemersRow, summary: DisseminationSummary): PaperCell[] {
     return {
       row: `k=${row.k}`,
       figure: metric,
-      published: row.published[index],
+      published: row.published?.[index],
       simulated: row.simulated?.[index],
       measured: summary[key].mean ?? Number.NaN,
-      notGated: row.simulated === undefined ? UNVERIFIED_NOTE : irreproducible,
+      notGated: row.published === undefined ? UNCOMPARED_NOTE : irreproducible,
     };
   });
 }

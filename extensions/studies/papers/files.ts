@@ -41,7 +41,7 @@ export function papersPage(tables: readonly PaperTable[], draw: ChartRenderer): 
     return html`<h2>${table.title}</h2><p class="note">${table.method}</p>${charts.figure(chart, legend, '', table.name)}`;
   });
   const body = html`<main><div class="${mismatches === 0 ? 'valid' : 'invalid'}"><p class="brand">hearsay papers</p>
-<h1><span class="word">${status}</span></h1><p class="why">Published results for gossip protocols, reproduced with the built-in protocols.</p></div>
+<h1><span class="word">${status}</span></h1><p class="why">Published results for gossip protocols, reproduced with models of the protocols.</p></div>
 ${sections}</main>${footerOf(html`The same values are in papers.csv beside this file.`)}`;
   return documentOf('Published tables · hearsay', body);
 }

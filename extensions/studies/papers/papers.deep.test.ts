@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { differenceOf, type PaperCell, verdictOf } from './cell.ts';
+import { type PaperCell, verdictOf } from './cell.ts';
 import { lifeguard } from './lifeguard/paper.ts';
 import { PAPERS } from './papers.ts';
 import { probeRandomTargets, probeRotatedTargets } from './swim-first-probe.ts';
@@ -19,11 +19,12 @@ describe('papers in quick mode', () => {
     },
   );
 
-  it('pull is close to the unverified table 3 in s for k = 1, m and t_last', () => {
+  it('pull leaves a smaller residue than push, whose residue is e^-m', () => {
     const table = PAPERS.find((paper) => paper.name === 'demers-3')?.reproduce({ seed: 'papers', quick: true });
-    const cells = table?.cells.filter((cell) => cell.figure !== 's (residue)' || cell.row === 'k=1') ?? [];
-    expect(cells).toHaveLength(10);
-    for (const cell of cells) expect(Math.abs(differenceOf(cell) ?? 1)).toBeLessThan(0.05);
+    const valuesOf = (name: string) =>
+      table?.cells.flatMap(({ figure, measured }) => (figure === name ? measured : [])) ?? [];
+    const [residues, traffic] = [valuesOf('s (residue)'), valuesOf('m (traffic)')];
+    expect(residues.map((residue, k) => residue < Math.exp(-(traffic[k] ?? Infinity)))).toEqual([true, true, true]);
   });
 });
 
@@ -36,10 +37,10 @@ describe('verdictOf', () => {
     ...overrides,
   });
 
-  it('allows 5% from the published or simulated value, or 15% for values below 0.01', () => {
+  it('allows 5% from the published value, or 15% for values below 0.01', () => {
     expect(verdictOf(cell({ measured: 0.209 }))).toBe('holds');
     expect(verdictOf(cell({ measured: 0.211 }))).toBe('off');
-    expect(verdictOf(cell({ measured: 0.211, simulated: 0.205 }))).toBe('holds');
+    expect(verdictOf(cell({ measured: 0.211, simulated: 0.205 }))).toBe('off');
     expect(verdictOf(cell({ published: 0.008, measured: 0.0091 }))).toBe('holds');
     expect(verdictOf(cell({ published: 0.008, measured: 0.0093 }))).toBe('off');
     expect(verdictOf(cell({ measured: Number.NaN }))).toBe('off');

@@ -1,6 +1,5 @@
 /**
- * Rounds to full coverage with fanout 1 and no stopping rule (Pittel 1987; Karp et al. 2000), against an independent
- * simulation.
+ * Rounds to full coverage with fanout 1 and no stopping rule, against an unpublished simulation.
  */
 
 import { simulateDissemination } from '../../../harness/capacity/lockstep/monte-carlo.ts';
@@ -11,7 +10,7 @@ const RUNS = { full: 3000, quick: 400 } as const;
 /** Quick mode skips this size, which takes most of the time. */
 const LARGEST_SIZE = 10_000;
 
-/** The rounds that the independent simulation needed. */
+/** The rounds that that simulation needed. */
 const REFERENCES: readonly (readonly [n: number, mode: GossipMode, mean: number, sd: number])[] = [
   [100, 'push', 12.32, 1.36],
   [100, 'pull', 9.77, 1.34],
@@ -41,7 +40,7 @@ export const disseminationRounds: Paper = {
     }
     return {
       name: 'rounds',
-      title: 'Rounds to full dissemination (Pittel 1987; Karp et al. 2000)',
+      title: 'Rounds to full dissemination, against an unpublished simulation',
       method: `lock-step, fanout 1, no member stops, ${runs} runs`,
       cells,
     };
