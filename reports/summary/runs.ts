@@ -178,7 +178,7 @@ function notesOfRuns(
     ...notes(
       'evidence',
       unguaranteed > 0 &&
-        `only the default properties were checked in ${unguaranteed} of ${plural(runs.length, 'run')}, and no claim of the subject`,
+        `only the default properties were checked in ${unguaranteed} of ${plural(runs.length, 'run')}, because the subject declares no claims`,
       open && `the ${open.name} property was not checked in any run: ${open.reason}`,
       totals === undefined && 'this summary has no pooled samples: hearsay check computes them from the runs',
     ),

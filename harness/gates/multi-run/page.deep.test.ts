@@ -162,7 +162,7 @@ test('notes below the result that runs lost writes, or had no guarantees to chec
   expect(notesOf(lost)).toContain('Acknowledged writes were lost in 3 of 3 runs.');
   expect(lost).toMatch(/<span class="badge valid">valid<\/span>[^<]*writes were lost/);
   expect(notesOf(unguaranteed)).toContain(
-    'Only the default properties were checked in 3 of 3 runs, and no claim of the subject.',
+    'Only the default properties were checked in 3 of 3 runs, because the subject declares no claims.',
   );
 });
 
