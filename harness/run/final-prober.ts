@@ -60,7 +60,8 @@ export class FinalProber {
     const members = run
       .healedMembers()
       .filter((name) => up.has(name) && run.members.processes?.silentSince(name) === undefined);
-    const { probing, hasKeyPerMember } = (plan.channels[0] && declarationOf(plan.channels[0], protocols)) ?? {};
+    const { probing, hasKeyPerMember } =
+      (plan.channels[0] && declarationOf(plan.channels[0], protocols.values())) ?? {};
     const probed = plan.operations.filter(({ f }) => PROBED.includes(f));
     this.#done = done;
     for (const planned of groupBy(probed, ({ workload, f }) => `${workload} ${f}`).values()) {

@@ -7,9 +7,9 @@ const nemesis = useNemesis();
 
 describe.skipIf(await whySystemCannotRun('node', 'install Node.js')).concurrent('an adapter without claims', () => {
   it('fails a run, live and stored, if a member stops serving', async ({ expect }) => {
-    const { code, verdict, out } = await nemesis('stuck-store.mjs', '--workload', 'register', '--time', '5s');
+    const { code, verdict, out } = await nemesis('stuck-store.mjs', '--workload', 'register,broadcast', '--time', '5s');
     const result = propertyOf(verdict().properties, 'final-availability');
-    expect([code, result]).toMatchObject([1, { verdict: 'invalid', forms: [{ form: 'partial-outage', count: 2 }] }]);
+    expect([code, result]).toMatchObject([1, { verdict: 'invalid', forms: [{ form: 'partial-outage', count: 3 }] }]);
     expect((await hearsay('check', out, '--system', fixture('stuck-store.mjs'))).code).toBe(1);
   });
 

@@ -3,6 +3,7 @@
  * read their keys.
  */
 import { describe, expect, test } from 'vitest';
+import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { fieldsOf } from '../../facts/data-fields.ts';
 import type { HistoryLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';
