@@ -1,6 +1,7 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { createOutputDirectory } from '../../app/execution/files.ts';
+import { recheckStoredRun } from '../../app/execution/stored-run.ts';
 import { planRuns } from '../../app/options/plan-from-options.ts';
 import { chooseSubject } from '../../app/subjects/choose-subject.ts';
 import { enterProject, writeFiles } from '../../app/subjects/project.testkit.ts';
@@ -22,4 +23,18 @@ it.for([true, false])('keeps the logs of a failed start and of its retry: %s', a
     await expect(running).rejects.toThrow('n1 did not start');
     expect(existsSync('out/1/members/n1.log')).toBe(keepsLogs);
   }
+});
+
+it('leaves the charts of a passing repetition to check --write, and keeps their data', async () => {
+  enterProject({});
+  const subject = await chooseSubject({});
+  const { first: plan } = await planRuns(subject, { seed: '1', protocol: ['swim'], members: 3 });
+  const arms = [{ target: { cluster: 'sim', subject } as const, planOf: () => plan, directoryOf: String }];
+  await runExperiment({ arms, runs: 2, measure: () => 0, log: () => undefined });
+  const isDrawn = (run: number): boolean => readFileSync(`${run}/report.html`, 'utf8').includes('class="chart wide"');
+  const chartsOf = (run: number): unknown => JSON.parse(readFileSync(`${run}/report.json`, 'utf8')).charts;
+  expect([1, 2].map(isDrawn)).toEqual([true, false]);
+  expect(chartsOf(2)).toEqual(chartsOf(1));
+  await recheckStoredRun('2', { partial: false, write: true, slo: undefined });
+  expect(isDrawn(2)).toBe(true);
 });

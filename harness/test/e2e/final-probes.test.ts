@@ -4,6 +4,7 @@ import { ANALYZER_DEPENDENCIES } from '../../app/registry.testkit.ts';
 import type { HistoryLine } from '../../model/history.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
 import { lineProblem } from '../../run/store/history-validation.ts';
+import { applyExpectations } from '../../slo/expectations.ts';
 import { CONVERGENCE_MS, type Flaws, HEAL_MS, KILL_MS, MS, planFor, run, STORE } from './fake-system.testkit.ts';
 
 type Fails = NonNullable<Flaws['fails']>;
@@ -60,6 +61,7 @@ describe.each([[[]], [['n2']]])('with %j restarted', (killed) => {
 
   test.each<[string, Fails]>([
     ['a correct store', () => false],
+    ['a store that rejects the key of probes', ({ key }) => key === 'probe0' && 'fail'],
     ['an arbiter', arbiter],
     ['a fixed leader', leader('n2')],
     ['a new leader', leader('n1')],
@@ -96,6 +98,16 @@ test.each([
   ['unknown', 300_000, Infinity],
 ])('is %s with stalls until %i ms and failures until %d ms', (verdict, stallEndMs, untilMs) => {
   expect(check({ fails: stuck('fail', STUCK_MS, untilMs), stall: [12_000, stallEndMs] }).verdict).toBe(verdict);
+});
+
+test.each([
+  ['partial-outage', 'valid', 0],
+  ['full-outage', 'invalid', 0],
+  ['unreadable', 'invalid', Infinity],
+])('with %s expected, a stuck member is %s', (form, verdict, unreadableUntilMs) => {
+  const expected = [{ property: PROPERTY, form, reason: 'known' }];
+  const { properties } = applyExpectations(run({ fails: stuck('fail'), unreadableUntilMs }), expected);
+  expect(properties.find(({ name }) => name === PROPERTY)?.verdict).toBe(verdict);
 });
 
 test('a stored history is invalid only if it waited out the bound', () => {

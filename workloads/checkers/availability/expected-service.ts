@@ -93,7 +93,9 @@ function beforeFaults({ timeline }: CheckContext, answers: Answers): { servers: 
 }
 
 function answersOf({ facts: { operations, probes } }: CheckContext, { workload, f }: ProbedMember): Answers {
-  const all: Answer[] = probes.filter((line) => workload === 'register' && line.f === f);
+  const streaks = probes.filter((line) => workload === 'register' && line.f === f);
+  // A store that rejects the keys of probes says nothing about its roles by that.
+  const all: Answer[] = streaks.some(({ served }) => served) ? streaks : [];
   const kind = operations.kinds.findIndex((one) => one.workload === workload && one.f === f);
   for (let op = 0; kind >= 0 && op < operations.size; op++) {
     if (operations.kind.get(op) !== kind) continue;
