@@ -12,7 +12,7 @@ const SLOW = ['slow'];
 async function run(...flags: readonly string[]) {
   const runs = await SystemTestRunner.create();
   onTestFinished(() => runs.end());
-  return runs.run('--system', ADAPTER, '--seed', '1', ...flags);
+  return runs.run('--system', ADAPTER, ...flags);
 }
 
 async function expectRecovery(...flags: readonly string[]): Promise<void> {
