@@ -20,6 +20,8 @@ export interface Shape {
   readonly terms: readonly Term[];
   /** The protocol is known to have these terms, so they need no evidence. */
   readonly isKnown?: true;
+  /** Defaults to the number of terms. */
+  readonly minSamples?: number;
 }
 
 export interface Prediction {
@@ -66,8 +68,8 @@ export function fitShapes(samples: readonly Sample[], shapes: readonly Shape[], 
   }));
   const targets = rows.map(({ point, weight }) => weight * meanOf(point.values));
 
-  const fits = shapes.flatMap(({ name, prior, terms, isKnown }) => {
-    if (terms.length > rows.length) return [];
+  const fits = shapes.flatMap(({ name, prior, terms, isKnown, minSamples = terms.length }) => {
+    if (minSamples > rows.length) return [];
     const design = rows.map(({ point, weight }) => terms.map((term) => weight * term(point)));
     const qr = new QrDecomposition(design);
     if (!qr.isFullRank()) return [];

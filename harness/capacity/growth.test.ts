@@ -119,3 +119,10 @@ test.each<[string, (rate: number) => number, boolean]>([
     else expect(estimates.at(90, MEAN.sent)).toMatchObject({ declined: expect.stringContaining('not linear') });
   }
 });
+
+test('does not take a degree that approaches its limit for a logarithmic one', async () => {
+  // Each member picks three peers at random.
+  const service = mesh((n) => 6 - 9 / (n - 1));
+  const { estimates } = await measure(service, { members: [500], fit: [6, 12, 24] });
+  expectNear(estimates.valueAt(500, MEAN.sent), service.sent(500, 200, 4000), 0.2);
+});

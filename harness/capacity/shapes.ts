@@ -40,6 +40,8 @@ export const isFullMesh = ({ members, values }: Sample): boolean => Math.max(...
 
 export const PEER_SHAPES = [
   shape('constant', 1, one),
+  // If each member picks a few peers, fewer of their picks coincide as the cluster grows.
+  { ...curve('constant', 0.5, (n) => (n - 1) / (n + 2)), minSamples: 2 },
   shape('log n', 0.4, log),
   shape('log n', 0.4, one, steepLog),
   shape('linear', 0.3, others),
