@@ -3,7 +3,7 @@
  * median, however many runs take turns. Repetitions get new seeds, so for identical builds each pair is still as likely
  * to favour either side, and the comparison keeps its significance level.
  */
-import { groupBy } from '../../../impl/primitives/entries.ts';
+import { entryOf, groupBy } from '../../../impl/primitives/entries.ts';
 import { AMOUNT_SPECS } from '../../facts/metrics/declarations/amounts.ts';
 import type { Plan } from '../../model/plan.ts';
 import { VARIANT_COUNT } from '../../plan/variants.ts';
@@ -12,7 +12,7 @@ import { COMPARED_METRICS, FAR_MARGINS } from '../../slo/compare.ts';
 import { rankOf, readValue } from '../../slo/run-values.ts';
 import type { SummarizedRun } from '../../slo/summary.ts';
 import type { Gate } from '../multi-run/gate.ts';
-import type { Sides } from './rotate-victims.ts';
+import { MAX_MEMBERS, type Sides } from './rotate-victims.ts';
 
 type Runs = readonly SummarizedRun[];
 
@@ -60,32 +60,43 @@ function pairsOfWorseVariants(before: Runs, after: Runs, variantOf: (pair: numbe
   return variants.filter((pairs) => pairs.length > 1 && looksWorse(pairs)).flat();
 }
 
+/** Returns the number of a plan with the model's variant and, as far as possible, its victims. */
+function drawLike(model: Plan, run: number, { planOf }: Sides['after']): number {
+  const first = FIRST_DRAW + run * DRAWS * VARIANT_COUNT + (model.variant?.number ?? 1);
+  if (model.members.length > MAX_MEMBERS) return first;
+  const draws = Array.from({ length: DRAWS }, (_, index) => first + index * VARIANT_COUNT);
+  return draws.find((number) => `${victimsOf(planOf(number))}` === `${victimsOf(model)}`) ?? first;
+}
+
 /** `drawn` has the plans before their victims were rotated. */
 export function withFollowUps<Planned extends Sides>(planned: Planned, drawn: Sides): Planned & Pick<Gate, 'followUp'> {
   if (planned.before === undefined || drawn.before === undefined || !planned.after.planOf(1).variant) return planned;
-  /** For each run that repeats an earlier one, the number of its plan in `drawn`. */
-  const numbers = new Map<number, number>();
+  /** For each run that repeats another: that run, and the number of its own plan in `drawn`. */
+  const [models, numbers] = [new Map<number, number>(), new Map<number, number>()];
+  const originalOf = (run: number): number => models.get(run) ?? run;
   const redirect = (side: Sides['after'], source: Sides['after']) => ({
     ...side,
     planOf(run: number): Plan {
-      const number = numbers.get(run);
-      return number === undefined ? side.planOf(run) : source.planOf(number);
+      if (!models.has(run)) return side.planOf(run);
+      // Drawing all plans at once would stall the clusters of other scenarios.
+      return source.planOf(
+        entryOf(numbers, run, () => drawLike(planned.after.planOf(originalOf(run)), run, drawn.after)),
+      );
     },
   });
-  const [before, after] = [redirect(planned.before, drawn.before), redirect(planned.after, drawn.after)];
-  const drawLike = (model: Plan, run: number): number => {
-    const first = FIRST_DRAW + run * DRAWS * VARIANT_COUNT + (model.variant?.number ?? 1);
-    const draws = Array.from({ length: DRAWS }, (_, index) => first + index * VARIANT_COUNT);
-    return draws.find((number) => `${victimsOf(drawn.after.planOf(number))}` === `${victimsOf(model)}`) ?? first;
-  };
   const followUp: Gate['followUp'] = (old, runs, suspectPairs, nextLook) => {
-    const worse = pairsOfWorseVariants(old, runs, (pair) => after.planOf(pair + 1).variant?.number);
-    // The pairs of an earlier follow-up stay suspect while the comparison is undecided.
-    const found = [...new Set([...worse, ...suspectPairs])].map((pair) => pair + 1);
-    const models = found.length > 0 ? found : [...numbers.keys()];
-    for (let run = runs.length + 1; run <= nextLook && models.length > 0; run++)
-      numbers.set(run, drawLike(after.planOf(models[run % models.length] as number), run));
+    const worse = pairsOfWorseVariants(old, runs, (pair) => originalOf(pair + 1) % VARIANT_COUNT);
+    const found = [...new Set([...worse, ...suspectPairs])].map((pair) => originalOf(pair + 1));
+    // The runs of an earlier follow-up stay suspect while the comparison is undecided.
+    const suspects = found.length > 0 ? found : [...models.values()];
+    for (let run = runs.length + 1; run <= nextLook && suspects.length > 0; run++)
+      models.set(run, suspects[run % suspects.length] as number);
     return worse.length > 0;
   };
-  return { ...planned, before, after, followUp };
+  return {
+    ...planned,
+    before: redirect(planned.before, drawn.before),
+    after: redirect(planned.after, drawn.after),
+    followUp,
+  };
 }

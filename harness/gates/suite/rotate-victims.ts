@@ -13,7 +13,7 @@ export type Sides = Pick<PlannedGate, 'after' | 'runs' | 'maxRuns'> & {
 };
 
 /** Drawing a plan of a larger cluster takes long, and most of its members are alike. */
-const MAX_MEMBERS = 16;
+export const MAX_MEMBERS = 16;
 const DRAWS_PER_MEMBER = 8;
 
 /**

@@ -73,7 +73,12 @@ export async function withAdditions(standard: StandardScenarios, preflight: Pref
       log(`trying ${name} with ${addition.title}`);
       return {
         ...addition,
-        reason: await whyUnfit({ ...shared, ...own, ...addition.options }, addition, host, preflight),
+        reason: await whyUnfit(
+          { ...shared, ...own, strict: shared.strict, ...addition.options },
+          addition,
+          host,
+          preflight,
+        ),
       };
     }),
   );

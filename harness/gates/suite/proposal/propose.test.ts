@@ -127,6 +127,19 @@ test('an amount gets a threshold if it was stable, and can be exceeded', () => {
   expect(notes).toEqual([expect.stringContaining('lost_keys')]);
 });
 
+test('with variants, thresholds hold if a gate repeats the worst one', () => {
+  const plan = { ...LOADED, variant: { number: 1 } };
+  const hold = (measured: RunVerdict[], repeated: RunVerdict) =>
+    new Set(evaluateProposed(propose(measured, plan).slos, Array(3).fill(repeated), plan).map(({ met }) => met));
+  expect(hold([...USUAL, run(4000)], run(6000))).toEqual(new Set([true]));
+  expect(
+    hold(
+      [1, 2, 6].map((stale) => counting(0, stale, 0)),
+      counting(0, 9, 0),
+    ),
+  ).toEqual(new Set([true]));
+});
+
 test('a failure that no scenario had is ruled out in all of them', () => {
   const [steady, crash] = [0, 4].map((stale) => ({ plan: LOADED, runs: Array(3).fill(counting(0, stale, 2)) }));
   const shared = proposeShared([steady, crash].flatMap((each) => each ?? []));

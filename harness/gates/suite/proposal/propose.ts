@@ -58,12 +58,13 @@ export function propose(measured: readonly RunVerdict[], plan: Plan, shared: rea
   if (valid.length < MIN_RUNS) return { slos: [], expect, notes: [], problem: invalid ?? unknown ?? overloaded };
 
   const isSimulated = valid.every(({ cluster }) => cluster === 'sim');
+  const hasVariants = plan.variant !== undefined;
   const slos: ProposedSlo[] = [];
   const notes = counted.length < runs.length ? [`${overloaded}, which are left out`] : [];
-  const amounts = proposeAmounts(valid).filter(({ name }) => shared.every((slo) => slo.name !== name));
+  const amounts = proposeAmounts(valid, hasVariants).filter(({ name }) => shared.every((slo) => slo.name !== name));
   for (const slo of [
     ...amounts,
-    ...candidatesFor(plan).map((each) => proposeSlo(each, valid, isSimulated, plan.variant !== undefined)),
+    ...candidatesFor(plan).map((each) => proposeSlo(each, valid, isSimulated, hasVariants)),
   ]) {
     if (slo === undefined) continue;
     if ('reason' in slo) notes.push(`no SLO on ${slo.name}: ${slo.reason}`);

@@ -1,0 +1,43 @@
+import { expect, test } from 'vitest';
+import { enterProject } from '../../app/subjects/project.testkit.ts';
+import type { Plan } from '../../model/plan.ts';
+import { Host } from '../runner/host.ts';
+import { parseSuite } from './file/read-suite.ts';
+import { type PlannedScenario, planScenario } from './plan-scenario.ts';
+import { runScenario } from './run-scenario.ts';
+import type { Scenario } from './suite.ts';
+
+const log = () => undefined;
+
+async function gate(fields: string, against: string, adjust: (planned: PlannedScenario) => PlannedScenario) {
+  enterProject({});
+  const text = `cluster: sim\npartition: true\nscenarios: { only: { ${fields} } }\n`;
+  const scenario = parseSuite(text, 'hearsay.yaml').scenarios[0] as Scenario;
+  const planned = adjust(await planScenario(scenario, { seed: '1', against: [against], log }));
+  const { model, compared } = await runScenario(planned, { dir: 'out', host: new Host(), log, onRun: log });
+  const worse = compared?.comparison.rows.filter(({ change }) => change === 'worse').map(({ figure }) => figure.name);
+  return { exitCode: model.result.exitCode, pairs: model.runs.length, worse };
+}
+
+/** The new build sends far larger messages, but only in a one-way partition. */
+function withRegression(planned: PlannedScenario): PlannedScenario {
+  const planOf = (run: number): Plan => {
+    const plan = planned.after.planOf(run);
+    const channels = plan.channels.map((channel) => ({ ...channel, messageBytes: 500 }));
+    return plan.variant?.number === 3 ? { ...plan, channels } : plan;
+  };
+  return { ...planned, after: { ...planned.after, planOf } };
+}
+
+test('a regression in one variant of five fails the gate', async () => {
+  const fields = 'protocol: rumor, members: 3, time: 4s, vary: shape';
+  const { exitCode, worse } = await gate(fields, 'rumor.intervalMs=201', withRegression);
+  expect(exitCode).toBe(3);
+  expect(worse?.join()).toContain('bytes_per_member_second');
+});
+
+test('a gate that stops at a violation is invalid, and not interrupted', async () => {
+  const stopping = (planned: PlannedScenario) => ({ ...planned, minRuns: 6, stopsAtViolation: true });
+  const result = await gate('protocol: textbook/swim, members: 4', 'textbook/swim.probeIntervalMs=201', stopping);
+  expect(result).toMatchObject({ exitCode: 1, pairs: 3 });
+});
