@@ -32,7 +32,7 @@ describe('papers', () => {
     expect(headlineOf(page)).toMatchInlineSnapshot(`
       [
         "all checked values match",
-        "Published results for gossip protocols, reproduced with the built-in protocols.",
+        "Published results for gossip protocols, reproduced with models of the protocols.",
       ]
     `);
   });
