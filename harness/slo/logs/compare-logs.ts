@@ -41,6 +41,8 @@ const CERTAIN_P = 0.0004;
 const RISE = { factor: 5, suspectedP: 0.01, significantP: 0.0001 };
 /** 4 of 10 runs against none. */
 const NOTABLE_P = 0.05;
+/** A new error in more runs than this always stands out. */
+const RARE_RUNS = 2;
 
 export function compareLogs(selected: SelectedRuns, comparisons: number, accepted: AcceptedLogs = {}): LogChange[] {
   const kinds = occurrencesIn(selected);
@@ -51,8 +53,9 @@ export function compareLogs(selected: SelectedRuns, comparisons: number, accepte
     (kind) => kind.level !== 'warning' && !replaced.has(kind) && !rewordings.has(kind) && !reasonFor(kind),
   );
   const significantP = Math.max(CERTAIN_P, correctedLevel(errors, selected, rareEventLevel(selected, comparisons)));
-  // The errors that only the old build logged show how far chance goes.
-  const chanceRuns = errors.reduce((most, { before, after }) => Math.max(most, after.size ? 0 : before.size), 0);
+  const chanceRuns = new Map(
+    LOG_LEVELS.map((level) => [level, runsByChance(errors.filter((kind) => kind.level === level))]),
+  );
   const changes = kinds.flatMap((kind): LogChange | [] => {
     const { level, template, frame } = kind;
     const [before, after, [example]] = [[...kind.before.keys()], [...kind.after.keys()], kind.after.values()];
@@ -65,7 +68,7 @@ export function compareLogs(selected: SelectedRuns, comparisons: number, accepte
     if (reason !== undefined) return { ...change, status: 'accepted', reason };
     if (rewording !== undefined) {
       const { old, isSimilar } = rewording;
-      const isError = level !== 'warning' && p <= NOTABLE_P;
+      const isError = level !== 'warning' && after.length > RARE_RUNS;
       // If the old message is only absent by chance, more runs bring it back.
       const isSuspected = isError && fisherP(0, old.before.size, selected) > RISE.suspectedP;
       const oldTemplate = describeKind(old);
@@ -74,8 +77,9 @@ export function compareLogs(selected: SelectedRuns, comparisons: number, accepte
     if (level === 'warning') return { ...change, status: 'listed', isNotable: p <= NOTABLE_P };
     if (p <= (before.length === 0 ? significantP : RISE.significantP))
       return { ...change, status: 'regression', isNotable: true };
-    const isNotable = level === 'panic' || after.length > Math.min(chanceRuns, 2);
-    return { ...change, status: 'undecided', isNotable, isSuspected: isNotable && isWorthRuns(after, selected) };
+    const isNotable = level === 'panic' || after.length > (chanceRuns.get(level) ?? 0);
+    const isSuspected = selected.look?.isEarly === true || (isNotable && isWorthRuns(after, selected));
+    return { ...change, status: 'undecided', isNotable, isSuspected };
   });
   return changes.sort(
     (a, b) =>
@@ -83,6 +87,12 @@ export function compareLogs(selected: SelectedRuns, comparisons: number, accepte
       LOG_LEVELS.indexOf(a.level) - LOG_LEVELS.indexOf(b.level) ||
       b.after.length - a.after.length,
   );
+}
+
+/** Returns in how many runs a new kind may well occur by chance, given the old build's own rare ones. */
+function runsByChance(kinds: readonly Occurrences[]): number {
+  if (kinds.some(({ before, after }) => before.size >= RARE_RUNS && after.size === 0)) return RARE_RUNS;
+  return Number(kinds.some(({ before }) => before.size > 0 && before.size <= RARE_RUNS));
 }
 
 /**

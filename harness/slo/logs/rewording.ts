@@ -3,6 +3,8 @@
  * is gone, and that the new one occurs as the old one did. Similar words alone prove nothing, since a new cause of a
  * known failure has them too.
  */
+
+import { groupBy } from '../../../impl/primitives/entries.ts';
 import { wordsOf } from '../../facts/logs/templates.ts';
 import { LOG_LEVELS, type LogKind, type LogMessage } from '../../model/recorded/run-logs.ts';
 import { meanOf } from '../../util/statistics.ts';
@@ -13,6 +15,8 @@ import type { Occurrences } from './occurrences.ts';
 const MAX_RUNS_RATIO = 2.5;
 /** A message that fewer old runs had may be absent by chance, so it explains only a similar text. */
 const MIN_RUNS = 3;
+/** If no more runs follow, only a message of most old runs explains one that nearly all new runs have. */
+const REGULAR = { old: 0.6, added: 0.8 };
 /** Dice's coefficient of the words, from which two texts are similar. */
 const SIMILAR = 0.6;
 /** The factor by which the messages per run may differ beyond their noise. Similar messages may have been merged. */
@@ -29,7 +33,7 @@ export interface Rewording {
 function profileOf(kind: Occurrences, runs: ReadonlyMap<number, LogMessage>, allRuns: number) {
   const logCounts = [...runs.values()].map(({ count }) => Math.log(count));
   const logCount = meanOf(logCounts);
-  const variance = meanOf(logCounts.map((each) => (each - logCount) ** 2)) / Math.max(1, runs.size - 1);
+  const variance = meanOf(logCounts.map((each) => (each - logCount) ** 2));
   const cause =
     kind.template
       .split(': ')
@@ -56,20 +60,41 @@ export function findRewordings(kinds: readonly Occurrences[], selected: Selected
       .slice(0, MAX_KINDS)
       .map((kind) => profileOf(kind, kind[side], selected[side].length));
   const gone = onlyOn('before', 'after');
-  const matches = onlyOn('after', 'before').flatMap((added) =>
-    gone.flatMap((old) => matchOf(old, added, selected.look !== undefined) ?? []),
-  );
+  const allAdded = onlyOn('after', 'before');
+  const matches = allAdded
+    .flatMap((added) => gone.flatMap((old) => matchOf(old, added, selected) ?? []))
+    .sort((a, b) => b.score - a.score);
   const [found, used] = [new Map<Occurrences, Rewording>(), new Map<Profile, boolean>()];
-  for (const { old, added, isSimilar, isExtended } of matches.sort((a, b) => b.score - a.score)) {
+  for (const { old, added, isSimilar, isExtended } of matches) {
     // An old message explains one new one, unless it has gained a detail that tells several apart.
-    if (found.has(added.kind) || (used.has(old) && !(isExtended && used.get(old)))) continue;
+    if (!isSimilar || found.has(added.kind) || (used.has(old) && !(isExtended && used.get(old)))) continue;
     found.set(added.kind, { old: old.kind, isSimilar });
     used.set(old, isExtended);
   }
+  const open = matches.filter(({ old, added }) => !used.has(old) && !found.has(added.kind));
+  for (const [old, added] of largestMatching(open)) found.set(added.kind, { old: old.kind, isSimilar: false });
   return found;
 }
 
-function matchOf(old: Profile, added: Profile, isPaired: boolean) {
+/**
+ * Without similar texts, the best match of one message may be the only one of another. Returns the new message of each
+ * old one, by Kuhn's algorithm. `matches` has the best first.
+ */
+function largestMatching(matches: readonly { old: Profile; added: Profile }[]): Map<Profile, Profile> {
+  const [options, partners] = [groupBy(matches, ({ added }) => added), new Map<Profile, Profile>()];
+  const assign = (added: Profile, tried: Set<Profile>): boolean => {
+    const olds = (options.get(added) ?? []).map(({ old }) => old);
+    const choice =
+      olds.find((old) => !partners.has(old)) ??
+      olds.find((old) => !tried.has(old) && assign(partners.get(old) as Profile, tried.add(old)));
+    if (choice !== undefined) partners.set(choice, added);
+    return choice !== undefined;
+  };
+  for (const added of [...options.keys()].sort((a, b) => b.runs.size - a.runs.size)) assign(added, new Set());
+  return partners;
+}
+
+function matchOf(old: Profile, added: Profile, { look }: SelectedRuns) {
   const shared = [...old.words].filter((word) => added.words.has(word)).length;
   const similarity = (2 * shared) / Math.max(1, old.words.size + added.words.size);
   const isExtended = shared > 1 && shared === old.words.size && added.words.size > shared;
@@ -77,12 +102,16 @@ function matchOf(old: Profile, added: Profile, isPaired: boolean) {
   const isSimilar = isExtended || (similarity >= SIMILAR && added.cause.some((word) => old.words.has(word)));
   if (!canBecome(old.kind, added.kind, isSimilar)) return undefined;
   const [runsRise, countRise] = [Math.log(added.fraction / old.fraction), added.logCount - old.logCount];
-  const noise = STANDARD_ERRORS * Math.sqrt(old.variance + added.variance);
+  const noise =
+    STANDARD_ERRORS * Math.sqrt(Math.max(old.variance, added.variance) * (1 / old.runs.size + 1 / added.runs.size));
   const isWithin = (rise: number, limit: number): boolean => (isSimilar ? rise : Math.abs(rise)) <= limit;
+  const isGone =
+    old.runs.size >= MIN_RUNS &&
+    (look?.next !== undefined || added.fraction < REGULAR.added || old.fraction >= REGULAR.old);
   const occursAlike =
     isWithin(runsRise, Math.log(MAX_RUNS_RATIO)) &&
     isWithin(countRise, Math.max(noise, Math.log(MAX_COUNT_RATIO[isSimilar ? 'similar' : 'other']))) &&
-    (isSimilar || (old.runs.size >= MIN_RUNS && !(isPaired && isElsewhere(old, added))));
+    (isSimilar || (isGone && !(look !== undefined && isElsewhere(old, added))));
   if (!occursAlike) return undefined;
   const distance = Math.abs(runsRise) + Math.abs(countRise) + Number(old.kind.frame !== added.kind.frame);
   return { old, added, isSimilar, isExtended, score: similarity - distance / 10 };
