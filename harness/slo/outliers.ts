@@ -1,4 +1,6 @@
 /** Finds runs of the new build that are far outside all of the old build's. Medians and trimmed means ignore them. */
+
+import { median } from '../util/statistics.ts';
 import type { ComparedMetric, ComparedRow } from './compare.ts';
 import type { SelectedRuns } from './compared-runs.ts';
 import { fisherP, isWorthRuns, rareEventLevel } from './rare-events.ts';
@@ -7,6 +9,8 @@ import type { SummarizedRun } from './summary.ts';
 import { isTime } from './wait-floor.ts';
 
 export const OUTLIER_FACTOR = 10;
+/** A metric with a heavy tail often exceeds that by chance. So the factor grows with the old runs' spread, up to this. */
+const MAX_FACTOR = 100;
 /** One retransmission, or a short wait for a CPU, multiplies a time below this. */
 const MIN_TIME_MS = 100;
 
@@ -32,8 +36,10 @@ export function findOutliers(rows: readonly ComparedRow[], selected: SelectedRun
       const reading = readValue(run, name);
       return reading === undefined ? [] : [flip(reading.low), flip(reading.high)];
     };
-    const worst = Math.max(...selected.before.flatMap(costsOf));
-    const limit = OUTLIER_FACTOR * Math.max(worst, isTime(name) ? MIN_TIME_MS : 0, least || 1);
+    const old = selected.before.flatMap(costsOf);
+    const [worst, floor] = [Math.max(...old), Math.max(isTime(name) ? MIN_TIME_MS : 0, least || 1)];
+    const spread = Math.max(worst, floor) / Math.max(median(old), floor);
+    const limit = Math.min(MAX_FACTOR, OUTLIER_FACTOR * spread) * Math.max(worst, floor);
     const beyond = selected.after
       .map((run, index) => ({ index, cost: Math.min(...costsOf(run)) }))
       .filter(({ cost }) => Number.isFinite(cost) && cost > limit)
