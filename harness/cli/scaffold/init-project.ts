@@ -5,7 +5,7 @@ import { formatCommand } from '../../app/execution/artifacts.ts';
 import { paragraphs } from '../../app/text/terminal-text.ts';
 import { withBuilds } from '../../gates/suite/builds.ts';
 import { suiteFileIn } from '../../gates/suite/file/find-file.ts';
-import { withAdditions } from '../../gates/suite/proposal/preflight.ts';
+import { whyInapplicable, withAdditions, withoutUnmeasured } from '../../gates/suite/proposal/preflight.ts';
 import {
   checkedWorkloads,
   type Options,
@@ -75,7 +75,7 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
     const options = await withDefaults(given);
     const supported = await standardScenarios(options);
     const preflight = { shared: options, given, signal: builds.signal, parallel: measure?.parallel, log };
-    const standard = measure ? await withAdditions(supported, preflight) : withoutConnections(supported);
+    const standard = measure ? await withAdditions(supported, preflight) : withoutUnmeasured(supported);
     const { subject } = await resolveOptions(options);
     const workloads = options.workload === undefined ? checkedWorkloads(subject) : String(options.workload).split(',');
     const textWith = (scenarios: StandardScenarios) =>
@@ -85,7 +85,7 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
     const measured =
       measure &&
       (await measureDraft(
-        { path: SUITE_FILE, standard, textWith, whyLeftOut: ({ inapplicable }) => inapplicable },
+        { path: SUITE_FILE, standard, textWith, whyLeftOut: whyInapplicable },
         { ...measure, builds },
         io,
       ));
@@ -107,9 +107,4 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
     io.stdout.write(`next: ${formatCommand('test')}\n`);
     return measured?.exitCode ?? exitCodeFor({});
   });
-}
-
-function withoutConnections(scenarios: StandardScenarios): StandardScenarios {
-  if (typeof scenarios.connections !== 'object') return scenarios;
-  return { ...scenarios, connections: 'only a measurement shows whether members use TCP' };
 }

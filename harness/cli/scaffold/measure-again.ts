@@ -1,4 +1,4 @@
-/** `init` with an existing hearsay.yaml: measures it, offers the standard scenarios that it lacks, and leaves it alone. */
+/** `init` with an existing hearsay.yaml: measures it, and offers the standard scenarios that it lacks. */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { withBuilds } from '../../gates/suite/builds.ts';
@@ -6,6 +6,7 @@ import { readSuiteText } from '../../gates/suite/file/find-file.ts';
 import { parseFile, parseSuite } from '../../gates/suite/file/read-suite.ts';
 import { scenariosIn, withScenarios } from '../../gates/suite/proposal/add-scenarios.ts';
 import { offeredScenarios } from '../../gates/suite/proposal/offer-scenarios.ts';
+import { whyInapplicable, withAdditions } from '../../gates/suite/proposal/preflight.ts';
 import type { Proposal } from '../../gates/suite/proposal/propose.ts';
 import { type StandardScenarios, supportedOf } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { withoutUnmetSlos, withProposals } from '../../gates/suite/proposal/suite-text.ts';
@@ -18,7 +19,8 @@ import { leftOutText, measureDraft } from './measure-scenarios.ts';
 import { writeNewFiles } from './write-files.ts';
 
 /** An offer must not make a file fail that passes without it. */
-const whyLeftOut = ({ inapplicable, problem }: Proposal): string | undefined => inapplicable ?? problem;
+const whyLeftOut = (name: string, proposal: Proposal): string | undefined =>
+  whyInapplicable(name, proposal) ?? proposal.problem;
 
 /** Resolves to the exit code. */
 export function measureAgain(path: string, measure: Partial<SuiteOptions>, io: CliIo): Promise<number> {
@@ -28,8 +30,11 @@ export function measureAgain(path: string, measure: Partial<SuiteOptions>, io: C
     const added = supportedOf(standard);
     return (Object.keys(added).length > 0 && withScenarios(Buffer.from(text), added)?.toString()) || text;
   };
-  return withBuilds(suite, { build: true, log: suiteProgress(io).log }, async (builds) => {
-    const standard = await offeredScenarios(parseFile(text, path).shared, suite.scenarios);
+  const { log } = suiteProgress(io);
+  return withBuilds(suite, { build: true, log }, async (builds) => {
+    const { shared } = parseFile(text, path);
+    const preflight = { shared, given: shared, signal: builds.signal, parallel: measure.parallel, log };
+    const standard = await withAdditions(await offeredScenarios(shared, suite.scenarios), preflight);
     io.stdout.write(leftOutText(standard));
     const draft = { path, standard, textWith, whyLeftOut };
     const { exitCode, copy, added, kept } = await measureDraft(draft, { ...measure, builds }, io);

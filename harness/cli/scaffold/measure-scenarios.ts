@@ -26,7 +26,7 @@ interface Draft {
   readonly standard: StandardScenarios;
   textWith(standard: StandardScenarios): string;
   /** Returns why a standard scenario is left out after it was measured, if it is. */
-  whyLeftOut(proposal: Proposal): string | undefined;
+  whyLeftOut(name: string, proposal: Proposal): string | undefined;
 }
 
 export const leftOutText = (scenarios: StandardScenarios): string =>
@@ -60,7 +60,7 @@ export async function measureDraft(
   const isStandard = ([name]: readonly [string, Proposal]): boolean => Object.hasOwn(standard, name);
   const leftOut = Object.fromEntries(
     [...all].filter(isStandard).flatMap(([name, proposal]) => {
-      const reason = whyLeftOut(proposal);
+      const reason = whyLeftOut(name, proposal);
       return reason === undefined ? [] : [[name, reason] as const];
     }),
   );

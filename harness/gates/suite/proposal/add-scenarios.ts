@@ -2,7 +2,7 @@
 import { Document, isMap, isNode, parseDocument, visit, type YAMLMap } from 'yaml';
 import { FORMAT } from './suite-text.ts';
 
-/** Maps bytes to characters and back without loss. Latin-1 does that for UTF-8, and for text that is not valid UTF-8. */
+/** Maps bytes to characters and back without loss. Latin-1 does that for UTF-8, whether or not it is valid. */
 function codecOf(file: Buffer) {
   const mark = file.toString('hex', 0, 2);
   const encoding = mark === 'fffe' || mark === 'feff' ? 'utf16le' : 'latin1';

@@ -1,7 +1,7 @@
 /** Chooses the standard scenarios that `init` offers to an existing file. */
 import { UserError } from '../../../model/errors.ts';
 import type { Scenario } from '../suite.ts';
-import { type Options, type StandardScenarios, standardScenarios } from './standard-scenarios.ts';
+import { LARGE_VALUES, type Options, type StandardScenarios, standardScenarios } from './standard-scenarios.ts';
 
 /** Each is offered unless a scenario has its name, or already does its job. */
 const OFFERED: Readonly<Record<string, (options: Options) => boolean>> = {
@@ -9,6 +9,7 @@ const OFFERED: Readonly<Record<string, (options: Options) => boolean>> = {
     partition !== undefined && loss === undefined && vary !== undefined,
   connections: ({ tcpFault }) => tcpFault !== undefined,
   'second-fault': ({ secondFault }) => secondFault !== undefined,
+  [LARGE_VALUES]: ({ messageSize }) => messageSize !== undefined,
 };
 
 /** `shared` has the options at the top of the file. */
@@ -18,13 +19,13 @@ export async function offeredScenarios(shared: Options, own: readonly Scenario[]
   );
   // A cluster that is not hearsay's own gets only the faults that its owner asked for.
   if (missing.length === 0 || shared.attach !== undefined) return {};
-  if (shared.loss !== undefined) return { [missing.join(', ')]: 'the loss at the top of the file would apply' };
+  if (shared.loss !== undefined) return { 'new scenarios': 'the loss at the top of the file would apply' };
   try {
     return Object.fromEntries(
       Object.entries(await standardScenarios(shared)).filter(([name]) => missing.includes(name)),
     );
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
-    return { [missing.join(', ')]: `the options at the top of the file are no scenario: ${error.message}` };
+    return { 'new scenarios': `the options at the top of the file are no scenario: ${error.message}` };
   }
 }

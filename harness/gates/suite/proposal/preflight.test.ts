@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { whyNotCarried } from './preflight.ts';
+import { whyInapplicable, whyNotCarried, withAdditions } from './preflight.ts';
+import type { Proposal } from './propose.ts';
 
 const LIGHT = { cpu_cores: 0.02, memory_bytes: 50e6 };
 
@@ -12,4 +13,19 @@ test.each<[Partial<Parameters<typeof whyNotCarried>[0]>, number, boolean]>([
 ])('five members with %j on %i cores are carried: %s', (run, cores, isCarried) => {
   const reason = whyNotCarried({ metrics: LIGHT, ...run }, 5, { cores, bytes: 8e9 });
   expect(reason === undefined).toBe(isCarried);
+});
+
+test('an addition is kept if its run is valid, and otherwise gets a reason', async () => {
+  const shared = { protocol: 'swim', cluster: 'sim', members: 3, time: '3s' } as const;
+  const standard = { steady: {}, 'second-fault': { kill: 1 }, 'large-values': { workload: 'register' } };
+  const preflight = { shared, given: {}, signal: undefined, parallel: undefined, log: () => undefined };
+  const refused = { ...standard, 'large-values': expect.stringContaining('register') };
+  expect(await withAdditions(standard, preflight)).toEqual({ ...refused, 'second-fault': { kill: 1, members: 5 } });
+  expect(await withAdditions(standard, { ...preflight, given: { members: 3 } })).toEqual(refused);
+});
+
+test('a violation removes large-values, and is a finding in any other scenario', () => {
+  const proposal: Proposal = { slos: [], notes: [], expect: [{ property: 'convergence', form: 'late', reason: '' }] };
+  expect(whyInapplicable('large-values', proposal)).toContain('convergence');
+  expect(whyInapplicable('second-fault', proposal)).toBeUndefined();
 });

@@ -14,8 +14,8 @@ import { mask } from '../../../util/mask.ts';
 import { hostMemory } from '../../runner/admission.ts';
 import { runExperiment } from '../../runner/experiment.ts';
 import { Host } from '../../runner/host.ts';
-import { describeRuns } from './propose.ts';
-import { type Options, planOptions, type StandardScenarios } from './standard-scenarios.ts';
+import { describeRuns, type Proposal } from './propose.ts';
+import { LARGE_VALUES, type Options, planOptions, type StandardScenarios } from './standard-scenarios.ts';
 
 const LARGER_CLUSTER = 5;
 /** A gate runs two clusters side by side, and needs as much again for their recoveries and for hearsay. */
@@ -23,9 +23,9 @@ const MAX_HOST_FRACTION = 0.25;
 
 interface Addition {
   readonly title: string;
-  readonly options: Options;
-  /** The scenarios that get the options. */
-  readonly scenarios: readonly string[];
+  /** The options, and the scenarios that get them. Without these, the tried scenario itself is the addition. */
+  readonly options?: Options;
+  readonly scenarios?: readonly string[];
   /** The scenario and the run of it in which they are tried. */
   readonly triedIn: readonly [scenario: string, run: number];
   /** The options make a run more expensive. */
@@ -50,6 +50,7 @@ const ADDITIONS: readonly Addition[] = [
     triedIn: ['rolling-restart', 2],
     applies: ({ system }) => system !== undefined,
   },
+  { title: 'large values', triedIn: [LARGE_VALUES, 1], needsRoom: true, applies: () => true },
 ];
 
 interface Preflight {
@@ -61,7 +62,7 @@ interface Preflight {
   log(line: string): void;
 }
 
-/** The result also has the reason for each addition that is left out, under its title. */
+/** The result also has the reason for each addition that is left out. */
 export async function withAdditions(standard: StandardScenarios, preflight: Preflight): Promise<StandardScenarios> {
   const { shared, given, log } = preflight;
   const host = new Host();
@@ -70,7 +71,7 @@ export async function withAdditions(standard: StandardScenarios, preflight: Pref
       const [name] = addition.triedIn;
       const own = standard[name];
       if (typeof own !== 'object') return [];
-      log(`trying ${name} with ${addition.title}`);
+      log(`trying ${addition.title} in one run`);
       return {
         ...addition,
         reason: await whyUnfit(
@@ -83,8 +84,8 @@ export async function withAdditions(standard: StandardScenarios, preflight: Pref
     }),
   );
   const result = { ...standard };
-  for (const { title, options, scenarios, reason } of tried.flat()) {
-    if (reason !== undefined) result[`a test with ${title}`] = reason;
+  for (const { title, options, scenarios = [], triedIn, reason } of tried.flat()) {
+    if (reason !== undefined) result[options === undefined ? triedIn[0] : `a test with ${title}`] = reason;
     for (const name of reason === undefined ? scenarios : [])
       if (typeof result[name] === 'object') result[name] = { ...result[name], ...options };
   }
@@ -98,8 +99,10 @@ async function whyUnfit(
   { signal, parallel }: Preflight,
 ) {
   const runs: RunVerdict[] = [];
+  let members = 0;
   try {
     const { target, planOf } = (await planOptions(options)).after;
+    members = planOf(1).members.length;
     await restoredAfter(target.subject, () =>
       runExperiment({
         arms: [{ target, planOf: () => planOf(number) }],
@@ -120,7 +123,7 @@ async function whyUnfit(
   if (run === undefined || signal?.aborted) throw new InterruptedError();
   const machine = { cores: availableParallelism(), bytes: hostMemory() };
   const failure = describeRuns('invalid', [run]) ?? describeRuns('unknown', [run]);
-  return (needsRoom && whyNotCarried(run, Number(options.members), machine)) ?? failure;
+  return (needsRoom && whyNotCarried(run, members, machine)) ?? failure;
 }
 
 export function whyNotCarried(
@@ -135,4 +138,22 @@ export function whyNotCarried(
   if (bytes > MAX_HOST_FRACTION * host.bytes)
     return `the members used up to ${formatMetric(MEMORY.level.name, bytes)} of this machine's ${formatMetric(MEMORY.level.name, host.bytes)} of memory`;
   return undefined;
+}
+
+/** Leaves out the scenarios that may not apply to the subject. */
+export function withoutUnmeasured(standard: StandardScenarios): StandardScenarios {
+  const names = ['connections', LARGE_VALUES].filter((name) => typeof standard[name] === 'object');
+  return {
+    ...standard,
+    ...Object.fromEntries(names.map((name) => [name, 'only a measurement shows whether it applies'])),
+  };
+}
+
+/** Returns why a standard scenario is left out after it was measured, if it is. */
+export function whyInapplicable(
+  name: string,
+  { inapplicable, problem, expect: [failure] }: Proposal,
+): string | undefined {
+  if (name !== LARGE_VALUES) return inapplicable;
+  return problem ?? (failure && `some of its runs violated ${failure.property}`);
 }

@@ -64,7 +64,9 @@ export function propose(measured: readonly RunVerdict[], plan: Plan, shared: rea
   const amounts = proposeAmounts(valid, hasVariants).filter(({ name }) => shared.every((slo) => slo.name !== name));
   for (const slo of [
     ...amounts,
-    ...candidatesFor(plan).map((each) => proposeSlo(each, valid, isSimulated, hasVariants)),
+    ...(hasFewLargeValues(plan) ? [] : candidatesFor(plan)).map((each) =>
+      proposeSlo(each, valid, isSimulated, hasVariants),
+    ),
   ]) {
     if (slo === undefined) continue;
     if ('reason' in slo) notes.push(`no SLO on ${slo.name}: ${slo.reason}`);
@@ -75,6 +77,10 @@ export function propose(measured: readonly RunVerdict[], plan: Plan, shared: rea
     slos.push({ name: UNKNOWN_RUNS.name, threshold: '<= 2', comment: `${REVIEW}: ${unknown}` });
   return { slos, expect, notes, problem: invalid ?? (isUnknownRare ? undefined : unknown) };
 }
+
+/** The times and costs of such a run mostly tell how many writes its seed drew. */
+const hasFewLargeValues = ({ channels, operations }: Plan): boolean =>
+  operations.length < 20 && channels.some(({ messageBytes = 0 }) => messageBytes >= 1e6);
 
 /** Evaluates the thresholds as `test` would. */
 export function evaluateProposed(
