@@ -224,13 +224,13 @@ export const BENCHMARKS: readonly PerfBenchmark[] = [
       (await costOfRun(['--system', 'serf', ...(isTiny ? ['--time', '3s'] : [])], cli)).cpuS,
   },
   ...[
-    { name: 'load-overhead', runs: 1, wanted: 15 },
-    { name: 'load-overhead-gate', runs: 10, wanted: 6 },
-  ].map(({ name, runs, wanted }) => ({
+    { name: 'load-overhead', runs: 1 },
+    { name: 'load-overhead-gate', runs: 6 },
+  ].map(({ name, runs }) => ({
     name,
     usesCli: true as const,
     unit: "times Serf's",
-    wanted,
+    wanted: 3,
     what: `--runs ${runs} of 5 Serf members with a crash, 12 s each; CPU time of all other processes; needs serf`,
     measure: (isTiny: boolean, cli?: string) => overheadRatio(runs, isTiny, cli),
   })),
