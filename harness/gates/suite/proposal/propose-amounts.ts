@@ -24,15 +24,15 @@ export function proposeZeros(runs: readonly Measurements[]): ProposedSlo[] {
 
 /**
  * Returns a threshold for each amount that was stable in the runs of one scenario, and the reason for each that was
- * not. With variants, the highest count may be typical of its variant.
+ * not. If the runs `areUneven`, the highest count may be typical of its kind of run, and a zero may be chance.
  */
-export function proposeAmounts(runs: readonly Measurements[], hasVariants = false): (ProposedSlo | OmittedSlo)[] {
+export function proposeAmounts(runs: readonly Measurements[], areUneven = false): (ProposedSlo | OmittedSlo)[] {
   return [...AMOUNT_SPECS.keys()].flatMap((name): ProposedSlo | OmittedSlo | [] => {
     const counts = countsOf(name, runs);
     if (counts.length < runs.length) return [];
     const [lowest, typical, highest] = [Math.min(...counts), median(counts), Math.max(...counts)];
     const range = [...new Set([lowest, highest])].map(formatNumber).join('-');
-    const limit = highest === 0 ? 0 : Math.ceil(FACTOR * (hasVariants ? highest : typical) + SLACK);
+    const limit = highest === 0 && !areUneven ? 0 : Math.ceil(FACTOR * (areUneven ? highest : typical) + SLACK);
     if (highest > limit) return { name, reason: `it varied between runs (${range}); test --against compares it` };
     // No build could exceed such a threshold.
     if (runs.every(({ amounts }) => (amounts?.[name]?.[1] ?? 0) <= limit)) return [];

@@ -140,6 +140,12 @@ test('with variants, thresholds hold if a gate repeats the worst one', () => {
   ).toEqual(new Set([true]));
 });
 
+test('with broken connections, a count that happened to be 0 gets some slack', () => {
+  const plan = { ...LOADED, faults: [{ type: 'tcp-fault' }] } as unknown as Plan;
+  const { slos } = propose(Array(3).fill(counting(0, 0, 0)), plan);
+  expect(slos.find(({ name }) => name === 'stale_reads')?.threshold).toBe('<= 2 in 2 of 3 runs');
+});
+
 test('a failure that no scenario had is ruled out in all of them', () => {
   const [steady, crash] = [0, 4].map((stale) => ({ plan: LOADED, runs: Array(3).fill(counting(0, stale, 2)) }));
   const shared = proposeShared([steady, crash].flatMap((each) => each ?? []));

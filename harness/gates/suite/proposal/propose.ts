@@ -61,7 +61,9 @@ export function propose(measured: readonly RunVerdict[], plan: Plan, shared: rea
   const hasVariants = plan.variant !== undefined;
   const slos: ProposedSlo[] = [];
   const notes = counted.length < runs.length ? [`${overloaded}, which are left out`] : [];
-  const amounts = proposeAmounts(valid, hasVariants).filter(({ name }) => shared.every((slo) => slo.name !== name));
+  // Whether a broken connection has a message in flight is chance.
+  const areUneven = hasVariants || plan.faults.some(({ type }) => type === 'tcp-fault');
+  const amounts = proposeAmounts(valid, areUneven).filter(({ name }) => shared.every((slo) => slo.name !== name));
   for (const slo of [
     ...amounts,
     ...(hasFewLargeValues(plan) ? [] : candidatesFor(plan)).map((each) =>
