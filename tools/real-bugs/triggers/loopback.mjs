@@ -35,7 +35,9 @@ export async function start(number, peers, settings = {}, variables = {}) {
   const child = spawn(adapter.program, args, { cwd, env: { ...process.env, ...environment, ...variables } });
   children.push(child);
   const closed = once(child, 'close');
-  const running = { ...adapter.connect(member), child, log: '', stop: (signal) => child.kill(signal) && closed };
+  const client = adapter.connect(member);
+  const view = async () => ({ members: await client.view(), roles: client.roles, isReady: client.isReady });
+  const running = { ...client, view, child, log: '', stop: (signal) => child.kill(signal) && closed };
   for (const output of [child.stdout, child.stderr])
     output.on('data', (text) => {
       running.log += text;

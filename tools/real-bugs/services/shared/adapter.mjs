@@ -31,7 +31,12 @@ export function connect({ address }) {
   }
 
   return {
-    view: async () => (await request('/members')).json(),
+    async view() {
+      const { members, roles, isReady } = await (await request('/members')).json();
+      // Older releases of hearsay are measured too, and they read these only as properties of the client.
+      Object.assign(this, { roles, isReady });
+      return members;
+    },
     async operate(operation, argument) {
       const response = await send(operation, argument);
       const text = await response.text();
