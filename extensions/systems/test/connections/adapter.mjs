@@ -19,5 +19,6 @@ export default {
       const statusOf = (other) => [other.name, addresses.includes(other.address) ? 'alive' : 'dead'];
       return { [name]: 'alive', ...Object.fromEntries(others.map(statusOf)) };
     },
+    close() {},
   }),
 };
