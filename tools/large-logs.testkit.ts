@@ -1,15 +1,15 @@
 /**
- * `NODE_OPTIONS=--max-old-space-size=64 npm run -s tool -- large-logs [MB]` reads one log of each shape, which ends with
- * an error. It prints the cost, and the longest time for which concurrent runs would have waited.
+ * `NODE_OPTIONS=--max-old-space-size=64 npm run -s tool -- large-logs [MB]` reads one log of each shape, which ends
+ * with an error. It prints the cost, and the longest time for which concurrent runs would have waited.
  */
 import { randomBytes } from 'node:crypto';
 import { appendFileSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { randomWord } from '../harness/facts/logs/logs.testkit.ts';
+import { readLogs } from '../harness/gates/multi-run/read-logs.ts';
 import { Scratch } from '../harness/host/scratch.ts';
 import type { Plan } from '../harness/model/plan.ts';
-import { readLogs } from '../harness/run/store/read-logs.ts';
 
 const bytes = 1e6 * Number(process.argv[2] ?? 100);
 const lineOf = (level: string, text: string): string => `2026-01-02T10:00:00.123Z [${level}] ${text}\n`;

@@ -9,7 +9,7 @@ import type { SummarizedRun } from './summary.ts';
 import { isTime } from './wait-floor.ts';
 
 export const OUTLIER_FACTOR = 10;
-/** A metric with a heavy tail often exceeds that by chance. So the factor grows with the old runs' spread, up to this. */
+/** A heavy tail often exceeds that by chance. So the factor grows with the old runs' spread, up to this. */
 const MAX_FACTOR = 100;
 /** One retransmission, or a short wait for a CPU, multiplies a time below this. */
 const MIN_TIME_MS = 100;

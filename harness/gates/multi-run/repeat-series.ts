@@ -11,7 +11,6 @@ import { runLabel, scenarioLabel } from '../../model/recorded/run-label.ts';
 import type { RunLogs } from '../../model/recorded/run-logs.ts';
 import type { Expectation } from '../../model/results/expectation.ts';
 import { type RunVerdict, sloStatus } from '../../model/verdict.ts';
-import { readLogs } from '../../run/store/read-logs.ts';
 import { FILES, MARKERS } from '../../run/store/store.ts';
 import { verdictExpecting } from '../../slo/expectations.ts';
 import { SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
@@ -20,6 +19,7 @@ import { type Experiment, runExperiment } from '../runner/experiment.ts';
 import { resumeAttempts } from '../runner/kept-attempts.ts';
 import type { StopReason } from '../runner/schedule.ts';
 import { appendEvents, beginEvents, eventLines, runDirectoriesIn } from './output-files.ts';
+import { readLogs } from './read-logs.ts';
 import { RunSeries } from './run-series.ts';
 
 export interface SeriesRequest {

@@ -12,12 +12,12 @@ import type { Plan } from '../../model/plan.ts';
 import { areCurrentLogs } from '../../model/recorded/run-logs.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { readHistory } from '../../run/store/history-file.ts';
-import { readLogs } from '../../run/store/read-logs.ts';
 import { FILES } from '../../run/store/store.ts';
 import { parseSummary, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
 import { attempt } from '../../util/attempt.ts';
 import { plural } from '../../util/format.ts';
 import { runDirectoriesIn } from './output-files.ts';
+import { readLogs } from './read-logs.ts';
 import { RunSeries } from './run-series.ts';
 
 export interface StoredRunsOptions extends Partial<Omit<StoredRunOptions, 'write' | 'onChecked'>> {
