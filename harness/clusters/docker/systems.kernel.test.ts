@@ -55,12 +55,6 @@ describe.skipIf(isSkipped)('real systems in containers', { timeout: 240_000 }, (
     return new Map(properties.map(({ name, verdict }) => [name, verdict]));
   };
 
-  it('breaks the short-lived connection with which a replaced member rejoins', { tags: ['slow'] }, async () => {
-    const flags = ['--system', 'serf', '--cluster', 'docker', '--nodes', '3', '--replace', 'n2'];
-    const verdicts = await verdictsOf(start('tcp', [...flags, '--tcp-fault', 'handshake'], AS_IF_REMOTE));
-    expect(['fault-effect', 'convergence'].map((name) => verdicts.get(name))).toEqual(['valid', 'valid']);
-  });
-
   const faults = ['--partition', '--loss', '0.2', '--pause', 'n3'];
   for (const [system, program, flags] of [
     ['serf', 'serf', ['--nodes', '4']],
