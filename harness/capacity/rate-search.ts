@@ -7,9 +7,8 @@ import type { PropertyResult, SloEvaluation } from '../model/verdict.ts';
 import { doubtAbout, prepareSlos } from '../slo/evaluate.ts';
 import type { Slo } from '../slo/slo-file.ts';
 import { percent } from '../util/format.ts';
-import { loadOf, type Point, roundTo } from './load.ts';
+import { type Load, loadOf, type Point, roundTo } from './load.ts';
 import { HOST_LIMIT, type LoadEvidence, loadLimitOf, MIN_CARRIED, outsideLimit } from './load-limit.ts';
-import type { CapacityRequest } from './request.ts';
 import type { LoadLimit } from './rows.ts';
 import type { RunSpec } from './system-plan.ts';
 
@@ -95,7 +94,7 @@ function missOf(trial: Trial, { slos }: SloEvaluation, given: readonly Slo[]): R
 }
 
 /** The limit is not extrapolated, so the search is at the largest size that runs. */
-export const searchedSpec = (request: CapacityRequest): RunSpec => ({
+export const searchedSpec = (request: Load & Readonly<Record<'members' | 'asked', readonly number[]>>): RunSpec => ({
   ...loadOf(request),
   members: Math.min(Math.max(...request.members), request.asked.at(-1) ?? Infinity),
   kind: 'steady',

@@ -3,7 +3,6 @@
  * on the seed, so that `init` measures every variant that a later test meets, and a gate has several pairs of each.
  */
 import type { PartitionShape } from '../../nemesis/partition.ts';
-import type { PlanRequest } from './plan-request.ts';
 
 export const VARIED = ['shape', 'duration', 'idle', 'address'] as const;
 export type Varied = (typeof VARIED)[number];
@@ -42,8 +41,14 @@ export const VARIANT_COUNT = VARIANTS.length;
 export const hasVariants = ({ vary, secondFault }: { readonly vary?: unknown; readonly secondFault?: unknown }) =>
   (vary ?? secondFault) !== undefined;
 
+interface VariantRequest {
+  readonly vary?: readonly Varied[] | undefined;
+  readonly secondFault?: readonly SecondFault[] | undefined;
+  readonly stratum?: { readonly run: number } | undefined;
+}
+
 /** Returns a run's variant, with only the changes that were requested. */
-export function variantOf(request: PlanRequest): Variant | undefined {
+export function variantOf(request: VariantRequest): Variant | undefined {
   if (!hasVariants(request)) return undefined;
   const index = ((request.stratum?.run ?? 1) - 1) % VARIANT_COUNT;
   const variant = VARIANTS[index] as Variant;
