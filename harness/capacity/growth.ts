@@ -198,7 +198,7 @@ export class Model {
   #messageCurves(figure: string, scope: string, upTo: number): Curve[] {
     const sentIn = (capacity: Capacity) => (figure.includes('wire') ? capacity.sentOnWire : capacity.sent);
     const kinds = [...new Set(this.#runs.flatMap(({ capacity }) => [...sentIn(capacity).keys()]))];
-    const isOnlyKind = kinds.length === 1;
+    const carriesLoad = kinds.length === 1 && this.#load.ratePerSecond !== undefined;
     return kinds
       .filter((name) => ['', name, channelOf(name)].includes(scope))
       .map((name) => {
@@ -206,7 +206,7 @@ export class Model {
           (sentIn(capacity).get(name) ?? []).map((each) => ({ ...each, ...load })),
         );
         const syncScale = SYNC_KIND.test(name) ? this.#scales(channelOf(name)) : undefined;
-        return this.#fit('mean', samples, upTo, name, (known) => costShapes({ ...known, syncScale, isOnlyKind }));
+        return this.#fit('mean', samples, upTo, name, (known) => costShapes({ ...known, syncScale, carriesLoad }));
       });
   }
 

@@ -12,7 +12,7 @@ test.each([
   const predict = (sizes: number[], members: number) => {
     const known = { largest: Math.max(...sizes), fanouts: [], variesRate: false, variesBytes: false };
     const samples = sizes.map((n) => ({ members: n, values: [sent(n)] }));
-    return fitCurve(samples, costShapes({ ...known, syncScale, isOnlyKind: true }), 0.02).at({ members });
+    return fitCurve(samples, costShapes({ ...known, syncScale, carriesLoad: true }), 0.02).at({ members });
   };
   expect(predict([6, 9], 12).high).toBeGreaterThan(sent(12));
   // Only a size with less frequent syncs shows their part.

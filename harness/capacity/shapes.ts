@@ -13,8 +13,8 @@ export interface Known {
   readonly variesBytes: boolean;
   /** For messages that carry full-state syncs: the factor by which these are less frequent at a size. */
   readonly syncScale?: BySize | undefined;
-  /** The system has no other kind of message, so these carry its gossip too. */
-  readonly isOnlyKind?: boolean;
+  /** The system has no other kind of message, so these also carry the gossip that the load causes. */
+  readonly carriesLoad?: boolean;
 }
 
 const bySize =
@@ -105,7 +105,7 @@ const IDLE = [
 
 /** An idle part, plus the copies times the rate times a header and the message. */
 export function costShapes(known: Known): Shape[] {
-  const { variesRate, variesBytes, syncScale, isOnlyKind } = known;
+  const { variesRate, variesBytes, syncScale, carriesLoad } = known;
   const syncs = syncScale ? [bySize((n) => 1 / syncScale(n)), bySize((n) => n / syncScale(n))] : [];
   // These messages are known to carry syncs, so a shape without them needs the evidence.
   const withSyncs = syncScale
@@ -118,14 +118,14 @@ export function costShapes(known: Known): Shape[] {
     : [];
   // Beside gossip, the state may be mostly data, which does not grow with the cluster.
   const beside =
-    isOnlyKind && syncScale ? syncs.map((term, at) => shape('whole states', at === 0 ? 8 : 2, term)) : withSyncs;
+    carriesLoad && syncScale ? syncs.map((term, at) => shape('whole states', at === 0 ? 8 : 2, term)) : withSyncs;
   const loaded = copyShapes(known).flatMap(({ name, prior, terms }) => {
     const perMessage = times(terms, rate);
     const perByte = times(perMessage, bytes);
     const parts = variesBytes ? [perMessage, perByte, [...perMessage, ...perByte.slice(0, 1)]] : [perMessage];
     // Batching makes a part of the copies independent of the rate.
     const batches = variesRate ? [shape('', 0.5, ...terms)] : [];
-    const idle = [...IDLE, ...(variesRate || isOnlyKind ? beside : []), ...batches];
+    const idle = [...IDLE, ...(variesRate || carriesLoad ? beside : []), ...batches];
     return [
       ...parts.flatMap((part) =>
         idle.map((each) => shape(each.name || name, prior * each.prior, ...each.terms, ...part)),
@@ -133,7 +133,7 @@ export function costShapes(known: Known): Shape[] {
       ...(variesRate ? [shape(name, 0.3 * prior, ...terms)] : []),
     ];
   });
-  const alone = beside.map((each): Shape => (isOnlyKind ? { ...each, prior: 1 } : { ...each, isKnown: true }));
+  const alone = beside.map((each): Shape => (carriesLoad ? { ...each, prior: 1 } : { ...each, isKnown: true }));
   return [...loaded, ...alone, ...IDLE.slice(-1)];
 }
 
