@@ -14,6 +14,7 @@ import { InvariantError, rethrowToParent } from '../../model/errors.ts';
 import { installExtensions } from '../../model/extension-point.ts';
 import { sendConsoleToStderr } from '../../subjects/protocols/console-to-stderr.ts';
 import { eventLines } from '../multi-run/output-files.ts';
+import { readLogs } from '../multi-run/read-logs.ts';
 import type { SimulatedRun, SimulationTask, ThreadSetup } from './threads.ts';
 
 sendConsoleToStderr();
@@ -34,5 +35,6 @@ export async function simulate({ plan, run, label, directory }: SimulationTask):
   const options = { ...target, plan, signal, run: label, onChecked, needsReport: () => false };
   const verdict = await runOnce(options, directory).catch(rethrowToParent);
   if (verdict === undefined) throw new InvariantError('a run in a thread was interrupted');
-  return { verdict, events, samples: Distribution.exportSamples(verdict) };
+  const logs = directory === undefined ? undefined : await readLogs(directory, plan, target.cluster);
+  return { verdict, events, logs, samples: Distribution.exportSamples(verdict) };
 }
