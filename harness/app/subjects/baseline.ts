@@ -13,7 +13,7 @@ import { GO_SERVICES, PROGRAMS } from '../extension-points.ts';
 import { loadProtocolFiles } from '../load-custom-protocols.ts';
 import { isModule } from '../options/parse-options.ts';
 import { isSetting, parseUpgrade, splitParts, type UpgradeRequest } from '../options/parse-upgrade.ts';
-import { planRuns } from '../options/plan-from-options.ts';
+import { planRuns, samplePlan } from '../options/plan-from-options.ts';
 import { resolveSetting, targetsOf } from '../options/plan-upgrade.ts';
 import type { RunRequest } from '../options/run-request.ts';
 import { customProtocolsIn, type ProtocolSet } from '../protocol-registry.ts';
@@ -201,9 +201,9 @@ async function withSettings(
   { subject, request: { planning } }: Baseline,
 ): Promise<readonly SettingOverride[] | undefined> {
   if (settings.length === 0) return planning.set;
-  const { first } = await planRuns(subject, { ...planning, faultShift: undefined, vary: undefined });
+  const plan = await samplePlan(subject, planning);
   const named = settings.map((setting) => {
-    const { channel, key } = resolveSetting(setting, targetsOf(first, subject), FLAG);
+    const { channel, key } = resolveSetting(setting, targetsOf(plan, subject), FLAG);
     return { protocol: channel.name, key, text: setting.text };
   });
   const isKept = (set: SettingOverride) =>

@@ -2,7 +2,7 @@
  * Prints the build that `nemesis` would test, or with `--against` its baseline. Node caches modules, so each build
  * needs a new process.
  */
-import { planRuns } from '../../app/options/plan-from-options.ts';
+import { samplePlan } from '../../app/options/plan-from-options.ts';
 import { type ParsedOptions, toRunRequest } from '../../app/options/run-request.ts';
 import { builtinProtocols } from '../../app/protocol-registry.ts';
 import { resolveBaseline } from '../../app/subjects/baseline.ts';
@@ -24,8 +24,8 @@ export function printBuild(io: CliIo, args: readonly string[]): Promise<number> 
         options.against === undefined
           ? { subject: await chooseSubject(given.subject, protocols), request: given }
           : await resolveBaseline(options.against, given, protocols);
-      const { first } = await planRuns(subject, request.planning, request.runs);
-      io.stdout.write(`\n${JSON.stringify(await locateBuild(subject, first))}\n`);
+      const plan = await samplePlan(subject, request.planning);
+      io.stdout.write(`\n${JSON.stringify(await locateBuild(subject, plan))}\n`);
     });
     return program;
   });

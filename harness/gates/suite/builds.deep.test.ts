@@ -21,6 +21,11 @@ test.each<[string, Files, (word: string) => Files]>([
     suiteOf('protocol: ./bin/p.mjs\nbuild: mkdir bin && cp source bin/p.mjs'),
     (word) => ({ source: `${protocolWithFanout(2)}// ${word}` }),
   ],
+  [
+    'a scenario whose runs differ',
+    suiteOf('program: sh node.sh\nvary: [duration]\nfaultShift: 1s'),
+    (word) => ({ 'node.sh': script(word) }),
+  ],
   ['a program', suiteOf('program: sh node.sh'), (word) => ({ 'node.sh': script(word) })],
   [
     'a configuration file',

@@ -1,4 +1,4 @@
-import { planRuns } from '../../../app/options/plan-from-options.ts';
+import { samplePlan } from '../../../app/options/plan-from-options.ts';
 import { type LocatedBuild, locateBuild } from '../../../app/subjects/build-identity.ts';
 import { chooseSubject } from '../../../app/subjects/choose-subject.ts';
 import type { Environment } from '../../../host/environment.ts';
@@ -16,11 +16,7 @@ export async function locateSide(options: Scenario['options'], variables?: Envir
   const { subject: given, request, protocols } = await resolveOptions(options);
   const subject = variables === undefined ? given : await chooseSubject({ ...request.subject, variables }, protocols);
   // An adapter's command may depend on the seed.
-  const { first } = await planRuns(
-    subject,
-    { ...request.planning, ...(options.plan === undefined && { seed: '1' }) },
-    request.runs,
-  );
-  const locateAgain = (): Promise<LocatedBuild> => locateBuild(subject, first);
+  const plan = await samplePlan(subject, { ...request.planning, ...(options.plan === undefined && { seed: '1' }) });
+  const locateAgain = (): Promise<LocatedBuild> => locateBuild(subject, plan);
   return { subject, request, build: await locateAgain(), locateAgain };
 }
