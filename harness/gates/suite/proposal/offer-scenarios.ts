@@ -1,7 +1,13 @@
 /** Chooses the standard scenarios that `init` offers to an existing file. */
 import { UserError } from '../../../model/errors.ts';
 import type { Scenario } from '../suite.ts';
-import { LARGE_VALUES, type Options, type StandardScenarios, standardScenarios } from './standard-scenarios.ts';
+import {
+  BACKPRESSURE,
+  LARGE_VALUES,
+  type Options,
+  type StandardScenarios,
+  standardScenarios,
+} from './standard-scenarios.ts';
 
 /** Each is offered unless a scenario has its name, or already does its job. */
 const OFFERED: Readonly<Record<string, (options: Options) => boolean>> = {
@@ -10,6 +16,7 @@ const OFFERED: Readonly<Record<string, (options: Options) => boolean>> = {
   connections: ({ tcpFault }) => tcpFault !== undefined,
   'second-fault': ({ secondFault }) => secondFault !== undefined,
   [LARGE_VALUES]: ({ messageSize }) => messageSize !== undefined,
+  [BACKPRESSURE]: ({ messageSize, partition }) => messageSize !== undefined && partition !== undefined,
 };
 
 /** `shared` has the options at the top of the file. */

@@ -24,8 +24,8 @@ test('an addition is kept if its run is valid, and otherwise gets a reason', asy
   expect(await withAdditions(standard, { ...preflight, given: { members: 3 } })).toEqual(refused);
 });
 
-test('a violation removes large-values, and is a finding in any other scenario', () => {
+test.each(['large-values', 'backpressure'])('a violation removes %s, and is a finding elsewhere', (name) => {
   const proposal: Proposal = { slos: [], notes: [], expect: [{ property: 'convergence', form: 'late', reason: '' }] };
-  expect(whyInapplicable('large-values', proposal)).toContain('convergence');
+  expect(whyInapplicable(name, proposal)).toContain('convergence');
   expect(whyInapplicable('second-fault', proposal)).toBeUndefined();
 });

@@ -15,7 +15,7 @@ import { hostMemory } from '../../runner/admission.ts';
 import { runExperiment } from '../../runner/experiment.ts';
 import { Host } from '../../runner/host.ts';
 import { describeRuns, type Proposal } from './propose.ts';
-import { LARGE_VALUES, type Options, planOptions, type StandardScenarios } from './standard-scenarios.ts';
+import { type Options, planOptions, SIZED_SCENARIOS, type StandardScenarios } from './standard-scenarios.ts';
 
 const LARGER_CLUSTER = 5;
 /** A gate runs two clusters side by side, and needs as much again for their recoveries and for hearsay. */
@@ -50,7 +50,9 @@ const ADDITIONS: readonly Addition[] = [
     triedIn: ['rolling-restart', 2],
     applies: ({ system }) => system !== undefined,
   },
-  { title: 'large values', triedIn: [LARGE_VALUES, 1], needsRoom: true, applies: () => true },
+  ...SIZED_SCENARIOS.map(
+    (name): Addition => ({ title: name, triedIn: [name, 1], needsRoom: true, applies: () => true }),
+  ),
 ];
 
 interface Preflight {
@@ -142,7 +144,7 @@ export function whyNotCarried(
 
 /** Leaves out the scenarios that may not apply to the subject. */
 export function withoutUnmeasured(standard: StandardScenarios): StandardScenarios {
-  const names = ['connections', LARGE_VALUES].filter((name) => typeof standard[name] === 'object');
+  const names = ['connections', ...SIZED_SCENARIOS].filter((name) => typeof standard[name] === 'object');
   return {
     ...standard,
     ...Object.fromEntries(names.map((name) => [name, 'only a measurement shows whether it applies'])),
@@ -154,6 +156,6 @@ export function whyInapplicable(
   name: string,
   { inapplicable, problem, expect: [failure] }: Proposal,
 ): string | undefined {
-  if (name !== LARGE_VALUES) return inapplicable;
+  if (!SIZED_SCENARIOS.includes(name)) return inapplicable;
   return problem ?? (failure && `some of its runs violated ${failure.property}`);
 }

@@ -1,6 +1,6 @@
 /** What the measured runs of a scenario suggest for its entry in hearsay.yaml. Pure. */
 
-import type { Plan } from '../../../model/plan.ts';
+import { nominalTimes, type Plan } from '../../../model/plan.ts';
 import { type Expectation, expectationLabel } from '../../../model/results/expectation.ts';
 import { causesFirst, evidenceOf } from '../../../model/results/harm.ts';
 import { hasViolation, type RunVerdict } from '../../../model/verdict.ts';
@@ -62,11 +62,11 @@ export function propose(measured: readonly RunVerdict[], plan: Plan, shared: rea
   const slos: ProposedSlo[] = [];
   const notes = counted.length < runs.length ? [`${overloaded}, which are left out`] : [];
   // Whether a broken connection has a message in flight is chance.
-  const areUneven = hasVariants || plan.faults.some(({ type }) => type === 'tcp-fault');
+  const areUneven = hasVariants || isBurstOfLargeValues(plan) || plan.faults.some(({ type }) => type === 'tcp-fault');
   const amounts = proposeAmounts(valid, areUneven).filter(({ name }) => shared.every((slo) => slo.name !== name));
   for (const slo of [
     ...amounts,
-    ...(hasFewLargeValues(plan) ? [] : candidatesFor(plan)).map((each) =>
+    ...(isBurstOfLargeValues(plan) ? [] : candidatesFor(plan)).map((each) =>
       proposeSlo(each, valid, isSimulated, hasVariants),
     ),
   ]) {
@@ -80,9 +80,13 @@ export function propose(measured: readonly RunVerdict[], plan: Plan, shared: rea
   return { slos, expect, notes, problem: invalid ?? (isUnknownRare ? undefined : unknown) };
 }
 
-/** The times and costs of such a run mostly tell how many writes its seed drew. */
-const hasFewLargeValues = ({ channels, operations }: Plan): boolean =>
-  operations.length < 20 && channels.some(({ messageBytes = 0 }) => messageBytes >= 1e6);
+const BURST = { minValueBytes: 50_000, maxMs: 5000 };
+
+/** The times and costs of such a run mostly tell how many writes its seed drew, and when TCP retransmitted them. */
+function isBurstOfLargeValues(plan: Plan): boolean {
+  const bytes = Math.max(0, ...plan.channels.map(({ messageBytes = 0 }) => messageBytes));
+  return bytes >= BURST.minValueBytes && nominalTimes(plan).healAtMs <= BURST.maxMs;
+}
 
 /** Evaluates the thresholds as `test` would. */
 export function evaluateProposed(

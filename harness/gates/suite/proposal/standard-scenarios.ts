@@ -19,8 +19,12 @@ export type StandardScenarios = Readonly<Record<string, Options | string>>;
 /** A rollout's default length allows 8 s for each restart. Most processes need less than this fraction. */
 const ROLLOUT_SHARE = 0.4;
 
-/** A few values that take many fragments and fill every buffer. A correct service may refuse them. */
+/** A few values that take many fragments. */
 export const LARGE_VALUES = 'large-values';
+/** Enough data to fill the send buffers during partitions that are too brief to be detected. */
+export const BACKPRESSURE = 'backpressure';
+/** A correct service may refuse the values of these scenarios. */
+export const SIZED_SCENARIOS: readonly string[] = [LARGE_VALUES, BACKPRESSURE];
 
 export const supportedOf = (scenarios: StandardScenarios): StandardScenarios =>
   Object.fromEntries(Object.entries(scenarios).filter(([, each]) => typeof each !== 'string'));
@@ -65,8 +69,10 @@ export async function standardScenarios(shared: Options): Promise<StandardScenar
   const load = shared.workload === undefined && all.length > planOf(1).workloads.length ? { workload: all } : {};
   // A new adapter claims nothing, so even a write that is lost without any fault would be excused.
   const strict = isAdapter(only) && !isBuiltIn(only) ? { strict: true } : {};
-  const hasKeys =
-    target.cluster !== 'sim' && all.includes('register') && String(shared.workload ?? all).includes('register');
+  const sized = ['broadcast', 'register'].filter(
+    (name) => target.cluster !== 'sim' && all.includes(name) && String(shared.workload ?? all).includes(name),
+  );
+  const stalls = { partition: 'one', faultEvery: '2500ms', faultFor: '1s', faultShift: '0s', time: '5s' };
   const loaded = (options: Options): Options[] => [{ ...options, ...load }, options];
   const secondFault = (kinds: readonly string[]) =>
     loaded({ kill: 'one', secondFault: kinds, vary: ['duration', 'idle'] });
@@ -85,7 +91,10 @@ export async function standardScenarios(shared: Options): Promise<StandardScenar
     'second-fault': [...secondFault(SECOND_FAULTS), ...secondFault(['same', 'other'])],
     'clock-skew': loaded({ clockSkew: '500ms' }),
     'rolling-restart': [await rollingRestart(shared, planOf(1).closing.healAtMs)],
-    ...(hasKeys && { [LARGE_VALUES]: [{ workload: 'register', messageSize: '4MB', rate: '4/s', time: '4s' }] }),
+    ...(sized.includes('register') && {
+      [LARGE_VALUES]: [{ workload: 'register', messageSize: '4MB', rate: '4/s', time: '4s' }],
+    }),
+    ...(sized.length > 0 && { [BACKPRESSURE]: [{ workload: sized, messageSize: '50kB', rate: '40/s', ...stalls }] }),
   };
   const requirements =
     target.cluster === 'kubernetes'
