@@ -48,6 +48,7 @@ interface StoredEffect {
   readonly met: number;
   readonly hit: number;
   readonly found?: string;
+  readonly isSkipped?: boolean;
   readonly peak?: string;
   readonly connections?: string;
   /** The actual window, if the run decided it. */
@@ -66,7 +67,7 @@ export function faultRows({ faults }: PlanWithoutOps, { properties }: Pick<RunVe
       fromMs: effect?.atMs ?? fault.atMs,
       untilMs: effect?.untilMs ?? fault.untilMs,
       parameters: faultParameters(fault, effect?.found),
-      isSkipped: effect === undefined && fault.after !== undefined && effects.size > 0,
+      isSkipped: effect === undefined ? fault.after !== undefined && effects.size > 0 : effect.isSkipped === true,
       effect: effect && {
         seen: effect.met,
         affected: effect.hit,
@@ -87,7 +88,7 @@ export function faultParameters(fault: PlannedFault, roleHolders = describeRoleT
 }
 
 export function effectText({ type, effect, isSkipped }: FaultRow): string {
-  if (isSkipped === true) return 'never started';
+  if (isSkipped === true) return effect === undefined ? 'never started' : 'skipped';
   if (effect === undefined) return 'effect not counted';
   const { seen, affected, unit, peak, connections } = effect;
   if (connections !== undefined) return connections;

@@ -1,9 +1,9 @@
 /**
  * Checks that each planned fault had an effect, from the counts of what it saw and affected at the point of injection.
  * A fault that affected nothing makes the run `unknown`, unless another fault kept all its targets down, or it is a
- * limit that members stayed below. So does a fault that reached only some of its members, a leave or join that the
- * system refused, and an operator step that did not take place (step-effect.ts). Whether the effect is the right one is
- * tested by the clusters' conformance suite, not here.
+ * limit that members stayed below, or a skipped repetition (role-effect.ts). So does a fault that reached only some of
+ * its members, a leave or join that the system refused, and an operator step that did not take place (step-effect.ts).
+ * Whether the effect is the right one is tested by the clusters' conformance suite, not here.
  */
 
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
@@ -24,6 +24,7 @@ import { isCopyFault } from '../../../nemesis/copies.ts';
 import { hitsColdStart, isDiscovery } from '../../../nemesis/discovery.ts';
 import { byzantineBehaviourOf, effectOf, isPermanent, kindOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
+import { skippedRepetitions } from './role-effect.ts';
 import { stepEffectOf } from './step-effect.ts';
 import { withIdleTcpFaults } from './tcp-effect.ts';
 
@@ -38,7 +39,8 @@ export function createFaultEffectChecker(context: CheckContext): Checker {
       if (line.type === 'observe' && line.kind === 'operator') steps.push(line);
     },
     end: () => {
-      const evidence = { counts: facts.effects, steps, connections: facts.hosts?.connections };
+      const skipped = new Set(skippedRepetitions(context).map(({ id }) => id));
+      const evidence = { counts: facts.effects, steps, skipped, connections: facts.hosts?.connections };
       const counted = checkEffects(plan.faults, evidence, timeline, sentNoMessages(facts));
       const effects = withIdleTcpFaults(counted, plan.faults, facts.effects);
       const bypass = whySeedsWereBypassed(context);
@@ -131,12 +133,13 @@ function peakBelowLimit(fault: PlannedFault, counts: EffectCounts | undefined): 
 interface Evidence {
   readonly counts: EffectCounts | undefined;
   readonly steps: readonly StepResult[];
+  readonly skipped: ReadonlySet<string>;
   readonly connections: readonly FaultedConnection[] | undefined;
 }
 
 function checkEffects(
   faults: readonly PlannedFault[],
-  { counts, steps, connections }: Evidence,
+  { counts, steps, skipped, connections }: Evidence,
   timeline: Timeline,
   isSilent: boolean,
 ): PropertyResult {
@@ -158,6 +161,7 @@ function checkEffects(
     return {
       ...row,
       ...found,
+      ...(skipped.has(fault.id) && { isSkipped: true }),
       ...(broken !== undefined && { connections: broken }),
       ...(peak !== undefined && { peak }),
       ...(hasOpenTimes(fault) && { atMs: fault.atMs, untilMs: fault.untilMs }),
@@ -187,13 +191,14 @@ function checkEffects(
       .map(({ id }) => id),
   );
   const partial = new Set(faults.filter((fault) => missedTarget(fault, counts, timeline)).map(({ id }) => id));
-  const ineffective = rows.filter(
+  const injected = rows.filter(({ isSkipped }) => !isSkipped);
+  const ineffective = injected.filter(
     ({ fault, hit: affected, peak }) =>
       partial.has(fault) ||
       reasons.has(fault) ||
       (missingEvidence('faultEffect', { affected }) !== undefined && !exempt.has(fault) && peak === undefined),
   );
-  const checked = rows.filter(({ fault, hit: affected }) => affected > 0 || !exempt.has(fault)).length;
+  const checked = injected.filter(({ fault, hit: affected }) => affected > 0 || !exempt.has(fault)).length;
   const details = { effects: rows };
   if (checked === 0 && faults.every(hadNoTraffic)) {
     const reason = 'members exchanged no messages, so network faults had no effect';
@@ -203,8 +208,9 @@ function checkEffects(
     const reason = 'all members that the faults target were down';
     return { name: NAME, verdict: 'unknown', reason, judged: checked, violations: 0 };
   }
+  for (const { id, found } of faults) if (found?.members.length === 0) reasons.set(id, `no member was ${found.role}`);
   if (ineffective.length === 0) {
-    const ids = rows
+    const ids = injected
       .filter(({ fault, hit: affected }) => affected === 0 && exempt.has(fault))
       .map(({ fault }) => fault);
     const exemptText =
@@ -214,15 +220,16 @@ function checkEffects(
     const redundant = [...new Set(steps.filter(({ refused }) => refused !== undefined).map(({ fault }) => fault))];
     const redundantText =
       redundant.length === 0 ? '' : `; ${names(redundant, 3)} arrived, but another attempt did the work`;
+    const skips = [...skipped].map((id) => `${id} (${reasons.get(id)})`);
+    const skippedText = skips.length === 0 ? '' : `; skipped ${names(skips, 3)}`;
     const unreached = rows.flatMap(({ fault, hit, peak }) => (hit === 0 && peak ? `${fault} (${peak})` : []));
     const outcome =
       unreached.length === 0
         ? 'took effect'
         : `${checked === 1 ? 'was' : 'were'} injected; members stayed below the limit of ${names(unreached, 3)}`;
-    const reason = `${checked === 1 ? 'the fault' : `all ${checked} faults`} ${outcome}${exemptText}${redundantText}`;
+    const reason = `${checked === 1 ? 'the fault' : `all ${checked} faults`} ${outcome}${exemptText}${redundantText}${skippedText}`;
     return { name: NAME, verdict: 'valid', reason, judged: checked, violations: 0, details };
   }
-  for (const { id, found } of faults) if (found?.members.length === 0) reasons.set(id, `no member was ${found.role}`);
   const described = ineffective.map(
     ({ fault, what: unit, met: seen, hit: affected }) =>
       `${fault} (${reasons.get(fault) ?? (seen === 0 ? `there were no ${unit}` : `affected ${affected} of ${formatNumber(seen)} ${unit}`)})`,
