@@ -88,7 +88,7 @@ async function firstFailure(checked: CheckedClient, check: ClientCheck): Promise
   const { owners } = observationOf(client, checked.lastView);
   const shards = Math.max(1, new Set(Object.values(owners ?? {})).size);
   for (let shard = 0; shard < shards; shard++) {
-    const name = probeKeys.nameOf(shard, client, owners);
+    const name = probeKeys.nameOf(shard, member, client, owners);
     for (const f of isAttached && mayWrite ? (['write', 'read', 'delete'] as const) : (['write', 'read'] as const)) {
       const error = await errorOf(() => send(f, name));
       const mayLackKey = f === 'delete' || (f === 'read' && isCustomAdapter);

@@ -10,7 +10,7 @@ afterEach(() => void vi.useRealTimers());
 const responds = async (): Promise<MemberView> => ({ n1: 'alive', n2: 'alive' });
 const refuses = () => Promise.reject(new Error('refused'));
 
-async function started(view: MemberClient['view'] = responds) {
+async function started(view: MemberClient['view'] = responds, probeKeys = new ProbeKeys('')) {
   const client: MemberClient = { view, close: () => undefined };
   const reports: MemberReport[] = [];
   const proxy = new MemberProxy({
@@ -24,7 +24,7 @@ async function started(view: MemberClient['view'] = responds) {
     onAdapterProblem: () => undefined,
     written: { keys: new Set(), hasNumbers: false, firstNumber: 0 },
     keyPrefix: '',
-    probeKeys: new ProbeKeys(''),
+    probeKeys,
   });
   onTestFinished(() => proxy.handleCommand({ type: 'stop' }));
   await vi.advanceTimersByTimeAsync(1);
@@ -87,4 +87,21 @@ test('an operation is reported as an error if it throws or fails', async () => {
   }
   expect(ofType('reply')).toHaveLength(4);
   expect(ofType('error')).toMatchObject(['refused', 'no quorum'].map((error) => ({ call: 'operate', error })));
+});
+
+test('with one key per member, probes read that key, and test a write only by probeWrite', async () => {
+  const { client, proxy, ofType } = await started(responds, new ProbeKeys('', true));
+  const serve = vi.fn(async () => ({ type: 'ok', value: { value: 'a' } }) as const);
+  const probe = (f: 'read' | 'write') => {
+    proxy.handleCommand({ type: 'probes', channel: 'store', probes: [{ id: -1, f, key: 3 }] });
+    return vi.advanceTimersByTimeAsync(1);
+  };
+  client.operate = serve;
+  await probe('read');
+  await probe('write');
+  client.probeWrite = serve;
+  await probe('write');
+  expect(serve.mock.calls).toEqual([['read', { key: 'n1' }], ['n1']]);
+  const outcomes = [{ type: 'ok' }, { nothingToDo: true }, { type: 'ok' }];
+  expect(ofType('reply')).toMatchObject(outcomes.map((outcome) => ({ outcome })));
 });

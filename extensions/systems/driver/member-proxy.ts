@@ -39,6 +39,7 @@ const AVAILABILITY_REPEAT_NS = 1e9;
 /** A probed member counts as unresponsive if it returns no view within this time. */
 const PROBE_TIMEOUT_MS = 300;
 const MAX_ERROR_LENGTH = 200;
+const NO_PROBE_KEY: Outcome = { type: 'fail', error: 'no key that a probe may write', nothingToDo: true };
 const STATUSES: readonly MemberStatus[] = ['alive', 'suspect', 'dead', 'left'];
 
 export interface StatusChange {
@@ -449,10 +450,13 @@ export class MemberProxy {
 
   async #probe({ id, f, key: number }: Probe): Promise<void> {
     const { client, probeKeys, keyPrefix, report } = this.#options;
-    const name = probeKeys.nameOf(number, client, this.#observation.owners);
+    const name = probeKeys.nameOf(number, this.member, client, this.#observation.owners);
     const key = keyPrefix + name;
     const dryWrite = f === 'write' ? client.probeWrite?.(key) : undefined;
-    if (f === 'write' && dryWrite === undefined) probeKeys.written.add(name);
+    if (f === 'write' && dryWrite === undefined) {
+      if (probeKeys.hasKeyPerMember) return report({ type: 'reply', time: this.#now(), id, outcome: NO_PROBE_KEY });
+      probeKeys.written.add(name);
+    }
     const outcome = await (dryWrite?.catch((error): Outcome => ({ type: 'info', error: String(error) })) ??
       runOperation(this.#options, f, probeArgument(f, key)));
     report({ type: 'reply', time: this.#now(), id, outcome });

@@ -33,5 +33,5 @@ it.each([
 ])('a store that %s', async (_, clients, key) => {
   const keys = new ProbeKeys('');
   await keys.detectReplication(clients);
-  expect(keys.nameOf(5, clients[0] as MemberClient, undefined)).toBe(key);
+  expect(keys.nameOf(5, 'n1', clients[0] as MemberClient, undefined)).toBe(key);
 });

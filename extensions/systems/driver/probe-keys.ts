@@ -1,4 +1,4 @@
-/** Names the keys that availability probes use in a real system. No workload uses these names. */
+/** Names the keys that availability probes use in a real system. They write no key that a workload uses. */
 
 import { fieldsOf } from '../../../harness/facts/data-fields.ts';
 import type { AnyClient, MemberObservation } from '../../../harness/model/system.ts';
@@ -18,16 +18,20 @@ export class ProbeKeys {
   isReplicated = false;
   /** The keys that probes may have written, without the run's prefix. */
   readonly written = new Set<string>();
+  /** Each member has only the key of its name, which belongs to the workload. Probes read it, and store nothing. */
+  readonly hasKeyPerMember: boolean;
   readonly #prefix: string;
   /** One key in each shard. Chosen once, so that a probe stays with its key when the shard moves. */
   #byShard: readonly string[] = [];
 
-  constructor(prefix: string) {
+  constructor(prefix: string, hasKeyPerMember = false) {
+    this.hasKeyPerMember = hasKeyPerMember;
     this.#prefix = prefix;
   }
 
   /** Returns the key with this number, without the run's prefix. `owners` are those of the client's last view. */
-  nameOf(key: number, client: AnyClient, owners: MemberObservation['owners']): string {
+  nameOf(key: number, member: string, client: AnyClient, owners: MemberObservation['owners']): string {
+    if (this.hasKeyPerMember) return member;
     if (this.isReplicated) return FIRST_KEY;
     if (this.#byShard.length === 0 && client.ownerOf !== undefined) this.#byShard = this.#choose(client, owners);
     return this.#byShard[key % this.#byShard.length] ?? `probe${key}`;

@@ -144,7 +144,7 @@ export class RunDriver {
     this.#options = options;
     this.#system = system;
     this.#keyPrefix = keyPrefix;
-    this.#probeKeys = new ProbeKeys(keyPrefix);
+    this.#probeKeys = new ProbeKeys(keyPrefix, system.hasKeyPerMember);
     this.#written = { keys: new Set(), hasNumbers: false, firstNumber };
     this.#published = new PublishedValues(keyPrefix, existing?.isAttached === true);
     this.#hasViews = system.role !== 'dissemination';
