@@ -71,3 +71,9 @@ it('supports no claim that needs the reports of a protocol', () => {
   const support = new AdapterSupport(adapter(['view'], ['membership']));
   expect([support.claim('version-order'), support.claim('ghosts')?.name]).toEqual([undefined, 'ghosts']);
 });
+
+it('refuses a client without close() before the run', () => {
+  const connect = () => ({ view: async () => ({}) });
+  const system = completeAdapter({ name: 'x', program: 'x', command: () => ({}), connect }, 'x.mjs');
+  expect(() => check(system)).toThrow('close()');
+});

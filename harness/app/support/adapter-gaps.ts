@@ -4,13 +4,14 @@ import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
 import { AdapterSupport, whyUnsupported } from '../../subjects/adapter/adapter-support.ts';
+import { clientMethodsOf } from '../../subjects/adapter/client-methods.ts';
 import { listed } from '../../util/format.ts';
 import { isAdapter, isBuiltIn } from '../subjects/builtin-systems.ts';
 
 /**
  * Throws a UserError for a workload that cannot be checked, if it is `requested`, a claim depends on it, or the plan
  * has no other. Returns a warning for each other such workload, which still runs as load, and for claims that no run
- * could check.
+ * could check. A client without `close` is refused too.
  */
 export function checkAdapterGaps(
   system: AnyDeclaration | undefined,
@@ -18,6 +19,12 @@ export function checkAdapterGaps(
   requested: readonly string[] = [],
 ): string[] {
   if (!isAdapter(system) || isBuiltIn(system)) return [];
+  const methods = clientMethodsOf(system);
+  // Whatever has no method at all, such as a promise, is no client, and the driver says so.
+  if (methods.size > 0 && !methods.has('close')) {
+    const hint = 'add one that ends pending requests to the object that connect() returns';
+    throw new UserError("the adapter's client has no close()", system.name, hint);
+  }
   const support = new AdapterSupport(system);
   const unchecked = workloads.filter(({ name }) => whyUnsupported(support.workload(name)) !== undefined);
   const warnings = unchecked.map(({ name }) => {

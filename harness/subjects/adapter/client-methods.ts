@@ -5,7 +5,7 @@ import { BROADCAST_WORKLOADS } from '../../model/claims/broadcast-claims.ts';
 import { samplePreparation } from '../../model/systems/sample-member.ts';
 import type { SystemWith } from '../../model/systems/system-capabilities.ts';
 
-const METHODS = ['view', 'operate', 'numbers', 'deliveries', 'onDelivery', 'leave'] as const;
+const METHODS = ['view', 'operate', 'numbers', 'deliveries', 'onDelivery', 'leave', 'close'] as const;
 
 /**
  * The kernel refuses connections to this address, so even a client that connects at once reaches no server of this
