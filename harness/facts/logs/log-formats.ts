@@ -11,10 +11,10 @@ export interface LogLine {
 }
 
 const NAMES = {
-  panic: 'panic dpanic fatal ftl crit critical emerg alert f',
+  panic: 'panic pani pnc dpanic fatal fata ftl crit critical emerg emergency alert f',
   error: 'error err erro eror severe e',
   warning: 'warning warn wrn w',
-  info: 'info inf information notice note log debug dbg debu trace trc verbose fine i d',
+  info: 'info inf information notice note log debug dbg debu trace trac trc verbose fine i d',
 } as const;
 const LEVELS = new Map(
   Object.entries(NAMES).flatMap(([level, names]) =>
@@ -30,15 +30,20 @@ const HEADER_LENGTH = 200;
 /** In capitals, a level stands anywhere. Otherwise it needs brackets, tabs, or no word before it. */
 const PLAIN_LEVELS = [
   new RegExp(String.raw`(?<![\w=./"'-])(${LOWER.toUpperCase()})(?![\w=./])|(?<= )([FEWID])>`),
-  new RegExp(String.raw`[[<|\t] ?(${LOWER}) {0,8}[\]>|\t]|\[([fewid])\] `, 'i'),
-  /^(?:[^a-z]|\dT|\dZ)*(fatal|error|warn|warning|info|debug)(?=[: ])/i,
+  // In lower case, `[log]` is the name of a component.
+  new RegExp(String.raw`[[<|\t] ?(?!log)(${LOWER}) {0,8}[\]>|\t]|\[([fewid])\] `, 'i'),
+  /^(?:[^a-z]|\dT|\dZ)*(fatal|error|warn|warning|info|debug|(?:emergency|critical|notice)(?=:))(?=[: ])/i,
 ];
 const GLOG = /^([IWEF])\d{4,8} [\d:.]+ +\S+ \S+\] /;
+const TORNADO = /^\[([DIWE]) \d{6} [\d:]+ \S+\] /;
+const PYTHON = /^(CRITICAL|ERROR|WARNING):[\w.-]+:(?! )/;
 const REDIS = /^\d+:[A-Z] (?:\d+ \w+ \d+ )?[\d:.T+-]+ ([.*#-]) /;
 const REDIS_CRASH = /^(?:=== ASSERTION FAILED|==> .* is not true|Guru Meditation|\w+ \S+ crashed by signal)/;
 /** A membership service also says "n2 failed" and "failure detector" when all is well. */
 const ERROR_WORDS =
   /\b(?:failed|unable) to\b|\bfailed:|(?:error|exception|\bpanic)(?: \[\w+\])?: (?!<?nil|null|none|0\b|false)|\b(?:uncaught|unhandled) |(?:^[^a-z]*|[:\]] )(?:error|cannot|can't|could not|couldn't) /i;
+const ERROR_PHRASES =
+  /^[\w.$]*[A-Z]\w*(?:Error|Exception)(?::|$)|\b(?:Exception (?:in|while)|Failed \w+ing|I\/O error)\b|\bAssertion .{1,200} failed|^== CRITICAL/;
 const WARNING_WORDS = /^warning\b|warning: /i;
 
 const QUOTED = String.raw`"((?:[^"\\]|\\.)*)"?`;
@@ -49,7 +54,10 @@ const LEVEL_FIELD = field(String.raw`level|lvl|severity|levelname|log\.level`);
 const TEXT_FIELDS = field('msg|message|event', 'g');
 const CAUSE_FIELD = field('err|error|cause');
 const STACK_FIELD = field('stack|stack_?trace|exc_info|exception');
+const EXCEPTION_IN_FIELD = /(?:^|\\n)(?:Caused by: )?([\w.$]{1,200}(?:Error|Exception))(?=:|\\|$)/g;
 const ANY_FIELD = new RegExp(String.raw`\s[\w.-]{1,50}=(?:${QUOTED}|\S*)|\t\{".*`, 'g');
+/** Rust's tracing puts the fields of each span in braces. */
+const SPAN_FIELDS = /\{[\w.]{1,50}=[^{}]*\}(?=:)/g;
 /** What follows the level: its bracket, a thread, a time, a source location, and the logger of logback or Python. */
 const REST_OF_HEADER =
   /^(?:[\s\]>|:-]|\[[^\]]{0,80}\]|\([^)]{0,80}\)|(?=[^\s\d]{0,80}\d)[^\s{]{1,100}\s|[\w.$]{1,100} +[-:] |[\w-]{1,40} ThreadId\(\d+\))*/;
@@ -64,25 +72,34 @@ function withCause(text: string, line: string): string {
 
 function plain(level: LogLine['level'], rest: string): LogLine {
   if (level === 'info' || level === undefined) return { level, text: rest };
-  const text = withCause(rest.replace(ANY_FIELD, '').replace(REST_OF_HEADER, ''), rest);
+  const text = withCause(rest.replace(SPAN_FIELDS, '').replace(ANY_FIELD, '').replace(REST_OF_HEADER, ''), rest);
   return { level, text: text || rest };
 }
 
 function structured(level: LogLine['level'], line: string): LogLine {
   if (level === 'info') return { level, text: line };
   const text = withCause([...new Set([...line.matchAll(TEXT_FIELDS)].map(textOf))].join(': '), line);
-  const hasStack = level === 'warning' && STACK_FIELD.exec(line)?.[1]?.includes('\\n');
-  return { level: hasStack ? 'stack trace' : level, text: text || line.replaceAll('"', ' ') };
+  const stack = STACK_FIELD.exec(line)?.[1] ?? '';
+  const hasStack = level === 'warning' && stack.includes('\\n');
+  return { level: hasStack ? 'stack trace' : level, text: withException(text, stack) || line.replaceAll('"', ' ') };
+}
+
+/** A catch-all handler logs every exception with the same message, so only the stack's field tells them apart. */
+function withException(text: string, stack: string): string {
+  const exception = [...stack.matchAll(EXCEPTION_IN_FIELD)].at(-1)?.[1];
+  return exception === undefined || text === '' ? text : `${exception}: ${text}`;
 }
 
 const inferLevel = (text: string): LogLine['level'] =>
-  WARNING_WORDS.test(text) ? 'warning' : ERROR_WORDS.test(text) ? 'error' : undefined;
+  WARNING_WORDS.test(text) ? 'warning' : ERROR_WORDS.test(text) || ERROR_PHRASES.test(text) ? 'error' : undefined;
 
 /** Redis marks warnings, errors and crashes alike. */
 const redisLevel = (text: string): LogLine['level'] =>
   REDIS_CRASH.test(text) ? 'panic' : (inferLevel(text) ?? 'warning');
 
-const levelIn = (match: RegExpExecArray | null) => LEVELS.get((match?.[1] ?? match?.[2] ?? '').toLowerCase());
+/** Go's slog writes a custom level as `ERROR+4`. */
+const levelIn = (match: RegExpExecArray | null) =>
+  LEVELS.get((match?.[1] ?? match?.[2] ?? '').toLowerCase().replace(/[+-]\d+$/, ''));
 
 export function parseLine(line: string): LogLine {
   const after = ({ index, 0: { length } }: RegExpExecArray): string => line.slice(index + length);
@@ -92,7 +109,7 @@ export function parseLine(line: string): LogLine {
   if (levelIn(stated) !== undefined && /^(?:\{|[\w@.]+=)/.test(header)) return structured(levelIn(stated), line);
   // The first level counts, because a message may mention another.
   let first = levelIn(stated) === undefined ? null : stated;
-  for (const pattern of [GLOG, ...PLAIN_LEVELS]) {
+  for (const pattern of [GLOG, TORNADO, PYTHON, ...PLAIN_LEVELS]) {
     const match = pattern.exec(header);
     if (match !== null && (first === null || match.index < first.index)) first = match;
   }

@@ -18,7 +18,7 @@ export interface Entry {
   frame?: string | undefined;
   readonly lines: string[];
   /** The lines that it may still get. */
-  awaits?: 'goroutine' | 'other goroutines' | 'frames' | 'exception' | 'message' | undefined;
+  awaits?: 'goroutine' | 'other goroutines' | 'frames' | 'exception' | 'message' | 'report' | undefined;
 }
 
 export const kindOf = ({ level, text, frame }: Omit<Entry, 'lines'>): LogKind => ({
@@ -75,7 +75,12 @@ export class LogReader {
   #read(line: string): void {
     const lines = [line];
     const rust = traces.RUST_PANIC.exec(line);
-    if (rust !== null)
+    const report = traces.ERLANG_REPORT.exec(line)?.[1];
+    if (report !== undefined) {
+      const level = report === 'CRASH' || report === 'SUPERVISOR' ? 'error' : parseLine(report).level;
+      this.#begin(level === undefined || level === 'info' ? undefined : { level, text: '', lines, awaits: 'report' });
+    } else if (line === traces.GO_RACE) this.#begin({ level: 'stack trace', text: line, lines });
+    else if (rust !== null)
       this.#begin({ level: 'panic', text: rust[1] ?? '', lines, awaits: rust[1] ? undefined : 'message' });
     else if (traces.GO_PANIC.test(line)) this.#begin({ level: 'panic', text: line, lines, awaits: 'goroutine' });
     else if (traces.PYTHON_TRACE.test(line))
@@ -84,10 +89,11 @@ export class LogReader {
     else if (traces.GOROUTINE.test(line)) {
       if (!line.startsWith('goroutine')) this.#begin({ level: 'stack trace', text: parseLine(line).text, lines });
       this.#beginTrace('goroutine');
-    } else if (line !== '') {
+    } else if (line !== '' && !traces.MARGIN.test(line)) {
       const { level, text, isInferred } = parseLine(line);
       // Lists of causes, backtraces and the fields of an exception belong to the line above, whatever its level.
       if (isInferred && /^\s*\* |^\s+\D|^\s+\d+: |^stack backtrace:/i.test(line)) return;
+      if (isInferred && traces.ERLANG_REPORT.test(this.#previous)) return;
       // The message of a Go panic may have several lines.
       if (isInferred && this.#pending?.awaits === 'goroutine' && this.#pending.lines.length < 3 && level === undefined)
         this.#pending.lines.push(line);
@@ -122,13 +128,24 @@ function continues(entry: Entry, line: string): boolean {
       if (!traces.AT_FRAME.test(line)) return false;
       entry.frame ??= traces.atFunction(line);
       break;
-    case 'exception':
-    case 'message': {
-      // Python lists the innermost frame last.
-      const frame = traces.pythonFunction(line);
-      if (frame !== undefined) [entry.frame, entry.lines[1]] = [frame, line];
-      if (entry.awaits === 'exception' && line.startsWith(' ')) return true;
+    case 'report':
+      if (entry.text === '') entry.text = line;
+      else if (!/^(?:\s|\*\* )/.test(line)) return false;
+      else if (traces.ERLANG_REASON.test(line)) entry.text = `${entry.lines[1]} ${line.split(',', 1)[0]}`;
+      else return true;
+      break;
+    case 'message':
       [entry.text, entry.awaits] = [line, undefined];
+      break;
+    case 'exception': {
+      const text = line.replace(traces.MARGIN, '');
+      // Python lists the innermost frame last.
+      const frame = traces.pythonFunction(text);
+      if (frame !== undefined) [entry.frame, entry.lines[1]] = [frame, line];
+      if (text.startsWith(' ')) return true;
+      // A kill or another thread may have cut the traceback short.
+      if (!traces.PYTHON_EXCEPTION.test(text)) return false;
+      [entry.text, entry.awaits] = [text, undefined];
     }
   }
   if (line !== '' && entry.lines.length < MAX_QUOTED_LINES) entry.lines.push(line);

@@ -19,6 +19,11 @@ it.for([
   'ERROR [GossipStage:1] 2026-01-02 10:00:00,123 Gossiper.java:12 - no ack from /10.0.0.2: timeout',
   '2026-01-02 10:00:00,123 - app.net - ERROR - no ack from n2: timeout',
   '\x1b[2m10:00:00\x1b[0m \x1b[31mERROR\x1b[0m no ack from n2: timeout\r',
+  'time=2026-01-02T10:00:00Z level=ERROR+2 msg="no ack from n2" err=timeout',
+  '10:00:00 [log] [ERROR] no ack from n2: timeout',
+  'ERROR:app.n1:no ack from n2: timeout',
+  '[E 260102 10:00:00 web:12] no ack from n2: timeout',
+  '=ERROR REPORT==== 2-Jan-2026::10:00:00.1 ===\nno ack from n2: timeout\n',
   '\0\x01\ufffd\ufffdERROR no ack from n2: timeout',
   `{"data":"${'x'.repeat(1e6)}","level":"error","msg":"no ack from n2: timeout"}`,
 ])('finds the same error in format %#', (line) => {
@@ -57,6 +62,24 @@ it.for([
     'panic: no delta',
   ],
   ["thread 'main' panicked at 'no delta', src/a.rs:1:2", 'panic: no delta'],
+  ['FATA[0003] no delta', 'panic: no delta'],
+  ['2026-01-02T10:00:00+00:00 critical: no delta', 'panic: no delta'],
+  ['WARNING: DATA RACE\nRead at 0x1 by goroutine 7:\n  main.a()', 'stack trace: WARNING: DATA RACE'],
+  ['Fri Jan 01 2027 10:00:00 failed to dial', 'error: failed to dial'],
+  ['ERROR sync{peer=otter id=3}: app: no delta', 'error: sync: app: no delta'],
+  ['[WARN] join:\n  error=\n  | 1 error occurred:\n  | \t* timeout', 'warning: join:'],
+  ['7:M 02 Jan 2026 10:00:00.123 # Failed opening the file', 'error: Failed opening the file'],
+  ['Exception in callback tick', 'error: Exception in callback tick'],
+  ['java.lang.NullPointerException: null', 'error: java.lang.NullPointerException: null'],
+  ['{"level":"ERROR","message":"sync","exc_info":"Traceback:\\n  File a\\nKeyError: 1"}', 'error: KeyError: sync'],
+  [
+    '=CRASH REPORT==== 2-Jan-2026::10:00:00.1 ===\n  crasher:\n    pid: <0.1.0>\n    exception error: bad argument\n    links: [otter]',
+    'error: crasher: exception error: bad argument',
+  ],
+  [
+    '    | Traceback (most recent call last):\n    |   File "/a.py", line 1, in tick\n    | KeyError: 1\n    +---\nINFO joined',
+    'stack trace: KeyError: # in tick',
+  ],
 ] as const)('reads message %# as one, however it is split into chunks', ([text, kind]) => {
   expect(kindsIn(text)).toEqual([kind]);
   const logs = new MemberLogs();
@@ -70,9 +93,18 @@ it.for([
   '7:M 02 Jan 2026 10:00:00.123 * Unable to partial resync',
   'failure detector: n2 failed; errors=0, last error: none',
   'starting with --log-level=ERROR',
+  'TRAC[0003] failed to dial',
+  '2026-01-02T10:00:00+00:00 notice: failed to dial',
+  '=INFO REPORT==== 2-Jan-2026::10:00:00.1 ===\nfailed to dial',
+  '  INFO app: joined\n    at src/a.rs:12 on worker ThreadId(3)',
   'listening\n  at 10:00:00',
 ])('finds no error in %j', (line) => {
   expect(kindsIn(line)).toEqual([]);
+});
+
+it('reads the error that follows a traceback which was cut short', () => {
+  const cut = 'Traceback (most recent call last):\n  File "/a.py", line 1, in run';
+  expect(kindsIn(`${cut}\nERROR:app:bad checksum`)).toContain('error: bad checksum');
 });
 
 it('masks a secret that a colour interrupts, or that the end of the quote would cut', () => {

@@ -8,10 +8,14 @@ const QUOTED_WORD = /(?<!\w)(["'`])[^\s"'`]{0,200}\1(?!\w)/g;
 const WORD = /[^\s"=()[\]{},]+/g;
 /** Has a digit, or is a path, a URL or a hexadecimal id. A single slash, as in `i/o`, makes no path. */
 const VALUE = /\d|^[.~]{0,2}\/.|\/.*[/.]\w|^[a-f]{7,}\W?$/;
+/** A stored baseline is of another day. */
+const DATE_NAMES =
+  /\b(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec),? {1,2}){1,2}(?=\d)/g;
 
 /** Replaces times, line numbers, paths, ids, addresses and the names of members. */
 export function templateOf(text: string, maxLength = MAX_TEMPLATE_LENGTH): string {
   const template = text
+    .replace(DATE_NAMES, '')
     .replace(QUOTED_WORD, '#')
     .replace(WORD, (word) => (word.length > 200 || VALUE.test(word) ? '#' : word))
     .replace(/\s+/g, ' ')
