@@ -1,6 +1,7 @@
 /**
- * `NODE_OPTIONS=--max-old-space-size=64 npm run -s tool -- large-logs [MB]` reads one log of each shape, which ends
- * with an error. It prints the cost, and the longest time for which concurrent runs would have waited.
+ * `NODE_OPTIONS=--max-old-space-size=128 npm run -s tool -- large-logs [MB]` reads one log of each shape, which ends
+ * with an error. It prints the cost, and the longest time for which concurrent runs would have waited. The launcher's
+ * modules take 44 MB of the heap, so no log fits in the rest, and a lower limit measures the garbage collector.
  */
 import { randomBytes } from 'node:crypto';
 import { appendFileSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
