@@ -7,9 +7,10 @@ import { createInterface } from 'node:readline';
 import type { PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
 import { CommandError, type NamespaceShell, type RunningProgram } from '../../../../nemesis/linux/shell.ts';
-import { demux, reasonOf } from './engine.ts';
+import { demux, reasonOf, requestWithin } from './engine.ts';
 
 const RUN_TIMEOUT_MS = 20_000;
+const REQUEST_TIMEOUT_MS = 60_000;
 const STOP_TIMEOUT_MS = 2000;
 
 interface ExecSession extends ReturnType<typeof demux> {
@@ -20,8 +21,10 @@ interface ExecSession extends ReturnType<typeof demux> {
 export class ExecShell implements NamespaceShell {
   readonly #engine: Docker;
   readonly #container: Docker.Container;
+  readonly #timeoutMs: number;
 
-  constructor(engine: Docker, container: Docker.Container) {
+  constructor(engine: Docker, container: Docker.Container, requestTimeoutMs = REQUEST_TIMEOUT_MS) {
+    this.#timeoutMs = requestTimeoutMs;
     this.#engine = engine;
     this.#container = container;
   }
@@ -34,7 +37,9 @@ export class ExecShell implements NamespaceShell {
       execution.stdin.end(stdin);
       await execution.outputDone;
       clearTimeout(timer);
-      const { ExitCode: code, Running: running } = await execution.exec.inspect();
+      const { ExitCode: code, Running: running } = await requestWithin(this.#timeoutMs, (abortSignal) =>
+        execution.exec.inspect({ abortSignal }),
+      );
       if (running) throw new CommandError(command, `still running after ${RUN_TIMEOUT_MS / 1000} s`);
       if (code === 0) return stdout().trimEnd();
       throw new CommandError(command, stderr() || stdout() || `exit code ${code}`);
@@ -76,15 +81,20 @@ export class ExecShell implements NamespaceShell {
   }
 
   async #execute(command: readonly string[]): Promise<ExecSession> {
-    const exec = await this.#container.exec({
-      Cmd: [...command],
-      User: '0:0',
-      AttachStdin: true,
-      AttachStdout: true,
-      AttachStderr: true,
-      Tty: false,
-    });
-    const stream = await exec.start({ hijack: true, stdin: true });
+    const exec = await requestWithin(this.#timeoutMs, (abortSignal) =>
+      this.#container.exec({
+        Cmd: [...command],
+        User: '0:0',
+        AttachStdin: true,
+        AttachStdout: true,
+        AttachStderr: true,
+        Tty: false,
+        abortSignal,
+      }),
+    );
+    const stream = await requestWithin(this.#timeoutMs, (abortSignal) =>
+      exec.start({ hijack: true, stdin: true, abortSignal }),
+    );
     return { exec, stdin: stream, ...demux(this.#engine, stream) };
   }
 }
