@@ -10,12 +10,13 @@ function planned(text: string | true, untilMs = 9000): TcpFault[] {
   return tcpFault.plan(tcpFault.parse(text), context as NemesisContext).map((fault) => ({ ...fault, id: 'f' }));
 }
 
-test('by default, one fault of each mode starts in turn, and all end together', () => {
+test('by default, one fault of each mode starts in turn, and only flapping ends early', () => {
   expect(planned(true).map(({ mode, atMs, untilMs }) => [mode, atMs, untilMs])).toEqual([
     ['reset', 1000, 9000],
-    ['silence', 1500, 9000],
-    ['handshake', 2000, 9000],
-    ['syn', 2500, 9000],
+    ['silence', 1400, 9000],
+    ['handshake', 1800, 9000],
+    ['syn', 2200, 9000],
+    ['flap', 2600, 5800],
   ]);
 });
 
@@ -23,7 +24,7 @@ test.each([
   ['syn', ['syn']],
   ['2', ['reset', 'silence']],
   ['handshake, reset,3', ['handshake', 'reset', 'handshake']],
-  ['permanent,reset,silence', ['reset', 'silence, permanent']],
+  ['permanent,reset,flap,silence', ['reset', 'flap', 'silence, permanent']],
 ])('%s plans %j', (text, expected) => {
   expect(planned(text).map(tcpFault.strength)).toEqual(expected);
 });

@@ -6,7 +6,7 @@ import { UserError, unknownName } from '../harness/model/errors.ts';
 import type { FaultBase, LinkFault } from '../harness/model/fault.ts';
 import type { FaultKind, RequestedNemesis } from '../harness/model/nemesis.ts';
 
-const MODES = ['reset', 'silence', 'handshake', 'syn'] as const;
+const MODES = ['reset', 'silence', 'handshake', 'syn', 'flap'] as const;
 export type TcpMode = (typeof MODES)[number];
 
 export interface TcpFault extends LinkFault {
@@ -31,6 +31,8 @@ const START_SPREAD = 0.25;
 /** Linux's retransmission timeouts: the first of a SYN (TCP_TIMEOUT_INIT), and the longest (TCP_RTO_MAX). */
 const RTO_MS = { initial: 1000, max: 120_000 } as const;
 
+const silences = (mode: TcpMode): boolean => mode !== 'reset' && mode !== 'flap';
+
 export const isTcpFault = (fault: FaultBase): fault is TcpFault => fault.type === tcpFault.type;
 
 export const tcpFault: FaultKind<TcpFault> & RequestedNemesis<TcpFault, TcpArgument> = {
@@ -39,7 +41,8 @@ export const tcpFault: FaultKind<TcpFault> & RequestedNemesis<TcpFault, TcpArgum
   flag: `${FLAG} [modes]`,
   doc:
     'breaks single TCP connections between the members of a real system. Modes: reset; silence, nothing more arrives; ' +
-    'handshake, a new connection is accepted and nothing arrives; syn, a new connection gets no answer. Default: one of each. ' +
+    'handshake, a new connection is accepted and nothing arrives; syn, a new connection gets no answer; ' +
+    'flap, each new connection is reset after a few messages. Default: one of each. ' +
     `A number of connections can follow, and ${PERMANENT}, with which a silence never ends: reset,handshake,6`,
   colour: '#b03a00',
   family: 'link',
@@ -49,27 +52,31 @@ export const tcpFault: FaultKind<TcpFault> & RequestedNemesis<TcpFault, TcpArgum
   counts: 'connections',
   fields: ({ z, links }) => ({ links, mode: z.enum(MODES), isPermanent: z.literal(true).optional() }),
   problem: ({ mode, isPermanent }) =>
-    mode === 'reset' && isPermanent
+    !silences(mode) && isPermanent
       ? { at: 'isPermanent', what: 'does not apply to a reset', given: undefined, hint: 'remove it' }
       : undefined,
   strength: ({ mode, isPermanent }) => (isPermanent ? `${mode}, ${PERMANENT}` : mode),
   needs: ['tcp-connections'],
   // The connection may be all that two members have, so in the worst case the fault acts like a partition.
-  effect: ({ mode }) => ({ lossRate: 1, connection: mode === 'reset' ? 'reset' : 'silenced' }),
-  // The timeout doubles with each retransmission, so the next one can take as long again as the silence did.
+  effect: ({ mode }) => ({ lossRate: 1, connection: silences(mode) ? 'silenced' : 'reset' }),
+  // The timeout doubles with each retransmission or redial, so the next one can take as long again as the fault did.
   drainMs: ({ mode, atMs, untilMs }) => (mode === 'reset' ? 0 : Math.min(untilMs - atMs + RTO_MS.initial, RTO_MS.max)),
   weaker: ({ isPermanent, ...healing }) => (isPermanent ? [healing] : []),
   parse: (text) => (text === true ? { modes: MODES, isPermanent: false } : parseModes(text)),
   plan: ({ modes, isPermanent }, { windows }) =>
     windows.flatMap(({ atMs, untilMs }) =>
-      modes.map((mode, index) => ({
-        type: 'tcp-fault' as const,
-        links: 'all' as const,
-        mode,
-        ...(isPermanent && mode !== 'reset' && { isPermanent }),
-        atMs: atMs + Math.floor((START_SPREAD * (untilMs - atMs) * index) / modes.length),
-        untilMs,
-      })),
+      modes.map((mode, index) => {
+        const startMs = atMs + Math.floor((START_SPREAD * (untilMs - atMs) * index) / modes.length);
+        return {
+          type: 'tcp-fault' as const,
+          links: 'all' as const,
+          mode,
+          ...(isPermanent && silences(mode) && { isPermanent }),
+          atMs: startMs,
+          // The other half is for the backoff between the redials.
+          untilMs: mode === 'flap' ? Math.ceil((startMs + untilMs) / 2) : untilMs,
+        };
+      }),
     ),
 };
 
@@ -88,7 +95,7 @@ function parseModes(text: string): TcpArgument {
   }
   const cycled = Array.from({ length: count }, (_, index) => modes[index % modes.length] as TcpMode);
   const isPermanent = parts.includes(PERMANENT);
-  if (isPermanent && cycled.every((mode) => mode === 'reset'))
+  if (isPermanent && !cycled.some(silences))
     throw new UserError(`${FLAG} has no silence to make ${PERMANENT}`, text, `write silence,${PERMANENT}`);
   return { modes: cycled, isPermanent };
 }

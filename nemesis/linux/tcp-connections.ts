@@ -10,6 +10,9 @@ export interface Connection {
   readonly isOutgoing: boolean;
 }
 
+/** A dual-stack socket shows its peer as [::ffff:198.18.1.2]:7000. */
+const PEER = /(\d+\.\d+\.\d+\.\d+)\]?:(\d+)$/;
+
 export const serverPortOf = ({ isOutgoing, peerPort, localPort }: Connection): number =>
   isOutgoing ? peerPort : localPort;
 
@@ -29,12 +32,25 @@ export async function listConnections(shell: NamespaceShell): Promise<Connection
   return sockets
     .sort((a, b) => b.bytes - a.bytes)
     .flatMap(({ localPort, peer }) => {
-      // A dual-stack socket shows its peer as [::ffff:198.18.1.2]:7000.
-      const [, peerAddress, port] = /(\d+\.\d+\.\d+\.\d+)\]?:(\d+)$/.exec(peer) ?? [];
+      const [, peerAddress, port] = PEER.exec(peer) ?? [];
       if (peerAddress === undefined) return [];
       return { peerAddress, peerPort: Number(port), localPort, isOutgoing: !listening.has(localPort) };
     })
     .sort((a, b) => serverPortOf(a) - serverPortOf(b));
+}
+
+export type OpenSocket = Omit<Connection, 'isOutgoing'> & { readonly isEstablished: boolean };
+
+/** Returns the sockets on which a program may wait, including those that are connecting or half-closed. */
+export async function listOpenSockets(shell: NamespaceShell): Promise<OpenSocket[]> {
+  return (await shell.run(['ss', '-Htne'], '')).split('\n').flatMap((line) => {
+    const [state, , , local = '', peer = '', ...details] = line.split(/\s+/);
+    const [, peerAddress, port] = PEER.exec(peer) ?? [];
+    const isEstablished = state === 'ESTAB';
+    // A socket that its program has closed has no inode.
+    if (peerAddress === undefined || (!isEstablished && details.includes('ino:0'))) return [];
+    return { peerAddress, peerPort: Number(port), localPort: Number(local.split(':').at(-1)), isEstablished };
+  });
 }
 
 /**

@@ -6,7 +6,7 @@ import { unsupportedFaultsError } from './unsupported.ts';
 
 export const TCP_FEATURE = {
   name: 'faults of single TCP connections',
-  hint: 'install iproute2, nftables and perl, on a kernel with INET_DIAG_DESTROY, NFT_REJECT and IP_MULTIPLE_TABLES',
+  hint: 'install iproute2, nftables and perl, on a kernel with INET_DIAG_DESTROY, NFT_REJECT, NFT_NUMGEN and IP_MULTIPLE_TABLES',
 } as const;
 
 export const CANNOT_RESET = 'ss --kill closes no socket';
@@ -16,7 +16,7 @@ const CLOSE_OWN_SOCKET = `perl -e '$^F = 9; socket(S, 2, 1, 0); bind(S, pack("Sn
 
 /** Resolves to what is missing, if anything. `run` executes a script in a temporary network namespace. */
 export async function whyNoTcpFaults(run: (script: string) => Promise<string>): Promise<string | undefined> {
-  const rules = tcpBatch([{ number: 0, mode: 'reset', next: { to: ['198.18.0.1'], from: [] } }]);
+  const rules = tcpBatch([{ number: 0, mode: 'flap', next: { to: ['198.18.0.1'], from: [] } }]);
   const script = [
     'set -e; PATH=$PATH:/usr/sbin:/sbin',
     `ip -batch - <<'END'\nlink set lo up\n${DISCARD_ROUTE}END`,

@@ -42,11 +42,16 @@ const ONLY_HEADERS = 'tcp flags & (fin | rst | psh) == 0 meta length <= 80';
 
 /**
  * Each set has the filter's connection or nothing: once it is `chosen`, if it is `outgoing`, once it has `carried` data,
- * and once a new connection has `reused` its ports.
+ * once it was `reset`, and once a new connection has `reused` its ports. For `flap` they have several connections.
  */
-const SETS = ['chosen', 'outgoing', 'carried', 'reused'] as const;
+const SETS = ['chosen', 'outgoing', 'carried', 'reset', 'reused'] as const;
 
-/** What one fault does to at most one connection of a namespace. */
+/** `flap` resets connections after these numbers of data segments, which span the handshakes of most protocols. */
+export const FLAP_SEGMENTS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+/** This ends the loop of a program that redials without a pause. */
+const MAX_FLAPS = 128;
+
+/** What one fault does in a namespace. Only `flap` takes more than one connection. */
 export interface ConnectionFilter {
   /** Unique in the namespace. */
   readonly number: number;
@@ -55,6 +60,8 @@ export interface ConnectionFilter {
   readonly established?: Connection | undefined;
   /** Takes the next connection that this end opens `to` one of these addresses, or accepts `from` one. */
   readonly next?: { readonly to: readonly string[]; readonly from: readonly string[] } | undefined;
+  /** For `flap`: `FLAP_SEGMENTS`, in the order in which connections get them. */
+  readonly lengths?: readonly number[] | undefined;
 }
 
 /** Returns the `nft -f -` input that replaces the rules. Filters keep their state, except for those `removed`. */
@@ -66,6 +73,7 @@ export function tcpBatch(filters: readonly ConnectionFilter[], removed: readonly
       DIRECTIONS.map(({ chain, key }) => `${chain} ${key} @chosen${n} ${key} != @reused${n} goto ${chain}${n}`),
     ),
     ...filters.flatMap(choosingRules),
+    ...filters.filter(({ mode }) => mode === 'flap').map(countingRule),
     ...filters.flatMap((filter) =>
       DIRECTIONS.flatMap((way) => breakingRules(filter, way).map((rule) => `${way.chain}${filter.number} ${rule}`)),
     ),
@@ -75,18 +83,20 @@ export function tcpBatch(filters: readonly ConnectionFilter[], removed: readonly
     // The hooks stay, because deleting one drops the packets that a delay holds.
     ...Object.entries(HOOKS).map(([chain, hook]) => `add chain ${TABLE} ${chain} { type ${hook}; }`),
     `flush table ${TABLE}`,
-    ...removed.flatMap(objectsOf).map(([object]) => `delete ${object}`),
-    ...filters.flatMap(({ number }) => objectsOf(number)).map((parts) => `add ${parts.join(' ')}`),
+    ...removed.flatMap((number) => objectsOf(number)).map(([object]) => `delete ${object}`),
+    ...filters.flatMap(({ number, mode }) => objectsOf(number, mode)).map((parts) => `add ${parts.join(' ')}`),
     ...filters.flatMap(elementsOf),
     ...rules.map((rule) => `add rule ${TABLE} ${rule}`),
   ];
   return `${lines.join('\n')}\n`;
 }
 
-function objectsOf(n: number): (readonly [object: string, body?: string])[] {
-  const body = '{ type ipv4_addr . inet_service . inet_service; flags dynamic; size 1; }';
+function objectsOf(n: number, mode?: TcpMode): (readonly [object: string, body?: string])[] {
+  const size = mode === 'flap' ? MAX_FLAPS : 1;
+  const body = `{ type ipv4_addr . inet_service . inet_service; flags dynamic; size ${size}; }`;
   return [
     ...DIRECTIONS.map(({ chain }) => [`chain ${TABLE} ${chain}${n}`] as const),
+    [`chain ${TABLE} segments${n}`],
     ...SETS.map((set) => [`set ${TABLE} ${set}${n}`, body] as const),
     [`counter ${TABLE} dropped${n}`],
   ];
@@ -112,12 +122,20 @@ function choosingRules({ number: n, mode, next }: ConnectionFilter): string[] {
   });
 }
 
+/** Counts the data segments of both directions, and returns to its caller only for the last one of a connection. */
+function countingRule({ number, lengths = FLAP_SEGMENTS }: ConnectionFilter): string {
+  const totals = lengths.map((_, index) => lengths.slice(0, index + 1).reduce((sum, length) => sum + length));
+  const lasts = totals.map((total) => total - 1);
+  return `segments${number} numgen inc mod ${totals.at(-1)} != { ${lasts.join(', ')} } accept`;
+}
+
 function breakingRules({ number: n, mode }: ConnectionFilter, direction: Direction): string[] {
   const { key, drop } = direction;
   const count = `counter name dropped${n}`;
   // Programs such as libp2p dial from their listening port, so their next connection has the same ports.
   const passReused = `${SYN} add @reused${n} { ${key} } accept`;
   const noteData = `${DATA} add @carried${n} { ${key} }`;
+  const reject = `${key} @carried${n} tcp flags & rst == 0 add @reset${n} { ${key} } reject with tcp reset`;
   switch (mode) {
     case 'syn':
       return [`${count} ${drop}`];
@@ -128,27 +146,34 @@ function breakingRules({ number: n, mode }: ConnectionFilter, direction: Directi
     case 'reset':
       // The peer's ACK of the first data is answered with a RST. This end retransmits, and gets a RST in turn.
       if (direction === LEAVE) return [passReused, noteData];
-      return [passReused, `${key} @carried${n} tcp flags & rst == 0 ${count} reject with tcp reset`];
+      return [passReused, reject];
+    case 'flap':
+      // The last segment arrives but is never acknowledged, so its sender stays half-open until it transmits again.
+      return [passReused, reject, `${DATA} jump segments${n}`, noteData];
   }
 }
 
 export interface FilterState {
   readonly connection: Connection;
   readonly droppedPackets: number;
+  readonly resets: readonly Connection[];
 }
 
 /** Parses the output of `LIST_TCP_RULES`: by number, the filters that have a connection. */
 export function readFilters(output: string): Map<number, FilterState> {
-  const sets = [...output.matchAll(/set ([a-z]+)(\d+) \{[^{}]*elements = \{ ([\d.]+) \. (\d+) \. (\d+)/g)];
-  const outgoing = new Set(sets.filter(([, set]) => set === 'outgoing').map(([, , n]) => n));
-  const counters = [...output.matchAll(/counter dropped(\d+) \{\s*packets (\d+)/g)];
-  const dropped = new Map(counters.map(([, n, packets]) => [n, Number(packets)]));
+  const listed = [...output.matchAll(/set (\w+) \{[^{}]*elements = \{([^}]*)/g)];
+  const sets = new Map(listed.map(([, name, text]) => [name, [...(text?.match(/[\d.]+ \. \d+ \. \d+/g) ?? [])]]));
   const states = new Map<number, FilterState>();
-  for (const [, set, n, peerAddress = '', peerPort, localPort] of sets) {
-    if (set !== 'chosen') continue;
-    const ports = { peerPort: Number(peerPort), localPort: Number(localPort) };
-    const connection = { peerAddress, ...ports, isOutgoing: outgoing.has(n) };
-    states.set(Number(n), { connection, droppedPackets: dropped.get(n) ?? 0 });
+  for (const [, n, packets] of output.matchAll(/counter dropped(\d+) \{\s*packets (\d+)/g)) {
+    const connectionsIn = (set: (typeof SETS)[number]): Connection[] =>
+      (sets.get(`${set}${n}`) ?? []).map((key) => {
+        const [peerAddress = '', peerPort, localPort] = key.split(' . ');
+        const isOutgoing = sets.get(`outgoing${n}`)?.includes(key) === true;
+        return { peerAddress, peerPort: Number(peerPort), localPort: Number(localPort), isOutgoing };
+      });
+    const [connection] = connectionsIn('chosen');
+    if (connection === undefined) continue;
+    states.set(Number(n), { connection, droppedPackets: Number(packets), resets: connectionsIn('reset') });
   }
   return states;
 }

@@ -63,7 +63,7 @@ describe.skipIf(!rootless && (await netnsSkipReason('root')) !== undefined)('a T
     send('out more', N2);
     await sees('a failed', 'server lost a', 'in got more', 'out got more');
     await Promise.all([echoes('in2', CLIENT, N1), echoes('out2', N2, CLIENT)]);
-    expect(await tcp.connections()).toEqual([
+    expect(await tcp.connections()).toMatchObject([
       { fault: 'reset', from: 'n1', to: 'n2', port: 7000, isReset: true, droppedPackets: 0 },
     ]);
   });
@@ -127,13 +127,58 @@ describe.skipIf(!rootless && (await netnsSkipReason('root')) !== undefined)('a T
       dial('refused', N1, N3);
       await sees('refused failed');
       dial('a');
-      await Promise.all([sees('server got a'), drops(1)]);
-      if (mode === 'reset') await sees('a failed', 'server lost a');
+      await Promise.all([sees('server got a'), mode === 'reset' ? sees('a failed', 'server lost a') : drops(1)]);
       await echoes('b');
       expect(events).not.toContain('a got a');
       expect(Object.values(await tcp.effects())).toEqual([[1, 1]]);
     },
   );
+
+  it.each([
+    [N1, N2],
+    [N2, N1],
+  ])('resets both ends of each redial by host %i, after 1 to 8 segments', async (from, to) => {
+    const { tcp, events, sees, send, dial, echoes } = await openHosts();
+    await echoes('a');
+    await tcp.apply([faultOf('flap')]);
+    const lengths: number[] = [];
+    for (const name of 'bcdefghi') {
+      const count = (line: string): number => events.filter((event) => event === line).length;
+      dial(name, from, to);
+      for (let sent = 1; sent <= 5; sent++) {
+        await until(() => count(`${name} got ${name}`) === sent || count(`${name} failed`) > 0, 'an echo or a reset');
+        if (count(`${name} failed`) === 0) send(`${name} ${name}`, from);
+      }
+      await sees(`${name} failed`, `server lost ${name}`);
+      lengths.push(count(`server got ${name}`) + count(`${name} got ${name}`));
+    }
+    expect(lengths.sort()).toEqual([1, 2, 3, 4, 5, 6, 7, 8]);
+    await tcp.apply([]);
+    await echoes('z', from, to);
+    expect(await tcp.effects()).toEqual({ flap: [9, 9] });
+  });
+
+  it('ends the outage of a reset with the redial, and not that of a silenced connection that is still open', async () => {
+    const { tcp, sees, send, echoes, drops } = await openHosts();
+    // Any fault that ends has the sockets listed.
+    const listSockets = async (active: TcpFault): Promise<number> => {
+      await tcp.apply([active, faultOf('reset', { id: 'other', links: [] })]);
+      await tcp.apply([active]);
+      return performance.now() * 1e6;
+    };
+    await echoes('a');
+    const beforeRedial = await listSockets(faultOf('reset'));
+    await Promise.all([sees('a failed'), echoes('b')]);
+    const afterRedial = await listSockets(faultOf('reset'));
+    await listSockets(faultOf('silence'));
+    send('b late');
+    await Promise.all([drops(1), echoes('c')]);
+    await tcp.apply([]);
+    const [reset, silence] = (await tcp.connections()) ?? [];
+    expect(reset?.until).toBeGreaterThan(beforeRedial);
+    expect(reset?.until).toBeLessThan(afterRedial);
+    expect(silence).toMatchObject({ fault: 'silence', until: undefined, isFullMesh: false });
+  });
 
   it('keeps to its links and its window', async () => {
     const { tcp, echoes } = await openHosts();

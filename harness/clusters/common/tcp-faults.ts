@@ -8,9 +8,9 @@ import {
   isEstablished,
   listConnections,
   resetConnection,
-  serverPortOf,
 } from '../../../nemesis/linux/tcp-connections.ts';
 import { CANNOT_RESET, noTcpFaultsError } from '../../../nemesis/linux/tcp-probe.ts';
+import { FLAP_SEGMENTS } from '../../../nemesis/linux/tcp-rules.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { isTcpFault, type TcpFault } from '../../../nemesis/tcp-fault.ts';
 import { linkMatcher } from '../../model/fault.ts';
@@ -20,6 +20,11 @@ import { type EffectCounts, Effects } from '../../model/recorded/effects.ts';
 import { split } from '../../util/rng.ts';
 import type { FaultInjector } from './deployment.ts';
 import { type FilterTarget, type MemberNamespace, TcpFilters } from './tcp-filters.ts';
+import { TcpOutages } from './tcp-outages.ts';
+import { isFiltered } from './tcp-snapshot.ts';
+
+/** Sockets are listed `count` times during a fault, as far as the limits of the interval allow. */
+const SNAPSHOTS = { count: 8, minIntervalMs: 1000, maxIntervalMs: 10_000 } as const;
 
 type PeerConnection = Connection & { readonly peer: string };
 
@@ -27,7 +32,8 @@ export class TcpFaults implements FaultInjector {
   readonly #seed: string;
   readonly #addresses: ReadonlyMap<string, readonly string[]>;
   readonly #members: ReadonlyMap<string, TcpFilters>;
-  readonly #resets: FaultedConnection[] = [];
+  readonly #outages: TcpOutages;
+  #timer: NodeJS.Timeout | undefined;
   #active: ReadonlySet<string> = new Set();
   /** The latest step. Steps run one after the other, because containers start and stop at any time. */
   #lastStep: Promise<unknown> = Promise.resolve();
@@ -36,7 +42,8 @@ export class TcpFaults implements FaultInjector {
   constructor({ seed, members }: Pick<Plan, 'seed' | 'members'>, addresses: ReadonlyMap<string, readonly string[]>) {
     this.#seed = seed;
     this.#addresses = addresses;
-    this.#members = new Map(members.map(({ name }) => [name, new TcpFilters(addresses)]));
+    this.#members = new Map(members.map(({ name }) => [name, new TcpFilters(name, addresses)]));
+    this.#outages = new TcpOutages(this.#members, addresses);
   }
 
   /** Registers a member's new namespace, which stays untouched until a fault needs it. Ignores other hosts. */
@@ -61,13 +68,16 @@ export class TcpFaults implements FaultInjector {
     return this.#enqueue(async () => {
       const [before, ids] = [this.#active, new Set(active.map(({ id }) => id))];
       this.#active = ids;
-      if ([...before].some((id) => !ids.has(id))) {
+      const ending = [...before].filter((id) => !ids.has(id));
+      if (ending.length > 0) {
+        await this.#outages.observe(ending);
         await this.#atAll(async (filters) => {
           await filters.read();
           await filters.keep(({ fault, state }) => ids.has(fault.id) || (fault.isPermanent === true && !!state));
         });
       }
       for (const fault of active) if (isTcpFault(fault) && !before.has(fault.id)) await this.#start(fault);
+      this.#observeLater(active);
     });
   }
 
@@ -76,18 +86,16 @@ export class TcpFaults implements FaultInjector {
     return this.#enqueue(() => this.#atAll((filters) => filters.install()));
   }
 
-  /** Returns the connections that faults have chosen, or undefined if there are none. */
-  async connections(): Promise<FaultedConnection[] | undefined> {
-    await this.#enqueue(() => this.#atAll((filters) => filters.read()));
-    const filtered = [...this.#members].flatMap(([member, { all }]) =>
-      all.flatMap(({ fault, state }) => {
-        if (state === undefined) return [];
-        const { connection, peer, droppedPackets } = state;
-        const isReset = fault.mode === 'reset' && droppedPackets > 0;
-        return { ...recordOf(fault, member, { ...connection, peer }), isReset, droppedPackets };
-      }),
-    );
-    const all = [...this.#resets, ...filtered];
+  /**
+   * Returns the connections that faults have chosen, or undefined if there are none, and stops listing sockets.
+   * `originMs` is the run's time zero, as `performance.now` had it.
+   */
+  async connections(originMs = 0): Promise<FaultedConnection[] | undefined> {
+    await this.#enqueue(() => {
+      this.#observeLater([]);
+      return this.#atAll((filters) => filters.read());
+    });
+    const all = this.#outages.connections(originMs);
     return all.length === 0 ? undefined : all;
   }
 
@@ -97,37 +105,60 @@ export class TcpFaults implements FaultInjector {
     return effects.take();
   }
 
+  #observeLater(active: readonly PlannedFault[]): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    if (active.length === 0) return;
+    const { count, minIntervalMs, maxIntervalMs } = SNAPSHOTS;
+    const intervalMs = Math.min(maxIntervalMs, ...active.map(({ atMs, untilMs }) => (untilMs - atMs) / count));
+    const observe = async (): Promise<void> => {
+      if (this.#timer !== timer) return;
+      // Without this snapshot, an outage counts until the next one.
+      await this.#outages.observe().catch(() => undefined);
+      timer.refresh();
+    };
+    const timer = setTimeout(() => void this.#enqueue(observe), Math.max(minIntervalMs, intervalMs)).unref();
+    this.#timer = timer;
+  }
+
   /** Breaks a connection of the first member, in a seeded order, that has one. Otherwise waits for new connections. */
   async #start(fault: TcpFault): Promise<void> {
     const rankOf = (...labels: string[]): number => split(this.#seed, fault.id, ...labels).next();
     const isLink = linkMatcher(fault.links);
     const peersOf = (member: string): string[] =>
       [...this.#members.keys()].filter((peer) => isLink(member, peer) || isLink(peer, member));
+    await this.#outages.start(fault);
     await this.#atAll((filters) => filters.read());
-    for (const [member, filters] of [...this.#members].sort(([a], [b]) => rankOf(a) - rankOf(b))) {
+    const ranked = [...this.#members].sort(([a], [b]) => rankOf(a) - rankOf(b));
+    for (const [member, filters] of ranked) {
       const intact = await this.#intactConnections(member, peersOf(member));
       const chosen = chooseConnection(intact, (label) => rankOf(member, label));
       if (chosen !== undefined && (await this.#break(fault, member, filters, chosen))) return;
+    }
+    // Resetting every new connection of every member would partition a system whose connections are short-lived.
+    if (fault.mode === 'flap') {
+      const [member = '', filters] = ranked.find(([name]) => peersOf(name).length > 0) ?? [];
+      const [peer] = peersOf(member).sort((a, b) => rankOf(a) - rankOf(b));
+      if (peer !== undefined) await filters?.add(fault, this.#redialOf(fault, peer));
+      return;
     }
     await this.#atAll((filters, member) =>
       filters.add(fault, { type: 'next', peers: peersOf(member), rank: rankOf(member) }),
     );
   }
 
+  #redialOf({ id, mode }: TcpFault, peer: string): FilterTarget {
+    const rankOf = (length: number): number => split(this.#seed, id, `after ${length}`).next();
+    const lengths = mode === 'flap' ? FLAP_SEGMENTS.toSorted((a, b) => rankOf(a) - rankOf(b)) : undefined;
+    return { type: 'redial', peers: [peer], lengths };
+  }
+
   /** Returns the member's connections with these peers that no fault holds, at either end. */
   async #intactConnections(member: string, peers: readonly string[]): Promise<PeerConnection[]> {
     const owners = new Map(peers.flatMap((peer) => (this.#addresses.get(peer) ?? []).map((ip) => [ip, peer])));
-    const holds = (end: string, peer: string, localPort: number, peerPort: number): boolean =>
-      (this.#members.get(end)?.active ?? []).some(
-        ({ state }) =>
-          state?.peer === peer && state.connection.localPort === localPort && state.connection.peerPort === peerPort,
-      );
     return ((await this.#members.get(member)?.run(listConnections)) ?? []).flatMap((connection) => {
-      const { peerAddress, localPort, peerPort } = connection;
-      const peer = owners.get(peerAddress);
-      if (peer === undefined) return [];
-      const isHeld = holds(member, peer, localPort, peerPort) || holds(peer, member, peerPort, localPort);
-      return isHeld ? [] : { ...connection, peer };
+      const peer = owners.get(connection.peerAddress);
+      return peer === undefined || isFiltered(this.#members, member, peer, connection) ? [] : { ...connection, peer };
     });
   }
 
@@ -135,11 +166,13 @@ export class TcpFaults implements FaultInjector {
   async #break(fault: TcpFault, member: string, filters: TcpFilters, connection: PeerConnection): Promise<boolean> {
     const peers = [connection.peer] as const;
     const isSilence = fault.mode === 'silence';
-    const target: FilterTarget = isSilence ? { type: 'established', peers, connection } : { type: 'redial', peers };
+    const target: FilterTarget = isSilence
+      ? { type: 'established', peers, connection }
+      : this.#redialOf(fault, connection.peer);
     // A member may redial at once, so the filter must be there before the reset.
     const filter = fault.mode === 'reset' ? undefined : await filters.add(fault, target);
     if (!isSilence && (await filters.run((shell) => resetConnection(shell, connection)))) {
-      this.#resets.push({ ...recordOf(fault, member, connection), isReset: true, droppedPackets: 0 });
+      this.#outages.addReset(fault, member, connection.peer, connection);
       return true;
     }
     await filters.read();
@@ -147,7 +180,7 @@ export class TcpFaults implements FaultInjector {
       if (isSilence) return true;
       throw noTcpFaultsError(CANNOT_RESET);
     }
-    if (filter?.state?.droppedPackets) return true;
+    if (filter?.state?.droppedPackets || fault.mode === 'flap') return true;
     await filters.keep((other) => other !== filter);
     return false;
   }
@@ -161,9 +194,4 @@ export class TcpFaults implements FaultInjector {
     this.#lastStep = done.catch(() => undefined);
     return done;
   }
-}
-
-function recordOf({ id }: TcpFault, member: string, connection: PeerConnection) {
-  const [from, to] = connection.isOutgoing ? [member, connection.peer] : [connection.peer, member];
-  return { fault: id, from, to, port: serverPortOf(connection) };
 }

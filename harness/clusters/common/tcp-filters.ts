@@ -17,11 +17,12 @@ export type MemberNamespace = Pick<Namespace, 'shell' | 'lost'>;
 /** The connection that a filter takes: a given one, the next one with a peer, or the next one that the member opens. */
 export type FilterTarget =
   | { readonly type: 'established'; readonly peers: readonly [string]; readonly connection: Connection }
-  | { readonly type: 'redial'; readonly peers: readonly [string] }
+  | { readonly type: 'redial'; readonly peers: readonly [string]; readonly lengths: ConnectionFilter['lengths'] }
   | { readonly type: 'next'; readonly peers: readonly string[]; readonly rank: number };
 
 export interface TcpFilter {
   readonly number: number;
+  readonly member: string;
   readonly fault: TcpFault;
   readonly target: FilterTarget;
   /** As of the last `read`. Undefined until the filter has a connection. */
@@ -32,12 +33,14 @@ export class TcpFilters {
   /** Every filter of the run. */
   readonly all: TcpFilter[] = [];
   active: readonly TcpFilter[] = [];
+  readonly #member: string;
   readonly #addresses: ReadonlyMap<string, readonly string[]>;
   #namespace: MemberNamespace | undefined;
   /** Undefined while the namespace is untouched. */
   #installed: readonly ConnectionFilter[] | undefined;
 
-  constructor(addresses: ReadonlyMap<string, readonly string[]>) {
+  constructor(member: string, addresses: ReadonlyMap<string, readonly string[]>) {
+    this.#member = member;
     this.#addresses = addresses;
   }
 
@@ -65,7 +68,7 @@ export class TcpFilters {
   }
 
   async add(fault: TcpFault, target: FilterTarget): Promise<TcpFilter> {
-    const filter = { number: this.all.length, fault, target };
+    const filter = { number: this.all.length, member: this.#member, fault, target };
     this.all.push(filter);
     this.active = [...this.active, filter];
     await this.install();
@@ -106,10 +109,12 @@ export class TcpFilters {
     const ranks = this.active.flatMap(({ target, state }) => (target.type === 'next' && !state ? target.rank : []));
     const first = Math.min(...ranks);
     return this.active.map(({ number, fault: { mode }, target, state }) => {
-      if (state !== undefined || (target.type === 'next' && target.rank > first)) return { number, mode };
+      const isDone = state !== undefined && mode !== 'flap';
+      if (isDone || (target.type === 'next' && target.rank > first)) return { number, mode };
       if (target.type === 'established') return { number, mode, established: target.connection };
       const to = target.peers.flatMap((name) => this.#addresses.get(name) ?? []);
-      return { number, mode, next: { to, from: target.type === 'redial' ? to : [] } };
+      if (target.type === 'next') return { number, mode, next: { to, from: [] } };
+      return { number, mode, next: { to, from: to }, lengths: target.lengths };
     });
   }
 }

@@ -8,11 +8,13 @@ import { createInterface } from 'node:readline';
 const PORT = 7000;
 const sockets = new Map<string, Socket>();
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
+/** libuv reports a reset that directly follows data as the end of the stream. */
+const onReset = (socket: Socket, listener: () => void): void => void socket.on('error', listener).on('end', listener);
 
 createServer((socket) => {
   let last = '';
   print('accepted');
-  socket.on('error', () => print(`server lost ${last}`));
+  onReset(socket, () => print(`server lost ${last}`));
   socket.on('data', (text) => {
     last = String(text);
     print(`server got ${last}`);
@@ -27,7 +29,8 @@ createInterface({ input: process.stdin })
     if (host !== undefined) {
       sockets.get(name)?.resetAndDestroy();
       const socket = connect({ host, port: PORT, localPort: Number(localPort ?? 0) }, () => print(`${name} connected`));
-      socket.on('data', (echo) => print(`${name} got ${echo}`)).on('error', () => print(`${name} failed`));
+      socket.on('data', (echo) => print(`${name} got ${echo}`));
+      onReset(socket, () => print(`${name} failed`));
       sockets.set(name, socket);
     }
     sockets.get(name)?.write(text);

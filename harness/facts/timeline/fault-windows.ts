@@ -15,6 +15,8 @@ import { linksOf, targetsOf } from '../../model/fault.ts';
 import type { FaultLine } from '../../model/history.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
 import { isolatedBy } from '../../model/plans/liveness-core.ts';
+import type { FaultedConnection } from '../../model/recorded/connections.ts';
+import { type FaultExtent, tcpExtents } from './fault-extents.ts';
 
 /** When a fault was actually active, in ns. `until` is Infinity until it ends. */
 export interface FaultWindow {
@@ -43,9 +45,13 @@ export class FaultWindows {
   readonly windows: FaultWindow[] = [];
   /** By the fault's id. */
   readonly impacts: ReadonlyMap<string, FaultImpact>;
+  /** By the fault's id. Only TCP faults have one, and only at the end of the history. */
+  extents: ReadonlyMap<string, FaultExtent> = new Map();
+  readonly #plan: PlanWithoutOps;
   readonly #open = new Map<string, FaultWindow>();
 
   constructor(plan: PlanWithoutOps) {
+    this.#plan = plan;
     this.impacts = new Map(plan.faults.map((fault) => [fault.id, impactOf(plan, fault)]));
   }
 
@@ -56,6 +62,10 @@ export class FaultWindows {
     this.windows.push(window);
     this.#open.set(line.fault, window);
     return true;
+  }
+
+  narrow(connections: readonly FaultedConnection[] | undefined): void {
+    this.extents = tcpExtents(this.#plan, connections);
   }
 
   end(line: FaultLine): void {

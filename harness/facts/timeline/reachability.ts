@@ -30,18 +30,9 @@ export class Reachability {
     this.#faults = faults;
     this.#marginNs = marginNs;
     this.#index = new Map(plan.members.map((member, i) => [member.name, i]));
-    const mask = (names: readonly string[]): Uint8Array => {
-      const bits = new Uint8Array(this.#index.size);
-      for (const name of names) {
-        const i = this.#index.get(name);
-        if (i !== undefined) bits[i] = 1;
-      }
-      return bits;
-    };
-    const block = ({ from, to }: LinkBlock) => ({ from: mask(from), to: mask(to) });
     for (const fault of plan.faults) {
       const links = linksOf(fault);
-      this.#links.set(fault.id, links === 'all' ? 'all' : links?.map(block));
+      this.#links.set(fault.id, links === 'all' ? 'all' : this.#masksOf(links));
     }
   }
 
@@ -78,15 +69,31 @@ export class Reachability {
     return intervals;
   }
 
+  #masksOf(links: readonly LinkBlock[] | undefined): LinkMasks | undefined {
+    const mask = (names: readonly string[]): Uint8Array => {
+      const bits = new Uint8Array(this.#index.size);
+      for (const name of names) {
+        const i = this.#index.get(name);
+        if (i !== undefined) bits[i] = 1;
+      }
+      return bits;
+    };
+    return links?.map(({ from, to }) => ({ from: mask(from), to: mask(to) }));
+  }
+
   #indexLinks(): void {
     this.#linksGeneration = this.#generation;
     this.#pairs.clear();
     const everywhere: [from: number, until: number][] = [];
     this.#partialLinkWindows = [];
     for (const window of this.#faults.windows) {
-      const links = this.#links.get(window.id);
+      const extent = this.#faults.extents.get(window.id);
+      const links = this.#masksOf(extent?.links) ?? this.#links.get(window.id);
       if (links === undefined) continue;
-      const [from, until] = this.#padded(window);
+      const drainedAt = window.until + (this.#faults.impacts.get(window.id)?.aftermathNs ?? 0);
+      const [from, until] = this.#padded(
+        extent ? { from: Math.max(window.from, extent.from), until: Math.min(drainedAt, extent.until) } : window,
+      );
       if (links === 'all') everywhere.push([from, until]);
       else this.#partialLinkWindows.push({ blocks: links, from, until });
     }
@@ -111,7 +118,7 @@ export class Reachability {
     return intervals;
   }
 
-  #padded(window: FaultWindow): [from: number, until: number] {
+  #padded(window: Pick<FaultWindow, 'from' | 'until'>): [from: number, until: number] {
     return [window.from - this.#marginNs, window.until + this.#marginNs];
   }
 }

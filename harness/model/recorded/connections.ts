@@ -10,6 +10,15 @@ export interface FaultedConnection {
   readonly port: number;
   readonly isReset: boolean;
   readonly droppedPackets: number;
+  /** When it was last seen to have lost nothing, in ns. Undefined if that was before the fault. */
+  readonly since?: number | undefined;
+  /**
+   * When both members were seen to have closed it, and either they had reconnected or the fault had ended, in ns.
+   * Undefined if it may have waited for TCP's backoff.
+   */
+  readonly until?: number | undefined;
+  /** Every two members had a connection before the faults, so none depended on another to relay its messages. */
+  readonly isFullMesh?: boolean | undefined;
 }
 
 /** Silencing a connection that carries nothing has no effect. */
@@ -23,5 +32,9 @@ export function describeConnections(all: readonly FaultedConnection[] | undefine
       const loss = droppedPackets === 0 ? 'was idle' : `lost ${plural(droppedPackets, 'packet')}`;
       return `${from} → ${to}:${port} ${isReset ? 'reset' : loss}`;
     });
-  return texts.length === 0 ? undefined : names(texts, 3);
+  const counted = [...new Set(texts)].map((text) => {
+    const count = texts.filter((other) => other === text).length;
+    return count === 1 ? text : `${text} ${count} times`;
+  });
+  return texts.length === 0 ? undefined : names(counted, 3);
 }

@@ -312,7 +312,8 @@ export function faultFreeSince(context: CheckContext): number {
       continue;
     }
     const afterMs = conditions.schedulingMs + (fault === undefined ? 0 : drainMs(fault));
-    since = Math.max(since, window.until + afterMs * 1e6);
+    const lastEffect = timeline.extentOf(window.id).until + conditions.schedulingMs * 1e6;
+    since = Math.max(since, Math.min(window.until + afterMs * 1e6, lastEffect));
   }
   for (const uptimes of timeline.uptimes.values()) {
     for (const uptime of uptimes) {

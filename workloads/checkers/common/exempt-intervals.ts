@@ -5,6 +5,7 @@
 
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { RoleChanges } from '../../../harness/facts/role-changes.ts';
+import { isEmptyExtent } from '../../../harness/facts/timeline/fault-extents.ts';
 import type { Timeline } from '../../../harness/facts/timeline.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { conditionsWithin } from '../../../harness/model/claims/conditions.ts';
@@ -118,7 +119,10 @@ function activeWindowOf(fault: PlannedFault, timeline: Timeline, marginMs: numbe
   // A kill lasts until its members are up again, which can be long after the fault's end.
   const restartMs =
     endsProcesses(fault) && window !== undefined ? restartedAt(timeline, fault, window.from) / NS_PER_MS : end;
-  return { fault, from: from - marginMs, until: Math.max(end, restartMs) + drainMs(fault) + marginMs };
+  const extent = timeline.extentOf(fault.id);
+  if (isEmptyExtent(extent)) return { fault, from, until: from };
+  const until = Math.min(Math.max(end, restartMs) + drainMs(fault), extent.until / NS_PER_MS);
+  return { fault, from: Math.max(from, extent.from / NS_PER_MS) - marginMs, until: until + marginMs };
 }
 
 /** Returns when all members that the fault killed were up again (ns), or Infinity if one never restarted. */

@@ -3,11 +3,12 @@
  * count as disturbances: nothing is required of a member that is down, and the others stay connected.
  */
 
+import { isEmptyExtent } from '../../../harness/facts/timeline/fault-extents.ts';
 import { type Intervals, mergeIntervals } from '../../../harness/facts/timeline/intervals.ts';
 import { endOf } from '../../../harness/facts/timeline/uptimes.ts';
 import type { Timeline } from '../../../harness/facts/timeline.ts';
 import { hasExactTimes, plannedAbsences } from '../../../harness/model/claims/conditions.ts';
-import { linksOf, targetsOf } from '../../../harness/model/fault.ts';
+import { linksOf, targetsOf, withLinks } from '../../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
 import { coreIsolatedSince, outlastsHeal } from '../../../harness/model/plans/liveness-core.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
@@ -53,6 +54,8 @@ export interface Impairment {
   readonly from: number;
   readonly until: number;
   readonly effect: PlannedEffect;
+  /** If known, the only members whose messages it affected. */
+  readonly members?: readonly string[] | undefined;
 }
 
 const intervalsOf = (all: readonly Impairment[]): Intervals =>
@@ -75,10 +78,13 @@ export function impairments(plan: PlanWithoutOps, timeline: Timeline, marginMs: 
     // A fault that never heals disturbs the members that do heal (the liveness core) until no other member can reach
     // them.
     const until = outlastsHeal(plan, fault) ? Math.min(coreIsolatedAt, window.until) : window.until;
-    if (until <= window.from) continue;
+    const extent = timeline.extentOf(fault.id);
+    if (until <= window.from || isEmptyExtent(extent)) continue;
+    if (extent.links && !disturbs(withLinks(fault, extent.links), except)) continue;
     found.push({
-      from: window.from - marginMs * NS_PER_MS,
-      until: until + (marginMs + drainMs(fault)) * NS_PER_MS,
+      from: Math.max(window.from, extent.from) - marginMs * NS_PER_MS,
+      until: Math.min(until + (marginMs + drainMs(fault)) * NS_PER_MS, extent.until + marginMs * NS_PER_MS),
+      ...(extent.links && { members: extent.links.flatMap(({ from }) => from) }),
       effect: effectOf(fault),
     });
   }

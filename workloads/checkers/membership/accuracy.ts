@@ -48,8 +48,9 @@ function checkAccuracy(
   const graceNs = refutationMs * NS_PER_MS;
   const scaleMs = falsePositiveScaleMs(channel, refutationMs);
   const faults = observedImpairments(context);
-  const faultIntervals = severeIntervals(faults, scaleMs);
-  const disturbed = extendBy(mergeIntervals([...faultIntervals, ...exemptions.of()]), graceNs);
+  const disturbedBy = (some: typeof faults): Intervals =>
+    extendBy(mergeIntervals([...severeIntervals(some, scaleMs), ...exemptions.of()]), graceNs);
+  const disturbed = disturbedBy(faults);
   const byzantineMembers = byzantineOn(plan.faults, channel.name);
   const violations = new Violations();
   const deadMarks = views.suspicionPeriods().flatMap(({ log, dead }) => (dead === undefined ? [] : [{ ...log, dead }]));
@@ -62,7 +63,10 @@ function checkAccuracy(
     if (uptime?.isDeliberate === true && time >= uptime.until - graceNs) continue;
     const exempt = hasReturnedFromLeave(timeline, subject, entries, dead) ? [member] : [member, subject];
     const downtime = extendBy(downtimes(timeline, new Set(exempt)), graceNs);
-    if ([...disturbed, ...downtime].some(([from, until]) => from <= time && time < until)) continue;
+    // One end of a broken connection may tell everyone that the other is dead, or may have lost its source of views.
+    const own = faults.filter(({ members }) => members?.some((name) => name === member || name === subject) ?? true);
+    const impaired = own.length === faults.length ? disturbed : disturbedBy(own);
+    if ([...impaired, ...downtime].some(([from, until]) => from <= time && time < until)) continue;
     violations.add(
       formByMember(context, subject, time),
       () => `${member} marked ${subject} dead at ${formatTimestamp(time)}, but both were up and connected.`,

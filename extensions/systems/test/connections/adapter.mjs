@@ -1,6 +1,13 @@
 import { fileURLToPath } from 'node:url';
 
-const values = ['none', 'no-redial', 'no-connect-timeout', 'no-handshake-timeout', 'no-read-deadline'];
+const values = [
+  'none',
+  'no-redial',
+  'no-connect-timeout',
+  'no-handshake-timeout',
+  'no-handshake-retry',
+  'no-read-deadline',
+];
 
 export default {
   name: 'dialer',

@@ -19,7 +19,7 @@ async function expectRecovery(...flags: readonly string[]): Promise<void> {
   const { verdictOf, lines } = await run('--tcp-fault', 'permanent', ...flags);
   expect(['fault-effect', 'convergence'].map(verdictOf)).toEqual(['valid', 'valid']);
   const connections = lines.flatMap((line) => (line.type === 'hosts' ? (line.connections ?? []) : []));
-  expect(new Set(connections.filter(wasAffected).map(({ fault }) => fault)).size).toBe(4);
+  expect(new Set(connections.filter(wasAffected).map(({ fault }) => fault)).size).toBe(5);
   expect(new Set(connections.map(({ port }) => port))).toEqual(new Set([7000]));
 }
 
@@ -43,6 +43,20 @@ describe.skipIf((await netnsSkipReason('root')) !== undefined)('TCP faults', { t
       const { verdictOf } = await run('--tcp-fault', modes, '--set', `dialer.flaw=${flaw}`);
       expect(verdictOf('convergence')).toBe('invalid');
     });
+
+  it('find no-handshake-retry with flap', { tags: SLOW }, async () => {
+    const { verdictOf } = await run(
+      '--tcp-fault',
+      'flap',
+      '--fault-for',
+      '12s',
+      '--time',
+      '14s',
+      '--set',
+      'dialer.flaw=no-handshake-retry',
+    );
+    expect(verdictOf('convergence')).toBe('invalid');
+  });
 
   it("allow for TCP's backoff, even if that is longer than the bound", { tags: SLOW }, async () => {
     // Retransmissions come about 13 and 26 s after the first attempt.

@@ -1,5 +1,5 @@
 // A member dials each peer, exchanges greetings, and lists the peer as alive while its pings are answered. FLAW leaves
-// out one of the four things that let it recover from a broken connection.
+// out one of the things that let it recover from a broken connection.
 import { createServer as createHttpServer } from 'node:http';
 import { connect, createServer } from 'node:net';
 
@@ -23,6 +23,7 @@ function dial(peer) {
     setTimeout(() => socket.write('ping'), PING_MS);
   });
   socket.on('close', () => {
+    if (FLAW === 'no-handshake-retry' && socket.bytesRead === 'hello'.length) return;
     if (FLAW !== 'no-redial' || !heardAt.has(peer)) setTimeout(dial, PING_MS, peer);
   });
 }
