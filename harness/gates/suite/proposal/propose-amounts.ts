@@ -1,5 +1,6 @@
 /** Derives thresholds for the counts of failures. */
-import { AMOUNT_SPECS } from '../../../facts/metrics/declarations/amounts.ts';
+import { AMOUNT_SPECS, type AmountName } from '../../../facts/metrics/declarations/amounts.ts';
+import type { Plan } from '../../../model/plan.ts';
 import type { Measurements } from '../../../model/results/measurements.ts';
 import { formatNumber, plural } from '../../../util/format.ts';
 import { median } from '../../../util/statistics.ts';
@@ -20,6 +21,23 @@ export function proposeZeros(runs: readonly Measurements[]): ProposedSlo[] {
     if (counts.length === 0 || counts.some(Boolean)) return [];
     return { name, threshold: '<= 0', comment: `${ZERO_COMMENT} ${plural(counts.length, 'run')}` };
   });
+}
+
+const BROADCASTS_IN_FLIGHT = 2;
+
+/**
+ * Returns what replaces the `shared` zero for missed deliveries if members went down. A member takes with it what it has
+ * accepted and not yet sent. That can be too rare for the measured runs, and still occur in many of the tests.
+ */
+export function proposeInFlight(
+  shared: readonly ProposedSlo[],
+  runs: readonly Measurements[],
+  plan: Pick<Plan, 'members'>,
+): ProposedSlo[] {
+  const name: AmountName = 'missed_deliveries';
+  if (shared.every((slo) => slo.name !== name) || countsOf('missed_while_down', runs).length === 0) return [];
+  const comment = `measured 0; allows ${BROADCASTS_IN_FLIGHT} broadcasts that a member had yet to send when it went down`;
+  return [{ name, threshold: `<= ${BROADCASTS_IN_FLIGHT * (plan.members.length - 1)}`, comment }];
 }
 
 /**

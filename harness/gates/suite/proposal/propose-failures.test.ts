@@ -4,7 +4,7 @@ import type { PropertyName } from '../../../../impl/properties/catalogue.ts';
 import type { Plan } from '../../../model/plan.ts';
 import type { PropertyResult, RunVerdict } from '../../../model/verdict.ts';
 import { sampled } from '../../../slo/measured.testkit.ts';
-import { evaluateProposed, propose } from './propose.ts';
+import { evaluateProposed, propose, proposeShared } from './propose.ts';
 
 const PLAN = { faults: [{ type: 'kill' }], channels: [], workloads: [], operations: [] } as unknown as Plan;
 const HOLDS = { name: 'convergence', channel: 'store', verdict: 'valid', reason: 'why', judged: 1, violations: 0 };
@@ -39,6 +39,21 @@ test('no proposed threshold is met if most runs miss it', () => {
     }),
     { seed: 1, numRuns: 50 },
   );
+});
+
+test('a crash may take the broadcasts in flight with it, but no more in any run', () => {
+  const plan = { ...PLAN, members: [{}, {}, {}], operations: [{ f: 'broadcast' }] } as unknown as Plan;
+  const missing = (count: number, wasDown = true): RunVerdict => ({
+    ...run(900),
+    metrics: { missed_deliveries: count },
+    amounts: { missed_deliveries: [count, 200], ...(wasDown && { missed_while_down: [9, 9] }) },
+  });
+  const ownSlos = (runs: RunVerdict[]) => propose(runs, plan, proposeShared([{ runs, plan }])).slos;
+  const slos = ownSlos(Array(3).fill(missing(0)));
+  const statusWith = (count: number) =>
+    evaluateProposed(slos, [missing(0), missing(0), missing(count)], plan)[0]?.status;
+  expect([4, 5].map(statusWith)).toEqual(['met', 'missed']);
+  expect(ownSlos(Array(3).fill(missing(0, false)))).toEqual([]);
 });
 
 const LATE = violated('convergence', 'late');

@@ -9,7 +9,7 @@ import { verdictExpecting, violationsOf } from '../../../slo/expectations.ts';
 import { MultiRunEvaluator, type SloOverRuns } from '../../../slo/over-runs.ts';
 import { parseSlo, type Slo, UNKNOWN_RUNS } from '../../../slo/slo-file.ts';
 import { plural } from '../../../util/format.ts';
-import { proposeAmounts, proposeZeros } from './propose-amounts.ts';
+import { proposeAmounts, proposeInFlight, proposeZeros } from './propose-amounts.ts';
 import { candidatesFor, MIN_RUNS, type ProposedSlo, proposeSlo } from './propose-slos.ts';
 
 /** Marks what a person must decide. */
@@ -46,7 +46,7 @@ export function proposeShared(scenarios: readonly MeasuredScenario[]): ProposedS
     : proposeZeros(all).filter((slo) => scenarios.every((each) => isDecided(slo, each)));
 }
 
-/** `plan` is that of any of the runs. The `shared` SLOs get no threshold of the scenario's own. */
+/** `plan` is that of any of the runs. The `shared` SLOs apply to it too. */
 export function propose(measured: readonly RunVerdict[], plan: Plan, shared: readonly ProposedSlo[] = []): Proposal {
   const expect = expectationsFor(measured);
   const runs = measured.map((run) => verdictExpecting(run, expect));
@@ -66,6 +66,7 @@ export function propose(measured: readonly RunVerdict[], plan: Plan, shared: rea
   const amounts = proposeAmounts(valid, areUneven).filter(({ name }) => shared.every((slo) => slo.name !== name));
   for (const slo of [
     ...amounts,
+    ...proposeInFlight(shared, valid, plan),
     ...(isBurstOfLargeValues(plan) ? [] : candidatesFor(plan)).map((each) =>
       proposeSlo(each, valid, isSimulated, hasVariants),
     ),
