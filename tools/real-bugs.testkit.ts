@@ -1,8 +1,10 @@
 /** Measures the release gate on real, fixed bugs. `real-bugs/README.md` explains the steps and the options. */
+import { copyFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
+import { SUITE_FILE } from '../harness/gates/suite/suite.ts';
 import { type Bug, readBugs } from './real-bugs/bugs.testkit.ts';
 import { install, writeProject } from './real-bugs/install.testkit.ts';
 import { commitAll, runStep } from './real-bugs/steps.testkit.ts';
@@ -16,6 +18,7 @@ const { values: options, positionals } = parseArgs({
     out: { type: 'string', default: join(homedir(), '.cache/hearsay-real-bugs') },
     label: { type: 'string', default: 'current' },
     seed: { type: 'string', default: '1' },
+    'file-of': { type: 'string' },
     'init-args': { type: 'string', default: '' },
     'test-args': { type: 'string', default: '' },
   },
@@ -32,7 +35,8 @@ async function build(bug: Bug) {
 
 async function measure(bug: Bug): Promise<void> {
   const { fixed, buggy } = await build(bug);
-  const directory = join(out, 'results', options.label, options.half, bug.id);
+  const results = join(out, 'results', options.label);
+  const directory = join(results, options.half, bug.id);
   const project = join(directory, 'project');
   const run = async (name: string, args: readonly string[]): Promise<void> => {
     const result = await runStep(resolve(options.cli), args, project, join(directory, name));
@@ -40,14 +44,9 @@ async function measure(bug: Bug): Promise<void> {
   };
   writeProject(project, bug, fixed);
   await commitAll(project);
-  await run('init', [
-    'init',
-    '--system',
-    `./${bug.project}/adapter.mjs`,
-    '--seed',
-    'init',
-    ...words(options['init-args']),
-  ]);
+  const init = ['init', '--system', `./${bug.project}/adapter.mjs`, '--seed', 'init', ...words(options['init-args'])];
+  if (options['file-of'] === undefined) await run('init', init);
+  else copyFileSync(join(results, 'open', options['file-of'], 'project', SUITE_FILE), join(project, SUITE_FILE));
   await commitAll(project);
   for (const step of steps.filter((each) => each !== 'init')) {
     writeProject(project, bug, step === 'gate' ? buggy : fixed);
