@@ -36,6 +36,8 @@ export class Recovery {
   #steadyPolls = 0;
   /** How long after the heal a member was last starting. It postpones the deadline, at most doubling it. */
   #startingMs = 0;
+  /** How long after the heal a member was last within its grace period. That limit counts from here. */
+  #graceMs = 0;
   /** How long after the heal a condition last restarted the deadline. */
   #restartedMs = 0;
 
@@ -127,9 +129,13 @@ export class Recovery {
     run.quiescence.endRound(clock.sinceHealMs);
     const isSteady = this.#isQuiescent(clock.sinceHealMs) && !isStarting && !load.hasPendingOperations;
     this.#steadyPolls = isSteady ? this.#steadyPolls + 1 : 0;
+    if (members.restarting.length > 0) {
+      const periods = run.plan.faults.map((fault) => ('graceMs' in fault ? (fault.graceMs ?? 0) : 0));
+      this.#graceMs = Math.min(clock.sinceHealMs, Math.max(0, ...periods));
+    }
     // The time bounds begin after the last start, and for a real system after its last operation.
     if (isStarting || (members.processes !== undefined && load.hasPendingOperations))
-      this.#startingMs = Math.min(clock.sinceHealMs, clock.limits.deadlineMs);
+      this.#startingMs = Math.min(clock.sinceHealMs, this.#graceMs + clock.limits.deadlineMs);
     return {
       ...clock,
       startingMs: this.#startingMs,
@@ -153,6 +159,7 @@ export class Recovery {
       healedAtMs: this.#healedAtMs,
       sinceHealMs: nowNs / NS_PER_MS - this.#healedAtMs,
       deadlineFromMs: this.#deadlineFromMs,
+      graceMs: this.#graceMs,
       limits: run.plan.closing,
       responseBoundMs: responseBoundMs(run.quiescence.context),
     };

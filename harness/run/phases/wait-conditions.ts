@@ -27,6 +27,8 @@ export interface WaitState {
   readonly silentSinceMs: readonly number[];
   /** How long a process may take to respond. */
   readonly responseBoundMs: number;
+  /** How long after the heal a member was last within its grace period. */
+  readonly graceMs?: number;
   /** What the history shows so far. Its `context.facts` are those of the checkers. */
   readonly quiescence: Pick<
     QuiescenceDetector,
@@ -66,12 +68,13 @@ export function isResponseOverdue(
   {
     nowNs,
     healedAtMs,
+    graceMs = 0,
     limits,
     responseBoundMs,
-  }: Pick<WaitState, 'nowNs' | 'healedAtMs' | 'limits' | 'responseBoundMs'>,
+  }: Pick<WaitState, 'nowNs' | 'graceMs' | 'healedAtMs' | 'limits' | 'responseBoundMs'>,
   silentSinceMs: number,
 ): boolean {
-  const fromMs = Math.min(Math.max(silentSinceMs, healedAtMs), healedAtMs + 2 * limits.deadlineMs);
+  const fromMs = Math.min(Math.max(silentSinceMs, healedAtMs), healedAtMs + graceMs + 2 * limits.deadlineMs);
   return nowNs / 1e6 - fromMs > responseBoundMs + RESPONSE_MARGIN_MS;
 }
 
