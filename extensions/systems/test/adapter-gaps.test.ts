@@ -72,8 +72,8 @@ it('supports no claim that needs the reports of a protocol', () => {
   expect([support.claim('version-order'), support.claim('ghosts')?.name]).toEqual([undefined, 'ghosts']);
 });
 
-it('refuses a client without close() before the run', () => {
+it('warns of a client without close() before the run', () => {
   const connect = () => ({ view: async () => ({}) });
   const system = completeAdapter({ name: 'x', program: 'x', command: () => ({}), connect }, 'x.mjs');
-  expect(() => check(system)).toThrow('close()');
+  expect(check(system).join()).toContain('close()');
 });

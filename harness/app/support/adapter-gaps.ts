@@ -11,7 +11,7 @@ import { isAdapter, isBuiltIn } from '../subjects/builtin-systems.ts';
 /**
  * Throws a UserError for a workload that cannot be checked, if it is `requested`, a claim depends on it, or the plan
  * has no other. Returns a warning for each other such workload, which still runs as load, and for claims that no run
- * could check. A client without `close` is refused too.
+ * could check. A client without `close` gets one too.
  */
 export function checkAdapterGaps(
   system: AnyDeclaration | undefined,
@@ -19,12 +19,6 @@ export function checkAdapterGaps(
   requested: readonly string[] = [],
 ): string[] {
   if (!isAdapter(system) || isBuiltIn(system)) return [];
-  const methods = clientMethodsOf(system);
-  // Whatever has no method at all, such as a promise, is no client, and the driver says so.
-  if (methods.size > 0 && !methods.has('close')) {
-    const hint = 'add one that ends pending requests to the object that connect() returns';
-    throw new UserError("the adapter's client has no close()", system.name, hint);
-  }
   const support = new AdapterSupport(system);
   const unchecked = workloads.filter(({ name }) => whyUnsupported(support.workload(name)) !== undefined);
   const warnings = unchecked.map(({ name }) => {
@@ -36,5 +30,11 @@ export function checkAdapterGaps(
     const hint = `${workload === undefined ? '' : `add ${workload.missing}, or `}choose another --workload`;
     throw new UserError(`the adapter cannot check this workload${claimed}`, name, hint);
   });
+  const methods = clientMethodsOf(system);
+  // Whatever has no method at all, such as a promise, is no client, and the driver says so.
+  if (methods.size > 0 && !methods.has('close'))
+    warnings.push(
+      "the adapter's client has no close(), so the run fails if a member stops; add one that ends its requests",
+    );
   return [...warnings, ...support.claimCaveats].map((line) => `warning: ${line}`);
 }
