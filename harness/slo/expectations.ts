@@ -3,7 +3,14 @@
 import { exitCode } from '../model/results/exit-code.ts';
 import { type Expectation, type ExpectationResult, expectationLabel } from '../model/results/expectation.ts';
 import { formsOf } from '../model/results/violation-forms.ts';
-import { combineVerdicts, EXIT, type FormResult, type PropertyResult, type RunVerdict } from '../model/verdict.ts';
+import {
+  combineVerdicts,
+  EXIT,
+  type FormResult,
+  hasViolation,
+  type PropertyResult,
+  type RunVerdict,
+} from '../model/verdict.ts';
 
 type CheckedRun = Pick<RunVerdict, 'properties'>;
 
@@ -37,6 +44,13 @@ export function violationsOf({ properties }: CheckedRun): { property: string; fo
       .map(({ form, witness }) => ({ property: namesOf(result, properties)[0], form, witness: witness.summary })),
   );
 }
+
+/**
+ * Returns those that hearsay may expect by itself. A member that does not respond may be the adapter's fault, and hides
+ * what the scenario is meant to test.
+ */
+export const expectableViolationsOf = (run: CheckedRun) =>
+  hasViolation(run.properties, 'responsiveness') ? [] : violationsOf(run);
 
 /**
  * Moves the expected violations of each property to `expected`. Its verdict, reason and witness are then those of what

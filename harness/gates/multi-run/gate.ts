@@ -17,6 +17,7 @@ import { nominalTimes } from '../../model/plan.ts';
 import { lookAt } from '../../slo/looks.ts';
 import type { Pairing, Summary } from '../../slo/summary.ts';
 import { compareRuns, hasRegression } from './comparison.ts';
+import { DECISIVE_RUNS, oldFailures } from './old-failures.ts';
 import { writeRunsPage } from './output-files.ts';
 import { runSeries, type SeriesExperiment, type SeriesRequest, seriesArm } from './repeat-series.ts';
 import { writeSeriesFiles } from './result-files.ts';
@@ -58,6 +59,8 @@ export interface Gate extends Pick<SeriesExperiment, 'runs' | 'parallel' | 'host
   readonly after: Pick<SeriesRequest, 'target' | 'planOf' | 'scenario' | 'acceptedLogs'>;
   /** Applies to both sides, so that their expected failures can be compared. */
   readonly expect?: SeriesRequest['expect'];
+  /** A violation that some runs of the old build have too becomes an expected failure. */
+  readonly acceptsOldFailures?: boolean | undefined;
   readonly maxRuns: number;
   readonly minRuns?: Pairing['minRuns'];
   readonly comparisons?: Pairing['comparisons'];
@@ -94,17 +97,29 @@ export async function runGate(
   const before = await seriesArm({ ...gate.before, ...shared, planOf, name: 'before', dir: dirs.before });
   const after = await seriesArm({ ...gate.after, ...shared, name: 'after', dir: dirs.after });
   removeResults(dirs.comparison);
-  // More runs cannot take a violation back.
-  const hasViolation = (): boolean => after.series.runs.some(({ verdict }) => verdict === 'invalid');
+  const invalidPairs = (): number[] =>
+    after.series.runs.flatMap(({ verdict }, pair) => (verdict === 'invalid' ? pair : []));
+  // More runs cannot take a violation back, unless they may show it in the old build.
+  const hasViolation = (): boolean => invalidPairs().length >= (gate.acceptsOldFailures ? DECISIVE_RUNS : 1);
+  const onRun: Gate['onRun'] = (verdict, run, arm) => {
+    if (gate.acceptsOldFailures && arm === after && !hasViolation()) {
+      const accepted = oldFailures(before.series.verdicts, after.series.verdicts);
+      for (const { series } of [before, after]) series.expectAlso(accepted);
+    }
+    gate.onRun(verdict, run, arm);
+  };
   const isDecided = (): boolean =>
     gate.stopsAtViolation === true && after.series.runs.length >= MIN_PAIRS && hasViolation();
   const moreRuns = (): number | undefined => {
     if (hasViolation()) return undefined;
     const comparison = compareRuns(before.series.interimSummary(), after.series.interimSummary());
-    const further = hasRegression(comparison) ? undefined : lookAt(shared.pairing, after.series.runs.length).next;
-    const looksWorse =
-      further && gate.followUp?.(before.series.runs, after.series.runs, comparison.suspectPairs, further);
-    const next = comparison.nextLook ?? (looksWorse ? further : undefined);
+    const invalid = invalidPairs();
+    const rows = comparison.rows.filter(({ figure }) => figure.name !== 'violation');
+    if (hasRegression({ ...comparison, rows })) return undefined;
+    const further = lookAt(shared.pairing, after.series.runs.length).next;
+    const suspects = invalid.length > 0 ? invalid : comparison.suspectPairs;
+    const looksWorse = further && gate.followUp?.(before.series.runs, after.series.runs, suspects, further);
+    const next = comparison.nextLook ?? (looksWorse || invalid.length > 0 ? further : undefined);
     if (next !== undefined) gate.onMoreRuns(next);
     return next;
   };
@@ -113,6 +128,7 @@ export async function runGate(
     runs: Math.min(runs, minRuns ?? runs),
     arms: [before, after],
     moreRuns,
+    onRun,
     isDecided,
   });
   const summary = after.series.summary();

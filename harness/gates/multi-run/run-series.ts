@@ -2,7 +2,7 @@
 
 import { type SummaryInput, summaryOf } from '../../app/execution/run-summary.ts';
 import type { Plan } from '../../model/plan.ts';
-import { type Expectation, type ExpectationResult, sumExpectationResults } from '../../model/results/expectation.ts';
+import { type Expectation, expectationLabel, sumExpectationResults } from '../../model/results/expectation.ts';
 import type { Measurements } from '../../model/results/measurements.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import type { DiscardedRun } from '../../slo/discarded-runs.ts';
@@ -22,41 +22,57 @@ export interface SeriesSetup extends Pick<SummaryInput, 'cluster' | 'version' | 
   readonly acceptedLogs?: Summary['acceptedLogs'];
 }
 
+const talliesFor = ({ plan, slos, expect = [] }: SeriesSetup) => ({
+  runs: [] as SummarizedRun[],
+  slos: slos && new MultiRunEvaluator(slos),
+  pooled: new PooledMetrics(),
+  totals: new RunTotalsRecorder(plan),
+  expectations: expectationResults([], expect),
+});
+
 export class RunSeries {
   readonly discarded: DiscardedRun[] = [];
-  readonly #setup: SeriesSetup;
-  readonly #runs: SummarizedRun[] = [];
-  readonly #slos: MultiRunEvaluator | undefined;
-  readonly #pooled = new PooledMetrics();
-  readonly #totals: RunTotalsRecorder;
-  #expectations: readonly ExpectationResult[];
+  /** The verdicts without any expectation applied. Only the sides of a gate keep them. */
+  readonly verdicts: RunVerdict[] = [];
+  #setup: SeriesSetup;
+  #tallies: ReturnType<typeof talliesFor>;
 
   constructor(setup: SeriesSetup) {
     this.#setup = setup;
-    this.#expectations = expectationResults([], setup.expect ?? []);
-    this.#totals = new RunTotalsRecorder(setup.plan);
-    this.#slos = setup.slos && new MultiRunEvaluator(setup.slos);
+    this.#tallies = talliesFor(setup);
+  }
+
+  /** Adds the expectations that a side of a gate does not have yet, and applies them to its earlier runs too. */
+  expectAlso(expectations: readonly Expectation[]): void {
+    const { expect = [] } = this.#setup;
+    const added = expectations.filter((each) => !expect.map(expectationLabel).includes(expectationLabel(each)));
+    if (added.length === 0) return;
+    const { runs } = this;
+    this.#setup = { ...this.#setup, expect: [...expect, ...added] };
+    this.#tallies = talliesFor(this.#setup);
+    for (const [index, verdict] of this.verdicts.splice(0).entries()) this.add(verdict, runs[index]?.logs);
   }
 
   /** Returns the verdict as the series counts it: without the expected failures. */
   add(run: RunVerdict, logs?: SummarizedRun['logs']): RunVerdict {
-    const { expect } = this.#setup;
+    const { expect, pairing } = this.#setup;
+    if (pairing !== undefined) this.verdicts.push(run);
     const verdict = verdictExpecting(run, expect);
     const results = expectationResults(verdict.properties, expect ?? []);
-    this.#expectations = sumExpectationResults([...this.#expectations, ...results]);
-    this.#runs.push({ ...summarize(verdict), ...(logs && { logs }) });
-    this.#slos?.add(verdict);
-    this.#totals.add(verdict);
-    if (verdict.isOverloaded !== true) this.#pooled.add(verdict);
+    this.#tallies.expectations = sumExpectationResults([...this.#tallies.expectations, ...results]);
+    this.#tallies.runs.push({ ...summarize(verdict), ...(logs && { logs }) });
+    this.#tallies.slos?.add(verdict);
+    this.#tallies.totals.add(verdict);
+    if (verdict.isOverloaded !== true) this.#tallies.pooled.add(verdict);
     return verdict;
   }
 
   get runs(): readonly SummarizedRun[] {
-    return this.#runs;
+    return this.#tallies.runs;
   }
 
   summary(): Summary {
-    return { ...this.interimSummary(), totals: this.#totals.end(this.pooled()) };
+    return { ...this.interimSummary(), totals: this.#tallies.totals.end(this.pooled()) };
   }
 
   /** Lacks the totals, which are too costly to compute after each run. */
@@ -68,19 +84,19 @@ export class RunSeries {
       build,
       pairing,
       recorded,
-      runs: [...this.#runs],
-      slos: this.#slos?.end(),
+      runs: [...this.#tallies.runs],
+      slos: this.#tallies.slos?.end(),
     });
     return {
       ...summary,
       ...(this.discarded.length > 0 && { discarded: [...this.discarded] }),
-      ...(expect && { expectations: this.#expectations }),
+      ...(expect && { expectations: this.#tallies.expectations }),
       ...(acceptedLogs && { acceptedLogs }),
     };
   }
 
   /** The metrics of all runs together, except those on an overloaded host. */
   pooled(): Measurements {
-    return this.#pooled.end();
+    return this.#tallies.pooled.end();
   }
 }

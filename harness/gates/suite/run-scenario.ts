@@ -66,7 +66,7 @@ async function runAlone({ scenario, after, runs }: PlannedScenario, context: Sce
 
 async function runAgainst(
   before: NonNullable<PlannedScenario['before']>,
-  { scenario: { name, expect, acceptedLogs, scenariosInFile }, after, ...design }: PlannedScenario,
+  { scenario: { name, expect, acceptedLogs, acceptsOldFailures, scenariosInFile }, after, ...design }: PlannedScenario,
   context: ScenarioContext,
 ): Promise<SeriesSummary> {
   const { runs, minRuns, maxRuns, stopsAtViolation, followUp } = design;
@@ -74,6 +74,7 @@ async function runAgainst(
   const sides = await runGate({
     ...context,
     expect,
+    acceptsOldFailures,
     runs,
     minRuns,
     maxRuns,

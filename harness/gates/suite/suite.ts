@@ -18,6 +18,7 @@ export interface Scenario {
   readonly slos: readonly Slo[];
   readonly expect: readonly Expectation[];
   readonly acceptedLogs?: AcceptedLogs | undefined;
+  readonly acceptsOldFailures?: boolean | undefined;
   /** They share one significance level, so a scenario has the same result whether or not the others run. */
   readonly scenariosInFile?: number;
 }

@@ -41,3 +41,41 @@ test('a gate that stops at a violation is invalid, and not interrupted', async (
   const result = await gate('protocol: textbook/swim, members: 4', 'textbook/swim.probeIntervalMs=201', stopping);
   expect(result).toMatchObject({ exitCode: 1, pairs: 3 });
 });
+
+/** Textbook SWIM never recovers from a partition, so a build has the bug in exactly the runs that keep theirs. */
+function withBugIn(oldRuns: readonly number[], newRuns: readonly number[]) {
+  const only = (runs: readonly number[], side: PlannedScenario['after']) => ({
+    ...side,
+    planOf: (run: number): Plan => ({ ...side.planOf(run), ...(!runs.includes(run) && { faults: [] }) }),
+  });
+  return ({ before, after, ...planned }: PlannedScenario): PlannedScenario => ({
+    ...planned,
+    before: before && only(oldRuns, before),
+    after: only(newRuns, after),
+    maxRuns: 14,
+    stopsAtViolation: true,
+  });
+}
+
+const ALL = Array.from({ length: 14 }, (_, index) => index + 1);
+
+test.each<[string, number[], number[], { exitCode: number; pairs?: number }]>([
+  ['that both builds have rarely', [7], [2], { exitCode: 0 }],
+  ['that the old build shows only in further runs', [11], [2], { exitCode: 0 }],
+  ['that only one new run has', [], [2], { exitCode: 1, pairs: 14 }],
+  ['that all new runs have', [], ALL, { exitCode: 1, pairs: 6 }],
+  ['that became frequent', [2], ALL, { exitCode: 3 }],
+  ['that both builds always have', ALL, ALL, { exitCode: 1, pairs: 6 }],
+])('acceptOldFailures with a violation %s', async (_, oldRuns, newRuns, result) => {
+  const fields = 'protocol: textbook/swim, members: 4, acceptOldFailures: true';
+  expect(await gate(fields, 'textbook/swim.probeIntervalMs=201', withBugIn(oldRuns, newRuns))).toMatchObject(result);
+});
+
+test('without acceptOldFailures, a violation of both builds is invalid', async () => {
+  const result = await gate(
+    'protocol: textbook/swim, members: 4',
+    'textbook/swim.probeIntervalMs=201',
+    withBugIn([2], [2]),
+  );
+  expect(result.exitCode).toBe(1);
+});

@@ -93,12 +93,13 @@ export const PLACES = {
     'build',
     'slo',
     'acceptLogs',
+    'acceptOldFailures',
     'scenarios',
     'capacity',
     'explore',
     '$schema',
   ]),
-  scenario: place('in a scenario', 'nemesis', RUN_OPTIONS, ['slo', 'expect', 'acceptLogs']),
+  scenario: place('in a scenario', 'nemesis', RUN_OPTIONS, ['slo', 'expect', 'acceptLogs', 'acceptOldFailures']),
   capacity: place('under capacity', 'capacity', CAPACITY_OPTIONS, ['slo', 'expect']),
   // This module may be loaded before the extension is.
   get explore() {

@@ -19,6 +19,7 @@ import { createSloReader } from './slos.ts';
 import {
   type Entry,
   entriesOf,
+  isEmpty,
   isNull,
   isOff,
   parseYaml,
@@ -26,6 +27,7 @@ import {
   type Tree,
   textOf,
   withCanonicalKeys,
+  wrongType,
 } from './yaml-tree.ts';
 
 export type SectionName = 'capacity' | 'explore';
@@ -84,6 +86,7 @@ export function parseFile(text: string, path: string, base = dirname(path)) {
   const shared = optionsOf(top, PLACES.top);
   const sharedSlos = slosOf(find(top, 'slo')).slos;
   const sharedLogs = acceptedLogsOf(find(top, 'acceptLogs'));
+  const acceptsOldFailures = switchOf(find(top, 'acceptOldFailures'));
   const read = (entry: Entry | undefined, place: Place, inherited: Options, inheritedSlos?: readonly Slo[]) => {
     const entries = entry === undefined ? [] : entriesOf(entry, '{ members: 5 }');
     return {
@@ -91,6 +94,7 @@ export function parseFile(text: string, path: string, base = dirname(path)) {
       ...slosOf(find(entries, 'slo'), inheritedSlos),
       expect: expectationsOf(find(entries, 'expect')),
       acceptedLogs: acceptedLogsOf(find(entries, 'acceptLogs'), sharedLogs),
+      acceptsOldFailures: switchOf(find(entries, 'acceptOldFailures')) ?? acceptsOldFailures,
     };
   };
   const section = (name: SectionName) => {
@@ -143,6 +147,13 @@ function checkScenarios(entries: readonly Entry[], shared: Options): void {
     if (isNull(value) && PLACES.scenario.options.get(key)?.type === 'fault' && shared[key] === undefined)
       throw error("a scenario's name injects no fault", `write ${key}: { ${key}: VALUE }`);
   }
+}
+
+function switchOf(entry: Entry | undefined): boolean | undefined {
+  if (entry === undefined || isEmpty(entry.value)) return undefined;
+  if (isOff(entry.value)) return false;
+  if (plainValue(entry.value) !== true) throw wrongType(entry, 'true or false', 'true');
+  return true;
 }
 
 function expectationsOf(entry: Entry | undefined): Expectation[] {

@@ -86,6 +86,10 @@ const OTHER_KEYS: Readonly<Record<string, object>> = {
   },
   slo: { description: 'thresholds by metric, or the path of an SLO file', ...orOff(ref('slo'), TEXT) },
   expect: { description: 'known failures by property, each with a reason', ...orOff(ref('expect')) },
+  acceptOldFailures: {
+    description: 'with --against, a violation that some runs of the old build have too is an expected failure',
+    type: ['boolean', 'null'],
+  },
   acceptLogs: {
     description: 'new log messages that are no regression, by a part of their text, each with a reason',
     ...orOff({ type: 'object', additionalProperties: ref('text') }),

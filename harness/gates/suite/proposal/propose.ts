@@ -3,9 +3,9 @@
 import { nominalTimes, type Plan } from '../../../model/plan.ts';
 import { type Expectation, expectationLabel } from '../../../model/results/expectation.ts';
 import { causesFirst, evidenceOf } from '../../../model/results/harm.ts';
-import { hasViolation, type RunVerdict } from '../../../model/verdict.ts';
+import type { RunVerdict } from '../../../model/verdict.ts';
 import { prepareSlos } from '../../../slo/evaluate.ts';
-import { verdictExpecting, violationsOf } from '../../../slo/expectations.ts';
+import { expectableViolationsOf, verdictExpecting } from '../../../slo/expectations.ts';
 import { MultiRunEvaluator, type SloOverRuns } from '../../../slo/over-runs.ts';
 import { parseSlo, type Slo, UNKNOWN_RUNS } from '../../../slo/slo-file.ts';
 import { plural } from '../../../util/format.ts';
@@ -115,14 +115,8 @@ function evaluateSlos(slos: readonly Slo[], runs: readonly RunVerdict[], plan: P
   return evaluator.end();
 }
 
-/**
- * A member that does not respond may be the adapter's fault, and hides what the scenario is meant to test, so that is
- * never expected.
- */
 function expectationsFor(runs: readonly RunVerdict[]): Expectation[] {
-  const byRun = runs
-    .filter(({ properties }) => !hasViolation(properties, 'responsiveness'))
-    .map((run) => new Map(violationsOf(run).map((each) => [expectationLabel(each), each])));
+  const byRun = runs.map((run) => new Map(expectableViolationsOf(run).map((each) => [expectationLabel(each), each])));
   return [...new Map(byRun.flatMap((found) => [...found]))].map(([label, { property, form, witness }]) => {
     const { length } = byRun.filter((found) => found.has(label));
     const kind = length === runs.length ? 'steady' : 'intermittent';

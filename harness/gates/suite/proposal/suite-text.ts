@@ -40,6 +40,7 @@ export function newSuiteText({ options, build, scenarios, workloads = [], packag
     {
       build,
       ...options,
+      acceptOldFailures: options.system !== undefined || undefined,
       scenarios: supportedOf(scenarios),
       capacity:
         options.program === undefined
@@ -54,6 +55,9 @@ export function newSuiteText({ options, build, scenarios, workloads = [], packag
       options.profile === 'quick'
         ? ['Timeouts are shortened. For the real ones, write production and measure again.']
         : [],
+    acceptOldFailures: [
+      'With --against, a violation that the old build sometimes has too fails only if it became more frequent.',
+    ],
     scenarios: [
       `Run them: ${installedPrefix()} test`,
       `Measure them again, and get new thresholds: ${installedPrefix()} init`,
