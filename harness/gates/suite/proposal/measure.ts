@@ -10,7 +10,7 @@ import { hasVariants, VARIANT_COUNT } from '../../../plan/variants.ts';
 import { plural } from '../../../util/format.ts';
 import type { PlannedScenario } from '../plan-scenario.ts';
 import { runSuite, type SuiteOptions } from '../run-suite.ts';
-import type { Suite, SuiteResult } from '../suite.ts';
+import type { Scenario, Suite, SuiteResult } from '../suite.ts';
 import { type Proposal, propose, proposeShared, unmetSlos } from './propose.ts';
 import { candidatesFor, type ProposedSlo } from './propose-slos.ts';
 
@@ -24,6 +24,10 @@ export interface Measured {
   readonly shared: readonly ProposedSlo[];
 }
 
+/** A test must not be the first to meet a variant, or to break a connection that matters. */
+const fewestRuns = (options: Scenario['options']): number =>
+  hasVariants(options) || options.tcpFault !== undefined ? VARIANT_COUNT : 0;
+
 export async function measureSuite(suite: Suite, options: SuiteOptions): Promise<Measured> {
   const [plans, runs] = [new Map<string, Plan>(), new Map<string, RunVerdict[]>()];
   const hasContainers = suite.scenarios.some(
@@ -32,8 +36,7 @@ export async function measureSuite(suite: Suite, options: SuiteOptions): Promise
   const count = options.runs ?? MEASURED_RUNS[hasContainers ? 'containers' : 'processes'];
   const scenarios = suite.scenarios.map((scenario) => ({
     ...scenario,
-    // A test must not be the first to meet a variant.
-    options: { ...scenario.options, runs: Math.max(count, hasVariants(scenario.options) ? VARIANT_COUNT : 0) },
+    options: { ...scenario.options, runs: Math.max(count, fewestRuns(scenario.options)) },
     slos: [],
     sharedSlos: [],
   }));

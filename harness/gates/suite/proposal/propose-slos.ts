@@ -77,8 +77,9 @@ export function candidatesFor({ faults }: Pick<Plan, 'faults'>): Candidate[] {
     ...(isSteady ? STEADY : RECOVERY),
   ];
   return [
-    // A recovery includes the whole second fault if that happens to interrupt it.
-    ...(faults.some(isSecondFault) ? [] : times),
+    // A recovery includes the whole second fault if that happens to interrupt it, and depends on which
+    // connections were broken.
+    ...(faults.some((fault) => isSecondFault(fault) || fault.type === 'tcp-fault') ? [] : times),
     { name: 'bytes_per_member_second', kind: 'typical' },
     // The number of open files depends on the host: an event loop for each core has several.
     ...resources(CPU.name, MEMORY.level.name),
@@ -121,7 +122,7 @@ export function proposeSlo(
   // One slow run must not loosen a threshold so much that a slower build meets it.
   const tail = isRecovery || runs.length < 2 * MIN_RUNS ? highest : second;
   const least = kind === 'resource' ? resourceFloor(name, typical, runs) : isTime ? floor : 0;
-  // The slowest run may be typical of its variant, which a gate may repeat.
+  // The slowest run may be typical of its variant.
   const needed = Math.max(MEDIAN_HEADROOM * (hasVariants ? highest : typical), tailHeadroom(runs.length) * tail, least);
   if (needed === 0) return undefined;
   const limit = roundUp(kind === 'resource' ? needed : Math.ceil(needed));

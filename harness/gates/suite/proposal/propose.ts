@@ -99,7 +99,7 @@ export function evaluateProposed(
   return evaluateSlos(slos, runs, plan);
 }
 
-/** Each run counts, because a gate may repeat any one variant. */
+/** Each run counts, because a test may have few runs of each variant. */
 export function unmetSlos(slos: readonly Slo[], { runs, plan }: MeasuredScenario, { expect }: Proposal): string[] {
   const valid = runs
     .map((run) => verdictExpecting(run, expect))
