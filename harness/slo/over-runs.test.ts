@@ -308,3 +308,14 @@ it('unknown_runs leaves out of a pool a run whose miss a stall explains, but no 
   expect(resultWith(delayed([9], [2]))).toMatchObject({ status: 'met', runs: 2, count: 2 });
   expect(resultWith(detected([], [8]))).toMatchObject({ status: 'unknown', runs: 2 });
 });
+
+it.each([
+  ['< 10 in 2 of 3 runs', 'met'],
+  ['< 10', 'missed'],
+])('with selected runs that miss it, "%s" is %s', (threshold, status) => {
+  const slos = parseSloFile(`bytes_per_member_second: "${threshold}"`, 'slo.yaml', { workloads: [], channels: [] });
+  const evaluator = new MultiRunEvaluator(slos);
+  for (const [index, run] of [1, 1, 1, 20, 20, 20].map((value) => bytes(value)).entries())
+    evaluator.add({ ...run, ...prepareSlos(slos, plan)(run), verdict: 'valid' }, index >= 3);
+  expect(evaluator.end()).toMatchObject([{ status }]);
+});

@@ -158,7 +158,9 @@ export function compareRuns(
       comparison.rows.some((row) => row.isSuspected || row.isFarWorse);
     const nextLook = a.length < look.runs ? look.runs : isUndecided ? look.next : undefined;
     if (nextLook !== undefined) {
-      const missing = `the gate has ${a.length} of the ${nextLook} runs per side that it needs: repeat its command to resume it`;
+      const isInvalid = b.some(({ verdict }) => verdict === 'invalid');
+      const hint = isInvalid ? 'fix or expect the violation first' : 'repeat its command to resume it';
+      const missing = `the gate has ${a.length} of the ${nextLook} runs per side that it needs: ${hint}`;
       return { ...comparison, missing, nextLook };
     }
   }

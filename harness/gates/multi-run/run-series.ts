@@ -55,13 +55,15 @@ export class RunSeries {
 
   /** Returns the verdict as the series counts it: without the expected failures. */
   add(run: RunVerdict, logs?: SummarizedRun['logs']): RunVerdict {
-    const { expect, pairing } = this.#setup;
+    const { expect, pairing, plan } = this.#setup;
     if (pairing !== undefined) this.verdicts.push(run);
     const verdict = verdictExpecting(run, expect);
     const results = expectationResults(verdict.properties, expect ?? []);
     this.#tallies.expectations = sumExpectationResults([...this.#tallies.expectations, ...results]);
     this.#tallies.runs.push({ ...summarize(verdict), ...(logs && { logs }) });
-    this.#tallies.slos?.add(verdict);
+    // The further runs of a gate repeat the variants that look worse.
+    const isSelected = plan.variant !== undefined && this.runs.length > (pairing?.runs ?? Infinity);
+    this.#tallies.slos?.add(verdict, isSelected);
     this.#tallies.totals.add(verdict);
     if (verdict.isOverloaded !== true) this.#tallies.pooled.add(verdict);
     return verdict;

@@ -48,15 +48,23 @@ const expectedFailuresIn = (runs: Runs): Value[] =>
     of: ({ expected }) => Math.sign(expected?.[label] ?? 0),
   }));
 
-/** Returns the indexes of the pairs whose variant looks worse. */
+const rangeOf = (values: readonly number[]): number => Math.max(...values) - Math.min(...values);
+
+/**
+ * Returns the indexes of the pairs whose variant looks worse. Among so many values some double by chance, so the change
+ * must also be larger than any between two old runs of the same variant.
+ */
 function pairsOfWorseVariants(before: Runs, after: Runs, variantOf: (pair: number) => unknown): number[] {
   const values = [...VALUES, ...expectedFailuresIn(after)];
+  const variants = [...groupBy([...after.keys()], variantOf).values()];
   const looksWorse = (pairs: readonly number[]): boolean =>
     values.some(({ of, slack }) => {
-      const valuesIn = (runs: Runs) => pairs.map((pair) => (runs[pair] && of(runs[pair])) ?? Number.NaN);
-      return Math.min(...valuesIn(after)) > FACTOR * Math.max(...valuesIn(before)) + slack;
+      const valuesIn = (runs: Runs, indexes = pairs) =>
+        indexes.map((pair) => (runs[pair] && of(runs[pair])) ?? Number.NaN);
+      const [old, next] = [Math.max(...valuesIn(before)), Math.min(...valuesIn(after))];
+      const isWithinScatter = variants.some((each) => rangeOf(valuesIn(before, each)) >= next - old);
+      return next > FACTOR * old + slack && !isWithinScatter;
     });
-  const variants = [...groupBy([...after.keys()], variantOf).values()];
   return variants.filter((pairs) => pairs.length > 1 && looksWorse(pairs)).flat();
 }
 

@@ -57,6 +57,12 @@ test('slow runs of different variants, or of both builds, leave the runs taking 
   expect(plansOf(after, 11, 15).map(({ variant }) => variant?.number)).toEqual([1, 2, 3, 4, 5]);
 });
 
+test('a variant that is worse only by what the old runs of another one differ is not repeated', async () => {
+  const { followUp } = await gateOf(VARIED);
+  expect(followUp?.(runsWith(SLOW, 1), runsWith(SLOW, 3, 8), [], 20)).toBe(false);
+  expect(followUp?.(runsWith(SLOW, 1, 6), runsWith(SLOW, 1, 6, 3, 8), [], 20)).toBe(true);
+});
+
 test('a pair that the comparison suspects is repeated', async () => {
   const { after, followUp } = await gateOf(VARIED);
   followUp?.(runsWith(), runsWith(), [6], 20);
