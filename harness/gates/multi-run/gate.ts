@@ -17,7 +17,7 @@ import { nominalTimes } from '../../model/plan.ts';
 import { lookAt } from '../../slo/looks.ts';
 import type { Pairing, Summary } from '../../slo/summary.ts';
 import { compareRuns, hasRegression } from './comparison.ts';
-import { DECISIVE_RUNS, oldFailures } from './old-failures.ts';
+import { DECISIVE_RUNS, oldFailures, risingPairs } from './old-failures.ts';
 import { writeRunsPage } from './output-files.ts';
 import { runSeries, type SeriesExperiment, type SeriesRequest, seriesArm } from './repeat-series.ts';
 import { writeSeriesFiles } from './result-files.ts';
@@ -114,12 +114,16 @@ export async function runGate(
     if (hasViolation()) return undefined;
     const comparison = compareRuns(before.series.interimSummary(), after.series.interimSummary());
     const invalid = invalidPairs();
-    const rows = comparison.rows.filter(({ figure }) => figure.name !== 'violation');
-    if (hasRegression({ ...comparison, rows })) return undefined;
+    // A regression may be allowed, and a violation may not.
+    if (invalid.length === 0 && hasRegression(comparison)) return undefined;
+    const open = [
+      ...invalid,
+      ...(gate.acceptsOldFailures ? risingPairs(before.series.verdicts, after.series.verdicts) : []),
+    ];
     const further = lookAt(shared.pairing, after.series.runs.length).next;
-    const suspects = invalid.length > 0 ? invalid : comparison.suspectPairs;
+    const suspects = [...open, ...comparison.suspectPairs];
     const looksWorse = further && gate.followUp?.(before.series.runs, after.series.runs, suspects, further);
-    const next = comparison.nextLook ?? (looksWorse || invalid.length > 0 ? further : undefined);
+    const next = comparison.nextLook ?? (looksWorse || open.length > 0 ? further : undefined);
     if (next !== undefined) gate.onMoreRuns(next);
     return next;
   };

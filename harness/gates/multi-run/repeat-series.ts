@@ -36,7 +36,7 @@ export interface SeriesRequest {
   readonly acceptedLogs?: Summary['acceptedLogs'];
 }
 
-export interface SeriesArm extends Arm, Pick<SeriesRequest, 'dir' | 'name' | 'expect' | 'pairing'> {
+export interface SeriesArm extends Arm, Pick<SeriesRequest, 'dir' | 'name' | 'pairing'> {
   readonly series: RunSeries;
 }
 
@@ -87,8 +87,8 @@ const MAX_PAIRED_CPU_WAIT = 0.5;
  * Whether a run that lacked a CPU is kept. A failure that no stall explains always is, and so is a run whose own
  * members took the CPU. An expected failure does not decide a run.
  */
-function standsUnderLoad(run: RunVerdict, { expect, pairing, target }: SeriesArm): boolean {
-  const { verdict, slos, isOverloaded, cpuWait } = verdictExpecting(run, expect);
+function standsUnderLoad(run: RunVerdict, { series, pairing, target }: SeriesArm): boolean {
+  const { verdict, slos, isOverloaded, cpuWait } = verdictExpecting(run, series.expect);
   const statuses = slos.map(sloStatus);
   if (!isOverloaded || verdict === 'invalid' || statuses.includes('missed')) return true;
   if (verdict !== 'valid' || statuses.includes('unknown')) return false;

@@ -69,6 +69,10 @@ export class RunSeries {
     return verdict;
   }
 
+  get expect(): SeriesSetup['expect'] {
+    return this.#setup.expect;
+  }
+
   get runs(): readonly SummarizedRun[] {
     return this.#tallies.runs;
   }

@@ -25,6 +25,8 @@ const DRAWS = 40;
 
 interface Value {
   readonly slack: number;
+  /** It is 0 or 1, so its scatter says nothing. */
+  readonly isBinary?: true;
   of(run: SummarizedRun): number | undefined;
 }
 
@@ -45,6 +47,7 @@ const VALUES: readonly Value[] = [
 const expectedFailuresIn = (runs: Runs): Value[] =>
   [...new Set(runs.flatMap(({ expected = {} }) => Object.keys(expected)))].map((label) => ({
     slack: 0,
+    isBinary: true,
     of: ({ expected }) => Math.sign(expected?.[label] ?? 0),
   }));
 
@@ -58,11 +61,12 @@ function pairsOfWorseVariants(before: Runs, after: Runs, variantOf: (pair: numbe
   const values = [...VALUES, ...expectedFailuresIn(after)];
   const variants = [...groupBy([...after.keys()], variantOf).values()];
   const looksWorse = (pairs: readonly number[]): boolean =>
-    values.some(({ of, slack }) => {
+    values.some(({ of, slack, isBinary }) => {
       const valuesIn = (runs: Runs, indexes = pairs) =>
         indexes.map((pair) => (runs[pair] && of(runs[pair])) ?? Number.NaN);
       const [old, next] = [Math.max(...valuesIn(before)), Math.min(...valuesIn(after))];
-      const isWithinScatter = variants.some((each) => rangeOf(valuesIn(before, each)) >= next - old);
+      const isWithinScatter =
+        !isBinary && variants.some((each) => rangeOf(valuesIn(before, each).filter(Number.isFinite)) >= next - old);
       return next > FACTOR * old + slack && !isWithinScatter;
     });
   return variants.filter((pairs) => pairs.length > 1 && looksWorse(pairs)).flat();

@@ -61,6 +61,8 @@ test('a variant that is worse only by what the old runs of another one differ is
   const { followUp } = await gateOf(VARIED);
   expect(followUp?.(runsWith(SLOW, 1), runsWith(SLOW, 3, 8), [], 20)).toBe(false);
   expect(followUp?.(runsWith(SLOW, 1, 6), runsWith(SLOW, 1, 6, 3, 8), [], 20)).toBe(true);
+  const ghost = { expected: { ghosts: 1 } };
+  expect(followUp?.(runsWith(ghost, 1), runsWith(ghost, 3, 8), [], 20)).toBe(true);
 });
 
 test('a pair that the comparison suspects is repeated', async () => {

@@ -64,6 +64,7 @@ test.each<[string, number[], number[], { exitCode: number; pairs?: number }]>([
   ['that the old build shows only in further runs', [11], [2], { exitCode: 0 }],
   ['that only one new run has', [], [2], { exitCode: 1, pairs: 14 }],
   ['that all new runs have', [], ALL, { exitCode: 1, pairs: 6 }],
+  ['that may have become more frequent', [2], [2, 4, 6, 8], { exitCode: 0, pairs: 14 }],
   ['that became frequent', [2], ALL, { exitCode: 3 }],
   ['that both builds always have', ALL, ALL, { exitCode: 1, pairs: 6 }],
 ])('acceptOldFailures with a violation %s', async (_, oldRuns, newRuns, result) => {

@@ -56,7 +56,7 @@ export function newSuiteText({ options, build, scenarios, workloads = [], packag
         ? ['Timeouts are shortened. For the real ones, write production and measure again.']
         : [],
     acceptOldFailures: [
-      'With --against, a violation that the old build sometimes has too fails only if it became more frequent.',
+      'With --against, a violation that the old build sometimes has too counts as expected. SLOs still apply.',
     ],
     scenarios: [
       `Run them: ${installedPrefix()} test`,
