@@ -21,3 +21,11 @@ it('there is one look if the maximum is below the first', () => {
     next: undefined,
   });
 });
+
+it('the looks of a gate that may stop early leave the others their level', () => {
+  const design = { id: '', runs: 10, maxRuns: 30 };
+  const looks = [6, 8, 10, 14, 20, 30].map((pairs) => lookAt({ ...design, minRuns: 6 }, pairs));
+  const [first, second, last] = [10, 20, 30].map((pairs) => lookAt(design, pairs).alphaFraction);
+  expect(looks.map(({ next }) => next)).toEqual([8, 10, 14, 20, 30, undefined]);
+  expect(looks.map(({ alphaFraction }) => alphaFraction)).toEqual([0, 0, first, 0, second, last]);
+});

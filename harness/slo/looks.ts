@@ -11,24 +11,32 @@ export interface Look {
   readonly alphaFraction: number;
   /** The pairs of the next look. Undefined at the last. */
   readonly next: number | undefined;
-  /** The pairs of the previous look that was not early. */
+  /** The pairs of the previous look that spent any of the level. */
   readonly previous?: number | undefined;
-  /** It can only stop for futility, that is, pass. So it spends nothing. */
+  /** It comes before the first look that spends any of the level, and can only stop for futility, that is, pass. */
   readonly isEarly?: boolean;
   /** The number of gates that share the significance level. */
   readonly comparisons?: number | undefined;
 }
 
+/** Most of what seems worse by chance at the first look no longer does after so many more pairs. */
+const RECHECK_PAIRS = 4;
+
 /**
  * Returns the look that this many pairs have reached or are on the way to. There are up to three, evenly spaced, and
- * with `minRuns` two early ones.
+ * with `minRuns` up to three more that can only pass: two early ones, and one soon after the first.
  */
-export function lookAt({ runs: first, minRuns = first, maxRuns, comparisons }: Pairing, pairs: number): Look {
+export function lookAt(pairing: Pairing, pairs: number): Look {
+  const { runs: first, minRuns = first, maxRuns, comparisons } = pairing;
   const halfway = Math.ceil((minRuns + first) / 2);
   const [early, next = first] = new Set([minRuns, halfway].filter((look) => look >= pairs && look < first));
   if (early !== undefined) return { runs: early, alphaFraction: 0, next, isEarly: true, comparisons };
   const last = Math.max(first, maxRuns);
-  const looks = [first, Math.ceil((first + last) / 2), last];
+  const second = Math.ceil((first + last) / 2);
+  const recheck = pairing.minRuns === undefined ? second : Math.min(second, first + RECHECK_PAIRS);
+  if (first < pairs && pairs <= recheck && recheck < second)
+    return { runs: recheck, alphaFraction: 0, previous: first, next: second, comparisons };
+  const looks = [first, second, last];
   const runs = looks.find((look) => look >= pairs) ?? last;
   const previous = looks.findLast((look) => look < runs);
   // Lan and DeMets's Pocock-type function spends much at the first look, where a clear regression should end the gate.
@@ -37,7 +45,7 @@ export function lookAt({ runs: first, minRuns = first, maxRuns, comparisons }: P
     runs,
     alphaFraction: spentBy(runs) - spentBy(previous),
     previous,
-    next: looks.find((look) => look > runs),
+    next: [recheck, second, last].find((look) => look > runs),
     comparisons,
   };
 }

@@ -70,7 +70,7 @@ describe('logs', () => {
     const pairOf = (i: number): Pair => [logging(i === 1 && LOST), logging(i === 3 && 'panic: no leader')];
     expect(compareRuns(...sidesOf(tenOf(pairOf), 10)).suspectPairs).toEqual([3]);
     const { code, pairs, comparison } = gateOf(pairOf, 6);
-    expect([code, pairs.length, conclusion(comparison)]).toEqual([0, 20, 'undecided: new panic "panic no leader"']);
+    expect([code, pairs.length, conclusion(comparison)]).toEqual([0, 14, 'undecided: new panic "panic no leader"']);
   });
 
   it('are said to be left out if one side lacks them, or has those of another version', () => {
@@ -135,7 +135,7 @@ describe('outliers', () => {
 
   it('lead to more runs, and are named', () => {
     const { code, pairs, comparison } = gateOf((i) => [peak(1000), peak(i === 3 ? 300_000 : 1000)], 6);
-    expect([code, pairs.length]).toEqual([0, 20]);
+    expect([code, pairs.length]).toEqual([0, 14]);
     expect(conclusion(comparison)).toMatch(/^undecided: outlier of .*peak/);
     expect(eventFindings(comparison.events)[0]?.evidence[0]).toMatch(/^300 kB in run 4, seed 3/);
   });

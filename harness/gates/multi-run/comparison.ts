@@ -151,7 +151,7 @@ export function compareRuns(
   if (look !== undefined && !hasRegression(comparison)) {
     const lacksEvidence = checked(a) + checked(b) < 2 * look.runs || all.some(({ isDue }) => isDue);
     const isUndecided =
-      (look.isEarly && lacksEvidence) ||
+      (look.alphaFraction === 0 && lacksEvidence) ||
       suspectPairs.length > 0 ||
       tooFew !== undefined ||
       hidden.isSuspected ||

@@ -72,14 +72,14 @@ export const slower =
     return { ...run, figures: { ...run.figures, [name]: factor * (run.figures?.[name] ?? 0) } };
   };
 
-/** Each gate runs `scenarios` of a file's nine. */
+/** Each gate runs `scenarios` of a file's nine. With a `minRuns` of 0, it never stops early. */
 export function logRates(service: Service, change: Change, { seed = '', gates = 1, scenarios = 1, minRuns = 6 }) {
   const random = split(seed);
   const rates = { passed: 0, failedByEvents: 0, meanPairs: 0 };
   for (let gate = 0; gate < gates; gate++) {
     const results = Array.from({ length: scenarios }, () => {
       const next = service(random);
-      return pairedGate(() => [next(), change(next(), random)], 10, SCENARIOS, minRuns);
+      return pairedGate(() => [next(), change(next(), random)], 10, SCENARIOS, minRuns || undefined);
     });
     rates.passed += Number(results.every(({ code }) => code === 0));
     rates.failedByEvents += Number(results.some(({ comparison }) => comparison.rows.some(isEventRow)));

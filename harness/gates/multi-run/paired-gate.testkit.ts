@@ -16,9 +16,9 @@ export function sidesOf(pairs: readonly Pair[], runs?: number, comparisons = 1, 
   return [sideOf(0), sideOf(1)] as const;
 }
 
-export function pairedGate(pairOf: (index: number) => Pair, runs = 10, comparisons = 1, minRuns = runs) {
+export function pairedGate(pairOf: (index: number) => Pair, runs = 10, comparisons = 1, minRuns?: number) {
   const pairs: Pair[] = [];
-  for (let look = minRuns; ; ) {
+  for (let look = minRuns ?? runs; ; ) {
     while (pairs.length < look) pairs.push(pairOf(pairs.length));
     const comparison = compareRuns(...sidesOf(pairs, runs, comparisons, minRuns));
     if (comparison.nextLook === undefined) return { comparison, pairs, code: exitCodeOf(comparison) };

@@ -11,7 +11,7 @@ const ORDER = [1, 8, 5, 2, 9, 6, 3, 10, 7, 4];
 /** Fewer runs would change what a threshold such as `in 9 of 10 runs` or `over all runs` allows. */
 const needsAllRuns = ({ threshold: { runs = 0 } }: Slo): boolean => runs === 'pooled' || runs > 2 / 3;
 
-export function withEarlyStop<Planned extends Sides & { readonly scenario: Scenario }>(
+export function withEarlyStop<Planned extends Sides & { readonly scenario: Scenario; readonly runs: number }>(
   planned: Planned,
 ): Planned & Pick<Gate, 'minRuns' | 'stopsAtViolation'> {
   const { before, after, scenario } = planned;
@@ -21,7 +21,7 @@ export function withEarlyStop<Planned extends Sides & { readonly scenario: Scena
   const stopping = { ...planned, stopsAtViolation: true };
   // A variant needs two pairs to look worse.
   if (scenario.options.runs !== undefined || after.planOf(1).variant !== undefined || slo?.slos.some(needsAllRuns))
-    return stopping;
+    return { ...stopping, minRuns: planned.runs };
   const reorder = (side: Sides['after']) => ({ ...side, planOf: (run: number) => side.planOf(ORDER[run - 1] ?? run) });
   return { ...stopping, before: reorder(before), after: reorder(after), minRuns: MIN_RUNS };
 }

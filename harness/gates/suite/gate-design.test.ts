@@ -83,5 +83,5 @@ test('a gate that may pass early has the same plans, and its first ones cover th
 
 test.each([VARIED, 'runs: 10', 'cluster: sim', 'slo: { forming_ms: "< 5s in 9 of 10 runs" }'])(
   'a gate with %s does not pass early',
-  async (fields) => expect((await gateOf(fields)).minRuns).toBeUndefined(),
+  async (fields) => expect((await gateOf(fields)).minRuns ?? 10).toBe(10),
 );
