@@ -158,7 +158,10 @@ export interface Declaration<Settings> {
   readonly workloads: readonly string[];
   /** The workloads that run without `--workload`. Defaults to all. */
   readonly usualWorkloads?: readonly string[];
-  /** In the workload `register`, each member writes only one key, named after it, as for metadata about itself. */
+  /**
+   * In the workload `register`, each member writes only one key, named after it, as for metadata about itself. Probes
+   * only read that key, so without `probeWrite` the workload's own writes measure write outages.
+   */
   readonly hasKeyPerMember?: true;
   /** What `--set` can change. */
   readonly settings: SettingsSpec<Settings>;
