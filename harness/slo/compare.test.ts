@@ -119,6 +119,13 @@ describe('a metric', () => {
     expect(changeOf('broken', around(0, 0), around(0, 0))).toMatchObject({ change: 'same' });
   });
 
+  it('allows for more violations only if the new build had any', () => {
+    const [none, one] = [Array<number>(4).fill(0), [0, 0, 0, 1]];
+    const harmOf = (before: number[], after: number[]) => changeOf('broken', before, after)?.possibleHarm;
+    expect(harmOf(one.slice(1), none.slice(1))).toBeUndefined();
+    expect(harmOf(none, one)).toBeDefined();
+  });
+
   it('is unclear with too few runs, and estimates how many are needed', () => {
     const row = changeOf('detection_ms.p50', around(1000, 400), around(1100, 400));
     expect(row).toMatchObject({ change: 'unclear' });
