@@ -156,7 +156,7 @@ export const DATA = {
     held: 'aggregates were accurate',
     violated: 'aggregate estimates were out of tolerance',
     forms: {
-      inaccurate: 'an estimate was out of tolerance',
+      inaccurate: "an estimate was out of tolerance, or an extreme was outside the range of its epoch's inputs",
       late: 'no epoch completed within the bound',
       'wrong-input': 'a member entered an epoch with a wrong input',
       'wrong-read': "a read did not return the member's estimate",

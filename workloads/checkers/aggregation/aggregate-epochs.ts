@@ -1,6 +1,6 @@
 /**
  * Finds the complete epochs of an aggregation: those without a fault, in which the running members had each other as
- * peers, entered near the start and ran (nearly) all cycles. Only their estimates can be checked, so a run waits for
+ * peers, entered near the start and ran (nearly) all cycles. Only their estimates must be accurate, so a run waits for
  * one.
  */
 import type { CheckContext } from '../../../harness/facts/checker.ts';

@@ -113,6 +113,19 @@ describe('estimates of the inputs 2, 4, 6 and 12', () => {
     expect(outcomeOf(new Aggregation().epoch(3000, estimates).result())).toBe(expected);
   });
 
+  it.each<readonly [Estimates, string]>([
+    [{ max: 4, min: 4, average: 100 }, 'valid'],
+    [{ max: 12 }, 'inaccurate'],
+    [{ min: 1 }, 'inaccurate'],
+  ])('%j is %s in an epoch that the last member missed', (estimates, expected) => {
+    expect(outcomeOf(new Aggregation().epoch(3000).epoch(6000, estimates, 2, 3).result())).toBe(expected);
+  });
+
+  it('may have the maximum of a member that never ended the epoch', () => {
+    const run = new Aggregation().epoch(3000).epoch(6000, { max: 12 }, 2, 3).enter(6000, 'n4', 12, 2);
+    expect(outcomeOf(run.result())).toBe('valid');
+  });
+
   it('may have any count and sum if the claimed error bounds neither', () => {
     const run = new Aggregation({ claimed: { rate: () => 0.3 } }).epoch(3000, { count: 100, sum: 1000 });
     expect(run.result().verdict).toBe('valid');
@@ -167,7 +180,7 @@ describe('the claimed error', () => {
     [{ overlay: [] }, ' on this overlay'],
   ])('of 1 leaves the property open, with the plan %j', (plan, hint) => {
     const run = new Aggregation({ claimed: { rate: () => 1 }, bounds: { convergenceMs: 5000 }, plan });
-    expect(run.epoch(3000, { max: 0 }).result()).toMatchObject({
+    expect(run.epoch(3000, { max: 2 }).result()).toMatchObject({
       verdict: 'not-applicable',
       isOpen: true,
       reason: `no error bound is known for these settings with 4 running members${hint}`,
@@ -205,7 +218,7 @@ describe('a member that enters an epoch at 3 s', () => {
 
   it('is cited without an acknowledged input if there is none', () => {
     expect(new Aggregation({ inputs: [0, 4] }).enter(3000, 'n1', 5).result()).toMatchObject({
-      reason: '1 estimate, input or read wrong in 0 fault-free epochs of 1',
+      reason: '1 estimate, input or read wrong in 1 epoch (0 fault-free)',
       witness: { summary: 'n1 entered epoch 1 at 3.000 s with the input 5, which no client set.' },
     });
   });

@@ -1,8 +1,9 @@
 /**
  * Compares estimates with the true aggregates in complete epochs (aggregate-epochs.ts). Max and min must be exact; the
  * others must be within the error that is claimed for the members that were up then.
- * In every epoch, a member must enter with its latest input, and a read must return the member's own estimate. Having
- * no complete epoch in a fault-free period longer than the convergence bound is also a violation.
+ * In every epoch, a member must enter with its latest input, max and min must be within the range of the inputs, and a
+ * read must return the member's own estimate. Having no complete epoch in a fault-free period longer than the
+ * convergence bound is also a violation.
  */
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
@@ -18,6 +19,7 @@ import { claimOf, concludeInModel, type Findings, faultFreeSince, operationsPlan
 import { type CompleteEpoch, finalClaimedError, findCompleteEpochs, setting } from './aggregate-epochs.ts';
 import {
   type AggregateLog,
+  type Epoch,
   type EpochLine,
   type EstimateLine,
   type EstimateRead,
@@ -55,6 +57,10 @@ function findingsOutside(
   );
   const worst = { average: 0, count: 0 };
   for (const complete of completeEpochs) checkEpoch(channel, complete, context.plan.members.length, worst, violations);
+  const compared = new Set(completeEpochs.flatMap(({ epoch }) => [...epoch.finals.values()]));
+  // A wrong extreme keeps spreading after the exempt period that caused it.
+  const isDue = (final: EstimateLine): boolean => !compared.has(final) && isInModel(0, final.time);
+  for (const epoch of log.epochs.values()) checkRange(epoch, [...epoch.finals.values()].filter(isDue), violations);
   // All safety violations have been counted; only a missed time bound can be added below.
   const isLate = violations.count === 0;
   const finalError = finalClaimedError(context, channel);
@@ -89,7 +95,7 @@ function findingsOutside(
     missing:
       completeEpochs.length === 0 && lateMs === undefined ? 'no fault-free epoch completed on all members' : undefined,
     validReason: `estimates of ${plural(completeEpochs.length, 'fault-free epoch')} correct within ${errorFraction.toPrecision(2)} of the input range; max error of an average: ${worst.average.toPrecision(2)}`,
-    invalidReason: `${plural(violations.count, 'estimate, input or read', 'estimates, inputs or reads')} wrong in ${plural(completeEpochs.length, 'fault-free epoch')} of ${log.epochs.size}`,
+    invalidReason: `${plural(violations.count, 'estimate, input or read', 'estimates, inputs or reads')} wrong in ${plural(log.epochs.size, 'epoch')} (${completeEpochs.length} fault-free)`,
     details: {
       epochs: log.epochs.size,
       wholeEpochs: completeEpochs.length,
@@ -125,6 +131,24 @@ function checkInput(context: CheckContext, log: AggregateLog, entry: EpochLine, 
       `${entry.member} entered epoch ${entry.epoch} at ${formatTimestamp(entry.time)} with the input ${entry.input}${candidates.length > 0 ? ', which had already been replaced' : ', which no client set'}${latest === undefined ? '' : `; ${JSON.stringify(latest.value)} was acknowledged at ${formatTimestamp(latest.endedAt)}`}.`,
     () => [entry as Data],
   );
+}
+
+/** A fault can keep an input from a member, but cannot give it one that no member had in the epoch. */
+function checkRange(epoch: Epoch, finals: readonly EstimateLine[], violations: Violations): void {
+  const entries = [...epoch.entries.values(), ...epoch.repeated.flatMap(({ lines }) => lines)];
+  const inputs = entries.flatMap((line) => (line.kind === 'epoch' ? line.input : []));
+  if (inputs.length === 0) return;
+  const [min, max] = [Math.min(...inputs), Math.max(...inputs)];
+  for (const final of finals) {
+    const wrong = (['max', 'min'] as const).find((kind) => !(min <= final[kind] && final[kind] <= max));
+    if (wrong === undefined) continue;
+    violations.add(
+      'inaccurate',
+      () =>
+        `${participantKey(final.member, final.life)} ended epoch ${final.epoch} at ${formatTimestamp(final.time)} with ${wrong} ${final[wrong]}; the inputs of that epoch range from ${min} to ${max}.`,
+      () => [final as Data, ...([...epoch.entries.values()] as readonly Data[])],
+    );
+  }
 }
 
 function checkRead(log: AggregateLog, { member, value, line }: EstimateRead, violations: Violations): void {

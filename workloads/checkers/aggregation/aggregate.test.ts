@@ -63,7 +63,7 @@ function history(changes: Changes = {}, options: TestOptions = OPTIONS): TestHis
     average: 15,
     sum: 30,
     count: 2,
-    max: 20,
+    max: changes.only === 'n1' ? 10 : 20,
     min: 10,
     cycles: 20,
     pending: 0,
