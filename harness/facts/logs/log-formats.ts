@@ -118,3 +118,15 @@ export function parseLine(line: string): LogLine {
   // Words before the level are a header only if the message follows it.
   return plain(levelIn(first), /\p{L}/u.test(after(first)) ? after(first) : line);
 }
+
+/** A field, Python's default format, a Rust module, and a class of the JVM. */
+const LOGGERS = [
+  field('logger|logger_name'),
+  /^[A-Z]+:([\w.-]+):(?! )/,
+  /\s([a-z]\w*(?:::[a-z]\w*)+)[:\]] /,
+  /\s(?:[a-z]\w*\.)+([A-Z][\w$]*) +[-:] /,
+];
+
+/** Returns the name of the logger that wrote a line, if its format gives one. */
+export const loggerOf = (line: string): string | undefined =>
+  LOGGERS.map((pattern) => textOf(pattern.exec(line))).find((name) => name !== '');

@@ -56,6 +56,23 @@ describe('logs', () => {
     expect(gateOf(pairOf).code).toBe(3);
   });
 
+  it.for([
+    '2027-01-01T07:10:37Z ERROR bus::NAME: TEXT',
+    '[2027-01-01T07:10:37Z ERROR bus::NAME] TEXT',
+    'ERROR:bus.NAME:TEXT',
+    '07:10:37.937 [main] ERROR org.bus.TheNAME - TEXT',
+    '{"level":"error","logger":"NAME","msg":"TEXT"}',
+  ])('pass with other words or another logger, and fail with both: %s', (format) => {
+    const line = (name: string, text: string) => logging(format.replace('NAME', name).replace('TEXT', text));
+    const codeOf = (now: Pair[1]) => gateOf(() => [line('link', 'lost contact with n2'), now]).code;
+    const harmless = [
+      line('link', 'peer is gone'),
+      line('gossip', 'lost contact with n2'),
+      logging('ERROR peer is gone'),
+    ];
+    expect([...harmless, line('gossip', 'peer is gone')].map(codeOf)).toEqual([0, 0, 0, 3]);
+  });
+
   it('fail with an error in 8 of 10 runs, among any number of scenarios and other errors', () => {
     const noise = (i: number) =>
       Array.from({ length: 50 }, (_, kind) => ((kind + i) % 5 < 2 ? `ERROR ${randomWord(kind)}\n` : '')).join('');

@@ -5,6 +5,7 @@
  */
 
 import { groupBy } from '../../../impl/primitives/entries.ts';
+import { loggerOf } from '../../facts/logs/log-formats.ts';
 import { wordsOf } from '../../facts/logs/templates.ts';
 import { LOG_LEVELS, type LogKind, type LogMessage } from '../../model/recorded/run-logs.ts';
 import { meanOf } from '../../util/statistics.ts';
@@ -45,6 +46,7 @@ function profileOf(kind: Occurrences, runs: ReadonlyMap<number, LogMessage>, all
     cause,
     fraction: runs.size / allRuns,
     words: new Set(wordsOf(kind.template)),
+    loggers: [...new Set([...runs.values()].flatMap(({ quote: [line = ''] }) => loggerOf(line) ?? []))],
     logCount,
     variance,
   };
@@ -100,7 +102,7 @@ function matchOf(old: Profile, added: Profile, { look }: SelectedRuns) {
   const isExtended = shared > 1 && shared === old.words.size && added.words.size > shared;
   // A long prefix must not make two causes look alike.
   const isSimilar = isExtended || (similarity >= SIMILAR && added.cause.some((word) => old.words.has(word)));
-  if (!canBecome(old.kind, added.kind, isSimilar)) return undefined;
+  if (!canBecome(old.kind, added.kind, isSimilar) || (!isSimilar && hasOtherLogger(old, added))) return undefined;
   const [runsRise, countRise] = [Math.log(added.fraction / old.fraction), added.logCount - old.logCount];
   const noise =
     STANDARD_ERRORS * Math.sqrt(Math.max(old.variance, added.variance) * (1 / old.runs.size + 1 / added.runs.size));
@@ -116,6 +118,10 @@ function matchOf(old: Profile, added: Profile, { look }: SelectedRuns) {
   const distance = Math.abs(runsRise) + Math.abs(countRise) + Number(old.kind.frame !== added.kind.frame);
   return { old, added, isSimilar, isExtended, score: similarity - distance / 10 };
 }
+
+/** A bug often makes the same event fail in another place, and so just as often. */
+const hasOtherLogger = ({ loggers: old }: Profile, { loggers: added }: Profile): boolean =>
+  old.length > 0 && added.length > 0 && !added.some((logger) => old.includes(logger));
 
 const exceptionOf = ({ template }: LogKind) => /\w+(?:Error|Exception)\b|runtime error: \w+/.exec(template)?.[0];
 
