@@ -57,22 +57,18 @@ async function measure(bug: Bug): Promise<void> {
   }
 }
 
-/** Without steps, nothing is printed or written that names a sealed bug or its versions. */
-const isHidden = options.half === 'sealed' && steps.length === 0;
-
-for (const [index, bug] of readBugs(options.half).entries()) {
+for (const bug of readBugs(options.half)) {
   if (!new RegExp(options.only).test(bug.id)) continue;
-  const title = isHidden ? `bug ${index + 1}` : bug.id;
   try {
     if (steps.length > 0) {
       await measure(bug);
       continue;
     }
     for (const [side, release] of Object.entries(await build(bug)))
-      if (!isHidden) writeProject(join(out, 'builds', bug.id, side), bug, release);
-    console.log(`${title}: built`);
+      writeProject(join(out, 'builds', bug.id, side), bug, release);
+    console.log(`${bug.id}: built`);
   } catch (error) {
-    console.error(`${title}: ${isHidden ? 'not built' : error}`);
+    console.error(`${bug.id}: ${error}`);
     process.exitCode = 1;
   }
 }

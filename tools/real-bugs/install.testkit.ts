@@ -47,7 +47,7 @@ const withNpm: Installer = async (cwd, pins) => {
 
 const INSTALLERS = { serf: withGo, raft: withGo, zenoh: withPip, hypercore: withNpm };
 
-/** Returns the directory of the release. It is named by a digest, so that it does not reveal a sealed version. */
+/** Returns the directory of the release, which is named by a digest of its versions and sources. */
 export async function install(bug: Bug, side: Side, cache: string): Promise<string> {
   const pins = Object.entries({ ...bug.with, [bug.module]: bug[side] }).sort();
   const installer = INSTALLERS[bug.project];
