@@ -63,8 +63,8 @@ export class RunSeries {
     this.#tallies.runs.push({ ...summarize(verdict), ...(logs && { logs }) });
     // The further runs of a gate repeat the variants that look worse.
     const isSelected = plan.variant !== undefined && this.runs.length > (pairing?.runs ?? Infinity);
-    this.#tallies.slos?.add(verdict, isSelected);
-    this.#tallies.totals.add(verdict);
+    const slos = this.#tallies.slos?.add(verdict, isSelected) ?? verdict.slos;
+    this.#tallies.totals.add({ ...verdict, slos });
     if (verdict.isOverloaded !== true) this.#tallies.pooled.add(verdict);
     return verdict;
   }
