@@ -35,7 +35,11 @@ test('a plain test meets every variant and every victim', async () => {
   const plans = plansOf(after, 1, runs);
   expect(plans.map(({ variant }) => variant?.number)).toEqual([1, 2, 3, 4, 5]);
   expect(new Set(plans.flatMap(victimsOf)).size).toBe(5);
+});
+
+test('a varied scenario can run once, by a flag or by the file', async () => {
   expect(await gateOf(VARIED, { against: undefined, runs: 1 })).toMatchObject({ runs: 1 });
+  expect(await gateOf(`${VARIED}, runs: 1`, { against: undefined })).toMatchObject({ runs: 1 });
 });
 
 test.each<Partial<SummarizedRun>>([SLOW, { amounts: { lost_keys: [9, 80] } }, { expected: { ghosts: 1 } }])(

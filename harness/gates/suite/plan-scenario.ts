@@ -58,8 +58,8 @@ export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Pr
   // The few runs that suffice for SLOs could never show a significant difference.
   const fewest = against === undefined ? 1 : GATE_DEFAULTS.runs;
   const runs = flags.runs ?? Math.max(request.runs ?? (hasVariants(options) ? VARIANT_COUNT : DEFAULT_RUNS), fewest);
-  // `--runs 1` applies to all scenarios, and the first variant changes nothing.
-  const planning = flags.runs === 1 ? { ...request.planning, vary: undefined } : request.planning;
+  // A flag or the top of the file can ask for one run of every scenario. The first variant changes nothing.
+  const planning = runs === 1 ? { ...request.planning, vary: undefined } : request.planning;
   const side = { subject, request: { ...request, planning, runs } };
   const write = (text: string): void => flags.log(text.trimEnd());
   const planned = await (against === undefined
