@@ -6,7 +6,7 @@ import { faultId } from '../../nemesis/arguments.ts';
 import { isCrash, type PlannedFault } from '../../nemesis/registry.ts';
 import { linksBetween, pick } from '../../nemesis/targets.ts';
 import { UserError } from '../model/errors.ts';
-import { originOf, targetsOf } from '../model/fault.ts';
+import { originOf, SECOND_FAULT, targetsOf } from '../model/fault.ts';
 import { split } from '../util/rng.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { Variant } from './variants.ts';
@@ -14,9 +14,7 @@ import type { Variant } from './variants.ts';
 /** The crash is shorter than usual, so that clients are still active after the second fault. */
 export const FIRST_FAULT_WINDOW = [0.15, 0.45] as const;
 
-const ID = faultId('second-fault', 0);
-
-export const isSecondFault = ({ id }: PlannedFault): boolean => id === ID;
+const ID = faultId(SECOND_FAULT, 0);
 
 export function checkSecondFault({ secondFault, faults, faultEveryMs, faultForMs }: PlanRequest): void {
   if (secondFault === undefined) return;

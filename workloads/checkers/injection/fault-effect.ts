@@ -1,8 +1,9 @@
 /**
  * Checks that each planned fault had an effect, from the counts of what it saw and affected at the point of injection.
  * A fault that affected nothing makes the run `unknown`, unless another fault kept all its targets down, or it is a
- * limit that members stayed below, or a skipped repetition (role-effect.ts). So does a fault that reached only some of
- * its members, a leave or join that the system refused, and an operator step that did not take place (step-effect.ts).
+ * limit that members stayed below, a skipped repetition (role-effect.ts), or a variant of a partition that cut only
+ * unused links (variant-effect.ts). So does a fault that reached only some of its members, a leave or join that the
+ * system refused, and an operator step that did not take place (step-effect.ts).
  * Whether the effect is the right one is tested by the clusters' conformance suite, not here.
  */
 
@@ -27,6 +28,7 @@ import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
 import { skippedRepetitions } from './role-effect.ts';
 import { stepEffectOf } from './step-effect.ts';
 import { withIdleTcpFaults } from './tcp-effect.ts';
+import { variedPartitions } from './variant-effect.ts';
 
 const NAME = 'fault-effect';
 
@@ -40,7 +42,8 @@ export function createFaultEffectChecker(context: CheckContext): Checker {
     },
     end: () => {
       const skipped = new Set(skippedRepetitions(context).map(({ id }) => id));
-      const evidence = { counts: facts.effects, steps, skipped, connections: facts.hosts?.connections };
+      const varied = new Set(variedPartitions(context).map(({ id }) => id));
+      const evidence = { counts: facts.effects, steps, skipped, varied, connections: facts.hosts?.connections };
       const counted = checkEffects(plan.faults, evidence, timeline, sentNoMessages(facts));
       const effects = withIdleTcpFaults(counted, plan.faults, facts.effects);
       const bypass = whySeedsWereBypassed(context);
@@ -134,12 +137,13 @@ interface Evidence {
   readonly counts: EffectCounts | undefined;
   readonly steps: readonly StepResult[];
   readonly skipped: ReadonlySet<string>;
+  readonly varied: ReadonlySet<string>;
   readonly connections: readonly FaultedConnection[] | undefined;
 }
 
 function checkEffects(
   faults: readonly PlannedFault[],
-  { counts, steps, skipped, connections }: Evidence,
+  { counts, steps, skipped, varied, connections }: Evidence,
   timeline: Timeline,
   isSilent: boolean,
 ): PropertyResult {
@@ -168,7 +172,8 @@ function checkEffects(
     };
   });
   const sawNothing = ({ id }: PlannedFault): boolean => counts !== undefined && (counts[id]?.[0] ?? 0) === 0;
-  const hadNoTraffic = (fault: PlannedFault): boolean => isSilent && linksOf(fault) !== undefined && sawNothing(fault);
+  const hadNoTraffic = (fault: PlannedFault): boolean =>
+    (isSilent || varied.has(fault.id)) && linksOf(fault) !== undefined && sawNothing(fault);
   // A short window may hold no message that a Byzantine behaviour applies to, so its windows count together.
   const attackOf = (fault: PlannedFault): string => JSON.stringify([byzantineBehaviourOf(fault), targetsOf(fault)]);
   const effectiveAttacks = new Set(
@@ -201,7 +206,9 @@ function checkEffects(
   const checked = injected.filter(({ fault, hit: affected }) => affected > 0 || !exempt.has(fault)).length;
   const details = { effects: rows };
   if (checked === 0 && faults.every(hadNoTraffic)) {
-    const reason = 'members exchanged no messages, so network faults had no effect';
+    const reason = isSilent
+      ? 'members exchanged no messages, so network faults had no effect'
+      : 'this variant of the partition cut only links that carried no messages';
     return { name: NAME, verdict: 'not-applicable', reason, judged: checked, violations: 0, isOpen: true, details };
   }
   if (checked === 0) {

@@ -4,9 +4,9 @@
  */
 import { CPU, MEMORY } from '../../../facts/metrics/declarations/resources.ts';
 import { formatReading, specOfName } from '../../../facts/metrics/format-metric.ts';
+import { isSecondFault } from '../../../model/fault.ts';
 import type { Plan } from '../../../model/plan.ts';
 import { type Measurements, type Reading, readMetric } from '../../../model/results/measurements.ts';
-import { isSecondFault } from '../../../plan/second-fault.ts';
 import { HOST_SPEED_FACTOR } from '../../../slo/compare.ts';
 import { plural } from '../../../util/format.ts';
 import { median } from '../../../util/statistics.ts';
