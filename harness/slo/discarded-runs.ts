@@ -74,14 +74,15 @@ export interface OneSidedDiscards {
   readonly isBlocking: boolean;
 }
 
-/** Undefined unless exactly one side of a paired gate has discarded runs. */
+/** Undefined unless exactly one side of a paired gate has discarded runs, and the old side's stalls do not match them. */
 export function oneSidedDiscards(before: Side, after: Side): OneSidedDiscards | undefined {
   const [old = 0, next = 0] = [before, after].map(({ discarded = [] }) => discarded.length);
   if (old > 0 === next > 0) return undefined;
   // The old side has no SLOs that a stall could leave unknown, so it keeps runs that the new side would repeat.
-  const hasOldStalled = before.runs.some(({ isOverloaded, hasStall }) => isOverloaded || hasStall);
+  const oldStalled = before.runs.filter(({ isOverloaded, hasStall }) => isOverloaded || hasStall).length;
+  if (next > 0 && oldStalled >= next) return undefined;
   return {
     text: `only the ${next > 0 ? 'new' : 'old'} build had runs discarded (${old + next})`,
-    isBlocking: next >= ONE_SIDED_RUNS && !hasOldStalled,
+    isBlocking: next >= ONE_SIDED_RUNS && oldStalled === 0,
   };
 }

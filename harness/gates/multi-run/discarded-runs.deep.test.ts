@@ -96,7 +96,8 @@ it('a comparison finds runs that only one side discarded, and a cluster that is 
   expect(compare(side(3), side(0))).toEqual([EXIT.ok, 3, 'old build']);
   expect(compare(side(0), side(2))).toEqual([EXIT.ok, 2, 'new build']);
   expect(compare(side(0), side(3))).toEqual([EXIT.unknown, 3, 'new build']);
-  expect(compare(side(0, { hasStall: true }), side(3))).toEqual([EXIT.ok, 3, 'new build']);
+  expect(compare(side(0, { hasStall: true }), side(8))).toEqual([EXIT.ok, 8]);
+  expect(compare(side(0, { hasStall: true }), side(9))).toEqual([EXIT.ok, 9, 'new build']);
   const crowded = side(0, { contention: CONTENTION });
   expect([compare(crowded, crowded), compare(side(0), crowded)]).toEqual([
     [EXIT.ok, 0, 'too large'],
