@@ -6,7 +6,12 @@ import type { PropertyResult, RunVerdict } from '../../../model/verdict.ts';
 import { sampled } from '../../../slo/measured.testkit.ts';
 import { evaluateProposed, propose, proposeShared } from './propose.ts';
 
-const PLAN = { faults: [{ type: 'kill' }], channels: [], workloads: [], operations: [] } as unknown as Plan;
+const PLAN = {
+  faults: [{ id: 'kill-1', type: 'kill' }],
+  channels: [],
+  workloads: [],
+  operations: [],
+} as unknown as Plan;
 const HOLDS = { name: 'convergence', channel: 'store', verdict: 'valid', reason: 'why', judged: 1, violations: 0 };
 
 function violated(name: PropertyName, form: string): PropertyResult {

@@ -9,7 +9,12 @@ import { evaluateProposed, propose, proposeShared } from './propose.ts';
 import { proposeSlo } from './propose-slos.ts';
 import { withProposals } from './suite-text.ts';
 
-const PLAN = { faults: [{ type: 'kill' }], channels: [], workloads: [], operations: [] } as unknown as Plan;
+const PLAN = {
+  faults: [{ id: 'kill-1', type: 'kill' }],
+  channels: [],
+  workloads: [],
+  operations: [],
+} as unknown as Plan;
 const HOLDS: PropertyResult = {
   name: 'convergence',
   channel: 'swim',
@@ -141,7 +146,7 @@ test('with variants, thresholds hold if a gate repeats the worst one', () => {
 });
 
 test('with broken connections, a count that happened to be 0 gets some slack', () => {
-  const plan = { ...LOADED, faults: [{ type: 'tcp-fault' }] } as unknown as Plan;
+  const plan = { ...LOADED, faults: [{ id: 'tcp-fault-1', type: 'tcp-fault' }] } as unknown as Plan;
   const { slos } = propose(Array(3).fill(counting(0, 0, 0)), plan);
   expect(slos.find(({ name }) => name === 'stale_reads')?.threshold).toBe('<= 2 in 2 of 3 runs');
 });
