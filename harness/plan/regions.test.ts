@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { groupBy } from '../../impl/primitives/entries.ts';
 import type { BaseLink } from '../model/plan.ts';
 import { baseDelayOf, maxBaseLatencyMs } from '../model/plans/base-links.ts';
+import { describeNetwork } from '../model/plans/describe-network.ts';
 import { userErrorMessage } from '../model/user-error.testkit.ts';
 import { regionOf } from '../util/member-names.ts';
 import { linksBetween, membersIn, parseBetween, parseRegions } from './regions.ts';
@@ -52,7 +53,31 @@ describe('regions', () => {
     ).toMatchInlineSnapshot(`"--rtt names an unknown region (given: asia); regions are us, eu"`);
   });
 
-  it.each(['1', '21', 'us', 'us,us', 'us:0,eu:1', 'us:1,eu', 'US,us', 'us-1,eu', ''])('rejects %j', (text) => {
+  it('takes the names of clouds and of their zones', () => {
+    const names = ['us-east-1', 'eu-west-1a', 'europe-west4-b', 'westus2'];
+    expect(placed(membersIn(parseRegions(names.join()), 8)).map(({ name }) => name)).toEqual(names);
+    expect(delay(linksBetween(placed(['eastus-1', 'westus-1']), undefined), 'eastus-1', 'westus-1')).toBe(39);
+  });
+
+  it('applies a round trip within a region only there, and describes it', () => {
+    const names = membersIn(parseRegions('us,eu'), 4);
+    const links = linksBetween(placed(names), parseBetween('us/eu=75ms,us/us=20ms'));
+    expect([delay(links, 'us-1', 'us-2'), delay(links, 'eu-1', 'eu-2'), delay(links, 'eu-1', 'us-2')]).toEqual([
+      10, 0, 37.5,
+    ]);
+    const members = names.map((name) => ({ name, startAtMs: 0 }));
+    expect(describeNetwork({ network: { latencyMs: 0, jitterMs: 0, links }, members, faults: [] })).toEqual({
+      RTT: '20-75 ms within and between 2 regions',
+      regions: 'us:2 eu:2, us/eu 75 ms, us/us 20 ms',
+    });
+  });
+
+  it('refuses two different round trips for a pair', () => {
+    for (const text of ['us/eu=75ms,eu/us=80ms', 'us/us=1ms,us/us=2ms']) expect(() => parseBetween(text)).toThrow(text);
+    expect(parseBetween('us/eu=75ms,eu/us=75ms')).toHaveLength(2);
+  });
+
+  it.each(['1', '21', 'us', 'us,us', 'us:0,eu:1', 'us:1,eu', 'US,us', 'us-,eu', '1a,eu', ''])('rejects %j', (text) => {
     expect(() => parseRegions(text)).toThrow(/--regions/);
   });
 });

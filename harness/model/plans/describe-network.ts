@@ -24,8 +24,9 @@ export const rateText = (bitsPerSecond: number): string =>
 export function describeNetwork(plan: Networked): NetworkConditions {
   const { links, uplinks } = plan.network;
   const count = regionsOf(plan).length;
+  const where = count === 0 ? '' : ` ${withinRegions(plan).length > 0 ? 'within and ' : ''}between ${count} regions`;
   return {
-    ...(links && { RTT: rangeText(plan) + (count === 0 ? '' : ` between ${count} regions`) }),
+    ...(links && { RTT: rangeText(plan) + where }),
     ...(count > 0 && { regions: regionsText(plan) }),
     ...(uplinks && { uplink: uplinksText(plan) }),
   };
@@ -52,7 +53,14 @@ function regionsText(plan: Networked): string {
           `${name}/${other} ${exact(delayOf(a, b).meanMs + delayOf(b, a).meanMs)} ms`,
       ),
   );
-  return [sizes.join(' '), ...pairs].join(', ');
+  return [sizes.join(' '), ...pairs, ...withinRegions(plan)].join(', ');
+}
+
+function withinRegions(plan: Networked): string[] {
+  return regionsOf(plan).flatMap(({ name, members: [first = ''] }) => {
+    const block = plan.network.links?.find(({ from, to }) => from.includes(first) && to.includes(first));
+    return block === undefined ? [] : `${name}/${name} ${exact(2 * block.latencyMs + block.jitterMs)} ms`;
+  });
 }
 
 function uplinksText({ network: { uplinks = [] }, members: all }: Networked): string {

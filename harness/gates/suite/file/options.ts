@@ -11,6 +11,8 @@ import { type Entry, entriesOf, isEmpty, isNull, isOff, textOf, withCanonicalKey
 /** By leading name, with values as the library takes them. */
 export type Options = Readonly<Record<string, unknown>>;
 
+const MAX_HINT_LENGTH = 1000;
+
 /** Throws a UserError, also for any key that does not belong in this place. */
 export function optionsOf(entries: readonly Entry[], place: Place, inherited: Options = {}): Options {
   const options = { ...inherited };
@@ -67,7 +69,19 @@ function optionValue(entry: Entry, option: OptionKey): unknown {
     if (type === 'list') return texts.map(canonical);
     throw wrongType(entry, 'one value', `"${excerpt(texts.join(','))}"`);
   }
-  return canonical(textOf(entry));
+  return canonical(textOf(entry, spellingOfMapping(entry, name)));
+}
+
+/** For the options that list pairs: what stands between a name and its value. */
+const PAIR_SEPARATORS: Readonly<Record<string, string>> = { regions: ':', rtt: '=' };
+
+function spellingOfMapping({ value: tree }: Entry, name: string): string | undefined {
+  const separator = PAIR_SEPARATORS[name];
+  if (separator === undefined || tree.type !== 'mapping' || tree.entries.length === 0) return undefined;
+  const pairs = tree.entries.map(({ key, value }) =>
+    value.type === 'scalar' && !isNull(value) ? key + separator + value.text : key,
+  );
+  return JSON.stringify(pairs.join(',').slice(0, MAX_HINT_LENGTH));
 }
 
 /** Null restores a setting's default. `false` is an ordinary value here. */

@@ -172,3 +172,15 @@ it.each([
   expect([{ regions, rtt, uplink }, notes.length]).toEqual([network, noteCount]);
   expect(readSection('explore').options.rtt).toBeUndefined();
 });
+
+it.each([
+  ['regions: { us-east-1: 2, eu: 2 }', 'regions: "us-east-1:2,eu:2"'],
+  ['rtt: { us/eu: 75ms, us/us: 20ms }', 'rtt: "us/eu=75ms,us/us=20ms"'],
+])('gives the spelling of %j, which it then reads', (given, spelling) => {
+  enterProject({
+    'given.yaml': `${given}\nscenarios: { steady: {} }`,
+    'hearsay.yaml': `${spelling}\nscenarios: { steady: {} }`,
+  });
+  expect(() => readSuite('given.yaml')).toThrow(`write ${spelling}`);
+  expect(readSuite().scenarios).toHaveLength(1);
+});
