@@ -5,6 +5,7 @@ import { chartLoader, loadVega } from '../../../reports/chart.ts';
 import { stubRenderer } from '../../../reports/stub-renderer.testkit.ts';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
 import { runCli } from '../program.ts';
+import { chooseInitSubject } from './init-subject.ts';
 
 /** Without a subject at its top, the file is offered no further scenarios. */
 const SUITE = 'cluster: sim\nmembers: 3\ntime: 6s\nscenarios: { crash: { protocol: swim, kill: one } }\n';
@@ -48,4 +49,9 @@ test('an init with other flags, or after one that finished, starts anew', async 
     expect(await init('--runs 3 --seed 2')).toBe(0);
     expect(directories()).toHaveLength(count);
   }
+});
+
+test('names the Compose file of a directory that has nothing else', async () => {
+  enterProject({ 'compose.yaml': 'services: { app: { image: app } }' });
+  await expect(chooseInitSubject({ cluster: 'netns' }, undefined)).rejects.toThrow(/compose\.yaml.*--image/);
 });

@@ -70,6 +70,7 @@ export async function chooseInitSubject(given: Options, go: string | undefined):
   return { ...chosen, build, ...(isNode && setUp !== undefined && { install }) };
 }
 
+const COMPOSE_FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml'];
 const SCRIPT = /\.(jar|py|[cm]?[jt]s)$/;
 
 /** Returns the file that members run: one that an existing adapter names, or else the project's entry point. */
@@ -102,6 +103,13 @@ function launchOf(given: Options, entry: string | undefined, containers: Contain
   if (given.system !== undefined) return { type: 'process', program: ownName() };
   if (jvmBuild() !== undefined)
     throw new UserError('init found no jar here', undefined, `add --binary FILE.jar, or first run ${jvmBuild()}`);
+  const compose = COMPOSE_FILES.find((file) => existsSync(file));
+  if (compose !== undefined)
+    throw new UserError(
+      `init found ${compose}, and needs to know which of its images to test`,
+      undefined,
+      'add --image NAME, with --build "docker compose build" if the file builds it; to test its running containers, see docs/extensions/deployments.md',
+    );
   throw new UserError(
     'init found no Node, JVM or Python service here, and needs to know what to test',
     undefined,
