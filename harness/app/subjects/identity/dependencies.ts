@@ -1,7 +1,9 @@
 /** Finds the files that a binary, a module, a script or a directory consists of. */
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, realpathSync, statSync } from 'node:fs';
 import { dirname, extname, join, resolve } from 'node:path';
+import type { BuildOptions, Plugin } from 'esbuild';
 import { findProgram, isProgram } from '../../../clusters/requirements.ts';
+import { installedVersionsOf, isInstalled, lockFilesOf } from './installed-packages.ts';
 
 const JAVASCRIPT = /\.[cm]?[jt]s$/;
 const CODE = /\.([cm]?[jt]s|jar|class|py|rb|lua|pl|sh|beam|dll|wasm|so(\.\d+)*)$/;
@@ -10,6 +12,8 @@ const MAX_DIRECTORY_ENTRIES = 20_000;
 const MAX_SCRIPT_BYTES = 1_000_000;
 
 const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
+
+export const isCode = (path: string): boolean => CODE.test(path) || isProgram(path);
 
 export function formatOf(path: string): 'directory' | 'javascript' | 'native' | 'script' | 'data' {
   if (statSync(path).isDirectory()) return 'directory';
@@ -32,15 +36,15 @@ export async function dependenciesOf(path: string, seen = new Set<string>()): Pr
   seen.add(real);
   switch (formatOf(real)) {
     case 'directory':
-      return filesBelow(real, (file) => CODE.test(file) || isProgram(file));
+      return filesBelow(real, isCode);
     case 'javascript': {
       const modules = await importsOf(real);
-      return [...new Set([...modules, ...modules.flatMap(dataFilesOf)])];
+      return [...new Set([...modules, ...modules.flatMap(dataFilesOf), ...installedVersionsOf(real, modules)])];
     }
     case 'native':
       return [real, ...(await sharedLibrariesOf(real))];
     case 'script': {
-      const files = [real];
+      const files = [real, ...lockFilesOf(real)];
       for (const named of codeNamedIn(real)) files.push(...(await dependenciesOf(named, seen)));
       return files;
     }
@@ -62,16 +66,27 @@ export function filesBelow(root: string, isWanted: (file: string) => boolean): s
   return walk(root).sort();
 }
 
+/** A package may import optional ones that are not installed, which must not hide those that are. */
+const skipMissingPackages: Plugin = {
+  name: 'skip-missing-packages',
+  setup: ({ onResolve, resolve }) =>
+    onResolve({ filter: /./ }, async ({ path, importer, resolveDir, kind, pluginData }) => {
+      if (pluginData || (/^[./]/.test(path) && !isInstalled(importer))) return undefined;
+      const { errors } = await resolve(path, { importer, resolveDir, kind, pluginData: true });
+      return errors.length > 0 ? { path, external: true } : undefined;
+    }),
+};
+
 async function importsOf(path: string): Promise<string[]> {
   // Most modules import only from Node, and need not wait for the bundler to start.
   if (!/\b(from|import|require)\s*\(?\s*['"`](?!node:)/.test(readFileSync(path, 'utf8'))) return [path];
   const { build } = await import('esbuild');
   const absWorkingDir = dirname(path);
-  const scan = (packages: 'bundle' | 'external') =>
+  const scan = (options: Pick<BuildOptions, 'packages' | 'plugins'>) =>
     build({
       entryPoints: [path],
       absWorkingDir,
-      packages,
+      ...options,
       external: ['hearsay'],
       bundle: true,
       write: false,
@@ -81,8 +96,9 @@ async function importsOf(path: string): Promise<string[]> {
       platform: 'node',
       logLevel: 'silent',
     });
-  // A package may import optional ones that are not installed.
-  const { metafile } = await scan('bundle').catch(() => scan('external'));
+  const { metafile } = await scan({})
+    .catch(() => scan({ plugins: [skipMissingPackages] }))
+    .catch(() => scan({ packages: 'external' }));
   return Object.keys(metafile.inputs)
     .map((name) => resolve(absWorkingDir, name.replace(/ with \{.*$/, '')))
     .filter(isFile);
@@ -93,7 +109,7 @@ async function importsOf(path: string): Promise<string[]> {
  * not among them.
  */
 function dataFilesOf(module: string): string[] {
-  if (module.includes('/node_modules/')) return [];
+  if (isInstalled(module)) return [];
   const names = readFileSync(module, 'utf8').match(/(?<=['"`])\.{1,2}\/[\w./-]+(?=['"`])/g) ?? [];
   return names
     .map((name) => resolve(dirname(module), name))
@@ -115,7 +131,7 @@ function codeNamedIn(script: string): string[] {
     const module = join(directory, word.replace(/\.(?=\w)/g, '/'));
     if (module !== directory && /\w/.test(word) && existsSync(join(module, '__init__.py'))) return [module];
     const candidates = [resolve(directory, word), join(directory, word), module + extname(script)];
-    return candidates.filter((path) => isFile(path) && (CODE.test(path) || isProgram(path)));
+    return candidates.filter((path) => isFile(path) && isCode(path));
   });
   const executed = text.match(/(?<=\bexec )[\w.-]+/g) ?? [];
   return [...named, ...executed.flatMap((name) => findProgram(process.env, name) ?? [])];

@@ -1,4 +1,4 @@
-/** A jar has the time of its build, so two builds of the same code have different digests. */
+/** A jar has the time of its build, and many products have their commit, so the same code has different digests. */
 import { readFileSync } from 'node:fs';
 import { isSameBuild } from '../../../model/recorded/build.ts';
 import { attempt } from '../../../util/attempt.ts';
@@ -7,14 +7,31 @@ import { sha256 } from './digest.ts';
 
 const isJar = (file: string): boolean => file.endsWith('.jar');
 
-export function isSameCode(a: LocatedBuild | undefined, b: LocatedBuild | undefined): boolean {
-  const timeless = (build: LocatedBuild | undefined) => build && { ...build, parts: build.parts.map(withoutTimes) };
-  return isSameBuild(a, b) || attempt(() => isSameBuild(timeless(a), timeless(b))) === true;
+/** Ignores the ids of `commits` in the files, with which a build may stamp them. */
+export function isSameCode(
+  a: LocatedBuild | undefined,
+  b: LocatedBuild | undefined,
+  commits: readonly string[] = [],
+): boolean {
+  const unstamped = (build: LocatedBuild | undefined) =>
+    build && { ...build, parts: build.parts.map((part) => withoutStamps(part, commits)) };
+  return isSameBuild(a, b) || attempt(() => isSameBuild(unstamped(a), unstamped(b))) === true;
 }
 
-function withoutTimes(part: LocatedPart): LocatedPart {
-  if (!part.files?.some(isJar)) return part;
-  return { ...part, digest: part.files.map((file) => (isJar(file) ? entriesOf : sha256)(readFileSync(file))).join() };
+function withoutStamps(part: LocatedPart, commits: readonly string[]): LocatedPart {
+  if (part.files === undefined || (commits.length === 0 && !part.files.some(isJar))) return part;
+  // An id may be abbreviated, or be a part of what `git describe` prints.
+  const stamp = new RegExp(`(-\\d+-g)?(${commits.map((id) => id.slice(0, 7)).join('|')})[0-9a-f]{0,57}(-dirty)?`, 'g');
+  const digestOf = (file: string): string => {
+    const content = readFileSync(file);
+    if (isJar(file)) return entriesOf(content);
+    return sha256(
+      commits.some((id) => content.includes(id.slice(0, 7)))
+        ? Buffer.from(content.toString('latin1').replace(stamp, ''), 'latin1')
+        : content,
+    );
+  };
+  return { ...part, digest: part.files.map(digestOf).join() };
 }
 
 /** Returns the name, CRC and size of each entry in the central directory (PKWARE's APPNOTE.TXT, 4.3.12 and 4.3.16). */
