@@ -9,6 +9,7 @@ type DistProgram =
   | 'member.js'
   | 'guardian.js'
   | 'watchdog.js'
+  | 'container-wrapper.js'
   | 'injector.cjs'
   | 'member-host.cjs'
   | 'sidecar.cjs'

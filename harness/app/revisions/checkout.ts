@@ -2,12 +2,14 @@
 
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { removeDirectory } from '../../host/directories.ts';
 import type { Environment } from '../../host/environment.ts';
 import type { Scratch } from '../../host/scratch.ts';
 import { cloneShared } from './clone.ts';
 import { commitOf, type GitPlace, git, listFiles, type Repository, repositoryOf, tryGit } from './git.ts';
 import { realPathOf, statsOf, textOf } from './paths.ts';
+import { FILE_CLOCK_TICK_MS } from './sources.ts';
 import { CHECKOUT_MARKER, type Trees } from './trees.ts';
 
 /** Only reads `source`. */
@@ -17,10 +19,12 @@ export async function checkOut(
   scratch: Scratch,
   signal: AbortSignal,
 ): Promise<Trees> {
-  // Docker Compose names images after their directory.
+  // Compose and Gradle name their products after this directory.
   const old = join(scratch.path, basename(source.cwd) || 'root');
   const clone = { cwd: old, variables: scratch.marker, signal };
   await cloneShared(source, clone);
+  // Its files must be newer than the output of a build that has just ended.
+  await sleep(FILE_CLOCK_TICK_MS);
   await populate(commit, source, clone);
   writeFileSync(join(old, CHECKOUT_MARKER), source.cwd);
   return { working: source.cwd, old };

@@ -125,3 +125,18 @@ export function neededInstall(dir: string, { trees, changed }: Sources): { what:
     difference() ?? changed.find((name) => isInside(name, join(dir, 'patches')) && /\+.*\.patch$/.test(name));
   return what === undefined ? undefined : { what, command };
 }
+
+/** Returns the packages that npm's lock file updates, and that the working tree still has in their old version. */
+export function uninstalledUpdates({ trees, changed }: Sources): string[] {
+  return changed
+    .filter((name) => /(^|\/)(package-lock|npm-shrinkwrap)\.json$/.test(name))
+    .flatMap((lock) => {
+      const lockedIn = (root: string): LockedPackages => jsonOf(join(root, lock))?.packages ?? {};
+      const wanted = lockedIn(trees.working);
+      return Object.entries(lockedIn(trees.old)).flatMap(([path, { version }]) => {
+        const name = join(dirname(lock), path);
+        const isUpdated = path.includes('node_modules/') && (wanted[path]?.version ?? version) !== version;
+        return isUpdated && jsonOf(join(trees.working, name, 'package.json'))?.version === version ? name : [];
+      });
+    });
+}

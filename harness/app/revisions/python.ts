@@ -4,11 +4,12 @@
  */
 
 import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { basename, delimiter, join } from 'node:path';
+import { basename, delimiter, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { execa } from 'execa';
 import { createNewDirectory } from '../../host/directories.ts';
 import { type Environment, environmentFor } from '../../host/environment.ts';
+import { attempt } from '../../util/attempt.ts';
 import type { LocatedBuild } from '../subjects/build-identity.ts';
 import { formatOf } from '../subjects/identity/dependencies.ts';
 import type { Overlay } from './isolation/overlay.ts';
@@ -19,6 +20,7 @@ import { isInside } from './trees.ts';
 
 /** Each interpreter appends its directories of installed packages to this file. */
 const SITES_FILE = 'sites.txt';
+const EDITABLE_INSTALL = /(\.pth|\.egg-link|editable[^/]*\.py)$/;
 
 export class OldPython {
   readonly #sources: Sources;
@@ -76,6 +78,19 @@ export class OldPython {
     return true;
   }
 
+  /** Makes the editable installs of this checkout in a shared environment lead to the working tree, which outlasts it. */
+  releaseEditableInstalls(): void {
+    const { working, old } = this.#sources.trees;
+    for (const path of this.#installed())
+      if (EDITABLE_INSTALL.test(path) && !isInside(path, dirname(old)) && textOf(path).includes(old))
+        attempt(() =>
+          writeFileSync(
+            path,
+            textOf(path).replaceAll(old, () => working),
+          ),
+        );
+  }
+
   /** Returns a changed file that the old side has only as a copy, which was installed from the working tree. */
   copiedSource(): string | undefined {
     const { trees, changed } = this.#sources;
@@ -102,7 +117,7 @@ export class OldPython {
       });
     const { working, old } = this.#sources.trees;
     const leadsToTree = (path: string): boolean =>
-      /(\.pth|editable[^/]*\.py)$/.test(path) && readFileSync(path, 'utf8').includes(working);
+      EDITABLE_INSTALL.test(path) && readFileSync(path, 'utf8').includes(working);
     return this.keepPackages(startMs) || this.#installed().some((path) => isInside(path, old) || leadsToTree(path));
   }
 }

@@ -1,5 +1,5 @@
 /** The tracked files of the working tree and of another revision's checkout. */
-import { cpSync, readlinkSync } from 'node:fs';
+import { cpSync, readlinkSync, utimesSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { removeDirectory } from '../../host/directories.ts';
@@ -31,7 +31,7 @@ export async function compareSources(repository: Repository, trees: Trees): Prom
   return { trees, names, changed };
 }
 
-/** Gives a checkout the working tree's sources, with new times. */
+/** Gives a checkout the working tree's sources. An untracked file keeps its time, since it may be a build's output. */
 export async function copyChanges(repository: Repository, trees: Trees): Promise<void> {
   const { changed } = await compareSources(repository, trees);
   await sleep(FILE_CLOCK_TICK_MS);
@@ -39,7 +39,24 @@ export async function copyChanges(repository: Repository, trees: Trees): Promise
     const [from, to] = [join(trees.working, name), join(trees.old, name)];
     if (realPathOf(dirname(to)) !== dirname(to)) continue;
     if (statsOf(to) !== undefined) removeDirectory(to);
-    if (statsOf(from)?.isDirectory() === false) cpSync(from, to, { verbatimSymlinks: true });
+    if (statsOf(from)?.isDirectory() === false)
+      cpSync(from, to, { verbatimSymlinks: true, preserveTimestamps: !changed.includes(name) });
+  }
+}
+
+const SOURCE_CODE = /\.([ch](pp|xx)?|cc|hh|s|rs|go|zig|java|kt|scala|cs|swift|erl|exs?|hs|ml|pyx?|[cm]?[jt]sx?)$/i;
+
+/**
+ * Gives unchanged files the working tree's times, as `git checkout` would leave them. A rule such as
+ * `~/.config/app.env: env.example` then does not overwrite what the user has edited. Source code keeps its new time,
+ * because many rules list neither their headers nor their flags.
+ */
+export function keepTimes({ trees, names, changed }: Sources, alsoChanged: readonly string[]): void {
+  const renewed = new Set([...changed, ...alsoChanged]);
+  for (const name of names.filter((each) => !renewed.has(each) && !SOURCE_CODE.test(each))) {
+    const [stats, path] = [statsOf(join(trees.working, name)), join(trees.old, name)];
+    if (stats?.isFile() && realPathOf(path) === path && statsOf(path)?.isFile())
+      utimesSync(path, stats.atime, Math.floor(stats.mtimeMs) / 1000);
   }
 }
 

@@ -4,14 +4,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { removeDirectory } from '../../host/directories.ts';
 import { removeAbandoned, UNDO_FILE } from '../../host/scratch.ts';
+import { type ContainerRecord, removeContainers } from './containers/build-containers.ts';
 import { restoreLeftTags, restoreTags, type TagRecord } from './image-tags.ts';
 
 export async function undoAndRemove(directory: string, undoTags = restoreTags): Promise<void> {
   const file = join(directory, UNDO_FILE);
   if (existsSync(file)) {
-    const record: TagRecord | object = JSON.parse(readFileSync(file, 'utf8'));
+    const record: TagRecord | ContainerRecord | object = JSON.parse(readFileSync(file, 'utf8'));
     // An earlier release may have left another kind of record.
     if ('kept' in record) await undoTags(record);
+    if ('wrappers' in record) removeContainers(record);
   }
   removeDirectory(directory);
 }

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { checkOut } from '../../app/revisions/checkout.ts';
 import { Cleanup } from '../../app/revisions/cleanup.ts';
+import { BuildContainers } from '../../app/revisions/containers/build-containers.ts';
 import { git, repositoryOf } from '../../app/revisions/git.ts';
 import { separateCacheMounts } from '../../app/revisions/isolation/cache-mounts.ts';
 import { oldBuildVariables } from '../../app/revisions/old-environment.ts';
@@ -21,6 +22,7 @@ import { EXIT } from '../../model/verdict.ts';
 import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
 import { exportScript, SUDO_WITH_VARIABLES } from '../common/sudo.ts';
 import { type Environment, requiredVariable, splitArgs } from './inputs.ts';
+import { printWarning } from './print-warning.ts';
 
 const againstFlags = (against: readonly string[]): string[] => against.flatMap((value) => ['--against', value]);
 
@@ -54,6 +56,8 @@ export class Job {
   /** Marks this commit's build and hearsay's commands, so that they end if this process is killed. */
   #scratch: Scratch | undefined;
   readonly #checkouts: Scratch[] = [];
+  /** Those of the last checkout's build. They stay until the next build, since its side may run first. */
+  readonly #containers = new Cleanup();
   readonly #args: readonly string[];
   readonly #seed: string;
   readonly #slo: readonly string[];
@@ -75,6 +79,7 @@ export class Job {
 
   /** Resolves to the names of what may be left. */
   async cleanUp(): Promise<string[]> {
+    await this.#removeContainers();
     for (const { path } of this.#checkouts) await this.takeOwnership(path);
     return this.cleanup.run();
   }
@@ -103,7 +108,8 @@ export class Job {
     const directory = inOldTree(realpathSync(cwd), trees);
     // Flags with an absolute path expect the build to write there, as through $GITHUB_WORKSPACE.
     const isAbsolute = this.#args.some((arg) => arg.includes(trees.working));
-    const build = (): Promise<boolean> => this.build(directory, scratch, isAbsolute ? {} : oldBuildVariables(trees));
+    const build = (): Promise<boolean> =>
+      this.#buildCheckout(directory, scratch, isAbsolute ? {} : oldBuildVariables(trees));
     if (commit === undefined) await copyChanges(repository, trees);
     else if (this.buildCommand !== '') await separateCacheMounts(await compareSources(repository, trees), commit);
     return { directory, scratch: scratch.path, build };
@@ -122,7 +128,27 @@ export class Job {
     }
   }
 
-  build(cwd: string, scratch = this.#own, variables: Environment = {}): Promise<boolean> {
+  async build(cwd: string): Promise<boolean> {
+    await this.#removeContainers();
+    return this.#runBuild(cwd, this.#own, {});
+  }
+
+  async #buildCheckout(cwd: string, scratch: Scratch, variables: Environment): Promise<boolean> {
+    const words = this.#args.flatMap((arg) => arg.split('='));
+    // The build then deploys the very cluster that the flags name.
+    if (words.includes('--attach')) return this.#runBuild(cwd, scratch, variables);
+    await this.#removeContainers();
+    const containers = new BuildContainers(scratch.path, this.#containers);
+    const isBuilt = await this.#runBuild(cwd, scratch, containers.addTo(variables));
+    for (const image of words.filter((_, index) => words[index - 1] === '--image')) containers.nameImage(image);
+    return isBuilt;
+  }
+
+  async #removeContainers(): Promise<void> {
+    for (const name of await this.#containers.run()) printWarning(`could not remove ${name}`);
+  }
+
+  #runBuild(cwd: string, scratch: Scratch, variables: Environment): Promise<boolean> {
     return runBuild(this.buildCommand, { cwd, variables, scratch, signal: this.#signal, output: 'stdout' });
   }
 

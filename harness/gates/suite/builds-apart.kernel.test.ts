@@ -10,7 +10,17 @@ import { EXIT } from '../../model/verdict.ts';
 import { PIP_INSTALL, PYPROJECT, VENV } from '../../test/repository/build-systems.testkit.ts';
 import { POMS } from '../../test/repository/modules.testkit.ts';
 import { type LocatedSide, locateSide } from './baseline/locate-side.ts';
-import { ADAPTER, commandOf, type Files, oldSide, project, script, suiteOf } from './builds.testkit.ts';
+import {
+  ADAPTER,
+  building,
+  commandOf,
+  type Files,
+  oldSide,
+  project,
+  script,
+  suiteOf,
+  unknownFor,
+} from './builds.testkit.ts';
 import { withBuilds } from './builds.ts';
 import { readSuite } from './file/read-suite.ts';
 import type { Scenario } from './suite.ts';
@@ -74,16 +84,6 @@ test.each([
   expect(await outputOf(await locateSide(scenario.options))).toBe('NEW');
 });
 
-/** `@` is the directory around the working tree. */
-function building(build: string, files: Files = {}): void {
-  project({});
-  const all = { source: script('OLD'), ...suiteOf(`system: serf\nbinary: bin/app\nbuild: ${build}`), ...files };
-  commit('.', JSON.parse(JSON.stringify(all).replaceAll('@', resolve('..'))));
-  writeFiles('.', { source: script('NEW') });
-}
-
-const unknownFor = (text: string) => ({ exitCode: EXIT.unknown, message: expect.stringContaining(text) });
-
 describe.each(['1', '0'])('with HEARSAY_OVERLAY=%s', (value) => {
   beforeEach(() => void vi.stubEnv('HEARSAY_OVERLAY', value));
 
@@ -103,12 +103,20 @@ describe.each(['1', '0'])('with HEARSAY_OVERLAY=%s', (value) => {
 
   test('a cache that no text names never gives both sides the old code', async () => {
     building('out=$(printenv TMPDIR)/out; [ $out -nt source ] || cp source $out; install -D $out bin/app');
-    if (value === '0') await expect(oldSide()).rejects.toMatchObject(unknownFor('stale'));
-    else expect(await oldSide()).not.toHaveProperty('untestedChanges');
+    expect([(await oldSide()).versions, readFileSync('bin/app', 'utf8')]).toEqual([['OLD'], script('NEW')]);
     expect(readFileSync('../tmp/out', 'utf8')).toBe(script('NEW'));
     commit('.', { README: 'old' });
     writeFiles('.', { README: 'new' });
     expect((await oldSide()).untestedChanges).toEqual(['README']);
+  });
+
+  test.each([
+    ['a directory', 'ln -sfn @/shared bin; cp source bin/app'],
+    ['a file', 'cp source @/shared/app; mkdir -p bin; ln -sf @/shared/app bin/app'],
+  ])("a link to %s outside leads to the old build's output", async (_, build) => {
+    building(`mkdir -p @/shared; ${build}`);
+    expect([(await oldSide()).versions, (await oldSide()).versions]).toEqual([['OLD'], ['OLD']]);
+    expect(readFileSync('bin/app', 'utf8')).toBe(script('NEW'));
   });
 
   test.each([
@@ -118,15 +126,6 @@ describe.each(['1', '0'])('with HEARSAY_OVERLAY=%s', (value) => {
     building('', { start, ...suiteOf('system: serf\nbinary: ./start\nbuild: cp source @/installed') });
     await expect(oldSide()).rejects.toMatchObject(unknownFor('/installed'));
   });
-});
-
-test.each([
-  ['a directory', 'ln -sfn @/shared bin; cp source bin/app'],
-  ['a file', 'cp source @/shared/app; mkdir -p bin; ln -sf @/shared/app bin/app'],
-])("a link to %s outside leads to the old build's output", async (_, build) => {
-  building(`mkdir -p @/shared; ${build}`);
-  expect([(await oldSide()).versions, (await oldSide()).versions]).toEqual([['OLD'], ['OLD']]);
-  expect(readFileSync('bin/app', 'utf8')).toBe(script('NEW'));
 });
 
 test('an old build that finds the working tree reads its own revision there, and removes nothing', async () => {

@@ -6,7 +6,17 @@ import { adapterOf, commit, git, protocolWithFanout, writeFiles } from '../../ap
 import { programPath } from '../../host/program-path.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { type LocatedSide, locateSide } from './baseline/locate-side.ts';
-import { ADAPTER, BUILD, commandOf, type Files, oldSide, project, script, suiteOf } from './builds.testkit.ts';
+import {
+  ADAPTER,
+  BUILD,
+  commandOf,
+  type Files,
+  oldSide,
+  project,
+  script,
+  suiteOf,
+  unknownFor,
+} from './builds.testkit.ts';
 
 test.each<[string, Files, (word: string) => Files]>([
   ['a service behind an adapter', ADAPTER, (word) => ({ 'service.mjs': `// ${word}` })],
@@ -217,3 +227,41 @@ test.runIf(process.getuid?.() === 0)(
     await expect(oldSide()).rejects.toThrow('safe.directory');
   },
 );
+
+/** A service on the package `gossip`, of which the old revision tracks version 1. */
+function dependingOn(service: string, index: string, next: Files): void {
+  const root = { dependencies: { gossip: '*' } };
+  project(
+    {
+      ...ADAPTER,
+      '.gitignore': '',
+      'service.mjs': service,
+      'package.json': JSON.stringify(root),
+      ...locked('1'),
+      ...installed('1'),
+      'node_modules/gossip/index.js': index,
+    },
+    next,
+  );
+}
+const installed = (version: string): Files => ({ 'node_modules/gossip/package.json': JSON.stringify({ version }) });
+const locked = (version: string): Files => ({
+  'package-lock.json': JSON.stringify({ packages: { 'node_modules/gossip': { version } } }),
+});
+const OPTIONAL = "exports.connect = () => require('not-installed');";
+
+test.each<[string, string, Files]>([
+  ['version', "import 'gossip';", installed('2')],
+  ['version behind a computed import', 'await import(process.env.NAME);', installed('2')],
+  ['file', "import 'gossip';", { 'node_modules/gossip/index.js': `${OPTIONAL} // patched` }],
+])("a dependency's new %s is a new build, also if it has optional imports", async (_, service, next) => {
+  dependingOn(service, OPTIONAL, {});
+  expect((await oldSide()).against).toContain('the same build');
+  writeFiles('.', next);
+  expect((await oldSide()).against).not.toContain('the same build');
+});
+
+test('an update of the lock file that is not installed is not compared with itself', async () => {
+  dependingOn("import 'gossip';", '', locked('2'));
+  await expect(oldSide()).rejects.toMatchObject(unknownFor('node_modules/gossip'));
+});

@@ -1,9 +1,10 @@
 /** A project with an old and a new revision, and the old side that hearsay builds of it. */
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
 import { adapterOf, commit, enterProject, git, writeFiles } from '../../app/subjects/project.testkit.ts';
 import type { AnySystem } from '../../model/system.ts';
+import { EXIT } from '../../model/verdict.ts';
 import type { LocatedSide } from './baseline/locate-side.ts';
 import { withBuilds } from './builds.ts';
 import { readSuite } from './file/read-suite.ts';
@@ -28,6 +29,7 @@ export function project(old: Files, changes: Files = {}): () => void {
   writeFiles('work', changes);
   mkdirSync('tmp');
   vi.stubEnv('TMPDIR', join(root, 'tmp'));
+  vi.stubEnv('XDG_STATE_HOME', join(root, 'state'));
   onTestFinished(() => void vi.unstubAllEnvs());
   process.chdir('work');
   const state = () => [
@@ -57,3 +59,13 @@ export function oldSide(file?: string, flags = {}) {
     },
   );
 }
+
+/** `@` is the directory around the working tree. */
+export function building(build: string, files: Files = {}): void {
+  project({});
+  const all = { source: script('OLD'), ...suiteOf(`system: serf\nbinary: bin/app\nbuild: ${build}`), ...files };
+  commit('.', JSON.parse(JSON.stringify(all).replaceAll('@', resolve('..'))));
+  writeFiles('.', { source: script('NEW') });
+}
+
+export const unknownFor = (text: string) => ({ exitCode: EXIT.unknown, message: expect.stringContaining(text) });

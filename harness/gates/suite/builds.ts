@@ -1,32 +1,23 @@
-/**
- * Builds what a suite tests: the revision of `--against` first, so that the working tree's build is the one that stays.
- */
+/** Builds what a suite tests: the working tree, and the revision of `--against`. */
 
 import { dirname } from 'node:path';
 import { Cleanup } from '../../app/revisions/cleanup.ts';
-import { commitOf, repositoryOf } from '../../app/revisions/git.ts';
-import { runBuild } from '../../app/revisions/run-build.ts';
+import { commitOf, type Repository, repositoryOf } from '../../app/revisions/git.ts';
 import { removeLeftBuilds } from '../../app/revisions/undo.ts';
 import { revisionOf } from '../../app/subjects/identity/revision.ts';
 import { isSameCode } from '../../app/subjects/identity/same-code.ts';
 import { withPinnedImages } from '../../clusters/docker/image/image-ids.ts';
-import type { Environment } from '../../host/environment.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { InterruptedError, UserError } from '../../model/errors.ts';
 import { isIdentified } from '../../model/recorded/build.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { addSecretArguments } from '../../util/mask.ts';
 import type { GateFlags } from '../multi-run/plan-gate.ts';
-import {
-  type BuildContext,
-  buildRevision,
-  imagesOf,
-  type OldBuild,
-  type OldRevision,
-} from './baseline/build-revision.ts';
+import { buildInOrder } from './baseline/build-in-order.ts';
+import { imagesOf, type OldBuild } from './baseline/build-revision.ts';
 import { checkNoRevision } from './baseline/check-no-revision.ts';
-import { checkNotStale } from './baseline/check-not-stale.ts';
 import { type LocatedSide, locateSide } from './baseline/locate-side.ts';
+import type { Revision } from './baseline/prepare-checkout.ts';
 import type { Scenario, Suite, SuiteResult } from './suite.ts';
 
 export interface Builds extends Pick<SuiteResult, 'revision' | 'against' | 'notCompared' | 'untestedChanges'> {
@@ -61,27 +52,28 @@ export async function withBuilds<T>(
   const repository = await repositoryOf(dirname(suite.path), suite.path);
   const head = await revisionOf(repository);
   const revision = head && short(head.commit) + (head.changes === undefined ? '' : '-dirty');
-  const commit = against === undefined ? undefined : await commitOf(against, repository);
-  if (against !== undefined && commit === undefined) await checkNoRevision(against, suite, repository);
+  const other = against === undefined ? undefined : await findRevision(against, suite, repository);
   const [interrupt, cleanup] = [trapInterrupt(), new Cleanup()];
   const throwIfInterrupted = (): void => {
     if (interrupt.wasInterrupted()) throw new InterruptedError();
   };
-  const context = { signal: interrupt.signal, cleanup, log, variables: repository?.location };
+  const context = { signal: interrupt.signal, cleanup, log };
   const pinned = (next: () => Promise<T>): Promise<T> => withPinnedImages(imagesOf(suite.scenarios), next);
   try {
-    if (against === undefined || repository === undefined || commit === undefined) {
-      if (options.build) await buildWorkingTree(suite, context);
-      throwIfInterrupted();
+    const old = await buildInOrder(
+      suite,
+      { repository, revision: other, buildsWorkingTree: options.build },
+      context,
+    ).finally(throwIfInterrupted);
+    if (other === undefined || old === undefined) {
+      if (old instanceof UserError) throw asUnknown(old);
       interrupt.end();
       return await pinned(() =>
         use({ revision, against, ...(against !== undefined && { baselineOf: () => [against] }) }),
       );
     }
-    const label = commit.startsWith(against) ? short(commit) : `${against} (${short(commit)})`;
-    const old = await buildBoth(suite, { repository, commit, label }, options, context).finally(throwIfInterrupted);
     return await pinned(async () => {
-      const builds = await compareBuilds(suite, old, label, options).finally(throwIfInterrupted);
+      const builds = await compareBuilds(suite, old, other.label, options).finally(throwIfInterrupted);
       return use({ ...builds, revision, throwIfInterrupted, signal: interrupt.signal });
     });
   } finally {
@@ -90,42 +82,22 @@ export async function withBuilds<T>(
   }
 }
 
-interface Context extends BuildContext {
-  /** For the working tree's build. */
-  readonly variables: Environment | undefined;
-}
-
-async function buildWorkingTree({ path, build }: Suite, context: Context): Promise<void> {
-  const { signal, log, cleanup, variables } = context;
-  if (build === undefined) return;
-  log(`building: ${build.trim()}`);
-  // What the build starts in the background, such as a compiler's daemon, stays as after the same command in a shell.
-  const scratch = cleanup.scratch({ mayRunOn: () => !signal.aborted });
-  if (!(await runBuild(build, { cwd: dirname(path), variables, scratch, signal, output: 'stderr' })))
-    throw new UserError(`${path}: the build failed`, build, 'see its output above', exitCodeFor({ invalid: true }));
-}
-
-const asUserError = (error: unknown) => (error instanceof UserError ? error : Promise.reject(error));
-
-/** Resolves to an error if there is no old side. */
-async function buildBoth(
+/** Resolves to undefined if `against` is a value of `nemesis --against`. Rejects with a UserError. */
+async function findRevision(
+  against: string,
   suite: Suite,
-  revision: OldRevision,
-  options: BuildOptions,
-  context: Context,
-): Promise<OldBuild | UserError> {
+  repository: Repository | undefined,
+): Promise<Revision | undefined> {
+  const commit = await commitOf(against, repository);
+  if (commit === undefined || repository === undefined)
+    return checkNoRevision(against, suite, repository).then(() => undefined);
   const attach = suite.scenarios.map((scenario) => scenario.options.attach).find(Boolean);
   if (attach !== undefined)
     throw new UserError('an attached cluster cannot run another revision', attach, 'leave --against out');
-  const old = await buildRevision(suite, revision, context).catch(asUserError);
-  if (context.signal.aborted) throw new InterruptedError();
-  if (options.build) await buildWorkingTree(suite, context);
-  if (old instanceof UserError) return old;
-  return old
-    .checkApart()
-    .then(() => checkNotStale(suite, old, revision, context))
-    .then(() => old, asUserError);
+  return { repository, commit, label: commit.startsWith(against) ? short(commit) : `${against} (${short(commit)})` };
 }
+
+const asUnknown = (error: UserError): UserError => Object.assign(error, { exitCode: exitCodeFor({ unknown: true }) });
 
 async function compareBuilds(
   suite: Suite,
@@ -147,7 +119,7 @@ async function compareBuilds(
   if (old instanceof UserError) {
     const notCompared = `not compared with ${options.against}: ${old.what.split('\n')[0]}`;
     old.message = `cannot compare with ${label}: ${old.message}`;
-    if (options.allowRegression !== true) throw Object.assign(old, { exitCode: exitCodeFor({ unknown: true }) });
+    if (options.allowRegression !== true) throw asUnknown(old);
     options.log(`warning: ${old.message}`);
     return { notCompared };
   }

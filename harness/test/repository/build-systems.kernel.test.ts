@@ -9,6 +9,7 @@ import { startPrivateEngine } from '../../clusters/docker/engine.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { BUILD_SYSTEMS, JVM } from './build-systems.testkit.ts';
+import { DAEMONS } from './daemons.testkit.ts';
 import { MODULES } from './modules.testkit.ts';
 
 const SEND = 'ctx.send(peer, news)';
@@ -21,18 +22,9 @@ const FILES = {
     'protocol: ./protocol.mjs\ncluster: sim\nmembers: 4\ntime: 5s\nbuild: sh -e build.sh && eval "$THEN"\nscenarios: { steady: {} }\n',
 };
 
-/** Their text names the shared directory, so that without an overlay the result is `unknown`. */
-const NEED_OVERLAY = [
-  'make',
-  'edited generated files',
-  'cargo with target-dir',
-  'Go',
-  'Maven',
-  'incremental tsc',
-  'editable Python',
-  'a Python sibling',
-];
-
+/** With a stamp, no two revisions give the same product, so a stale build looks like a new one. */
+const STAMP = '[ -z "$STAMP" ] || echo "// $(git rev-parse HEAD) $(date +%s%N)" >> out/copies.mjs';
+const WITH_STAMP = ['STAMP=1'];
 const WITHOUT_ROOT = ['unshare', '--map-user=1000', '--map-group=1000'];
 const WITHOUT_OVERLAY = ['env', 'HEARSAY_OVERLAY=0'];
 
@@ -44,10 +36,16 @@ function filesOf(root: string, isTimed = (_: string): boolean => true): string[]
     .map((path) => (isTimed(path) ? `${path} ${lstatSync(path).mtimeMs}` : path));
 }
 
-for (const [name, { source, project }] of Object.entries({ ...BUILD_SYSTEMS, ...MODULES }))
+for (const [name, { source, project, needsEngine, escapesOverlay }] of Object.entries({
+  ...BUILD_SYSTEMS,
+  ...MODULES,
+  ...DAEMONS,
+}))
   for (const isShared of [true, false]) {
     const tags = name === 'make' && isShared ? [] : ['slow'];
-    test(`${name} ${isShared ? 'with' : 'without'} a shared cache`, { tags, timeout: 1_800_000 }, async () => {
+    test(`${name} ${isShared ? 'with' : 'without'} a shared cache`, { tags, timeout: 3_600_000 }, async ({
+      annotate,
+    }) => {
       const root = enterProject({});
       const [cwd, temporary] = [join(root, 'work'), join(root, 'tmp')];
       const {
@@ -56,8 +54,9 @@ for (const [name, { source, project }] of Object.entries({ ...BUILD_SYSTEMS, ...
         environment,
         setUp = '',
         update = '',
+        tearDown = '',
       } = project(isShared ? join(root, 'shared') : undefined);
-      const engine = name === 'Docker' ? await startPrivateEngine('caches') : undefined;
+      const engine = needsEngine ? await startPrivateEngine('caches') : undefined;
       onTestFinished(() => engine?.stop());
       const env = {
         TMPDIR: temporary,
@@ -80,8 +79,14 @@ for (const [name, { source, project }] of Object.entries({ ...BUILD_SYSTEMS, ...
       const shell = (command: string) => execa('sh', ['-ec', command], { cwd, env });
       const expectNewCode = (when: string): void =>
         expect.soft(readFileSync(join(cwd, 'out/copies.mjs'), 'utf8'), when).toContain('default 3');
+      onTestFinished(async () => void (await shell(tearDown)));
       mkdirSync(temporary);
-      writeFiles(cwd, { ...FILES, ...files, ...source(1), 'build.sh': `mkdir -p out\n(${build}) > out/copies.mjs\n` });
+      writeFiles(cwd, {
+        ...FILES,
+        ...files,
+        ...source(1),
+        'build.sh': `mkdir -p out\n(${build}) > out/copies.mjs\n${STAMP}\n`,
+      });
       await shell(`${setUp}\nsh -e build.sh`);
       const [base, tripled] = [commit(cwd), commit(cwd, source(3))];
       await shell(update);
@@ -94,40 +99,60 @@ for (const [name, { source, project }] of Object.entries({ ...BUILD_SYSTEMS, ...
         (tracked.includes(path) && !/lock(\.\w+)?$/.test(path)) || path.endsWith('/.env');
       const tree = (): string[] =>
         filesOf(root, isSource).filter((file) => file.startsWith(cwd) || file.includes('.env'));
+      const containers = async () => engine && (await shell('docker ps --all --format "{{.ID}} {{.State}}"')).stdout;
+      // The caches have not seen the new code yet.
+      const first = await hearsay([...WITH_STAMP, ...WITHOUT_OVERLAY], '--against', base);
+      expect.soft(first.exitCode, first.all).toBe(EXIT.slo);
       expect((await hearsay([], '--runs', '1')).exitCode).toBe(EXIT.ok);
-      const afterPlainTest = tree();
+      const afterPlainTest = [tree(), await containers()];
+      const expectNextBuildNew = async (when: string): Promise<void> => {
+        expectNewCode(when);
+        await shell('sh -e build.sh');
+        expectNewCode(`the user's next build, ${when}`);
+      };
 
       const gates = [
         ['only notes', [], tripled, EXIT.ok],
-        ['tripled traffic', [], base, EXIT.slo],
+        ['only notes, without an overlay', WITHOUT_OVERLAY, tripled, EXIT.ok],
+        ['with a stamp', WITH_STAMP, base, EXIT.slo],
         ['without root', WITHOUT_ROOT, base, EXIT.slo],
-        [
-          'without an overlay',
-          WITHOUT_OVERLAY,
-          base,
-          isShared && NEED_OVERLAY.includes(name) ? EXIT.unknown : EXIT.slo,
-        ],
+        ['without an overlay', WITHOUT_OVERLAY, base, EXIT.slo],
+        ['with a stamp, without an overlay', [...WITH_STAMP, ...WITHOUT_OVERLAY], base, EXIT.slo],
       ] as const;
       for (const [when, prefix, revision, expected] of gates) {
-        const { exitCode, stdout, all } = await hearsay(prefix, '--against', revision);
+        const child = hearsay(['THEN=echo built', ...prefix], '--against', revision);
+        const [startMs, endsMs] = [performance.now(), [] as number[]];
+        for await (const line of child.iterable({ from: 'stderr' }))
+          if (line === 'built') endsMs.push(Math.round(performance.now() - startMs));
+        const { exitCode, stdout, all } = await child;
+        await annotate(`${when}: exit code ${exitCode}; the builds ended after ${endsMs.join(', ')} ms`);
         expect.soft(exitCode, `${when}: ${all}`).toBe(expected);
+        expect.soft(all, when).not.toMatch(/again without an overlay|could not remove/);
         if (expected === EXIT.ok) expect.soft(stdout.split('\n').at(-1)).toMatch(/same build.*notes/);
-        if (expected === EXIT.unknown) expect.soft(all).toMatch(/\/shared.*change \S+:\d/);
-        expect.soft(tree(), when).toEqual(afterPlainTest);
-        expectNewCode(when);
+        expect.soft([tree(), await containers()], when).toEqual(afterPlainTest);
+        await expectNextBuildNew(when);
       }
 
-      const before = filesOf(root);
-      for (const signal of (['SIGINT', 'SIGKILL'] as const).slice(0, isShared ? 2 : 1)) {
-        const child = hearsay(['THEN=echo built; sleep 600'], '--against', base);
+      const endings = [
+        ['SIGINT', WITHOUT_OVERLAY],
+        ['SIGKILL', []],
+      ] as const;
+      for (const [signal, prefix] of endings.slice(0, isShared ? 2 : 1)) {
+        const before = filesOf(root);
+        const child = hearsay(['THEN=echo built; sleep 600', ...prefix], '--against', base);
         for await (const line of child.iterable({ from: 'stderr' })) if (line === 'built') child.kill(signal);
-        const { exitCode = signal } = await child;
+        const { exitCode = signal, stderr } = await child;
         expect(exitCode).toBe(signal === 'SIGINT' ? EXIT.interrupted : signal);
+        if (signal === 'SIGINT') expect.soft(stderr).toMatch(/repair.* test --runs 1$/m);
         await vi.waitUntil(() => !/hearsay-\d/.test(readdirSync(temporary).join()), { timeout: 60_000 });
-        expect.soft(filesOf(root), signal).toEqual(before);
+        expect.soft([tree(), await containers()], signal).toEqual(afterPlainTest);
+        if (prefix.length === 0 && !escapesOverlay) expect.soft(filesOf(root), signal).toEqual(before);
+        expect((await hearsay([], '--runs', '1')).exitCode).toBe(EXIT.ok);
+        await expectNextBuildNew(`repaired after ${signal}`);
       }
       appendFileSync(join(cwd, 'notes'), 'again');
-      await shell('sh -e build.sh');
-      expectNewCode("the user's next build");
+      await expectNextBuildNew('at the end');
+      if (name === 'edited generated files')
+        expect((await shell('cat .env ../shared/.env target/.env || :')).stdout).toBe('mine\nmine');
     });
   }

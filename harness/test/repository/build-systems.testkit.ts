@@ -4,6 +4,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export interface BuildSystem {
+  readonly needsEngine?: true;
+  /** Whether a process that the build has not started writes its output. */
+  readonly escapesOverlay?: true;
   /** The one file that depends on the number. */
   source(copies: number): Record<string, string>;
   /** `shared` is a directory outside the repository, if all checkouts use one cache. */
@@ -16,6 +19,7 @@ export interface BuildSystem {
     readonly setUp?: string;
     /** What the user runs after the second commit. */
     readonly update?: string;
+    readonly tearDown?: string;
   };
 }
 
@@ -119,6 +123,7 @@ export const BUILD_SYSTEMS: Readonly<Record<string, BuildSystem>> = {
     },
   },
   Docker: {
+    needsEngine: true,
     source: (copies) => ({ 'copies.txt': moduleOf(copies) }),
     project(shared) {
       const programs = ['/bin/sh', '/bin/cat', '/bin/mkdir', '/usr/bin/make'];

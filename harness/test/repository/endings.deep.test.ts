@@ -21,6 +21,7 @@ describe.runIf(process.platform === 'linux')('test --against', () => {
     ['SIGHUP', 'old build', EXIT.interrupted],
     ['SIGHUP', 'new build', EXIT.interrupted],
     ['SIGKILL', 'old build', 'SIGKILL'],
+    ['SIGKILL', 'copy build', 'SIGKILL'],
     ['SIGKILL', 'new build', 'SIGKILL'],
   ] as const)('%s ends the %s, also what has left its process group', async (signal, after, expected) => {
     const world = enterWorld();

@@ -12,7 +12,7 @@ import { programPath } from '../../host/program-path.ts';
 import { processesWith, scratchesIn, snapshot, type World } from './world.testkit.ts';
 
 export const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGKILL'] as const;
-export const MOMENTS = ['start', 'checkout', 'old build', 'new build', 'runs'] as const;
+export const MOMENTS = ['start', 'checkout', 'old build', 'copy build', 'new build', 'runs'] as const;
 
 export type Ending =
   | { readonly type: 'success' | 'closed pipe' }
@@ -59,7 +59,7 @@ function hasReached(moment: (typeof MOMENTS)[number], world: World, stderr: stri
   const { work } = world;
   if (moment === 'checkout') return scratchesIn(world).length > 0;
   if (moment === 'runs') return existsSync(join(work, 'runs')) && readdirSync(join(work, 'runs')).length > 0;
-  return moment === 'start' || stderr.includes(`${moment.slice(0, 3)}-began`);
+  return moment === 'start' || stderr.includes(`${moment.split(' ')[0]}-began`);
 }
 
 /**
@@ -74,7 +74,7 @@ export async function runWithoutTrace(
 ) {
   if (ending.type === 'failed build') writeFileSync(join(world.control, `${ending.side}-fails`), '');
   if (ending.type === 'signal' && ending.after.endsWith('build'))
-    writeFileSync(join(world.control, `${ending.after.slice(0, 3)}-hangs`), '');
+    writeFileSync(join(world.control, `${ending.after.split(' ')[0]}-hangs`), '');
   const before = snapshot(world.home);
   const { child, output, ended, closed } = startHearsay(world, environment, args);
   try {

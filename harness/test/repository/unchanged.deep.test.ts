@@ -55,7 +55,8 @@ function enterWorld(layout: Layout): World {
 /** Each side's build saw its own commit, and had the submodule. */
 function expectStamps({ base, work }: World, stderr: string): void {
   const stamps = stderr.match(/(?<=^(old|new)-stamp ).*/gm);
-  expect(stamps).toEqual([`${base} library`, `${git(work, 'rev-parse', 'HEAD')} library`]);
+  const head = git(work, 'rev-parse', 'HEAD');
+  expect(stamps).toEqual([base, head, head].map((commit) => `${commit} library`));
 }
 
 function allowedStatuses(ending: Ending): unknown[] {

@@ -27,7 +27,9 @@ echo "$(git rev-parse HEAD) $(cat library/file)" > built/stamp
 git ${side === 'old' ? '' : '--no-optional-locks'} status --porcelain > /dev/null
 echo "${side}-stamp $(cat built/stamp)"
 if [ -e "$CONTROL/${side}-fails" ]; then exit 1; fi
-if [ -e "$CONTROL/${side}-hangs" ]; then setsid sleep 600 & echo ${side}-began; sleep 600; fi
+side=${side}
+if [ $side = new ] && [ -e .git/hearsay-checkout ]; then side=copy; fi
+if [ -e "$CONTROL/$side-hangs" ]; then setsid sleep 600 & echo $side-began; sleep 600; fi
 `;
 
 export interface World {
@@ -69,7 +71,13 @@ export function createWorld(layout: Layout): World {
   if (layout === 'rebasing') git(work, '-c', 'sequence.editor=echo break >>', 'rebase', '--interactive', 'base');
   const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('GIT_'));
   writeFiles(home, { gitconfig: '[user]\nname = test\nemail = test@example.com\n[protocol "file"]\nallow = always\n' });
-  const own = { CONTROL: control, TMPDIR: temporary, GIT_CONFIG_GLOBAL: join(home, 'gitconfig'), GIT_EDITOR: 'true' };
+  const own = {
+    CONTROL: control,
+    XDG_STATE_HOME: control,
+    TMPDIR: temporary,
+    GIT_CONFIG_GLOBAL: join(home, 'gitconfig'),
+    GIT_EDITOR: 'true',
+  };
   const environment = { ...Object.fromEntries(inherited), ...own };
   const remove = (): void => rmSync(root, { recursive: true, force: true, maxRetries: 5 });
   return { root, home, work, other, control, temporary, base, environment, remove };

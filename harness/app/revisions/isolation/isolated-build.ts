@@ -1,23 +1,20 @@
-/** Prepares another revision's build so that it neither writes the user's files nor reads the working tree's code. */
+/** Prepares another revision's build so that it reads no code of the working tree, and writes few of the user's files. */
 import { cpSync, existsSync, symlinkSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
-import { findProgram } from '../../../clusters/requirements.ts';
 import { removeFile } from '../../../host/directories.ts';
 import type { Environment } from '../../../host/environment.ts';
 import type { Scratch } from '../../../host/scratch.ts';
-import { UserError } from '../../../model/errors.ts';
 import { editInCheckout } from '../checkout.ts';
 import { oldBuildVariables } from '../old-environment.ts';
 import { realPathOf, statsOf, targetOf } from '../paths.ts';
 import type { Sources } from '../sources.ts';
 import { inOldTree, isInside, type Trees } from '../trees.ts';
-import { type BuildLine, buildLines } from './build-lines.ts';
+import { buildLines } from './build-lines.ts';
 import { openDownloadCaches } from './download-caches.ts';
 import { MavenRepository } from './maven-repository.ts';
 import { isRun, type NamedPath, namedPaths, withPaths } from './named-paths.ts';
 import { Overlay } from './overlay.ts';
-import { sharedOutputs } from './shared-outputs.ts';
 
 export interface IsolatedBuild {
   readonly command: string;
@@ -25,15 +22,16 @@ export interface IsolatedBuild {
   readonly overlay: Overlay;
   readonly maven: MavenRepository;
   /** The paths outside the checkout that the build names. */
-  readonly outputs: readonly string[];
+  readonly namedPaths: readonly string[];
 }
 
-/** `dir` is where the command runs. Rejects with a UserError, before anything has run, if it cannot be isolated. */
+/** `dir` is where the command runs. `covered` fixes the directories of the overlay. */
 export async function isolateBuild(
   command: string,
   dir: string,
   sources: Sources,
   scratch: Scratch,
+  covered?: readonly string[],
 ): Promise<IsolatedBuild> {
   const { trees } = sources;
   const environment = { ...process.env, ...oldBuildVariables(trees) };
@@ -48,26 +46,19 @@ export async function isolateBuild(
   redirectLinks(sources);
 
   const caches = openDownloadCaches(sources.names, trees);
-  const shared = sharedOutputs(lines, named, sources).filter(
-    ({ name }) => !caches.some((cache) => isInside(name, cache)),
+  const outside = [...new Set(named.map(({ path }) => path))].filter(
+    (path) => !isInside(homedir(), path) && ![scratch.path, ...caches].some((root) => isInside(path, root)),
   );
-  const outputs = shared.flatMap(({ name, path }) => (name === path ? path : []));
   const overlay = new Overlay(scratch);
   const runsAnything = command !== '' || sources.names.some((name) => name.endsWith('package.json'));
-  if (runsAnything && mayUseOverlay(lines)) await openOverlay(overlay, outputs, caches, sources);
-  const exposed = shared.find(({ path }) => path === undefined || !overlay.covers(path));
-  if (exposed !== undefined)
-    throw new UserError(
-      `its build cannot be kept from ${exposed.name}, which yours uses too`,
-      undefined,
-      `change ${exposed.source} to use a directory in the repository, and add --allow-regression until both revisions do`,
-    );
+  if (runsAnything && process.env.HEARSAY_OVERLAY !== '0')
+    await openOverlay(overlay, outside, caches, sources, covered);
   return {
     command: withPaths(command, movedIn(undefined)),
     variables: toolVariables({ ...environment, ...maven.variables }, maven, overlay, scratch.path),
     overlay,
     maven,
-    outputs,
+    namedPaths: outside,
   };
 }
 
@@ -90,31 +81,27 @@ function redirectLinks({ trees, names }: Sources): void {
   }
 }
 
-/** Snaps and Podman make mounts of their own, and sudo does not work in a user namespace. */
-function mayUseOverlay(lines: readonly BuildLine[]): boolean {
-  const words = new Set(lines.flatMap(({ text }) => text.match(/[\w-]+/g) ?? []));
-  const isSnap = (word: string): boolean =>
-    existsSync(`/snap/bin/${word}`) && findProgram(process.env, word) === `/snap/bin/${word}`;
-  const unfit = ['podman', 'buildah', ...(process.getuid?.() === 0 ? [] : ['sudo'])];
-  return process.env.HEARSAY_OVERLAY !== '0' && ![...words].some((word) => unfit.includes(word) || isSnap(word));
-}
-
 async function openOverlay(
   overlay: Overlay,
-  outputs: readonly string[],
+  named: readonly string[],
   caches: readonly string[],
   { trees, changed }: Sources,
+  covered: readonly string[] | undefined,
 ): Promise<void> {
   const values = Object.values(process.env).flatMap(
     (value = '') => /^(?:unix:\/\/)?(\/[^:\n]*)$/.exec(value)?.[1] ?? [],
   );
-  const places = [homedir(), tmpdir(), '/tmp', '/var/tmp', '/usr/local', trees.working, ...outputs, ...values].map(
+  const places = [homedir(), tmpdir(), '/tmp', '/var/tmp', '/usr/local', trees.working, ...named, ...values].map(
     realPathOf,
   );
   const sockets = [...places, realPathOf(join(homedir(), '.docker/desktop/docker.sock'))].filter((path) =>
     statsOf(path)?.isSocket(),
   );
-  await overlay.open(places, [...sockets, ...caches]);
+  // Podman has no daemon, and its files must agree with its state in /run.
+  const podman = ['/var/lib', process.env.XDG_DATA_HOME || join(homedir(), '.local/share')].map((parent) =>
+    join(parent, 'containers'),
+  );
+  await overlay.open(places, [...sockets, ...podman, ...caches], covered);
   // A setting outside the repository may lead into the working tree, where the build then reads its own revision.
   for (const name of changed) {
     const [old, working] = [join(trees.old, name), join(trees.working, name)];

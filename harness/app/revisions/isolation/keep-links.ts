@@ -1,26 +1,28 @@
 import { existsSync, symlinkSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { removeFile } from '../../../host/directories.ts';
 import { UserError } from '../../../model/errors.ts';
-import { entriesBelow, lineageOf, realPathOf, statsOf, targetOf } from '../paths.ts';
+import { entriesBelow, realPathOf, statsOf, targetOf } from '../paths.ts';
 import { isInside } from '../trees.ts';
+import type { OutsideFiles } from './outside-files.ts';
 import type { Overlay } from './overlay.ts';
 
 /**
- * Members run outside the overlay, where a link such as `out -> /cache/out` leads to the user's output. Makes such links
- * of the checkout lead to what the build saw there. Rejects with a UserError.
+ * A link such as `out -> /cache/out` leads to the output of the last build, and never into an overlay. Makes such links
+ * of the checkout lead to a copy of what its build saw there. Rejects with a UserError.
  */
-export async function keepLinkedOutput(checkout: string, overlay: Overlay, written: readonly string[]): Promise<void> {
-  if (written.length === 0) return;
-  const changed = new Set(written.flatMap(lineageOf));
+export async function keepLinkedOutput(checkout: string, overlay: Overlay, outside: OutsideFiles): Promise<void> {
   for (const [index, link] of entriesBelow(checkout, (entry) => entry.isSymbolicLink()).entries()) {
     if (isInside(targetOf(link), checkout)) continue;
     const target = realPathOf(targetOf(link));
-    if (!changed.has(target) || isInside(checkout, target)) continue;
+    const own = new Map(outside.writtenAt(target));
+    if (own.size === 0) continue;
     // The shadow of an existing directory lacks the files that the build left as they were.
-    const isPartial = statsOf(target)?.isDirectory() === true;
-    const kept = isPartial ? join(dirname(checkout), `.linked-${index}`) : overlay.shadowOf(target);
-    if ((isPartial && (await overlay.run('cp', '-RP', '--preserve=mode', target, kept)).failed) || !existsSync(kept))
+    const isComplete = statsOf(target)?.isDirectory() !== true && own.get(target) !== target;
+    const kept = isComplete
+      ? overlay.shadowOf(target)
+      : join(dirname(checkout), `.linked-${index}-${basename(target)}`);
+    if ((!isComplete && (await overlay.run('cp', '-RP', target, kept)).failed) || !existsSync(kept))
       throw new UserError('its output could not be copied', target, 'build it inside the repository');
     removeFile(link);
     symlinkSync(kept, link);

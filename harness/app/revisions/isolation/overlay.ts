@@ -54,6 +54,10 @@ export class Overlay {
     this.#shadows = join(scratch.path, '.shadows');
   }
 
+  get roots(): readonly string[] {
+    return this.#roots;
+  }
+
   get isOpen(): boolean {
     return this.#roots.length > 0;
   }
@@ -65,10 +69,10 @@ export class Overlay {
     return [...this.#inNamespace(ENTER), ...(process.getuid?.() === 0 ? [] : asUser)];
   }
 
-  /** Covers as much as this machine allows. Writes are expected at `places`, and those to `holes` are real. */
-  async open(places: readonly string[], holes: readonly string[]): Promise<void> {
-    if (process.platform !== 'linux') return;
-    const roots = rootsFor(places);
+  /** Covers `only`, or else as much as it can. Writes are expected at `places`, and those to `holes` are real. */
+  async open(places: readonly string[], holes: readonly string[], only?: readonly string[]): Promise<void> {
+    if (process.platform !== 'linux' || only?.length === 0) return;
+    const roots = only ?? rootsFor(places);
     for (const [index, root] of roots.entries()) {
       this.#link(`layer-${index}/lower`, root);
       this.#link(`layer-${index}/upper`, `../../.shadows${root}`);
@@ -147,16 +151,23 @@ export class Overlay {
 
 /** An overlay hides the mounts below it, so each root is the highest directory that has none. */
 function rootsFor(places: readonly string[]): string[] {
-  const mounts = readFileSync('/proc/self/mounts', 'utf8')
-    .split('\n')
-    .map((line) =>
-      (line.split(' ')[1] ?? '').replace(/\\(\d{3})/g, (_, code) => String.fromCharCode(Number.parseInt(code, 8))),
-    );
-  const hasNoMounts = (path: string): boolean => !mounts.some((mount) => mount.startsWith(`${path}/`));
+  const types = new Map(
+    readFileSync('/proc/self/mounts', 'utf8')
+      .split('\n')
+      .map((line) => {
+        const [, path = '', type = ''] = line.split(' ');
+        return [path.replace(/\\(\d{3})/g, (_, code) => String.fromCharCode(Number.parseInt(code, 8))), type];
+      }),
+  );
+  const hasNoMounts = (path: string): boolean => ![...types.keys()].some((mount) => mount.startsWith(`${path}/`));
   // Another file system may be a remote one that does not respond.
-  const children = ['/', realPathOf(homedir())]
-    .flatMap((parent) => attempt(() => readdirSync(parent))?.map((name) => join(parent, name)) ?? [])
-    .filter((path) => !mounts.includes(path));
+  const childrenOf = (parent: string): string[] =>
+    (attempt(() => readdirSync(parent)) ?? [])
+      .map((name) => join(parent, name))
+      .filter((path) => /^(ext[34]|xfs|btrfs|zfs|tmpfs|)$/.test(types.get(path) ?? ''));
+  const partsOf = (path: string): string[] =>
+    hasNoMounts(path) || NEVER_COVERED.test(path) ? [path] : childrenOf(path).flatMap(partsOf);
+  const children = [...childrenOf('/'), ...partsOf(realPathOf(homedir()))];
   const roots = [...places, ...children].flatMap((path) => lineageOf(path).find(hasNoMounts) ?? []);
   return [...new Set(roots)].filter((root) => !NEVER_COVERED.test(root) && statsOf(root)?.isDirectory());
 }

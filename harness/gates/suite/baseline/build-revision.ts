@@ -1,115 +1,129 @@
-/** Checks another revision out, builds it, and loads the old side of each scenario. */
+/** Builds another revision, or a copy of the working tree, and loads its side of each scenario. */
 
-import { randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, realpathSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { existsSync } from 'node:fs';
 import { parseUpgrade } from '../../../app/options/parse-upgrade.ts';
-import { checkOut } from '../../../app/revisions/checkout.ts';
-import { Cleanup } from '../../../app/revisions/cleanup.ts';
-import type { Repository } from '../../../app/revisions/git.ts';
-import { preserveTag, tagImage } from '../../../app/revisions/image-tags.ts';
+import { tagImage } from '../../../app/revisions/image-tags.ts';
 import { separateCacheMounts } from '../../../app/revisions/isolation/cache-mounts.ts';
-import { isolateBuild } from '../../../app/revisions/isolation/isolated-build.ts';
 import { keepLinkedOutput } from '../../../app/revisions/isolation/keep-links.ts';
-import { fileClockMs } from '../../../app/revisions/keep-build.ts';
-import { copyNodeModules } from '../../../app/revisions/node-modules.ts';
 import { oldBuildVariables } from '../../../app/revisions/old-environment.ts';
-import { OldPython } from '../../../app/revisions/python.ts';
-import { compareSources, copyChanges } from '../../../app/revisions/sources.ts';
-import { inOldTree } from '../../../app/revisions/trees.ts';
+import type { Exposure, PendingRebuild } from '../../../app/revisions/pending-rebuild.ts';
 import type { Image } from '../../../clusters/docker/image/image-ids.ts';
-import { addSecretArguments } from '../../../util/mask.ts';
+import { UserError } from '../../../model/errors.ts';
 import type { Scenario, Suite } from '../suite.ts';
-import { checkApart } from './check-apart.ts';
+import { BuildError, type BuiltCheckout, withBuiltCheckout } from './build-checkout.ts';
+import { prepareApartCheck } from './check-apart.ts';
 import { isolateSide } from './isolate-side.ts';
 import type { LocatedSide } from './locate-side.ts';
-import { copyGoWork, copyMissingFiles } from './missing-files.ts';
-import { readOldSuite } from './old-suite.ts';
-import { installPackages, runOldBuild } from './run-old-build.ts';
+import { type BuildContext, type Checkout, prepareCheckout, type Revision } from './prepare-checkout.ts';
+import { libraryInOverlay } from './side-text.ts';
 
-export interface BuildContext {
-  readonly signal: AbortSignal;
-  readonly cleanup: Cleanup;
-  log(line: string): void;
-}
-
-export interface OldRevision {
-  readonly repository: Repository;
+export interface CheckoutBuild {
   readonly commit: string;
-  readonly label: string;
-  /** Whether the checkout gets the working tree's sources. */
-  readonly hasChanges?: boolean;
-}
-
-export interface OldBuild {
+  readonly root: string;
   /** By scenario. */
   readonly sides: ReadonlyMap<string, LocatedSide>;
+}
+
+export interface OldBuild extends CheckoutBuild {
   /** The tracked files in which the working tree differs. */
   readonly changed: readonly string[];
   /** Call it once the working tree is built. Rejects with a UserError if the sides would run code of that. */
   checkApart(): Promise<void>;
 }
 
-/** Rejects with a UserError, whose message calls the revision "it". */
+/**
+ * Builds again without an overlay if that may be why the revision does not work, as with sudo, Podman or a snap.
+ * Rejects with a UserError, whose message calls the revision "it".
+ */
 export async function buildRevision(
   suite: Suite,
-  { repository, commit, label, hasChanges }: OldRevision,
+  revision: Revision,
+  pending: PendingRebuild | undefined,
   context: BuildContext,
+  covered?: readonly string[],
 ): Promise<OldBuild> {
-  const { cleanup, log, signal } = context;
-  const scratch = cleanup.scratch();
-  const trees = await checkOut(commit, repository, scratch, signal);
-  if (hasChanges) await copyChanges(repository, trees);
-  const dir = inOldTree(realpathSync(dirname(suite.path)), trees);
-  const oldPath = [join(dir, basename(suite.path))].find(existsSync);
-  const copied = await copyMissingFiles(suite, repository, trees, oldPath !== undefined);
-  const missing = new Set([...(oldPath === undefined ? [suite.path] : []), ...copied]);
-  if (missing.size > 0) log(`note: ${label} gets from the working tree what it lacks: ${[...missing].join(', ')}`);
-  mkdirSync(dir, { recursive: true });
-  const { build, scenarios } = readOldSuite(suite, dir, oldPath);
-  addSecretArguments([build]);
-  const sources = await compareSources(repository, trees);
-  copyGoWork(dir, sources);
-  const withPackages = await copyNodeModules(repository, sources);
-  const isolated = await isolateBuild(build ?? '', dir, sources, scratch);
-  const hasPython = sources.names.some((name) => name.endsWith('.py'));
-  const python = hasPython ? new OldPython(sources, scratch.path, isolated.overlay) : undefined;
-  const checkout = { sources, scratch, isolated, python, signal, log };
-  await installPackages(withPackages, checkout);
-  const startMs = await fileClockMs(scratch.path);
-  const tags = new Cleanup();
-  const sides = new Map<string, LocatedSide>();
+  const { commit, label } = revision;
+  const checkout = await prepareCheckout(suite, { ...revision, changed: pending?.exposure?.changed, covered }, context);
+  const { sources, isolated, build } = checkout;
+  const { changed, trees } = sources;
+  if (build !== undefined) await separateCacheMounts(sources, commit);
+  if (oldBuildVariables(trees).GOWORK !== undefined)
+    context.log(`warning: GOWORK leads into the working tree, so ${label} may load the new code; unset it`);
+  pending?.add({ changed, covered: isolated.overlay.roots });
+  let hasDownloads = false;
   try {
-    if (build !== undefined) {
-      await separateCacheMounts(sources, hasChanges ? randomUUID() : commit);
-      for (const image of imagesOf([...scenarios, ...suite.scenarios])) await preserveTag(image, tags);
-      log(`building ${label}: ${build.trim()}`);
-      await runOldBuild(build, dir, checkout);
-      // The working tree's build must not find a daemon that writes into the overlay.
-      if (isolated.overlay.isOpen) scratch.killProcesses();
-    }
-    const built = { ...checkout, startMs, written: isolated.overlay.writtenSince(startMs) };
-    await keepLinkedOutput(trees.old, isolated.overlay, built.written);
-    python?.keepPackages(startMs);
-    if (oldBuildVariables(trees).GOWORK !== undefined)
-      log(`warning: GOWORK leads into the working tree, so ${label} may load the new code; unset it`);
-    const kept = new Map<unknown, string | undefined>();
-    if ((build ?? suite.build) !== undefined)
-      for (const image of imagesOf(scenarios)) kept.set(image.name, await tagImage(image, cleanup));
-    // Which values are paths depends on the files that the build has written.
-    for (const { name, options } of readOldSuite(suite, dir, oldPath).scenarios) {
-      const image = kept.get(options.image) ?? options.image;
-      const upgradeTo = options.upgradeTo && [options.upgradeTo].flat().map((part) => kept.get(part) ?? part);
-      sides.set(name, await isolateSide({ ...options, image, upgradeTo }, built));
-    }
-    return {
-      sides,
-      changed: sources.changed,
-      checkApart: () => checkApart(sides.values(), built),
-    };
-  } finally {
-    for (const name of await tags.run()) log(`warning: could not remove ${name}`);
+    return await withBuiltCheckout(checkout, tagsOf(suite, checkout), async (built) => {
+      hasDownloads = built.outside.shadowed.some((file) => !existsSync(file));
+      const sides = await loadSides(suite, built);
+      const lost = [...sides.values()].map((side) => libraryInOverlay(side, built)).find(Boolean);
+      if (lost !== undefined)
+        throw new UserError('it loads a file that only the overlay has', lost, 'set HEARSAY_OVERLAY=0');
+      return {
+        commit,
+        root: trees.old,
+        sides,
+        changed,
+        checkApart: await prepareApartCheck([...sides.values()], built),
+      };
+    });
+  } catch (error) {
+    const mayRetry = isolated.overlay.isOpen && process.env.HEARSAY_OVERLAY !== '1' && !context.signal.aborted;
+    if (!mayRetry || !(error instanceof UserError) || !(error instanceof BuildError || hasDownloads)) throw error;
+    context.log(`note: building ${label} again without an overlay, because in one ${error.what.split('\n')[0]}`);
+    return buildRevision(suite, revision, pending, context, []);
   }
+}
+
+interface Copy extends Omit<Revision, 'label'> {
+  readonly exposure: Exposure;
+  /** Whether the scenarios' image tags must stay as they are. */
+  readonly keepsTags: boolean;
+}
+
+/** Rejects with a UserError if it does not build. It has no sides if they cannot be loaded. */
+export async function buildCopy(
+  suite: Suite,
+  { exposure, keepsTags, ...head }: Copy,
+  context: BuildContext,
+): Promise<CheckoutBuild> {
+  const label = 'a copy of the working tree';
+  const checkout = await prepareCheckout(suite, { ...head, ...exposure, label, isCopy: true }, context);
+  const load = (built: BuiltCheckout) =>
+    loadSides(suite, built).catch((error) => (error instanceof UserError ? new Map() : Promise.reject(error)));
+  const sides = await withBuiltCheckout(checkout, keepsTags ? tagsOf(suite, checkout) : [], load).catch((error) => {
+    if (!(error instanceof BuildError)) throw error;
+    const overlay = checkout.isolated.overlay.isOpen ? ', or set HEARSAY_OVERLAY=0' : '';
+    throw new UserError(
+      `${label} does not build`,
+      suite.build,
+      `make build work without the files that git ignores${overlay}`,
+    );
+  });
+  return { commit: head.commit, root: checkout.sources.trees.old, sides };
+}
+
+const tagsOf = (suite: Suite, { build, readScenarios }: Checkout): Image[] =>
+  build === undefined ? [] : imagesOf([...readScenarios(), ...suite.scenarios]);
+
+/** Keeps the products that the next build could overwrite. */
+async function loadSides(suite: Suite, built: BuiltCheckout): Promise<Map<string, LocatedSide>> {
+  const { build, sources, isolated, outside, python, startMs, containers, cleanup } = built;
+  await keepLinkedOutput(sources.trees.old, isolated.overlay, outside);
+  python?.keepPackages(startMs);
+  const scenarios = built.readScenarios();
+  const kept = new Map<unknown, string | undefined>();
+  if ((build ?? suite.build) !== undefined)
+    for (const image of imagesOf(scenarios)) {
+      containers.nameImage(image.name);
+      kept.set(image.name, await tagImage(image, cleanup));
+    }
+  const sides = new Map<string, LocatedSide>();
+  for (const { name, options } of scenarios) {
+    const image = kept.get(options.image) ?? options.image;
+    const upgradeTo = options.upgradeTo && [options.upgradeTo].flat().map((part) => kept.get(part) ?? part);
+    sides.set(name, await isolateSide({ ...options, image, upgradeTo }, built));
+  }
+  return sides;
 }
 
 /** Kubernetes pulls its images, so they are not among them. */

@@ -1,21 +1,61 @@
 /** Once both revisions are built, verifies that the old side loads nothing of the working tree's build. */
-import { relative } from 'node:path';
+import { delimiter, isAbsolute, join, relative } from 'node:path';
 import { filesWrittenSince } from '../../../app/revisions/keep-build.ts';
 import { outdatedCopy } from '../../../app/revisions/local-packages.ts';
+import { uninstalledUpdates } from '../../../app/revisions/node-modules.ts';
+import { realPathOf } from '../../../app/revisions/paths.ts';
 import { contentOf } from '../../../app/revisions/sources.ts';
 import { isInside } from '../../../app/revisions/trees.ts';
+import { isCode } from '../../../app/subjects/identity/dependencies.ts';
 import { UserError } from '../../../model/errors.ts';
-import type { BuiltCheckout } from './isolate-side.ts';
+import type { BuiltCheckout } from './build-checkout.ts';
 import type { LocatedSide } from './locate-side.ts';
+import { pathsNamedBy } from './side-text.ts';
 
 const HINT = 'change build in hearsay.yaml to build and install inside the repository';
+
+const writtenByBoth = (path: string): UserError => new UserError('both builds write the same file', path, HINT);
 
 const replaced = (path: string): UserError =>
   new UserError("the working tree's build replaced one of its files", path, HINT);
 
-/** Rejects with a UserError. */
-export async function checkApart(sides: Iterable<LocatedSide>, checkout: BuiltCheckout): Promise<void> {
-  const { sources, python } = checkout;
+/**
+ * Records what the old build has written outside its checkout. Resolves to the check for when the working tree is
+ * built, which rejects with a UserError.
+ */
+export async function prepareApartCheck(
+  sides: readonly LocatedSide[],
+  checkout: BuiltCheckout,
+): Promise<() => Promise<void>> {
+  const shared = new Map<string, string | undefined>();
+  for (const side of sides)
+    for (const [file, own] of sharedFilesOf(side, checkout))
+      if (!NOT_LOADED.test(file) && !shared.has(file)) shared.set(file, await contentOf(own));
+  return async () => {
+    checkPackages(checkout);
+    for (const [file, content] of shared) if ((await contentOf(file)) !== content) throw writtenByBoth(file);
+    for (const side of sides) await checkSide(side, checkout);
+  };
+}
+
+/** The old side has a copy of Python's packages. */
+const NOT_LOADED = /-packages\/|\.(log|lock|pid)$/;
+
+/** Returns the files outside the checkout that the build has written and that members may load, as `writtenAt` does. */
+function sharedFilesOf(side: LocatedSide, { scratch, isolated, outside, startMs }: BuiltCheckout): [string, string][] {
+  if (side.build.parts.some(({ kind }) => kind === 'image')) return [];
+  const writtenAt = (places: readonly string[]) => [...new Set(places)].flatMap((place) => outside.writtenAt(place));
+  // A running copy of the service may write its data there too.
+  const named = writtenAt(pathsNamedBy(side)).filter(
+    ([file, own]) => own !== file || isCode(own) || isolated.namedPaths.some((path) => isInside(file, path)),
+  );
+  if (filesWrittenSince(startMs, side.build).some((file) => isInside(file, scratch.path))) return named;
+  // If members load nothing that the build wrote for them, its product must be among the shared output.
+  const programs = (process.env.PATH ?? '').split(delimiter).filter(isAbsolute).map(realPathOf);
+  return [...named, ...writtenAt([...isolated.namedPaths, ...programs])];
+}
+
+function checkPackages({ sources, python }: BuiltCheckout): void {
   const [lost, copied] = [python?.lostPackage(), python?.copiedSource() ?? outdatedCopy(sources)];
   if (copied !== undefined)
     throw new UserError(
@@ -24,13 +64,9 @@ export async function checkApart(sides: Iterable<LocatedSide>, checkout: BuiltCh
       'make build in hearsay.yaml install its package again, or install that as a link',
     );
   if (lost !== undefined) throw replaced(lost);
-  for (const side of sides) await checkSide(side, checkout);
 }
 
-async function checkSide(
-  side: LocatedSide,
-  { sources, scratch, isolated, startMs, written }: BuiltCheckout,
-): Promise<void> {
+async function checkSide(side: LocatedSide, { sources, isolated, outside }: BuiltCheckout): Promise<void> {
   // A script may name a file that did not exist before the working tree's build.
   const build = await side.locateAgain();
   const parts = build.parts.filter(({ kind }) => kind !== 'hearsay');
@@ -43,15 +79,15 @@ async function checkSide(
         file,
         'name it by a relative path in the repository',
       );
-  // If members load nothing that the build wrote for them, its product must be among the shared output.
-  const hasProduct =
-    parts.some(({ kind }) => kind === 'image') ||
-    filesWrittenSince(startMs, build).some((file) => isInside(file, scratch.path));
-  const mayBeLoaded = (file: string): boolean =>
-    !hasProduct && !/-packages\//.test(file) && isolated.outputs.some((output) => isInside(file, output));
-  for (const file of written.filter((each) => files.has(each) || mayBeLoaded(each)))
-    if ((await contentOf(file)) !== (await contentOf(isolated.overlay.shadowOf(file))))
-      throw new UserError('both builds write the same file', file, HINT);
+  const outdated = uninstalledUpdates(sources).find((name) => files.has(join(sources.trees.old, name, 'package.json')));
+  if (outdated !== undefined)
+    throw new UserError(
+      'the working tree has not installed an update of its lock file',
+      outdated,
+      'run npm ci, or add that to build in hearsay.yaml',
+    );
+  for (const file of outside.shadowed.filter((each) => files.has(each)))
+    if ((await contentOf(file)) !== (await contentOf(isolated.overlay.shadowOf(file)))) throw writtenByBoth(file);
   const other = parts.find(({ files, digest }) => files && side.build.parts.every((part) => part.digest !== digest));
   if (other !== undefined) throw replaced(other.path ?? other.name);
 }

@@ -11,15 +11,8 @@ import { UserError } from '../../../model/errors.ts';
 import { isIdentified } from '../../../model/recorded/build.ts';
 import { shellQuote } from '../../../util/shell-quote.ts';
 import type { Scenario } from '../suite.ts';
+import { type BuiltCheckout, checkExecutable } from './build-checkout.ts';
 import { type LocatedSide, locateSide } from './locate-side.ts';
-import { checkExecutable, type OldCheckout } from './run-old-build.ts';
-
-export interface BuiltCheckout extends OldCheckout {
-  /** The file time at which its build began. */
-  readonly startMs: number;
-  /** The files outside the checkout whose shadows the build has written. */
-  readonly written: readonly string[];
-}
 
 /** Rejects with a UserError. */
 export async function isolateSide(given: Scenario['options'], checkout: BuiltCheckout): Promise<LocatedSide> {
@@ -49,8 +42,6 @@ export async function isolateSide(given: Scenario['options'], checkout: BuiltChe
       if (installed !== undefined) binary = copyPart(path, files, scratch.path);
       // An interpreter on the PATH may lie in the working tree, as that of a virtual environment does.
       else if (counterpart !== path && (program.includes('/') || existsSync(counterpart))) binary = counterpart;
-    } else if (installed !== undefined) {
-      throw new UserError('both builds write the same file', installed, 'build it inside the repository');
     } else if (counterpart !== path && kind !== 'binary') {
       const hint = "name it by a relative path, in an adapter with new URL('./FILE', import.meta.url)";
       throw new UserError('it would run a file of the working tree', relative('', path) || '.', hint);
@@ -75,11 +66,11 @@ export async function isolateSide(given: Scenario['options'], checkout: BuiltChe
 }
 
 /** Returns a program that the build has written outside the checkout, where it may not exist yet. */
-function installedProgram(program: string, { isolated, written }: BuiltCheckout): string | undefined {
+function installedProgram(program: string, { isolated, outside }: BuiltCheckout): string | undefined {
   const directories = program.includes('/') ? [''] : (process.env.PATH ?? '').split(delimiter);
   for (const path of directories.map((directory) => resolve(directory, program))) {
     const own = [join(realPathOf(dirname(path)), basename(path)), realPathOf(path)].find((each) =>
-      written.includes(each),
+      outside.shadowed.includes(each),
     );
     if (own !== undefined) return isolated.overlay.shadowOf(own);
     if (existsSync(path)) break;

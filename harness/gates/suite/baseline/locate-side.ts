@@ -8,8 +8,12 @@ import type { Scenario } from '../suite.ts';
 
 export interface LocatedSide extends GateSide {
   readonly build: LocatedBuild;
+  /** The first member's command and environment, without the paths of the build's parts. */
+  readonly command: string;
   locateAgain(): Promise<LocatedBuild>;
 }
+
+export const filesOf = ({ parts }: LocatedBuild): string[] => parts.flatMap(({ files = [] }) => files);
 
 /** Loads a scenario's subject, and finds the files and images that it runs. Rejects with a UserError. */
 export async function locateSide(options: Scenario['options'], variables?: Environment): Promise<LocatedSide> {
@@ -18,5 +22,6 @@ export async function locateSide(options: Scenario['options'], variables?: Envir
   // An adapter's command may depend on the seed.
   const plan = await samplePlan(subject, { ...request.planning, ...(options.plan === undefined && { seed: '1' }) });
   const locateAgain = (): Promise<LocatedBuild> => locateBuild(subject, plan);
-  return { subject, request, build: await locateAgain(), locateAgain };
+  const texts = subject.identity.inputs(plan).flatMap((input) => (input.type === 'configuration' ? input.text : []));
+  return { subject, request, command: texts.join('\n'), build: await locateAgain(), locateAgain };
 }

@@ -1,0 +1,56 @@
+/**
+ * dist/container-wrapper.js DIRECTORY ID PROJECT COMMAND...: prints the shell code that runs a build's container
+ * command under the build's own names (build-containers.ts). PROJECT is the user's COMPOSE_PROJECT_NAME.
+ */
+import { appendFileSync } from 'node:fs';
+import { basename, delimiter, join } from 'node:path';
+import { singleQuote } from '../../../util/shell-quote.ts';
+import { type EngineUse, pinned, splitFlags, USES_FILE } from './client.ts';
+import { ownComposeArgs } from './compose-command.ts';
+import { ownDockerArgs } from './docker-command.ts';
+
+const CLIENT = /^(docker|podman)(-compose)?$/;
+const CLIENT_TAKES_VALUE =
+  /^(-[Hcl]|--(host|context|config|log-level|tls(cacert|cert|key)|url|connection|root|runroot))$/;
+
+const [directory = '', id = '', project = '', ...command] = process.argv.slice(2);
+
+function setVariable(name: string, value: string): void {
+  if (value === '') delete process.env[name];
+  else process.env[name] = value;
+  process.stdout.write(value === '' ? `unset ${name}\n` : `export ${name}=${singleQuote(value)}\n`);
+}
+
+const record = ({ client, missing }: EngineUse): void =>
+  appendFileSync(join(directory, USES_FILE), `${JSON.stringify({ client: pinned(client), missing })}\n`);
+
+function rewritten(): readonly string[] {
+  const at = command.findIndex((word) => !/^(sudo$|env$|-|\w+=)/.test(word));
+  const [sudo, program = '', args] = [command.slice(0, at), command[at], command.slice(at + 1)];
+  const [, engine, isStandalone] = CLIENT.exec(basename(program)) ?? [];
+  if (engine === undefined) return command;
+  if (process.env.COMPOSE_PROJECT_NAME === id) setVariable('COMPOSE_PROJECT_NAME', project);
+  const [flags, rest] = splitFlags(args, CLIENT_TAKES_VALUE);
+  const client = isStandalone ? [...sudo, engine] : [...sudo, program, ...flags.flat()];
+  if (isStandalone || rest[0] === 'compose') {
+    const compose = isStandalone ? [...sudo, program] : [...client, 'compose'];
+    const file = join(directory, `compose-${process.pid}.json`);
+    const own = ownComposeArgs(command.slice(compose.length), { compose, client, id, file });
+    if (own === undefined) return command;
+    record({ client, ...own });
+    return [...compose, ...own.args];
+  }
+  const own = ownDockerArgs(rest, client, id);
+  if (own === undefined) return command;
+  record({ client });
+  return [...client, ...own];
+}
+
+setVariable(
+  'PATH',
+  (process.env.PATH ?? '')
+    .split(delimiter)
+    .filter((each) => each !== directory)
+    .join(delimiter),
+);
+process.stdout.write(`exec ${rewritten().map(singleQuote).join(' ')}\n`);

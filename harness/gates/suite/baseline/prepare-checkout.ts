@@ -1,0 +1,96 @@
+/** Makes a temporary checkout ready for its build. The old revision and the copy of the working tree are treated alike. */
+import { existsSync, mkdirSync, realpathSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { checkOut } from '../../../app/revisions/checkout.ts';
+import type { Cleanup } from '../../../app/revisions/cleanup.ts';
+import type { Repository } from '../../../app/revisions/git.ts';
+import { type IsolatedBuild, isolateBuild } from '../../../app/revisions/isolation/isolated-build.ts';
+import { copyNodeModules } from '../../../app/revisions/node-modules.ts';
+import { OldPython } from '../../../app/revisions/python.ts';
+import { compareSources, copyChanges, keepTimes, type Sources } from '../../../app/revisions/sources.ts';
+import { inOldTree } from '../../../app/revisions/trees.ts';
+import type { Scratch } from '../../../host/scratch.ts';
+import { addSecretArguments } from '../../../util/mask.ts';
+import type { Suite } from '../suite.ts';
+import { copyGoWork, copyMissingFiles } from './missing-files.ts';
+import { readOldSuite } from './old-suite.ts';
+
+export interface BuildContext {
+  readonly signal: AbortSignal;
+  readonly cleanup: Cleanup;
+  log(line: string): void;
+}
+
+export interface Revision {
+  readonly repository: Repository;
+  readonly commit: string;
+  readonly label: string;
+}
+
+interface Preparation extends Revision {
+  /** Whether the checkout gets the working tree's sources. */
+  readonly isCopy?: boolean;
+  /** The files of which a cache may have yet another version. */
+  readonly changed?: readonly string[] | undefined;
+  /** The directories that the overlay covers. By default, as many as it can. */
+  readonly covered?: readonly string[] | undefined;
+}
+
+export interface Checkout extends BuildContext {
+  readonly label: string;
+  /** The directory of hearsay.yaml. */
+  readonly dir: string;
+  /** As the user wrote it. */
+  readonly build: string | undefined;
+  readonly sources: Sources;
+  readonly scratch: Scratch;
+  readonly isolated: IsolatedBuild;
+  /** The directories that have packages in the working tree. */
+  readonly withPackages: readonly string[];
+  /** Undefined if the repository has no Python code. */
+  readonly python: OldPython | undefined;
+  /** Which values are paths depends on the files that exist at the time. */
+  readScenarios(): Suite['scenarios'];
+}
+
+/** Rejects with a UserError. */
+export async function prepareCheckout(
+  suite: Suite,
+  { repository, commit, label, isCopy, changed = [], covered }: Preparation,
+  context: BuildContext,
+): Promise<Checkout> {
+  const scratch = context.cleanup.scratch();
+  const trees = await checkOut(commit, repository, scratch, context.signal);
+  if (isCopy) await copyChanges(repository, trees);
+  const dir = inOldTree(realpathSync(dirname(suite.path)), trees);
+  const oldPath = [join(dir, basename(suite.path))].find(existsSync);
+  if (!isCopy) {
+    const copied = await copyMissingFiles(suite, repository, trees, oldPath !== undefined);
+    const missing = new Set([...(oldPath === undefined ? [suite.path] : []), ...copied]);
+    if (missing.size > 0)
+      context.log(`note: ${label} gets from the working tree what it lacks: ${[...missing].join(', ')}`);
+  }
+  mkdirSync(dir, { recursive: true });
+  const read = (): Suite => (suite.scenarios.length === 0 ? suite : readOldSuite(suite, dir, oldPath));
+  const { build } = read();
+  addSecretArguments([build]);
+  const sources = await compareSources(repository, trees);
+  copyGoWork(dir, sources);
+  const withPackages = await copyNodeModules(repository, sources);
+  const isolated = await isolateBuild(build ?? '', dir, sources, scratch, covered);
+  if (!isolated.overlay.isOpen) keepTimes(sources, changed);
+  const hasPython = sources.names.some((name) => name.endsWith('.py'));
+  const python = hasPython ? new OldPython(sources, scratch.path, isolated.overlay) : undefined;
+  return {
+    ...context,
+    label,
+    dir,
+    build,
+    sources,
+    scratch,
+    isolated,
+    withPackages,
+    python,
+    readScenarios: () => read().scenarios,
+  };
+}
