@@ -45,6 +45,11 @@ describe.skipIf(await whySystemCannotRun('node', 'install Node.js'))('a relay on
     expect(readFileSync(join(runs.root, 'n2'), 'utf8')).toBe('region-b,region-a,region-c');
   });
 
+  it('needs half a round trip within a region that has one', async () => {
+    const rtt = '--rtt=us-east-1/eu-west-1a=2ms,us-east-1/us-east-1=120ms,eu-west-1a/eu-west-1a=120ms';
+    await expectDissemination(60, '--system', RELAY, '--members=4', '--regions=us-east-1,eu-west-1a', rtt);
+  });
+
   it('shares one uplink among four copies', async () => {
     await expectDissemination(
       335,

@@ -1,7 +1,7 @@
 /** Finds the files that a binary, a module, a script or a directory consists of. */
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, realpathSync, statSync } from 'node:fs';
 import { dirname, extname, join, resolve } from 'node:path';
-import type { BuildOptions, Plugin } from 'esbuild';
+import type { BuildFailure } from 'esbuild';
 import { findProgram, isProgram } from '../../../clusters/requirements.ts';
 import { installedVersionsOf, isInstalled, lockFilesOf } from './installed-packages.ts';
 
@@ -66,28 +66,20 @@ export function filesBelow(root: string, isWanted: (file: string) => boolean): s
   return walk(root).sort();
 }
 
-/** A package may import optional ones that are not installed, which must not hide those that are. */
-const skipMissingPackages: Plugin = {
-  name: 'skip-missing-packages',
-  setup: ({ onResolve, resolve }) =>
-    onResolve({ filter: /./ }, async ({ path, importer, resolveDir, kind, pluginData }) => {
-      if (pluginData || (/^[./]/.test(path) && !isInstalled(importer))) return undefined;
-      const { errors } = await resolve(path, { importer, resolveDir, kind, pluginData: true });
-      return errors.length > 0 ? { path, external: true } : undefined;
-    }),
-};
+const unresolvedIn = ({ errors = [] }: Partial<BuildFailure>): string[] =>
+  errors.flatMap(({ text }) => /^Could not resolve "([^.].*)"/.exec(text)?.[1] ?? []);
 
 async function importsOf(path: string): Promise<string[]> {
   // Most modules import only from Node, and need not wait for the bundler to start.
   if (!/\b(from|import|require)\s*\(?\s*['"`](?!node:)/.test(readFileSync(path, 'utf8'))) return [path];
   const { build } = await import('esbuild');
   const absWorkingDir = dirname(path);
-  const scan = (options: Pick<BuildOptions, 'packages' | 'plugins'>) =>
+  const scan = (packages: 'bundle' | 'external', missing: readonly string[] = []) =>
     build({
       entryPoints: [path],
       absWorkingDir,
-      ...options,
-      external: ['hearsay'],
+      packages,
+      external: ['hearsay', ...missing],
       bundle: true,
       write: false,
       loader: { '.node': 'empty', '.wasm': 'empty' },
@@ -96,9 +88,10 @@ async function importsOf(path: string): Promise<string[]> {
       platform: 'node',
       logLevel: 'silent',
     });
-  const { metafile } = await scan({})
-    .catch(() => scan({ plugins: [skipMissingPackages] }))
-    .catch(() => scan({ packages: 'external' }));
+  // A package may import optional ones that are not installed, which must not hide those that are.
+  const { metafile } = await scan('bundle')
+    .catch((error) => scan('bundle', unresolvedIn(error)))
+    .catch(() => scan('external'));
   return Object.keys(metafile.inputs)
     .map((name) => resolve(absWorkingDir, name.replace(/ with \{.*$/, '')))
     .filter(isFile);
