@@ -126,17 +126,28 @@ export function neededInstall(dir: string, { trees, changed }: Sources): { what:
   return what === undefined ? undefined : { what, command };
 }
 
-/** Returns the packages that npm's lock file updates, and that the working tree still has in their old version. */
-export function uninstalledUpdates({ trees, changed }: Sources): string[] {
-  return changed
-    .filter((name) => /(^|\/)(package-lock|npm-shrinkwrap)\.json$/.test(name))
-    .flatMap((lock) => {
-      const lockedIn = (root: string): LockedPackages => jsonOf(join(root, lock))?.packages ?? {};
-      const wanted = lockedIn(trees.working);
-      return Object.entries(lockedIn(trees.old)).flatMap(([path, { version }]) => {
-        const name = join(dirname(lock), path);
-        const isUpdated = path.includes('node_modules/') && (wanted[path]?.version ?? version) !== version;
-        return isUpdated && jsonOf(join(trees.working, name, 'package.json'))?.version === version ? name : [];
-      });
-    });
+function isLocked(lock: string, name: string, version: string): boolean {
+  // As pnpm and Bun, Yarn 2 and Yarn 1 write it.
+  const spellings = [`${name}@${version}`, `${name}@npm:${version}`, `${name}/-/${basename(name)}-${version}.tgz`];
+  return spellings.some((text) => [...'":#\'('].some((end) => lock.includes(text + end)));
+}
+
+/** npm's lock file has the name and the version apart. */
+function lockText(path: string): string {
+  if (!path.endsWith('.json')) return textOf(path);
+  const packages: LockedPackages = jsonOf(path)?.packages ?? {};
+  return JSON.stringify(Object.entries(packages).map(([name, { version }]) => `${name}@${version}`));
+}
+
+/** Returns a package among the working tree's `files` that has a version which only the old lock file lists. */
+export function uninstalledUpdate(files: readonly string[], { trees, changed }: Sources): string | undefined {
+  for (const lock of changed.filter((name) => Object.hasOwn(INSTALLERS, basename(name)))) {
+    const [before = '', after = ''] = [trees.old, trees.working].map((root) => lockText(join(root, lock)));
+    for (const file of files.filter((each) => /\/node_modules\/.*\/package\.json$/.test(each))) {
+      const { name = '', version = '' } = jsonOf(file) ?? {};
+      if (!isInside(file, join(trees.working, dirname(lock))) || !after.includes(`${name}@`)) continue;
+      if (isLocked(before, name, version) && !isLocked(after, name, version)) return `${name}@${version}`;
+    }
+  }
+  return undefined;
 }

@@ -7,13 +7,14 @@ import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync 
 import { basename, delimiter, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { execa } from 'execa';
-import { createNewDirectory } from '../../host/directories.ts';
+import { createNewDirectory, removeEmptyDirectories, removeFile } from '../../host/directories.ts';
 import { type Environment, environmentFor } from '../../host/environment.ts';
 import { attempt } from '../../util/attempt.ts';
 import type { LocatedBuild } from '../subjects/build-identity.ts';
 import { formatOf } from '../subjects/identity/dependencies.ts';
 import type { Overlay } from './isolation/overlay.ts';
-import { entriesBelow, jsonOf, statsOf, textOf } from './paths.ts';
+import { retarget } from './isolation/retarget.ts';
+import { entriesBelow, jsonOf, lineageOf, statsOf, textOf } from './paths.ts';
 import SITE_CUSTOMIZE from './sitecustomize.py?raw' with { type: 'text' };
 import type { Sources } from './sources.ts';
 import { isInside } from './trees.ts';
@@ -78,17 +79,23 @@ export class OldPython {
     return true;
   }
 
-  /** Makes the editable installs of this checkout in a shared environment lead to the working tree, which outlasts it. */
-  releaseEditableInstalls(): void {
-    const { working, old } = this.#sources.trees;
-    for (const path of this.#installed())
-      if (EDITABLE_INSTALL.test(path) && !isInside(path, dirname(old)) && textOf(path).includes(old))
-        attempt(() =>
-          writeFileSync(
-            path,
-            textOf(path).replaceAll(old, () => working),
-          ),
-        );
+  /** Undoes what the build has done to a shared environment since `startMs`, and the next build would not. */
+  release(startMs: number): void {
+    const { trees } = this.#sources;
+    const written = this.#installed().filter(
+      (path) => !isInside(path, dirname(trees.old)) && statSync(path).ctimeMs >= startMs,
+    );
+    retarget(
+      written.filter((path) => EDITABLE_INSTALL.test(path)),
+      trees,
+    );
+    // pip keeps any version that satisfies a requirement, so after a loosened pin it would keep the old one.
+    const affected = changedRequirements(this.#sources);
+    for (const path of written) {
+      const name = /^(?!(?:pip|setuptools|wheel)-)([^-]+)-.*\.dist-info$/.exec(basename(path))?.[1];
+      if (name !== undefined && affected.has(normalized(name)) && !existsSync(join(path, 'direct_url.json')))
+        uninstall(path);
+    }
   }
 
   /** Returns a changed file that the old side has only as a copy, which was installed from the working tree. */
@@ -96,7 +103,7 @@ export class OldPython {
     const { trees, changed } = this.#sources;
     const copies = [...this.#borrowed]
       .filter((path) => isInside(String(jsonOf(join(path, 'direct_url.json'))?.url), pathToFileURL(trees.working).href))
-      .flatMap((path) => textOf(join(path, 'RECORD')).match(/^[^,\n]+/gm) ?? []);
+      .flatMap(recordedFiles);
     return changed.find((name) => copies.some((copy) => `/${name}`.endsWith(`/${copy}`)));
   }
 
@@ -119,6 +126,37 @@ export class OldPython {
     const leadsToTree = (path: string): boolean =>
       EDITABLE_INSTALL.test(path) && readFileSync(path, 'utf8').includes(working);
     return this.keepPackages(startMs) || this.#installed().some((path) => isInside(path, old) || leadsToTree(path));
+  }
+}
+
+const normalized = (name: string): string => name.toLowerCase().replace(/[-_.]+/g, '_');
+
+/** Returns the words in those lines of the old revision's requirements that the working tree lacks. */
+function changedRequirements({ trees, changed }: Sources): Set<string> {
+  const lines = changed
+    .filter((name) => /(requirements|constraints).*\.txt$|(pyproject\.toml|setup\.(py|cfg))$/.test(name))
+    .flatMap((name) => {
+      const current = new Set(textOf(join(trees.working, name)).split('\n'));
+      return textOf(join(trees.old, name))
+        .split('\n')
+        .filter((line) => !current.has(line));
+    });
+  return new Set(
+    lines
+      .join()
+      .match(/[\w.-]+/g)
+      ?.map(normalized),
+  );
+}
+
+/** The files that an installer has written for a package, relative to its site. */
+const recordedFiles = (metadata: string): string[] => textOf(join(metadata, 'RECORD')).match(/^[^,\r\n]+/gm) ?? [];
+
+function uninstall(metadata: string): void {
+  const site = dirname(metadata);
+  for (const file of recordedFiles(metadata).map((name) => join(site, name))) {
+    attempt(() => removeFile(file));
+    removeEmptyDirectories(lineageOf(dirname(file)).filter((each) => isInside(dirname(each), site)));
   }
 }
 

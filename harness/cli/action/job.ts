@@ -138,7 +138,7 @@ export class Job {
     // The build then deploys the very cluster that the flags name.
     if (words.includes('--attach')) return this.#runBuild(cwd, scratch, variables);
     await this.#removeContainers();
-    const containers = new BuildContainers(scratch.path, this.#containers);
+    const containers = new BuildContainers(cwd, scratch.path, this.#containers);
     const isBuilt = await this.#runBuild(cwd, scratch, containers.addTo(variables));
     for (const image of words.filter((_, index) => words[index - 1] === '--image')) containers.nameImage(image);
     return isBuilt;

@@ -53,8 +53,18 @@ test('a stamp does not hide that the working tree has a stale build', async () =
   await expect(oldSide(undefined, { against: 'HEAD^' })).rejects.toMatchObject(unknownFor('stale'));
 });
 
-test('a build that fails in the overlay runs without one, unless that is required', async () => {
-  incremental(`test "$(readlink /proc/self/ns/mnt)" = "$(readlink /proc/${process.pid}/ns/mnt)"`);
+test('a build whose stamp alone is out of date is not stale', async () => {
+  building('make -s', { Makefile: `bin/app: source\n\t${INSTALL}; git rev-parse HEAD | cksum >> bin/app\n` });
+  commit('.');
+  await execa('make');
+  commit('.', { notes: '' });
+  expect((await oldSide(undefined, { against: 'HEAD^' })).untestedChanges).toEqual(['notes']);
+});
+
+test('a build that fails because of the overlay runs without one, unless that is required', async () => {
+  incremental(`test "$(readlink /proc/self/ns/mnt)" = "$(readlink /proc/${process.pid}/ns/mnt)" || ls "$REASON"`);
+  await expect(oldSide()).rejects.toMatchObject(unknownFor('HEARSAY_OVERLAY=0'));
+  vi.stubEnv('REASON', 'Invalid cross-device link');
   expect([(await oldSide()).versions, read('bin/app')]).toEqual([['OLD'], script('NEW')]);
   vi.stubEnv('HEARSAY_OVERLAY', '1');
   await expect(oldSide()).rejects.toMatchObject(unknownFor('its build failed'));
@@ -94,6 +104,36 @@ describe('without an overlay', () => {
       script('NEW'),
       'mine',
     ]);
+  });
+
+  test('shared output follows a file that only one revision has', async () => {
+    const Makefile =
+      'all: @/object\n\tinstall -D @/object bin/app\n@/object: $(wildcard parts/*)\n\tcat $^ > @/object\n';
+    building('make -s', { Makefile, 'parts/a': script('OLD') });
+    commit('.', { 'parts/b': script('NEW') });
+    await execa('make');
+    expect([(await oldSide(undefined, { against: 'HEAD^' })).versions, read('bin/app')]).toEqual([
+      ['OLD'],
+      script('OLD') + script('NEW'),
+    ]);
+  });
+
+  test('shared prerequisites do not lead into a removed checkout', async () => {
+    const Makefile = `bin/app: source\n\t${INSTALL}; echo 'bin/app: $(CURDIR)/source' > @/app.d\n-include @/app.d\n`;
+    building('make -s', { Makefile });
+    await execa('make');
+    await oldSide();
+    expect(read('../app.d')).toBe(`bin/app: ${resolve('source')}\n`);
+  });
+
+  test("a loosened pin does not leave the old version in the user's environment", { tags: ['slow'] }, async () => {
+    const files = { 'lib/pyproject.toml': PYPROJECT, 'lib/service.py': '', 'requirements.txt': 'service==1' };
+    building(`${INSTALL}; @/venv/bin/python ${PIP_INSTALL} -f @/wheels -r requirements.txt`, files);
+    const wheel = `../venv/bin/python ${PIP_INSTALL.replace('install', 'wheel')} -w ../wheels ./lib`;
+    await execa('sh', ['-ec', `${VENV} ../venv; ${wheel}; sed -i 's/"1"/"2"/' lib/pyproject.toml; ${wheel}`]);
+    writeFiles('.', { 'requirements.txt': 'service>=1' });
+    await oldSide();
+    expect((await execa('../venv/bin/python', ['-m', 'pip', 'freeze', '--local'])).stdout).toBe('service==2');
   });
 
   test('an untracked stamp file does not make the copy skip its build', async () => {
@@ -144,7 +184,8 @@ describe('without an overlay', () => {
 
   test('a link that only the first build makes does not give both sides the old code', async () => {
     building('test -L @/link || ln -s $PWD/source @/link; mkdir -p bin; ln -sf @/link bin/app');
-    await expect(oldSide()).rejects.toMatchObject(unknownFor('stale'));
+    await expect(oldSide()).rejects.toMatchObject(unknownFor('working tree'));
+    expect(read('../link')).toBe(script('NEW'));
   });
 
   test('a generated script that loads a shared directory is not compared with itself', async () => {

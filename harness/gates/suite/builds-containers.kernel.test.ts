@@ -88,6 +88,36 @@ docker network prune -f; docker rmi work-app || :`;
       composeFile({ volume: 'external: true' }),
     ],
     ['a service that docker reaches by name', `docker compose up -d db; ${COPY}`, composeFile(NAMED)],
+    ['its own PATH and a flag', `PATH=${process.env.PATH} docker compose -p shop ${RUN}`, composeFile()],
+    [
+      'an unused profile that lacks a file',
+      `docker compose ${RUN}`,
+      {
+        ...composeFile(NAMED),
+        'compose.override.yaml': 'services: { deploy: { image: tools, profiles: [live], env_file: live.env } }',
+      },
+    ],
+    [
+      'a fixed subnet',
+      `docker compose ${RUN}`,
+      composeFile({
+        top: 'networks: { default: { ipam: { config: [subnet: 198.18.241.0/24] } } }',
+        db: 'networks: { default: { ipv4_address: 198.18.241.9 } }',
+      }),
+    ],
+    [
+      'names that a script derives from the project',
+      'make -s',
+      {
+        ...composeFile(NAMED),
+        Makefile: `export COMPOSE_PROJECT_NAME ?= store\nall:\n\tdocker compose ${RUN}\n\tdocker run --rm --network $(COMPOSE_PROJECT_NAME)_default tools sleep 0\n`,
+      },
+    ],
+    [
+      'a port, and one name for a container, a volume and a network',
+      `docker network create db || true; docker start db || docker run -d --name db --network db -v db:/data -p 127.0.0.1:5432:5432 tools sh -c 'echo started >> /data/log; sleep 600'; ${COPY}`,
+      {},
+    ],
     ['a filter by name', `test -n "$(docker ps -qf name=db)" || ${DATABASE}; ${COPY}`, {}],
   ];
   for (const [index, [name, build, files]] of cases.entries())

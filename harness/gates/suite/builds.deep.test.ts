@@ -244,7 +244,9 @@ function dependingOn(service: string, index: string, next: Files): void {
     next,
   );
 }
-const installed = (version: string): Files => ({ 'node_modules/gossip/package.json': JSON.stringify({ version }) });
+const installed = (version: string): Files => ({
+  'node_modules/gossip/package.json': JSON.stringify({ name: 'gossip', version }),
+});
 const locked = (version: string): Files => ({
   'package-lock.json': JSON.stringify({ packages: { 'node_modules/gossip': { version } } }),
 });
@@ -261,7 +263,36 @@ test.each<[string, string, Files]>([
   expect((await oldSide()).against).not.toContain('the same build');
 });
 
-test('an update of the lock file that is not installed is not compared with itself', async () => {
-  dependingOn("import 'gossip';", '', locked('2'));
-  await expect(oldSide()).rejects.toMatchObject(unknownFor('node_modules/gossip'));
+test.each<[string, (version: string) => Files]>([
+  ['npm', locked],
+  ['pnpm', (version) => ({ 'pnpm-lock.yaml': `packages:\n  gossip@${version}: {}` })],
+  [
+    'Yarn',
+    (version) => ({ 'yarn.lock': `gossip@*:\n  resolved "https://example.invalid/gossip/-/gossip-${version}.tgz#0"` }),
+  ],
+])("an update of %s's lock file is compared only once it is installed", async (_, lockOf) => {
+  dependingOn("import 'gossip';", '', {});
+  commit('.', lockOf('1'));
+  writeFiles('.', lockOf('12'));
+  await expect(oldSide()).rejects.toMatchObject(unknownFor('gossip@1'));
+  writeFiles('.', installed('12'));
+  expect((await oldSide()).against).not.toContain('the same build');
+});
+
+test.each([
+  ['build: echo installing', undefined],
+  ['', ['uv.lock']],
+])("a script's lock file changes its build if something installs it: %j", async (build, untested) => {
+  project(
+    { ...suiteOf(`system: serf\nbinary: ./start\n${build}`), start: script(''), 'uv.lock': '1' },
+    { 'uv.lock': '2' },
+  );
+  expect((await oldSide()).untestedChanges).toEqual(untested);
+});
+
+test('the copy of the working tree has its staged files and its .env', async () => {
+  const suite = suiteOf('protocol: swim\nbuild: sh -e $(git ls-files src)');
+  project({ ...suite, '.gitignore': '.env', 'src/a': '' }, { '.env': '', 'src/a': '. ./.env' });
+  git('.', 'mv', 'src/a', 'src/b');
+  expect((await oldSide()).side).toBeDefined();
 });

@@ -108,13 +108,15 @@ async function compareBuilds(
   // Node caches modules, so nothing of the working tree is loaded before its build. Its mistakes come first, since both
   // sides may have them.
   const same: string[] = [];
+  // Without a build, nothing installs what a lock file says.
+  const ignored = { lockFiles: suite.build === undefined };
   for (const { name, source, options: given } of suite.scenarios) {
     const { build } = await locateSide(given).catch((error: unknown) => {
       if (error instanceof UserError) error.message = `${source}: scenario ${name}: ${error.message}`;
       throw error;
     });
     if (!isIdentified(build)) options.log(`warning: ${name}: hearsay cannot verify that the two builds differ`);
-    if (!(old instanceof UserError) && isSameCode(old.sides.get(name)?.build, build)) same.push(name);
+    if (!(old instanceof UserError) && isSameCode(old.sides.get(name)?.build, build, ignored)) same.push(name);
   }
   if (old instanceof UserError) {
     const notCompared = `not compared with ${options.against}: ${old.what.split('\n')[0]}`;
@@ -131,7 +133,7 @@ async function compareBuilds(
     );
   return {
     against: isSame ? `${label}, the same build` : label,
-    ...(isSame && old.changed.length > 0 && { untestedChanges: old.changed }),
+    ...(isSame && old.sources.changed.length > 0 && { untestedChanges: old.sources.changed }),
     baselineOf: ({ name }) => old.sides.get(name) as LocatedSide,
   };
 }

@@ -3,20 +3,18 @@
  * finds wrappers of the clients on its PATH, which see each command as it runs.
  */
 import { randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { hasProgram } from '../../../clusters/requirements.ts';
 import { createNewDirectory, removeFile } from '../../../host/directories.ts';
 import type { Environment } from '../../../host/environment.ts';
-import { programPath } from '../../../host/program-path.ts';
 import { UNDO_FILE } from '../../../host/scratch.ts';
 import { writeAtomically } from '../../../run/store/store.ts';
-import { singleQuote } from '../../../util/shell-quote.ts';
 import type { Cleanup } from '../cleanup.ts';
 import { textOf } from '../paths.ts';
 import {
   BUILD_LABEL,
   type Client,
+  CONFIG_DIRECTORY,
   type EngineUse,
   IMAGE_LABEL,
   list,
@@ -25,6 +23,7 @@ import {
   pinned,
   USES_FILE,
 } from './client.ts';
+import { writeWrappers } from './wrapper-files.ts';
 
 const CLIENTS = ['docker', 'docker-compose', 'podman', 'podman-compose'];
 
@@ -38,24 +37,19 @@ export interface ContainerRecord {
 
 export class BuildContainers {
   readonly #record: ContainerRecord;
+  readonly #variables: Environment = {};
 
-  constructor(scratch: string, cleanup: Cleanup) {
+  constructor(checkout: string, scratch: string, cleanup: Cleanup) {
     const id = `hearsay-${randomBytes(4).toString('hex')}`;
     const wrappers = createNewDirectory(join(scratch, '.wrappers'));
     this.#record = { id, wrappers, defaultClient: pinned(['docker']) };
     const isInstalled = (name: string): boolean => hasProgram(process.env, name);
     if (!CLIENTS.some(isInstalled)) return;
-    const words = [
-      process.execPath,
-      programPath('container-wrapper.js'),
-      wrappers,
-      id,
-      process.env.COMPOSE_PROJECT_NAME ?? '',
-    ];
-    for (const name of [...CLIENTS, 'sudo'].filter(isInstalled)) {
-      const script = `#!/bin/sh\nhearsay_code=$(NODE_OPTIONS= ${words.map(singleQuote).join(' ')} ${name} "$@") && eval "$hearsay_code"\n`;
-      writeFileSync(join(wrappers, name), script, { mode: 0o700 });
-    }
+    writeWrappers(wrappers, id, [...CLIENTS, 'sudo'].filter(isInstalled));
+    this.#variables = {
+      DOCKER_CONFIG: join(wrappers, CONFIG_DIRECTORY),
+      ...(!readsProjectName(checkout) && { COMPOSE_PROJECT_NAME: id }),
+    };
     writeAtomically(join(scratch, UNDO_FILE), JSON.stringify(this.#record));
     let isRemoved = false;
     const remove = (): void => {
@@ -66,10 +60,10 @@ export class BuildContainers {
   }
 
   addTo(variables: Environment): Environment {
-    const { id, wrappers } = this.#record;
+    const { wrappers } = this.#record;
     return {
       ...variables,
-      COMPOSE_PROJECT_NAME: id,
+      ...this.#variables,
       PATH: wrappers + delimiter + (variables.PATH ?? process.env.PATH),
     };
   }
@@ -83,6 +77,12 @@ export class BuildContainers {
     const [own] = matches.sort((a, b) => b.length - a.length);
     if (own !== undefined) outputOf([...defaultClient, 'tag', own, name]);
   }
+}
+
+/** A script that derives names from the variable must find the user's value, or its images would get other names. */
+function readsProjectName(checkout: string): boolean {
+  const search = ['grep', '-qIE', '[$({]COMPOSE_PROJECT_NAME|COMPOSE_PROJECT_NAME *[?]='];
+  return outputOf(['git', '-C', checkout, ...search, '--', ':/', ':/!*.md', ':/!*compose*.y*ml']) !== undefined;
 }
 
 /** The images that are named after COMPOSE_PROJECT_NAME. */
@@ -118,8 +118,8 @@ export function removeContainers({ id, wrappers, defaultClient }: ContainerRecor
       continue;
     }
     for (const [listing, removal] of KINDS)
-      for (const label of [BUILD_LABEL, PROJECT_LABEL]) {
-        const find = (): string[] => list(client, ...listing, '--quiet', '--filter', `label=${label}=${id}`);
+      for (const filter of [`label=${BUILD_LABEL}=${id}`, `label=${PROJECT_LABEL}=${id}`, `name=${id}-`]) {
+        const find = (): string[] => list(client, ...listing, '--quiet', '--filter', filter);
         const found = find();
         if (found.length > 0 && outputOf([...client, ...removal, ...found]) === undefined)
           isDone &&= find().length === 0;

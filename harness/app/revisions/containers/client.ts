@@ -11,6 +11,8 @@ export const IMAGE_LABEL = 'hearsay.built-by';
 
 /** The wrapper appends an `EngineUse` to this file, in its own directory. */
 export const USES_FILE = 'uses.jsonl';
+/** The build's DOCKER_CONFIG, in the same directory. */
+export const CONFIG_DIRECTORY = '.docker';
 
 /** The words before a subcommand, such as `sudo docker --context ci`. */
 export type Client = readonly string[];

@@ -7,6 +7,7 @@ import { dirname } from 'node:path';
 import { attempt } from '../../../util/attempt.ts';
 import { BUILD_LABEL, type Client, type EngineUse, IMAGE_LABEL, list, outputOf, splitFlags } from './client.ts';
 import { withOwnNames } from './docker-command.ts';
+import { OwnNames } from './own-names.ts';
 
 interface Labelled {
   labels?: Record<string, string>;
@@ -23,6 +24,7 @@ interface Service extends Labelled {
 interface Resource extends Labelled {
   name: string;
   external?: boolean;
+  ipam?: unknown;
 }
 
 interface Model {
@@ -55,16 +57,16 @@ export function ownComposeArgs(
 ): ({ readonly args: string[] } & Pick<EngineUse, 'missing'>) | undefined {
   const [flags, given] = splitFlags(args, TAKES_VALUE);
   if (UNCHANGED.test(given[0] ?? '')) return undefined;
-  const rest = given[0] === 'run' ? withOwnNames(given, client, id) : given;
+  const names = new OwnNames(client, id);
+  const rest = given[0] === 'run' ? withOwnNames(given, names) : given;
   const without = (...patterns: RegExp[]): string[] =>
     flags.filter(([flag = '']) => !patterns.some((pattern) => pattern.test(flag))).flat();
-  const text = outputOf([...compose, ...flags.flat(), '--profile', '*', 'config', '--format', 'json'], 'inherit');
-  const model: Model | undefined = attempt(() => JSON.parse(text ?? ''));
+  const model = readModel([...compose, ...flags.flat()], given.slice(1));
   // Compose 1 prints no model, and `down` needs no file.
   if (model?.name === undefined) return { args: [...without(PROJECT_FLAG), '-p', id, ...rest] };
   const separator = without().includes('--compatibility') ? '_' : '-';
   const missing = keepImageNames(model, separator, client, id);
-  renameProject(model, client, id);
+  renameProject(model, names, id);
   writeFileSync(file, JSON.stringify(model));
   // Compose reads its own settings from the .env there. A later flag of the build's overrides this one.
   const firstFile = flags
@@ -95,36 +97,41 @@ function keepImageNames(
   });
 }
 
-function renameProject(model: Model, client: Client, id: string): void {
-  const ownContainers = list(client, 'ps', '--quiet', '--filter', `label=${BUILD_LABEL}=${id}`);
-  const others = (...args: string[]): string[] =>
-    list(client, 'ps', '--format', '{{.ID}} {{.Ports}}', ...args).filter(
-      (line) => !ownContainers.some((own) => line.startsWith(own)),
+function readModel(compose: readonly string[], operands: readonly string[]): Model | undefined {
+  const read = (flags: readonly string[], services: readonly string[] = []): Model | undefined =>
+    attempt(() =>
+      JSON.parse(outputOf([...compose, ...flags, 'config', '--format', 'json', ...services], 'inherit') ?? ''),
     );
+  const isService = (word: string): boolean => /^\w[\w.-]*$/.test(word) && read([], [word]) !== undefined;
+  // A profile that the command does not use may lack its files.
+  return read(['--profile', '*']) ?? read([], operands.filter(isService));
+}
+
+function renameProject(model: Model, names: OwnNames, id: string): void {
   const label = (each: Labelled): void => void Object.assign(each, { labels: { ...each.labels, [BUILD_LABEL]: id } });
-  model.name = `${id}-${model.name}`;
-  // A second database must not open the files of one that runs.
+  const services = Object.values(model.services ?? {});
+  model.name = names.prefixed(model.name);
   for (const volume of Object.values(model.volumes ?? {}))
-    if (volume.external && others('--filter', `volume=${volume.name}`).length > 0) volume.external = false;
+    if (volume.external && names.volume(volume.name) !== volume.name) volume.external = false;
+  // Two networks cannot have the same subnet.
+  for (const [key, network] of Object.entries(model.networks ?? {})) {
+    if (network.external || !names.has('network', network.name)) continue;
+    delete network.ipam;
+    for (const { networks } of services)
+      Object.assign(networks?.[key] ?? {}, { ipv4_address: undefined, ipv6_address: undefined });
+  }
   for (const resource of [model.networks, model.volumes].flatMap((each) => Object.values(each ?? {}))) {
     if (resource.external) continue;
-    resource.name = `${id}-${resource.name}`;
+    resource.name = names.prefixed(resource.name);
     label(resource);
   }
-  const takenRanges = [
-    ...others()
-      .join()
-      .matchAll(/:(\d+)(?:-(\d+))?->/g),
-  ];
-  const isTaken = (port: number): boolean =>
-    takenRanges.some(([, first, last = first]) => Number(first) <= port && port <= Number(last));
-  for (const service of Object.values(model.services ?? {})) {
+  for (const service of services) {
     label(service);
     // The engine then chooses a free one.
-    for (const port of service.ports ?? []) if (isTaken(Number(port.published))) port.published = undefined;
+    for (const port of service.ports ?? []) if (names.isPortTaken(Number(port.published))) port.published = undefined;
     const { container_name: name, networks = {} } = service;
     if (name === undefined) continue;
-    service.container_name = `${id}-${name}`;
+    service.container_name = names.prefixed(name);
     for (const [key, network] of Object.entries(networks))
       if (!model.networks?.[key]?.external)
         networks[key] = { ...network, aliases: [...(network?.aliases ?? []), name] };

@@ -1,11 +1,12 @@
 /**
- * dist/container-wrapper.js DIRECTORY ID PROJECT COMMAND...: prints the shell code that runs a build's container
- * command under the build's own names (build-containers.ts). PROJECT is the user's COMPOSE_PROJECT_NAME.
+ * dist/container-wrapper.js DIRECTORY ID PROJECT CONFIG COMMAND...: prints the shell code that runs a build's container
+ * command under the build's own names. PROJECT and CONFIG are the user's COMPOSE_PROJECT_NAME and DOCKER_CONFIG.
  */
 import { appendFileSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { basename, delimiter, join } from 'node:path';
 import { singleQuote } from '../../../util/shell-quote.ts';
-import { type EngineUse, pinned, splitFlags, USES_FILE } from './client.ts';
+import { CONFIG_DIRECTORY, type EngineUse, pinned, splitFlags, USES_FILE } from './client.ts';
 import { ownComposeArgs } from './compose-command.ts';
 import { ownDockerArgs } from './docker-command.ts';
 
@@ -13,7 +14,10 @@ const CLIENT = /^(docker|podman)(-compose)?$/;
 const CLIENT_TAKES_VALUE =
   /^(-[Hcl]|--(host|context|config|log-level|tls(cacert|cert|key)|url|connection|root|runroot))$/;
 
-const [directory = '', id = '', project = '', ...command] = process.argv.slice(2);
+const [directory = '', id = '', project = '', config = '', ...given] = process.argv.slice(2);
+const ownConfig = join(directory, CONFIG_DIRECTORY);
+// With `docker --config $DOCKER_CONFIG compose`, the wrapper would call itself.
+const command = given.map((word) => word.split(ownConfig).join(config || join(homedir(), '.docker')));
 
 function setVariable(name: string, value: string): void {
   if (value === '') delete process.env[name];
@@ -30,6 +34,7 @@ function rewritten(): readonly string[] {
   const [, engine, isStandalone] = CLIENT.exec(basename(program)) ?? [];
   if (engine === undefined) return command;
   if (process.env.COMPOSE_PROJECT_NAME === id) setVariable('COMPOSE_PROJECT_NAME', project);
+  if (process.env.DOCKER_CONFIG?.startsWith(ownConfig)) setVariable('DOCKER_CONFIG', config);
   const [flags, rest] = splitFlags(args, CLIENT_TAKES_VALUE);
   const client = isStandalone ? [...sudo, engine] : [...sudo, program, ...flags.flat()];
   if (isStandalone || rest[0] === 'compose') {

@@ -1,7 +1,7 @@
 /** Prepares another revision's build so that it reads no code of the working tree, and writes few of the user's files. */
 import { cpSync, existsSync, symlinkSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
-import { dirname, isAbsolute, join } from 'node:path';
+import { delimiter, dirname, isAbsolute, join } from 'node:path';
 import { removeFile } from '../../../host/directories.ts';
 import type { Environment } from '../../../host/environment.ts';
 import type { Scratch } from '../../../host/scratch.ts';
@@ -23,6 +23,8 @@ export interface IsolatedBuild {
   readonly maven: MavenRepository;
   /** The paths outside the checkout that the build names. */
   readonly namedPaths: readonly string[];
+  /** Those, and the directories of PATH, into which installers write. */
+  readonly likelyOutputs: readonly string[];
 }
 
 /** `dir` is where the command runs. `covered` fixes the directories of the overlay. */
@@ -59,6 +61,9 @@ export async function isolateBuild(
     overlay,
     maven,
     namedPaths: outside,
+    likelyOutputs: [
+      ...new Set([...outside, ...(process.env.PATH ?? '').split(delimiter).filter(isAbsolute).map(realPathOf)]),
+    ],
   };
 }
 

@@ -26,22 +26,29 @@ export class OutsideFiles {
 
   /** Returns the written files at or below a real path, each with the file that has the build's content. */
   writtenAt(root: string): [file: string, own: string][] {
-    const isShared =
-      root === '/' || /^\/(proc|sys|run|dev(?!\/shm))(\/|$)/.test(root) || isInside(dirname(this.#scratch), root);
-    if (isShared || isInside(root, this.#scratch)) return [];
+    if (!this.#isSearched(root)) return [];
     const shadowed = this.#ancestors.has(root) ? this.shadowed.filter((file) => isInside(file, root)) : [];
     return [
       // A daemon or a container writes the real files despite an overlay.
-      ...this.#realFilesAt(root).map((file): [string, string] => [file, file]),
+      ...this.unshadowedAt(root)
+        .filter((file) => statsOf(file)?.isFile())
+        .map((file): [string, string] => [file, file]),
       ...shadowed.map((file): [string, string] => [file, this.#overlay.shadowOf(file)]),
     ];
   }
 
-  #realFilesAt(root: string): string[] {
+  #isSearched(root: string): boolean {
+    if (/^\/((proc|sys|run|dev(?!\/shm))(\/|$)|$)/.test(root)) return false;
+    return !isInside(dirname(this.#scratch), root) && !isInside(root, this.#scratch);
+  }
+
+  /** Returns the real files and links at or below a path that were written during the build. */
+  unshadowedAt(root: string): string[] {
+    if (!this.#isSearched(root)) return [];
     const [queue, written] = [[root], [] as string[]];
     for (const path of queue) {
       const stats = statsOf(path);
-      if (stats?.isFile() && stats.ctimeMs >= this.#startMs) written.push(path);
+      if ((stats?.isFile() || stats?.isSymbolicLink()) && stats.ctimeMs >= this.#startMs) written.push(path);
       if (stats?.isDirectory() && queue.length < MAX_ENTRIES)
         for (const name of attempt(() => readdirSync(path)) ?? []) queue.push(join(path, name));
     }

@@ -1,8 +1,9 @@
 /** A program can load a package by a computed name, which no scan of its imports finds. These files have the versions. */
 import { existsSync, realpathSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { jsonOf, lineageOf, textOf } from '../../revisions/paths.ts';
+import { isInside } from '../../revisions/trees.ts';
 
 export const isInstalled = (path: string): boolean => path.includes('/node_modules/');
 
@@ -37,6 +38,21 @@ export function installedVersionsOf(entry: string, modules: readonly string[]): 
   return [...manifests].slice(1);
 }
 
-/** Bundler chooses among the installed versions when the script starts. */
-export const lockFilesOf = (script: string): string[] =>
-  script.endsWith('.rb') ? [nearest('Gemfile.lock', script) ?? []].flat() : [];
+const LOCK_FILES = [
+  'requirements.txt',
+  'uv.lock',
+  'poetry.lock',
+  'Pipfile.lock',
+  'Gemfile.lock',
+  'mix.lock',
+  'pom.xml',
+  'gradle.lockfile',
+];
+
+export const isLockFile = (path: string): boolean => LOCK_FILES.includes(basename(path));
+
+/** Which installed packages a script in another language loads is not known, so its repository's lists stand for them. */
+export function lockFilesOf(script: string): string[] {
+  const root = dirname(nearest('.git', script) ?? script);
+  return LOCK_FILES.flatMap((name) => nearest(name, script) ?? []).filter((path) => isInside(path, root));
+}

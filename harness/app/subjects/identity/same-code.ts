@@ -4,22 +4,24 @@ import { isSameBuild } from '../../../model/recorded/build.ts';
 import { attempt } from '../../../util/attempt.ts';
 import type { LocatedBuild, LocatedPart } from '../build-identity.ts';
 import { sha256 } from './digest.ts';
+import { isLockFile } from './installed-packages.ts';
 
 const isJar = (file: string): boolean => file.endsWith('.jar');
 
-/** Ignores the ids of `commits` in the files, with which a build may stamp them. */
-export function isSameCode(
-  a: LocatedBuild | undefined,
-  b: LocatedBuild | undefined,
-  commits: readonly string[] = [],
-): boolean {
+interface Ignored {
+  /** Their ids, with which a build may stamp its files. */
+  readonly commits?: readonly string[];
+  readonly lockFiles?: boolean;
+}
+
+export function isSameCode(a: LocatedBuild | undefined, b: LocatedBuild | undefined, ignored: Ignored = {}): boolean {
   const unstamped = (build: LocatedBuild | undefined) =>
-    build && { ...build, parts: build.parts.map((part) => withoutStamps(part, commits)) };
+    build && { ...build, parts: build.parts.map((part) => withoutStamps(part, ignored)) };
   return isSameBuild(a, b) || attempt(() => isSameBuild(unstamped(a), unstamped(b))) === true;
 }
 
-function withoutStamps(part: LocatedPart, commits: readonly string[]): LocatedPart {
-  if (part.files === undefined || (commits.length === 0 && !part.files.some(isJar))) return part;
+function withoutStamps(part: LocatedPart, { commits = [], lockFiles }: Ignored): LocatedPart {
+  if (part.files === undefined || (commits.length === 0 && !lockFiles && !part.files.some(isJar))) return part;
   // An id may be abbreviated, or be a part of what `git describe` prints.
   const stamp = new RegExp(`(-\\d+-g)?(${commits.map((id) => id.slice(0, 7)).join('|')})[0-9a-f]{0,57}(-dirty)?`, 'g');
   const digestOf = (file: string): string => {
@@ -31,7 +33,13 @@ function withoutStamps(part: LocatedPart, commits: readonly string[]): LocatedPa
         : content,
     );
   };
-  return { ...part, digest: part.files.map(digestOf).join() };
+  return {
+    ...part,
+    digest: part.files
+      .filter((file) => !(lockFiles && isLockFile(file)))
+      .map(digestOf)
+      .join(),
+  };
 }
 
 /** Returns the name, CRC and size of each entry in the central directory (PKWARE's APPNOTE.TXT, 4.3.12 and 4.3.16). */

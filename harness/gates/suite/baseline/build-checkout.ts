@@ -5,6 +5,7 @@ import { Cleanup } from '../../../app/revisions/cleanup.ts';
 import { BuildContainers } from '../../../app/revisions/containers/build-containers.ts';
 import { preserveTag } from '../../../app/revisions/image-tags.ts';
 import { OutsideFiles } from '../../../app/revisions/isolation/outside-files.ts';
+import { retarget } from '../../../app/revisions/isolation/retarget.ts';
 import { fileClockMs } from '../../../app/revisions/keep-build.ts';
 import { neededInstall, pnpmVariables } from '../../../app/revisions/node-modules.ts';
 import { oldBuildVariables } from '../../../app/revisions/old-environment.ts';
@@ -16,6 +17,13 @@ import { UserError } from '../../../model/errors.ts';
 import type { Checkout } from './prepare-checkout.ts';
 
 export class BuildError extends UserError {}
+
+/** The build's output suggests that it would work without an overlay. */
+export class OverlayError extends BuildError {}
+
+/** An overlay is another mount, hides sockets, and without root needs a user namespace, in which setuid has no effect. */
+const OVERLAY_SYMPTOM =
+  /cross-device link|too large for defined data type|bad owner or permissions|^(mount|sudo): |snap-confine|snapd|newuidmap|(user|mount) namespace|re-exec|overlay|operation not permitted|\.sock\b/i;
 
 interface BuildingCheckout extends Checkout {
   readonly containers: BuildContainers;
@@ -38,11 +46,12 @@ export async function withBuiltCheckout<T>(
 ): Promise<T> {
   const { build, label, scratch, isolated, python, log } = given;
   const undo = new Cleanup();
+  let startMs = Number.POSITIVE_INFINITY;
   try {
     for (const image of tags) await preserveTag(image, undo);
-    const checkout = { ...given, containers: new BuildContainers(scratch.path, undo) };
+    const checkout = { ...given, containers: new BuildContainers(given.dir, scratch.path, undo) };
     await installPackages(checkout);
-    const startMs = await fileClockMs(scratch.path);
+    startMs = await fileClockMs(scratch.path);
     if (build !== undefined) {
       log(`building ${label}: ${build.trim()}`);
       await runOwnBuild(checkout);
@@ -51,7 +60,14 @@ export async function withBuiltCheckout<T>(
   } finally {
     // The next build must not find a daemon that works for this checkout.
     scratch.killProcesses();
-    python?.releaseEditableInstalls();
+    if (build !== undefined && !isolated.overlay.isOpen) {
+      const outside = new OutsideFiles(isolated.overlay, startMs, scratch.path);
+      retarget(
+        isolated.likelyOutputs.flatMap((path) => outside.unshadowedAt(path)),
+        given.sources.trees,
+      );
+      python?.release(startMs);
+    }
     for (const name of await undo.run()) log(`warning: could not remove ${name}`);
   }
 }
@@ -63,8 +79,9 @@ async function installPackages(checkout: BuildingCheckout): Promise<void> {
     const { what, command } = neededInstall(dir, sources) ?? {};
     if (command === undefined) continue;
     log(`the other revision needs another ${what}: ${command}`);
-    if (!(await run(command, join(sources.trees.old, dir), checkout)))
-      throw new BuildError(
+    const Failure = await run(command, join(sources.trees.old, dir), checkout);
+    if (Failure !== undefined)
+      throw new Failure(
         'its packages could not be installed',
         command,
         'install them in build, or add --allow-regression',
@@ -76,28 +93,30 @@ async function runOwnBuild(checkout: BuildingCheckout): Promise<void> {
   const {
     build: given,
     dir,
-    isolated: { command, maven },
+    isolated: { command, maven, overlay },
   } = checkout;
   let missing: string | undefined;
-  const isBuilt = await run(command, dir, checkout, (line) => {
+  const Failure = await run(command, dir, checkout, (line) => {
     missing ??= maven.missingIn(line);
   });
-  const module = isBuilt ? maven.downloaded() : missing;
+  const module = Failure === undefined ? maven.downloaded() : missing;
   if (module !== undefined)
     throw new UserError(
       `its build takes the module ${module} from a Maven repository instead of building it`,
       given,
       'make build include it, as in mvn -f ../pom.xml -pl MODULE -am package, and add --allow-regression until both revisions do',
     );
-  if (!isBuilt) throw new BuildError('its build failed', given, 'choose another revision, or add --allow-regression');
+  const hint = `it must work in a new clone, without your containers; choose another revision, ${overlay.isOpen ? 'set HEARSAY_OVERLAY=0, ' : ''}or add --allow-regression`;
+  if (Failure !== undefined) throw new Failure('its build failed', given, hint);
 }
 
+/** Resolves to the kind of error if the command fails. */
 async function run(
   command: string,
   cwd: string,
   checkout: BuildingCheckout,
-  onLine?: (line: string) => void,
-): Promise<boolean> {
+  inspect?: (line: string) => void,
+): Promise<typeof BuildError | undefined> {
   const { sources, scratch, isolated, python, containers, signal } = checkout;
   const own = {
     ...oldBuildVariables(sources.trees),
@@ -105,9 +124,14 @@ async function run(
     ...isolated.variables,
   };
   const [variables, { prefix }] = [containers.addTo(python?.addTo(own) ?? own), isolated.overlay];
-  const isDone = await runBuild(command, { cwd, variables, prefix, scratch, signal, onLine, output: 'stderr' });
-  if (!isDone) checkExecutable(scratch);
-  return isDone;
+  let hasSymptom = false;
+  const onLine = (line: string): void => {
+    hasSymptom ||= OVERLAY_SYMPTOM.test(line);
+    inspect?.(line);
+  };
+  if (await runBuild(command, { cwd, variables, prefix, scratch, signal, onLine, output: 'stderr' })) return undefined;
+  checkExecutable(scratch);
+  return hasSymptom && isolated.overlay.isOpen ? OverlayError : BuildError;
 }
 
 /** Throws a UserError if no program can run from the directory. */

@@ -42,13 +42,10 @@ export async function buildInOrder(
     const old = revision && (await buildRevision(suite, revision, pending, context).catch(asUserError));
     if (signal.aborted) throw new InterruptedError();
     const exposure = pending?.exposure;
-    const commit = exposure && ((await commitOf('HEAD', repository)) ?? revision?.commit);
+    const copyAt = async (commit: string | undefined) =>
+      exposure && repository && commit ? buildCopy(suite, { repository, commit, exposure }, context) : undefined;
     const copy =
-      exposure && repository && commit
-        ? await buildCopy(suite, { repository, commit, exposure, keepsTags: !buildsWorkingTree }, context).catch(
-            asUserError,
-          )
-        : undefined;
+      exposure && (await copyAt((await commitOf('HEAD', repository)) ?? revision?.commit).catch(asUserError));
     if (signal.aborted) throw new InterruptedError();
     if (!(copy instanceof UserError)) pending?.clear();
     if (buildsWorkingTree) await buildWorkingTree(suite, repository, context);
@@ -61,7 +58,7 @@ export async function buildInOrder(
     if (old === undefined || old instanceof UserError) return old;
     return await old
       .checkApart()
-      .then(() => copy && checkNotStale(suite, old, copy))
+      .then(() => checkNotStale(suite, old, copy, copyAt))
       .then(() => old, asUserError);
   } finally {
     const file = suite.path === SUITE_FILE ? '' : ` --file ${shellQuote(suite.path)}`;

@@ -1,32 +1,30 @@
 /** Builds another revision, or a copy of the working tree, and loads its side of each scenario. */
 
-import { existsSync } from 'node:fs';
 import { parseUpgrade } from '../../../app/options/parse-upgrade.ts';
 import { tagImage } from '../../../app/revisions/image-tags.ts';
 import { separateCacheMounts } from '../../../app/revisions/isolation/cache-mounts.ts';
 import { keepLinkedOutput } from '../../../app/revisions/isolation/keep-links.ts';
 import { oldBuildVariables } from '../../../app/revisions/old-environment.ts';
 import type { Exposure, PendingRebuild } from '../../../app/revisions/pending-rebuild.ts';
+import type { Sources } from '../../../app/revisions/sources.ts';
 import type { Image } from '../../../clusters/docker/image/image-ids.ts';
 import { UserError } from '../../../model/errors.ts';
 import type { Scenario, Suite } from '../suite.ts';
-import { BuildError, type BuiltCheckout, withBuiltCheckout } from './build-checkout.ts';
+import { BuildError, type BuiltCheckout, OverlayError, withBuiltCheckout } from './build-checkout.ts';
 import { prepareApartCheck } from './check-apart.ts';
 import { isolateSide } from './isolate-side.ts';
 import type { LocatedSide } from './locate-side.ts';
 import { type BuildContext, type Checkout, prepareCheckout, type Revision } from './prepare-checkout.ts';
-import { libraryInOverlay } from './side-text.ts';
+import { downloadsOf, libraryInOverlay } from './side-text.ts';
 
 export interface CheckoutBuild {
   readonly commit: string;
-  readonly root: string;
+  readonly sources: Sources;
   /** By scenario. */
   readonly sides: ReadonlyMap<string, LocatedSide>;
 }
 
 export interface OldBuild extends CheckoutBuild {
-  /** The tracked files in which the working tree differs. */
-  readonly changed: readonly string[];
   /** Call it once the working tree is built. Rejects with a UserError if the sides would run code of that. */
   checkApart(): Promise<void>;
 }
@@ -53,22 +51,21 @@ export async function buildRevision(
   let hasDownloads = false;
   try {
     return await withBuiltCheckout(checkout, tagsOf(suite, checkout), async (built) => {
-      hasDownloads = built.outside.shadowed.some((file) => !existsSync(file));
+      hasDownloads = downloadsOf(built).length > 0;
       const sides = await loadSides(suite, built);
       const lost = [...sides.values()].map((side) => libraryInOverlay(side, built)).find(Boolean);
       if (lost !== undefined)
         throw new UserError('it loads a file that only the overlay has', lost, 'set HEARSAY_OVERLAY=0');
       return {
         commit,
-        root: trees.old,
+        sources,
         sides,
-        changed,
         checkApart: await prepareApartCheck([...sides.values()], built),
       };
     });
   } catch (error) {
     const mayRetry = isolated.overlay.isOpen && process.env.HEARSAY_OVERLAY !== '1' && !context.signal.aborted;
-    if (!mayRetry || !(error instanceof UserError) || !(error instanceof BuildError || hasDownloads)) throw error;
+    if (!mayRetry || !(error instanceof UserError) || !(error instanceof OverlayError || hasDownloads)) throw error;
     context.log(`note: building ${label} again without an overlay, because in one ${error.what.split('\n')[0]}`);
     return buildRevision(suite, revision, pending, context, []);
   }
@@ -76,30 +73,28 @@ export async function buildRevision(
 
 interface Copy extends Omit<Revision, 'label'> {
   readonly exposure: Exposure;
-  /** Whether the scenarios' image tags must stay as they are. */
-  readonly keepsTags: boolean;
 }
 
 /** Rejects with a UserError if it does not build. It has no sides if they cannot be loaded. */
 export async function buildCopy(
   suite: Suite,
-  { exposure, keepsTags, ...head }: Copy,
+  { exposure, ...head }: Copy,
   context: BuildContext,
 ): Promise<CheckoutBuild> {
   const label = 'a copy of the working tree';
   const checkout = await prepareCheckout(suite, { ...head, ...exposure, label, isCopy: true }, context);
   const load = (built: BuiltCheckout) =>
     loadSides(suite, built).catch((error) => (error instanceof UserError ? new Map() : Promise.reject(error)));
-  const sides = await withBuiltCheckout(checkout, keepsTags ? tagsOf(suite, checkout) : [], load).catch((error) => {
+  const sides = await withBuiltCheckout(checkout, tagsOf(suite, checkout), load).catch((error) => {
     if (!(error instanceof BuildError)) throw error;
-    const overlay = checkout.isolated.overlay.isOpen ? ', or set HEARSAY_OVERLAY=0' : '';
+    const overlay = error instanceof OverlayError ? ', or set HEARSAY_OVERLAY=0' : '';
     throw new UserError(
       `${label} does not build`,
       suite.build,
       `make build work without the files that git ignores${overlay}`,
     );
   });
-  return { commit: head.commit, root: checkout.sources.trees.old, sides };
+  return { commit: head.commit, sources: checkout.sources, sides };
 }
 
 const tagsOf = (suite: Suite, { build, readScenarios }: Checkout): Image[] =>

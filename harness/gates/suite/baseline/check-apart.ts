@@ -1,12 +1,11 @@
 /** Once both revisions are built, verifies that the old side loads nothing of the working tree's build. */
-import { delimiter, isAbsolute, join, relative } from 'node:path';
+import { relative } from 'node:path';
 import { filesWrittenSince } from '../../../app/revisions/keep-build.ts';
 import { outdatedCopy } from '../../../app/revisions/local-packages.ts';
-import { uninstalledUpdates } from '../../../app/revisions/node-modules.ts';
-import { realPathOf } from '../../../app/revisions/paths.ts';
 import { contentOf } from '../../../app/revisions/sources.ts';
 import { isInside } from '../../../app/revisions/trees.ts';
 import { isCode } from '../../../app/subjects/identity/dependencies.ts';
+import { isLockFile } from '../../../app/subjects/identity/installed-packages.ts';
 import { UserError } from '../../../model/errors.ts';
 import type { BuiltCheckout } from './build-checkout.ts';
 import type { LocatedSide } from './locate-side.ts';
@@ -51,8 +50,7 @@ function sharedFilesOf(side: LocatedSide, { scratch, isolated, outside, startMs 
   );
   if (filesWrittenSince(startMs, side.build).some((file) => isInside(file, scratch.path))) return named;
   // If members load nothing that the build wrote for them, its product must be among the shared output.
-  const programs = (process.env.PATH ?? '').split(delimiter).filter(isAbsolute).map(realPathOf);
-  return [...named, ...writtenAt([...isolated.namedPaths, ...programs])];
+  return [...named, ...writtenAt(isolated.likelyOutputs)];
 }
 
 function checkPackages({ sources, python }: BuiltCheckout): void {
@@ -70,7 +68,7 @@ async function checkSide(side: LocatedSide, { sources, isolated, outside }: Buil
   // A script may name a file that did not exist before the working tree's build.
   const build = await side.locateAgain();
   const parts = build.parts.filter(({ kind }) => kind !== 'hearsay');
-  const files = new Set(parts.flatMap(({ files = [] }) => files));
+  const files = new Set(parts.flatMap(({ files = [] }) => files).filter((file) => !isLockFile(file)));
   const changed = new Set(sources.changed);
   for (const file of files)
     if (changed.has(relative(sources.trees.working, file)) || isolated.maven.isInstalledModule(file))
@@ -79,13 +77,6 @@ async function checkSide(side: LocatedSide, { sources, isolated, outside }: Buil
         file,
         'name it by a relative path in the repository',
       );
-  const outdated = uninstalledUpdates(sources).find((name) => files.has(join(sources.trees.old, name, 'package.json')));
-  if (outdated !== undefined)
-    throw new UserError(
-      'the working tree has not installed an update of its lock file',
-      outdated,
-      'run npm ci, or add that to build in hearsay.yaml',
-    );
   for (const file of outside.shadowed.filter((each) => files.has(each)))
     if ((await contentOf(file)) !== (await contentOf(isolated.overlay.shadowOf(file)))) throw writtenByBoth(file);
   const other = parts.find(({ files, digest }) => files && side.build.parts.every((part) => part.digest !== digest));

@@ -6,7 +6,7 @@ import { namedPaths } from '../../../app/revisions/isolation/named-paths.ts';
 import { entriesBelow, statsOf, textOf } from '../../../app/revisions/paths.ts';
 import { isInside } from '../../../app/revisions/trees.ts';
 import { isCode } from '../../../app/subjects/identity/dependencies.ts';
-import { isInstalled } from '../../../app/subjects/identity/installed-packages.ts';
+import { isInstalled, isLockFile } from '../../../app/subjects/identity/installed-packages.ts';
 import type { BuiltCheckout } from './build-checkout.ts';
 import { filesOf, type LocatedSide } from './locate-side.ts';
 
@@ -17,7 +17,7 @@ const smallTextOf = (file: string): string =>
 
 /** Includes the files that a script names, such as one with a class path. */
 function sideText({ command, build }: LocatedSide): string {
-  const scripts = filesOf(build).filter((file) => !isInstalled(file));
+  const scripts = filesOf(build).filter((file) => !isInstalled(file) && !isLockFile(file));
   const named = scripts.flatMap((script) =>
     [...new Set(smallTextOf(script).match(/[\w./-]+/g))]
       .map((word) => join(dirname(script), word))
@@ -32,9 +32,13 @@ export function pathsNamedBy(side: LocatedSide): string[] {
   return namedPaths([line], process.env).flatMap(({ path }) => (isInside(homedir(), path) ? [] : path));
 }
 
-/** Members run outside the overlay. Returns a library that the side names, and that exists only inside it. */
-export function libraryInOverlay(side: LocatedSide, { outside, isolated, sources }: BuiltCheckout): string | undefined {
-  const downloads = outside.shadowed.filter((file) => !existsSync(file) && isCode(isolated.overlay.shadowOf(file)));
+/** Returns the code that exists only inside the overlay. Members run outside it. */
+export const downloadsOf = ({ outside, isolated }: BuiltCheckout): string[] =>
+  outside.shadowed.filter((file) => !existsSync(file) && isCode(isolated.overlay.shadowOf(file)));
+
+/** Returns such a file that the side names. */
+export function libraryInOverlay(side: LocatedSide, checkout: BuiltCheckout): string | undefined {
+  const [downloads, { sources }] = [downloadsOf(checkout), checkout];
   if (downloads.length === 0 || side.build.parts.some(({ kind }) => kind === 'image')) return undefined;
   const [paths, names] = [new Set(pathsNamedBy(side)), new Set(sideText(side).match(/[\w.+-]+/g))];
   for (const own of [...filesOf(side.build), ...entriesBelow(sources.trees.old, (entry) => !entry.isDirectory())])
