@@ -14,6 +14,9 @@ export const USES_FILE = 'uses.jsonl';
 /** The build's DOCKER_CONFIG, in the same directory. */
 export const CONFIG_DIRECTORY = '.docker';
 
+/** Set for a build that runs in an overlay. */
+export const OVERLAY_VARIABLE = 'HEARSAY_IN_OVERLAY';
+
 /** The words before a subcommand, such as `sudo docker --context ci`. */
 export type Client = readonly string[];
 

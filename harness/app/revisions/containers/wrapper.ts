@@ -6,7 +6,7 @@ import { appendFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, delimiter, join } from 'node:path';
 import { singleQuote } from '../../../util/shell-quote.ts';
-import { CONFIG_DIRECTORY, type EngineUse, pinned, splitFlags, USES_FILE } from './client.ts';
+import { CONFIG_DIRECTORY, type EngineUse, OVERLAY_VARIABLE, pinned, splitFlags, USES_FILE } from './client.ts';
 import { ownComposeArgs } from './compose-command.ts';
 import { ownDockerArgs } from './docker-command.ts';
 
@@ -36,6 +36,9 @@ function rewritten(): readonly string[] {
   if (process.env.COMPOSE_PROJECT_NAME === id) setVariable('COMPOSE_PROJECT_NAME', project);
   if (process.env.DOCKER_CONFIG?.startsWith(ownConfig)) setVariable('DOCKER_CONFIG', config);
   const [flags, rest] = splitFlags(args, CLIENT_TAKES_VALUE);
+  // It cannot join the user namespace of the user's containers from another, and would take their state for corrupt.
+  if (engine === 'podman' && process.env[OVERLAY_VARIABLE] && process.getuid?.() !== 0 && rest.length > 0)
+    return ['sh', '-c', 'echo "rootless Podman cannot run in an overlay" >&2; false'];
   const client = isStandalone ? [...sudo, engine] : [...sudo, program, ...flags.flat()];
   if (isStandalone || rest[0] === 'compose') {
     const compose = isStandalone ? [...sudo, program] : [...client, 'compose'];

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Cleanup } from '../../../app/revisions/cleanup.ts';
 import { BuildContainers } from '../../../app/revisions/containers/build-containers.ts';
+import { OVERLAY_VARIABLE } from '../../../app/revisions/containers/client.ts';
 import { preserveTag } from '../../../app/revisions/image-tags.ts';
 import { OutsideFiles } from '../../../app/revisions/isolation/outside-files.ts';
 import { retarget } from '../../../app/revisions/isolation/retarget.ts';
@@ -120,7 +121,7 @@ async function run(
   const { sources, scratch, isolated, python, containers, signal } = checkout;
   const own = {
     ...oldBuildVariables(sources.trees),
-    ...(isolated.overlay.isOpen && pnpmVariables(sources)),
+    ...(isolated.overlay.isOpen && { ...pnpmVariables(sources), [OVERLAY_VARIABLE]: '1' }),
     ...isolated.variables,
   };
   const [variables, { prefix }] = [containers.addTo(python?.addTo(own) ?? own), isolated.overlay];

@@ -91,7 +91,7 @@ export async function buildCopy(
     throw new UserError(
       `${label} does not build`,
       suite.build,
-      `make build work without the files that git ignores${overlay}`,
+      `make build work in a new clone, with its output inside it${overlay}`,
     );
   });
   return { commit: head.commit, sources: checkout.sources, sides };
