@@ -33,4 +33,6 @@ jobs:
         with:
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # CPU quotas need a cgroup without processes of its own. A process that has exited meanwhile cannot be moved.
+      - run: mkdir -p /sys/fs/cgroup/init && { xargs -n1 </sys/fs/cgroup/cgroup.procs >/sys/fs/cgroup/init/cgroup.procs || true; }
       - run: bash .ci/run ${SCOPE:+"$SCOPE"}

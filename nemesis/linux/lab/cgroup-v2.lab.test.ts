@@ -1,7 +1,7 @@
 /** The lab's kernel has its own cgroups, so these tests can change the root's controllers. */
 import { mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { execa } from 'execa';
+import { execa, execaSync } from 'execa';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { type CpuControl, CpuGroup, findCpuControl } from '../cpu.ts';
 
@@ -48,4 +48,21 @@ it.each([
   group.remove();
   expect(isEnabled()).toBe(true);
   rmdirSync(other);
+});
+
+it("is refused while the mounted cgroup is a container's, and has processes", () => {
+  const container = join(V2.root, 'container');
+  const enter = (cgroup: string) => writeFileSync(join(cgroup, 'cgroup.procs'), String(process.pid));
+  writeFileSync(CONTROLLERS, '+cpu');
+  mkdirSync(container);
+  execaSync('mount', ['--bind', container, V2.root]);
+  try {
+    expect(findCpuControl()).toEqual(V2);
+    enter(V2.root);
+    expect(findCpuControl()).toHaveProperty('missing');
+  } finally {
+    execaSync('umount', [V2.root]);
+    enter(V2.root);
+    rmdirSync(container);
+  }
 });
