@@ -87,6 +87,8 @@ export class SystemLauncher implements Launcher {
   #onClientsChecked: (response: ClientCheckResponse) => void = () => undefined;
   #onAdapterError: (error: UserError) => void = () => undefined;
   #isClosing = false;
+  /** Set once the driver has exited, which it may do before any member is launched. */
+  #driverError: UnavailableError | undefined;
 
   constructor(context: SystemLauncherContext) {
     this.#context = context;
@@ -108,9 +110,12 @@ export class SystemLauncher implements Launcher {
     });
     void this.#driver.ended.then((output) => {
       if (this.#isClosing) return;
-      const hint = 'check that Docker or Kubernetes is responding, then retry';
-      const fatalError = new UnavailableError('lost the connection to the members', excerpt(output ?? ''), hint);
-      for (const events of this.#listeners.values()) events.lost?.(fatalError);
+      const hint =
+        this.#context.backend.kind === 'netns'
+          ? 'check the adapter with hearsay doctor --system'
+          : 'check that Docker or Kubernetes is responding, then retry';
+      this.#driverError = new UnavailableError('lost the connection to the members', excerpt(output ?? ''), hint);
+      for (const events of this.#listeners.values()) events.lost?.(this.#driverError);
     });
   }
 
@@ -131,6 +136,8 @@ export class SystemLauncher implements Launcher {
   }
 
   launch(launch: Launch, events: MemberEvents): MemberHandle {
+    // A later exit of the driver is reported to the running members.
+    if (this.#driverError !== undefined && this.#latestEvents.size === 0) throw this.#driverError;
     const { system, backend, directory } = this.#context;
     const { member: name, life, boot } = launch;
     const [, dependency] = Object.entries(system.dependsOn ?? {}).find(([key]) => key === name) ?? [];
