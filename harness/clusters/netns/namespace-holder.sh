@@ -13,8 +13,8 @@ fi
 cd /run
 set --
 for directory in .host/*/; do
-  # systemd's resolver would pass a lookup to the host. The other two must be private.
-  case ${directory#.host/} in systemd/ | netns/ | mount/ | '*/') ;; *) set -- "$@" "${directory%/}" ;; esac
+  # systemd's resolver and nscd would pass a lookup to the host. The other two must be private.
+  case ${directory#.host/} in systemd/ | nscd/ | netns/ | mount/ | '*/') ;; *) set -- "$@" "${directory%/}" ;; esac
 done
 [ $# = 0 ] || ln -s "$@" .
 echo 1 > /proc/sys/net/ipv4/ip_forward
