@@ -7,7 +7,7 @@ import { type CpuControl, CpuGroup, findCpuControl } from '../cpu.ts';
 
 const V2: CpuControl = { version: 2, root: '/sys/fs/cgroup' };
 const CONTROLLERS = join(V2.root, 'cgroup.subtree_control');
-const isEnabled = (): boolean => readFileSync(CONTROLLERS, 'utf8').includes('cpu');
+const isEnabled = (): boolean => readFileSync(CONTROLLERS, 'utf8').split(/\s/).includes('cpu');
 
 afterEach(() => {
   writeFileSync(CONTROLLERS, '-cpu');
