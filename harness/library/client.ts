@@ -11,13 +11,13 @@ import { CallWorker } from './call-worker.ts';
 import { cloneable } from './cloneable.ts';
 import { splitCredentials } from './credential-options.ts';
 import type { Call, ClusterCall, StepName } from './messages.ts';
+import { soleArgument } from './step-arguments.ts';
 import type {
   Capacity,
   CapacityResult,
   Compare,
   CompareResult,
   Run,
-  RunningCluster,
   RunOptions,
   RunResult,
   StartCluster,
@@ -45,11 +45,14 @@ export const startCluster: StartCluster = async (options = {}) => {
   // it.
   await Promise.race([worker.started, result]);
   const { members, addressMap, caveats } = await worker.started;
-  const step = async (name: StepName, argument?: unknown): Promise<void> => {
-    // Update in place: clients keep a reference to this object, and `replace` adds addresses.
-    Object.assign(addressMap, (await worker.step(name, argument)).addressMap);
-  };
-  const inject: RunningCluster['inject'] = (faults) => step('inject', faults);
+  const step =
+    (name: StepName) =>
+    async (...given: unknown[]): Promise<void> => {
+      const argument = soleArgument(name, given);
+      // Update in place: clients keep a reference to this object, and `replace` adds addresses.
+      Object.assign(addressMap, (await worker.step(name, argument)).addressMap);
+    };
+  const inject = step('inject');
   const end = (): Promise<RunResult> => {
     worker.end();
     return result;
@@ -58,15 +61,15 @@ export const startCluster: StartCluster = async (options = {}) => {
     members,
     addressMap,
     caveats,
-    partition: (names) => step('partition', names),
+    partition: step('partition'),
     inject,
     hurt: inject,
-    heal: () => step('heal'),
-    kill: (names) => step('kill', names),
-    replace: (names) => step('replace', names),
-    pause: (names) => step('pause', names),
-    restart: (names) => step('restart', names),
-    resume: (names) => step('resume', names),
+    heal: step('heal'),
+    kill: step('kill'),
+    replace: step('replace'),
+    pause: step('pause'),
+    restart: step('restart'),
+    resume: step('resume'),
     end,
     [Symbol.asyncDispose]: async () => void (await end()),
   };
