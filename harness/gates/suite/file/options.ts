@@ -1,6 +1,7 @@
 /** Reads the options of one mapping of hearsay.yaml, on top of those that it inherits. */
 
 import { bothNamesError } from '../../../app/options/aliases.ts';
+import { FIXED_BY_PLAN } from '../../../app/options/plan-from-options.ts';
 import { canonicalSettingName } from '../../../app/options/setting-name.ts';
 import { excerpt, UserError } from '../../../model/errors.ts';
 import { atEntry, unknownKeyError } from './key-errors.ts';
@@ -15,7 +16,7 @@ const MAX_HINT_LENGTH = 1000;
 
 /** Throws a UserError, also for any key that does not belong in this place. */
 export function optionsOf(entries: readonly Entry[], place: Place, inherited: Options = {}): Options {
-  const options = { ...inherited };
+  const options = { ...inheritedBy(entries, place, inherited) };
   const writtenAs = new Map<string, string>();
   for (const entry of entries.filter(({ key }) => !place.otherKeys.includes(key))) {
     const option = place.options.get(entry.key);
@@ -40,6 +41,16 @@ export function optionsOf(entries: readonly Entry[], place: Place, inherited: Op
     }
   }
   return options;
+}
+
+/** A saved plan has its own members, load and faults, so those at the top of the file are for the other scenarios. */
+function inheritedBy(entries: readonly Entry[], place: Place, all: Options): Options {
+  if (!entries.some(({ key, value }) => key === 'plan' && !isOff(value))) return all;
+  // Without its protocol, a project's plan could test the built-in ones instead.
+  const fixed = new Set<string>(FIXED_BY_PLAN.filter((name) => name !== 'protocol'));
+  return Object.fromEntries(
+    Object.entries(all).filter(([name]) => !fixed.has(name) && place.options.get(name)?.type !== 'fault'),
+  );
 }
 
 function optionValue(entry: Entry, option: OptionKey): unknown {

@@ -184,3 +184,13 @@ it.each([
   expect(() => readSuite('given.yaml')).toThrow(`write ${spelling}`);
   expect(readSuite().scenarios).toHaveLength(1);
 });
+
+it('leaves to a saved plan what it fixes, unless its own scenario says otherwise', () => {
+  const { scenarios } = parse(`{ system: serf, strict: true, members: 3, profile: quick, loss: 1%,
+    scenarios: { incident: { plan: ./plan.json }, mistake: { plan: ./plan.json, members: 5 }, steady: {} } }`);
+  expect(scenarios.map(({ options }) => Object.keys(options).sort().join(' '))).toEqual([
+    'plan strict system',
+    'members plan strict system',
+    'loss members profile strict system',
+  ]);
+});
