@@ -277,6 +277,8 @@ export interface RequestedNemesis<Fault extends FaultBase = FaultBase, Argument 
   readonly family: 'link' | 'partition' | 'process' | 'clock' | 'behaviour';
   /** Start and end of the default window as fractions of the load, overriding that of the family. */
   readonly defaultWindow?: readonly [number, number];
+  /** The time between its events, if the user chose it. Shorter windows are then meant for the other faults. */
+  ownPeriodMs?(argument: Argument): number | undefined;
   /** What it needs with any value. It is not planned for a subject that lacks this. */
   readonly needs: readonly Capability[];
   readonly deployment?: Deployment<Argument>;

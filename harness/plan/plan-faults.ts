@@ -21,6 +21,7 @@ import { type AttackTarget, defaultAttacks } from './default-attacks.ts';
 import { faultWindows, type PlannedWindow } from './fault-windows.ts';
 import { regionsFor } from './plan-network.ts';
 import type { PlanRequest, RequestedFault } from './plan-request.ts';
+import { withPresentVictims } from './present-victims.ts';
 import { separateCopies } from './separate-copies.ts';
 
 /** Roles that take their peers from the membership protocol, if there is one. */
@@ -113,8 +114,12 @@ export function planFaults(
       withOwnGrace({ id: faultId(nemesis.type, index), ...fault } as PlannedFault, request),
     );
   };
-  const windowsOf = ({ nemesis }: RequestedFault) =>
-    faultWindows(nemesis, request.timeMs, request.faultEveryMs, request.faultForMs);
+  const windowsOf = ({ nemesis, argument }: RequestedFault) => {
+    const windows = faultWindows(nemesis, request.timeMs, request.faultEveryMs, request.faultForMs);
+    const periodMs = requested.length > 1 ? (nemesis.ownPeriodMs?.(argument) ?? 0) : 0;
+    const fits = windows.some(({ atMs, untilMs }) => untilMs - atMs >= periodMs);
+    return fits ? windows : faultWindows(nemesis, request.timeMs, undefined, undefined);
+  };
   const deployments = requested
     .filter(({ nemesis }) => nemesis.deployment !== undefined)
     .flatMap((fault) => {
@@ -145,7 +150,11 @@ export function planFaults(
   const others = drafts.flatMap(({ fault, windows, draft }) => {
     const down = downAtStart(draft.some((one) => endsProcesses(one) && !isStale(one)) ? [] : drafted, windows);
     if (draft.some(isCopyFault)) for (const name of all.filter(mayPreventCopy).flatMap(targetsOf)) down.add(name);
-    return down.size === 0 ? draft : planIn(fault, windows, undefined, down);
+    const planned = down.size === 0 ? draft : planIn(fault, windows, undefined, down);
+    if (planned.some((one) => processOf(one) === undefined || isCopyFault(one))) return planned;
+    const areNamed = (fault.at ?? (fault.argument as Partial<TargetSpec> | undefined))?.type === 'names';
+    const random = split(request.seed, 'present', fault.nemesis.type);
+    return withPresentVictims(planned, deployments, { initial, areNamed, random });
   });
   const starts = [...others, ...deployments].filter(startsMembers);
   const following = requested
