@@ -1,6 +1,7 @@
 /** How far a run's guarantees were checked, and the label that follows from it. */
 
 import {
+  isMostlyExempt,
   propertiesHeld,
   unclaimedAnomalies,
   type VerdictDisplay,
@@ -17,14 +18,9 @@ export function runDisplay(verdict: GuaranteeResults & Pick<RunVerdict, 'verdict
   return verdictDisplay(verdict, unclaimedAnomalies(verdict), propertiesHeld(verdict).length > 0);
 }
 
-/** A guarantee that was checked for less than this fraction of the run is called out. */
-const MIN_CHECKED_FRACTION = 0.5;
-
 /** Names the guarantees that faults exempted from checking for most of the run. Undefined if there are none. */
 export function partlyCheckedText(result: Pick<RunVerdict, 'properties' | 'unpromised'>): string | undefined {
-  const partly = propertiesHeld(result).filter(
-    ({ judgedShare: checkedFraction = 1 }) => checkedFraction < MIN_CHECKED_FRACTION,
-  );
+  const partly = propertiesHeld(result).filter(isMostlyExempt);
   if (partly.length === 0) return undefined;
   const names = [...new Set(partly.map(({ name }) => name))];
   return `${listed(names)} ${names.length === 1 ? 'was' : 'were'} not checked for most of the run`;

@@ -45,3 +45,19 @@ it.each([
   });
   expect(propertyGroups(rows)).toEqual([{ status: 'unchecked', label: 'not checked', names: [shown] }]);
 });
+
+it('shows a property that was exempt for most of the run as not checked, and does not count it as held', () => {
+  const property = {
+    name: 'lost-writes',
+    channel: 'db',
+    verdict: 'valid',
+    reason: 'none',
+    judged: 9,
+    violations: 0,
+    judgedShare: 0.17,
+  } as const;
+  const run = { verdict: 'valid', properties: [property], metrics: {} } as const;
+  expect(propertyRows(run)).toMatchObject([{ status: 'unchecked', isNotable: true }]);
+  expect(propertyCounts(run)).toMatchObject({ valid: 0, guaranteed: 0, unchecked: 1 });
+  expect(JSON.stringify(badge(property))).toContain('not checked');
+});

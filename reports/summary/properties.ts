@@ -4,6 +4,7 @@ import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import {
   excusedViolations,
   isExempt,
+  isMostlyExempt,
   isUnchecked,
   propertiesHeld,
   whyPartlyChecked,
@@ -16,7 +17,9 @@ import { isMainProperty } from './main-properties.ts';
 import type { PropertyCounts, PropertyRow, PropertyStatus } from './model.ts';
 import { outOfModelOf } from './out-of-scope.ts';
 
-function propertyStatus({ verdict, violations, expected }: PropertyResult): PropertyStatus {
+function propertyStatus(property: PropertyResult): PropertyStatus {
+  const { verdict, violations, expected } = property;
+  if (isMostlyExempt(property)) return 'unchecked';
   if (verdict === 'valid' && expected !== undefined) return 'allowed';
   if (verdict !== 'not-applicable') return verdict;
   return violations > 0 ? 'allowed' : 'unchecked';
@@ -29,9 +32,9 @@ export function propertyRows(run: Pick<RunVerdict, 'verdict' | 'properties' | 'm
   const isNoted = (name: PropertyName): boolean => name === 'detection' && whyDetectionUnchecked(run) !== undefined;
   return run.properties.map((property) => {
     const { name, channel, witness, isOpen = false } = property;
-    const isPartlyChecked = whyPartlyChecked(property) !== undefined;
+    const isPartlyChecked = whyPartlyChecked(property) !== undefined && !isMostlyExempt(property);
     const status = isPartlyChecked ? 'allowed' : propertyStatus(property);
-    const isGap = (isUntested || isOpen) && !isNoted(name);
+    const isGap = (isUntested || isOpen || isMostlyExempt(property)) && !isNoted(name);
     const isNotable = status === 'unchecked' ? isGap : status !== 'valid';
     const isUnclaimed = property.beyondClaims !== undefined && !isExempt(property);
     const reason = reasonOf(property);
@@ -50,13 +53,15 @@ export function propertyCounts(run: Pick<RunVerdict, 'properties' | 'unpromised'
   const counts = { valid: 0, invalid: 0, unknown: 0, allowed: 0, unchecked: 0 };
   for (const property of run.properties) counts[propertyStatus(property)]++;
   const applicable = counts.valid + counts.invalid + counts.unknown;
-  const open = run.properties.filter((property) => isUnchecked(property) && property.isOpen).length;
+  const open = run.properties.filter(
+    (property) => (isUnchecked(property) && property.isOpen) || isMostlyExempt(property),
+  ).length;
   return {
     ...counts,
     applicable,
     open,
     excused: excusedViolations(run.properties),
-    guaranteed: propertiesHeld(run).filter(({ expected }) => expected === undefined).length,
+    guaranteed: propertiesHeld(run).filter((property) => propertyStatus(property) === 'valid').length,
   };
 }
 

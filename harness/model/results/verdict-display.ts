@@ -35,11 +35,16 @@ export const excusedViolations = (properties: readonly PropertyResult[]): number
 export const isExempt = ({ beyondClaims }: Pick<PropertyResult, 'beyondClaims'>): boolean =>
   beyondClaims !== undefined && !beyondClaims.startsWith(NOT_GUARANTEED);
 
+/** Whether a valid property was exempt for most of the run. It is then shown as not checked. */
+export const isMostlyExempt = ({ verdict, judgedShare = 1 }: PropertyResult): boolean =>
+  verdict === 'valid' && judgedShare < 0.5;
+
 /**
  * Says which part of a valid property was excused or skipped. Undefined if all of it was checked, or if it is not
  * valid.
  */
-export function whyPartlyChecked({ verdict, judgedShare = 1, details }: PropertyResult): string | undefined {
+export function whyPartlyChecked(property: PropertyResult): string | undefined {
+  const { verdict, judgedShare = 1, details } = property;
   if (verdict !== 'valid') return undefined;
   const [excused, skipped] = [
     Number(details?.excused ?? 0) + lostWithReplicas(details),
@@ -50,7 +55,9 @@ export function whyPartlyChecked({ verdict, judgedShare = 1, details }: Property
     excused > 0 && `${excused} excused`,
     skipped > 0 && `${plural(skipped, 'case')} skipped`,
   ].filter(Boolean);
-  return parts.length === 0 ? undefined : `partly checked (${parts.join(', ')})`;
+  return parts.length === 0
+    ? undefined
+    : `${isMostlyExempt(property) ? 'not' : 'partly'} checked (${parts.join(', ')})`;
 }
 
 /** Whether the property has no verdict, and no excused violation either. */
