@@ -12,6 +12,7 @@ const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms);
 const FOREIGN: Outcome = { type: 'fail', error: 'not my key' };
 
 interface Flaws {
+  readonly hasKeyPerMember?: boolean;
   readonly lagMs?: number;
   readonly ackMs?: number;
   readonly isCompared?: boolean;
@@ -20,8 +21,8 @@ interface Flaws {
 }
 
 /** Three members of a last-write-wins store. */
-function createStore({ lagMs = 0, ackMs = 0, isCompared = true, healAtMs = 0, read }: Flaws) {
-  const checks = createDataChecks({ isCompared, readsPerSecond: RATE, healAtMs }, now);
+function createStore({ lagMs = 0, ackMs = 0, isCompared = true, healAtMs = 0, read, hasKeyPerMember }: Flaws) {
+  const checks = createDataChecks({ isCompared, readsPerSecond: RATE, healAtMs }, now, hasKeyPerMember);
   const written = { keys: new Set<string>(), hasNumbers: false, firstNumber: 0 };
   const tables = [0, 1, 2].map(() => new Map<string, { value: Data; stamp: number }>());
   const arrivals = new Map<string, readonly [low: number, high: number]>();
@@ -65,6 +66,7 @@ function createStore({ lagMs = 0, ackMs = 0, isCompared = true, healAtMs = 0, re
     return Promise.all(members.map((member) => member.poll(round, isFull)));
   };
   return {
+    members,
     counts,
     arrivals,
     poll,
@@ -222,4 +224,20 @@ describe('polls of a member that holds all data', () => {
     await pass(8000);
     expect(Object.keys((await polled)?.compared.values ?? {})).toHaveLength(100);
   });
+});
+
+it.each([
+  { hasKeyPerMember: true, isGone: true, value: null, isEqual: true },
+  { hasKeyPerMember: true, isGone: true, value: 'older', isEqual: false },
+  { hasKeyPerMember: true, isGone: false, value: null, isEqual: false },
+  { hasKeyPerMember: false, isGone: true, value: null, isEqual: false },
+])("lets only a member's own key go with it: %j", async ({ hasKeyPerMember, isGone, value, isEqual }) => {
+  const store = createStore({
+    hasKeyPerMember,
+    read: (member) => (member === 2 ? { type: 'ok', value: { value } } : undefined),
+  });
+  store.send(0, 'write', { key: 'n0', value: 'a' });
+  await pass(100);
+  if (isGone) store.members[0]?.stop();
+  expect(await store.isEqual()).toBe(isEqual);
 });

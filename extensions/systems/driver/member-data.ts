@@ -40,12 +40,16 @@ export interface DataChecks {
   /** Earlier polls read no data: the load keeps it apart anyway, and the reads might add to the bandwidth. */
   comparesFrom: number;
   readonly timesCatchUp?: true | undefined;
+  /** With a key for each member: the running members, by name. */
+  readonly owners: Map<string, MemberData> | undefined;
 }
 
 export const createDataChecks = (
   { isCompared, readsPerSecond, readsFromMs, healAtMs, timesCatchUp }: DataPlan,
   now: () => number,
+  hasKeyPerMember = false,
 ): DataChecks => ({
+  owners: hasKeyPerMember ? new Map() : undefined,
   rounds: isCompared ? new DataRounds() : undefined,
   readBack: readsPerSecond === undefined ? undefined : new ReadBack(readsPerSecond, now, readsFromMs),
   timesCatchUp,
@@ -82,6 +86,7 @@ export class MemberData {
   start(): void {
     const { checks, member, life = 1, written, now, observe } = this.#options;
     checks?.rounds?.change();
+    checks?.owners?.set(member, this);
     checks?.readBack?.start(member, this);
     const keys = written.stored?.preloadedKeys ?? 0;
     if (checks?.timesCatchUp !== true || life === 1 || keys === 0) return;
@@ -91,7 +96,9 @@ export class MemberData {
 
   stop(): void {
     this.#isStopped = true;
-    this.#options.checks?.readBack?.stop(this.#options.member, this);
+    const { checks, member } = this.#options;
+    if (checks?.owners?.get(member) === this) checks.owners.delete(member);
+    checks?.readBack?.stop(member, this);
   }
 
   /** Runs a client's operation, with the keys and numbers of this run. */
@@ -185,10 +192,16 @@ export class MemberData {
     this.#sweep = sweep;
     return readKeys(round?.keys ?? keys, (key) => this.read(key), watchSaturation).then((read) => {
       if (this.#sweep === sweep) this.#sweep = undefined;
-      const { [SET]: numbers, ...values } = Object.fromEntries(read);
-      const full = hasKeys ? { values, ...(numbers !== undefined && { numbers }) } : { values: numbers };
-      const differences = round?.differences(read) ?? [];
-      return { full, compared: isWhole ? full : differences.length === 0 ? {} : { differences } };
+      const fieldsOf = (entries: Iterable<readonly [string, Data]>): Fields => {
+        const { [SET]: numbers, ...values } = Object.fromEntries(entries);
+        return hasKeys ? { values, ...(numbers !== undefined && { numbers }) } : { values: numbers };
+      };
+      // A member's key may go with it. Those who keep it must still agree, which a digest of all data cannot express.
+      const mayBeGone = (key: string): boolean => isHealed && key !== SET && checks?.owners?.has(key) === false;
+      const required = new Map([...read].filter(([key, value]) => !mayBeGone(key) || (value !== null && !isWhole)));
+      const differences = round?.differences(required) ?? [];
+      const compared = isWhole ? fieldsOf(required) : differences.length === 0 ? {} : { differences };
+      return { full: fieldsOf(read), compared };
     });
   }
 }

@@ -165,7 +165,9 @@ export class RunDriver {
     const { boot, member, isColdStart, command, probe } = driverCommand;
     this.#startsCold ||= isColdStart === true;
     const { data } = driverCommand;
-    this.#dataChecks ??= data && createDataChecks(data, () => Number(process.hrtime.bigint() - this.#originNs));
+    this.#dataChecks ??=
+      data &&
+      createDataChecks(data, () => Number(process.hrtime.bigint() - this.#originNs), this.#system.hasKeyPerMember);
     this.#readsStoredKeys ||= data?.writeOnceKeys !== undefined;
     if (command?.type === 'start') this.#originNs = BigInt(command.originNs);
     if (probe === true) void this.#reportSilence(boot);

@@ -47,6 +47,7 @@ export interface CheckedChannel {
    * The plan broadcasts through an adapter that reports deliveries. A member need not deliver its own broadcasts then.
    */
   readonly hasAdapterDeliveries?: boolean | undefined;
+  readonly hasKeyPerMember?: true | undefined;
   readonly restartMs?: number | undefined;
   /**
    * Returns how long views keep such an entry, by default under the plan's settings. Undefined if the protocol does not
@@ -156,6 +157,7 @@ export function checkedChannels(
       words,
       isSystem: isSystem(protocol),
       isProgram: isProgram(protocol),
+      hasKeyPerMember: protocol.hasKeyPerMember,
       hasAdapterDeliveries:
         'connect' in protocol &&
         conditions.load.has('broadcast') &&

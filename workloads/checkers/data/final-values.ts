@@ -9,9 +9,10 @@ import type { CheckContext, Checker, CountedAmount } from '../../../harness/fact
 import { lostByProcess } from '../../../harness/facts/copies.ts';
 import type { DataFields } from '../../../harness/facts/data-fields.ts';
 import { preferCorrect } from '../../../harness/facts/stored-keys.ts';
+import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { CompletionLine, HistoryLine, InvokeLine, ViewLine } from '../../../harness/model/history.ts';
+import type { CompletionLine, HistoryLine, ViewLine } from '../../../harness/model/history.ts';
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import {
@@ -38,17 +39,13 @@ import { type Exemptions, NO_EXEMPTIONS } from '../common/exemptions.ts';
 import { formByTime } from '../common/forms.ts';
 import { whyNoWrite } from '../common/rejections.ts';
 import { DataExemptions, withRecovery } from './data-exemptions.ts';
+import { KeyHistory, type KeyRead, OPERATION_LINES } from './key-history.ts';
 import { type KeyUpdate, KeyUpdates } from './key-updates.ts';
 
 interface ObservedValue {
   readonly key: string;
   readonly value: Data;
   readonly source: CompletionLine | ViewLine;
-}
-
-interface RegisterRead extends ObservedValue {
-  readonly invoked: InvokeLine;
-  readonly source: CompletionLine;
 }
 
 /** What the final reads show of one key. */
@@ -72,13 +69,10 @@ export function createFinalValuesChecker(context: CheckContext): Checker {
       .map((channel) => [channel.name, new FinalValuesChecker(context, channel)]),
   );
   return {
-    lineKinds: checkers.size === 0 ? [] : ['invoke', 'ok', 'fail', 'info', 'view'],
+    lineKinds: checkers.size === 0 ? [] : [...OPERATION_LINES, 'view'],
     line(line: HistoryLine) {
-      if (line.type === 'invoke') checkers.get(line.channel)?.invoke(line);
-      else if (line.type === 'view') checkers.get(line.channel)?.view(line);
-      else if (line.type === 'ok' || line.type === 'fail' || line.type === 'info') {
-        for (const checker of checkers.values()) checker.complete(line);
-      }
+      if (line.type === 'view') checkers.get(line.channel)?.view(line);
+      else for (const { keys } of checkers.values()) keys.line(line);
     },
     end: () => [...checkers.values()].flatMap((checker) => checker.check(context)),
     amounts: () => [...checkers.values()].flatMap((checker) => checker.amounts(context)),
@@ -92,13 +86,10 @@ function hasFinalKeys(context: CheckContext, channel: string): boolean {
 }
 
 class FinalValuesChecker {
+  readonly keys: KeyHistory;
   readonly #context: CheckContext;
   readonly #channel: CheckedChannel;
   readonly #byzantine: ReadonlySet<string>;
-  readonly #updates = new Map<number, KeyUpdate>();
-  /** Open reads, by operation id. */
-  readonly #openReads = new Map<number, InvokeLine>();
-  readonly #reads: RegisterRead[] = [];
   /** Values in the latest round of full views. */
   #finalValues: ObservedValue[] = [];
   #finalRound = -1;
@@ -107,25 +98,7 @@ class FinalValuesChecker {
     this.#context = context;
     this.#byzantine = copiedMembers(context.plan);
     this.#channel = channel;
-  }
-
-  invoke(line: InvokeLine): void {
-    // A compare-and-set that succeeds writes `to`.
-    const { key, to = null, value = to } = (line.value ?? {}) as DataFields;
-    if (typeof key !== 'string') return;
-    if (line.f === 'read') this.#openReads.set(line.op, line);
-    else this.#updates.set(line.op, { key, value, invoked: line });
-  }
-
-  complete(line: CompletionLine): void {
-    const update = this.#updates.get(line.op);
-    if (update !== undefined) update.ended = line;
-    const invoked = this.#openReads.get(line.op);
-    if (invoked === undefined) return;
-    this.#openReads.delete(line.op);
-    const { key } = invoked.value as { readonly key: string };
-    if (line.type === 'ok' && !this.#byzantine.has(line.member))
-      this.#reads.push({ key, value: (line.value as DataFields | undefined)?.value ?? null, source: line, invoked });
+    this.keys = new KeyHistory(channel.name, this.#byzantine);
   }
 
   view(line: ViewLine): void {
@@ -167,7 +140,7 @@ class FinalValuesChecker {
   /** Returns the updates that did not definitely fail. */
   #notFailed(): KeyUpdate[] {
     const isTolerated = excessImpairments(this.#context).length === 0;
-    return [...this.#updates.values()]
+    return [...this.keys.updates.values()]
       .map((update) => (this.#byzantine.has(update.invoked.member) ? this.#ofByzantine(update, isTolerated) : update))
       .filter(({ ended }) => ended?.type !== 'fail');
   }
@@ -178,7 +151,9 @@ class FinalValuesChecker {
    */
   #ofByzantine(update: KeyUpdate, isTolerated: boolean): KeyUpdate {
     if (!isTolerated && update.ended?.type === 'ok') return update;
-    const read = this.#reads.find(({ key, value }) => value !== null && value === update.value && key === update.key);
+    const read = this.keys.reads.find(
+      ({ key, value }) => value !== null && value === update.value && key === update.key,
+    );
     return { ...update, ended: read?.source };
   }
 
@@ -198,11 +173,16 @@ class FinalValuesChecker {
   /**
    * Returns the keys with an acknowledged update, apart from those that could be read and whose updates are all exempt.
    */
-  #finalKeys({ facts }: CheckContext, exemptions: Exemptions): FinalKey[] {
+  #finalKeys({ facts, timeline }: CheckContext, exemptions: Exemptions): FinalKey[] {
     const exempt = new DataExemptions(exemptions);
     const read = groupBy(this.#finalValues, ({ key }) => key);
+    const running = upAtEnd(timeline);
     const ofClients = [...this.#notFailedByKey()].flatMap(([key, updates]): FinalKey | [] => {
-      const [finals, last] = [preferCorrect(read.get(key) ?? [], this.#byzantine), updates.lastRequired(exempt)];
+      const [all, last] = [preferCorrect(read.get(key) ?? [], this.#byzantine), updates.lastRequired(exempt)];
+      // A member's own key may go with it.
+      const mayBeGone = this.#channel.hasKeyPerMember === true && !running.has(key);
+      const finals = all.filter(({ value }) => !mayBeGone || value !== null);
+      if (finals.length === 0 && all.length > 0) return [];
       // An exemption allows an older value, but an unreadable key is no evidence of one.
       if (updates.lastAcknowledged() === undefined || (finals.length > 0 && last === undefined)) return [];
       const older = finals.filter(({ value }) => last !== undefined && updates.isOlder(value, last));
@@ -271,7 +251,9 @@ class FinalValuesChecker {
   /** Finds stale reads, ignoring exempt reads and writes. */
   #findStale(context: CheckContext, exemptions: Exemptions): Findings {
     const exempt = new DataExemptions(exemptions);
-    const reads = this.#reads.filter(({ key, invoked, source }) => !exempt.coversRead(key, invoked.time, source.time));
+    const reads = this.keys.reads.filter(
+      ({ key, invoked, source }) => !exempt.coversRead(key, invoked.time, source.time),
+    );
     const updatesByKey = this.#notFailedByKey();
     const stale = new Violations();
     for (const read of reads) {
@@ -299,9 +281,12 @@ class FinalValuesChecker {
     const claimed = claimOf(context, this.#channel, 'phantom-values');
     if (claimed === undefined) return [];
     const written = new Set(this.#notFailed().map(({ key, value }) => `${key} ${value}`));
-    const sent = new Set([...this.#updates.values()].map(({ key, value }) => `${key} ${value}`));
+    const sent = new Set([...this.keys.updates.values()].map(({ key, value }) => `${key} ${value}`));
     const phantoms = new Violations();
-    const observed = [...this.#reads, ...this.#finalValues.filter(({ source }) => !this.#byzantine.has(source.member))];
+    const observed = [
+      ...this.keys.reads,
+      ...this.#finalValues.filter(({ source }) => !this.#byzantine.has(source.member)),
+    ];
     for (const observation of observed) {
       if (observation.value === null || written.has(`${observation.key} ${observation.value}`)) continue;
       phantoms.add(
@@ -344,7 +329,7 @@ function describeLostKey({ key, value, source }: ObservedValue): string {
   return `Lost: ${key}, written once before the faults; at the end ${source.member} returns ${found} for it.`;
 }
 
-function describeStaleRead({ key, value, invoked }: RegisterRead, last: KeyUpdate): string {
+function describeStaleRead({ key, value, invoked }: KeyRead, last: KeyUpdate): string {
   const [found, newer] = [value, last.value].map((item) => (item === null ? 'nothing' : truncate(String(item))));
   return (
     `A read of ${key} on ${invoked.member} began at ${formatTimestamp(invoked.time)} and returned ${found}; the key had contained ${newer} since ` +
