@@ -88,10 +88,11 @@ function loadPlan(setup: SystemSetup, point: Point, seed: string, time: number):
     messageSize: point.messageBytes,
     preload: point.preloadKeys,
   };
-  // No fault of these runs causes a false suspicion, and a directory resumes only with the plans that it has.
+  // These runs measure costs and delays, also under overload, and a directory resumes only with the plans that it has.
   const {
     probes: _,
     checksRefutation: __,
+    checksRecoveries: ___,
     ...plan
   } = planFromOptions(
     subject,

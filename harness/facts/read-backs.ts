@@ -11,7 +11,18 @@ import { WRITE_SHARES } from './write-propagation.ts';
 
 type ReadBackLine = Extract<ObserveLine, { kind: 'read-back' }>;
 
+/** A write that every read at a member missed for a while, until it or a newer one arrived. */
+export interface MissedWrite {
+  readonly op: number;
+  readonly member: string;
+  readonly firstMiss: ReadBackLine;
+  /** When the last read that missed it began, in ns. */
+  readonly lastMissAt: number;
+  readonly arrival: ReadBackLine;
+}
+
 export class ReadBacks {
+  readonly missed: MissedWrite[] = [];
   readonly #roster: readonly string[];
   readonly #receivers: Receivers;
   readonly #operations: Operations;
@@ -25,7 +36,17 @@ export class ReadBacks {
   }
 
   add(line: ReadBackLine): void {
-    entryOf(this.#lines, line.operation, () => new Map()).set(this.#roster.indexOf(line.member), line);
+    const { operation: op, member, found, after = 0 } = line;
+    const [lines, index] = [entryOf(this.#lines, op, () => new Map()), this.#roster.indexOf(member)];
+    const previous = lines.get(index);
+    if (found && previous?.found === false && after > previous.time)
+      this.missed.push({ op, member, firstMiss: previous, lastMissAt: after, arrival: line });
+    lines.set(index, line);
+  }
+
+  /** Returns the read at each member that found the write. */
+  arrivalsOf(op: number): ReadBackLine[] {
+    return [...(this.#lines.get(op)?.values() ?? [])].filter(({ found }) => found);
   }
 
   /** Whether some write was found on two members. */

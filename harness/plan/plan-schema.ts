@@ -192,6 +192,7 @@ export function createPlanSchema(z: typeof Zod) {
     tracksReadiness: flag,
     tracksProcesses: flag,
     checksRefutation: flag,
+    checksRecoveries: flag,
     overlay: perMember(z.strictObject({ member: name, knows: names })).optional(),
     shift: z.strictObject({ byMs: timeMs, windowMs: timeMs }).optional(),
     variant: z.strictObject({ number: z.int().min(1), idle: names.optional() }).optional(),

@@ -36,6 +36,7 @@ const PLAN_FIELDS = [
   'tracksReadiness',
   'tracksProcesses',
   'checksRefutation',
+  'checksRecoveries',
   'idle',
   'followsLinux',
   'caveats',

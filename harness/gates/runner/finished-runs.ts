@@ -85,8 +85,9 @@ export const lacksReport = (directory: string): boolean =>
 export function hasHistoryOf(arm: Arm, plan: Plan, directory: string): boolean {
   const stored = textIn(directory, FILES.plan);
   if (stored === undefined || !existsSync(join(directory, FILES.history))) return false;
-  // A run of an earlier release is the same experiment, with one claim fewer.
-  const asStored = stored.includes('"checksRefutation"') ? plan : { ...plan, checksRefutation: undefined };
+  // A run of an earlier release is the same experiment, with fewer checks.
+  const absent = ['checksRefutation', 'checksRecoveries'].filter((key) => !stored.includes(`"${key}"`));
+  const asStored = { ...plan, ...Object.fromEntries(absent.map((key) => [key, undefined])) };
   const planned = planText(withFaultCaveats(planForSlos(asStored, arm.target.slo), arm.target.subject));
   if (mask(stored) === mask(planned)) return true;
   throw new UserError('a stored run has other settings, times or seeds', directory, RESUME_HINT);

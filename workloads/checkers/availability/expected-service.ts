@@ -12,7 +12,7 @@ import { groupBy } from '../../../impl/primitives/entries.ts';
 import { addedBy } from '../../../nemesis/registry.ts';
 
 /** An operation, or a streak of probes. */
-interface Answer {
+export interface Answer {
   readonly member: string;
   readonly served: boolean;
   readonly from: number;
@@ -20,20 +20,20 @@ interface Answer {
 }
 
 /** By member, in the order of time. */
-type Answers = ReadonlyMap<string, readonly Answer[]>;
+export type Answers = ReadonlyMap<string, readonly Answer[]>;
 
 export interface Unserved extends ProbedMember {
   /** The member's first failure after its last success. */
   readonly failingSince: number;
 }
 
-/** Returns the members that fail their final probes and should not. `probed` are those of one kind of request. */
-export function unservedOf(context: CheckContext, probed: readonly ProbedMember[]): Unserved[] {
+/** Returns the members that fail one kind of request and should not, with their roles `at` that time. */
+export function unservedOf(context: CheckContext, probed: readonly ProbedMember[], at = Infinity): Unserved[] {
   const failing = probed.filter(({ state }) => state !== 'ok');
   if (failing[0] === undefined) return [];
   const serving = probed.filter(({ state }) => state === 'ok').map(({ member }) => member);
   const answers = answersOf(context, failing[0]);
-  const isExpected = expectation(context, answers, serving, failing);
+  const isExpected = expectation(context, answers, serving, failing, at);
   // A role explains a refusal. It explains a timeout only if that is how most members decline.
   const mayTimeOut = serving.length <= failing.length && failing.every(({ state }) => state === 'timeout');
   return failing
@@ -50,15 +50,16 @@ function expectation(
   answers: Answers,
   serving: readonly string[],
   failing: readonly ProbedMember[],
+  at: number,
 ): (one: ProbedMember) => boolean {
   const lastSuccessOf = (member: string) => answers.get(member)?.findLast(({ served }) => served)?.until;
   if (serving.length === 0) return () => [...answers.keys()].some((member) => lastSuccessOf(member) !== undefined);
   const added = addedBy(context.plan.faults);
   const hasOtherRole = ({ member, channel }: ProbedMember): boolean => {
     const roleAt = (name: string, time: number) => context.facts.roleChanges.get(channel)?.roleOf(name, time);
-    const role = roleAt(member, Infinity);
+    const role = roleAt(member, at);
     const servedInRole = answers.get(member)?.some(({ served, from }) => served && roleAt(member, from) === role);
-    return role !== undefined && !servedInRole && serving.every((name) => roleAt(name, Infinity) !== role);
+    return role !== undefined && !servedInRole && serving.every((name) => roleAt(name, at) !== role);
   };
   const { servers, refusers } = beforeFaults(context, answers);
   const neverServed = failing.filter(({ member }) => lastSuccessOf(member) === undefined && !added.has(member));
@@ -92,7 +93,7 @@ function beforeFaults({ timeline }: CheckContext, answers: Answers): { servers: 
   };
 }
 
-function answersOf({ facts: { operations, probes } }: CheckContext, { workload, f }: ProbedMember): Answers {
+export function answersOf({ facts: { operations, probes } }: CheckContext, { workload, f }: ProbedMember): Answers {
   const streaks = probes.filter((line) => workload === 'register' && line.f === f);
   // A store that rejects the keys of probes says nothing about its roles by that.
   const all: Answer[] = streaks.some(({ served }) => served) ? streaks : [];

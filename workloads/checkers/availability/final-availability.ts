@@ -8,7 +8,7 @@ import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/
 import { type ResumedService, resumedAtEnd } from '../../../harness/facts/resumed-service.ts';
 import { FinalReads } from '../../../harness/facts/stored-keys.ts';
 import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
-import { groupByForm } from '../../../harness/facts/violations.ts';
+import { groupByForm, mergeForms } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import { withoutCopied } from '../../../harness/model/plans/copied-members.ts';
@@ -18,6 +18,7 @@ import type { Form } from '../../../impl/properties/catalogue.ts';
 import { explainWrongState } from '../common/bound-clock.ts';
 import { claimOf, conclude, faultFreeSince, unconditionalClaim, whyIncomplete } from '../common/claims.ts';
 import { lastErrors } from '../common/forms.ts';
+import { checkEarlierOutages } from './earlier-outages.ts';
 import { checkFinalProbes } from './final-probes.ts';
 import { recoveryTimes, whyOutageIsAllowed } from './recovery.ts';
 
@@ -45,7 +46,8 @@ export function createFinalAvailabilityChecker(context: CheckContext): Checker {
     end: () =>
       context.channels.flatMap((channel) => {
         const atFinalReads = channels.includes(channel) ? checkChannel(context, channel, reads) : undefined;
-        return worseOf(atFinalReads, checkFinalProbes(context, channel)) ?? [];
+        const atEnd = worseOf(atFinalReads, checkFinalProbes(context, channel));
+        return withEarlier(atEnd, checkEarlierOutages(context, channel)) ?? [];
       }),
   };
 }
@@ -59,6 +61,12 @@ function worseOf(atFinalReads: MaybeResult, probed: MaybeResult): MaybeResult {
   if (forms.every(({ witness }) => witness.stall !== undefined)) return probed;
   if (forms.some(({ form }) => form !== 'unreadable')) return atFinalReads;
   return { ...atFinalReads, reason: `${reason}; ${probed.reason}`, forms: [...forms, ...probed.forms] };
+}
+
+function withEarlier(atEnd: MaybeResult, earlier: MaybeResult): MaybeResult {
+  if (earlier === undefined || atEnd?.verdict !== 'invalid') return earlier ?? atEnd;
+  const forms = mergeForms([...(atEnd.forms ?? []), ...(earlier.forms ?? [])]);
+  return { ...atEnd, reason: `${atEnd.reason}; ${earlier.reason}`, forms };
 }
 
 function checkChannel(context: CheckContext, channel: CheckedChannel, reads: FinalReads): MaybeResult {

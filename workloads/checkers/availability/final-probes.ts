@@ -28,7 +28,7 @@ import { recoveryTimes, whyOutageIsAllowed } from './recovery.ts';
 
 const PROPERTY = 'final-availability';
 /** A member may have had no request for most of its bound, so its final probes alone must fail for this long. */
-const MIN_PROBED_MS = 5000;
+export const MIN_PROBED_MS = 5000;
 /** A stall is reported up to a second after it. */
 const MARGIN_MS = 1000;
 
@@ -40,7 +40,7 @@ interface Outage extends Unserved {
   readonly waits: readonly (readonly [fromNs: number, ms: number])[];
 }
 
-const boundOf = (context: CheckContext, channel: CheckedChannel): number =>
+export const boundOf = (context: CheckContext, channel: CheckedChannel): number =>
   recoveryTimes(context, channel).boundMs || context.plan.closing.deadlineMs;
 
 function outagesOf(context: CheckContext, channel: CheckedChannel, all: readonly ProbedMember[]): Outage[] {

@@ -2,7 +2,8 @@
  * Checks convergence: after the heal, the views of all correct, running members become equal within the theoretical
  * bound and stay equal. Membership views must also be accurate: exactly the running members, all alive and at their
  * addresses. The bound starts at the last event that could make views diverge (`settledSince`). Equal but empty maps
- * prove nothing. divergences.ts has the rule for views that agree and then differ again.
+ * prove nothing. divergences.ts has the rule for views that agree and then differ again, and late-recoveries.ts
+ * that for the time before the heal.
  */
 
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
@@ -13,6 +14,7 @@ import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { explainedBy } from '../../../harness/facts/violations.ts';
 import { canonicalJson } from '../../../harness/model/canonical-json.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import type { FormResult, PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import { isMutation } from '../../../harness/model/workload.ts';
 import { formatDuration, names, seconds, sentence } from '../../../harness/util/format.ts';
@@ -31,19 +33,34 @@ import {
   whyIncomplete,
 } from '../common/claims.ts';
 import type { Exemptions } from '../common/exemptions.ts';
+import { KeyHistory, OPERATION_LINES } from '../data/key-history.ts';
 import { type Divergence, Divergences } from './divergences.ts';
 import { type ExpectedView, expectedViewOf, firstViewError, formsOfFinalViews, type ViewError } from './final-views.ts';
+import { withLateRecoveries } from './late-recoveries.ts';
 import { unequalWitness } from './view-difference.ts';
 
 export function createConvergenceChecker(context: CheckContext): Checker {
   const channels = context.channels.filter((channel) => channel.converges);
-  return { end: () => channels.flatMap((channel) => checkConvergence(context, channel)) };
+  const { plan } = context;
+  const [system] = plan.checksRecoveries && plan.systemData?.isCompared && plan.faults.length > 0 ? channels : [];
+  const keys = system && new KeyHistory(system.name, copiedMembers(plan));
+  return {
+    lineKinds: keys ? OPERATION_LINES : [],
+    line: (line) => keys?.line(line),
+    end: () => channels.flatMap((channel) => checkConvergence(context, channel, keys)),
+  };
 }
 
-function checkConvergence(context: CheckContext, channel: CheckedChannel): readonly PropertyResult[] {
+function checkConvergence(
+  context: CheckContext,
+  channel: CheckedChannel,
+  keys: KeyHistory | undefined,
+): readonly PropertyResult[] {
   const claimed = claimOf(context, channel, 'convergence');
   if (claimed === undefined) return [];
-  return concludeInModel(context, claimed, (exemptions) => compareViews(context, channel, exemptions));
+  return concludeInModel(context, claimed, (exemptions) =>
+    withLateRecoveries(context, channel, exemptions, keys, compareViews(context, channel, exemptions)),
+  );
 }
 
 function compareViews(context: CheckContext, channel: CheckedChannel, exemptions: Exemptions): Findings {

@@ -1,0 +1,19 @@
+import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
+import { countBefore } from '../../../impl/primitives/search-sorted.ts';
+import type { Data } from '../../../impl/protocol.ts';
+
+/** Views or data were wrong throughout this part of a fault-free interval, in ns. */
+export interface Lag {
+  readonly from: number;
+  readonly until: number;
+  readonly isData: boolean;
+  /** What was wrong, and the history lines that show it. */
+  describe(): readonly [what: string, lines: readonly Data[]];
+}
+
+/** Returns the parts of the intervals that lie in [from, until]. */
+export function partsWithin(intervals: Intervals, from: number, until: number): Intervals {
+  const first = countBefore(intervals.length, (index) => (intervals[index]?.[1] ?? 0) <= from);
+  const end = countBefore(intervals.length, (index) => (intervals[index]?.[0] ?? 0) < until);
+  return intervals.slice(first, end).map(([start, stop]) => [Math.max(start, from), Math.min(stop, until)]);
+}
