@@ -40,3 +40,12 @@ it('lets churn keep its rate beside brief repeated faults', () => {
   expect(churn).toEqual(planOf('1', { churn: '30/min' }, LONG).faults);
   expect(() => planOf('1', { churn: '30/min' }, brief)).toThrow('--churn');
 });
+
+it('does not make a minority a majority of the members that remain', () => {
+  for (const seed of ['1', '2', '3', '4', '5']) {
+    const [asDrawn] = planOf(seed, { kill: 'minority' }, LONG).faults.map(targetsOf);
+    const remaining = asDrawn?.filter((name) => name < 'n4').length ?? 0;
+    const victims = faultsOf(planOf(seed, { scale: '-2', kill: 'minority' }, LONG), 'kill').flatMap(targetsOf);
+    expect(victims).toHaveLength(Math.max(1, remaining));
+  }
+});

@@ -152,9 +152,15 @@ export function planFaults(
     if (draft.some(isCopyFault)) for (const name of all.filter(mayPreventCopy).flatMap(targetsOf)) down.add(name);
     const planned = down.size === 0 ? draft : planIn(fault, windows, undefined, down);
     if (planned.some((one) => processOf(one) === undefined || isCopyFault(one))) return planned;
-    const areNamed = (fault.at ?? (fault.argument as Partial<TargetSpec> | undefined))?.type === 'names';
+    // Churn has no targets, and keeps a majority running.
+    const { type = 'minority' } = fault.at ?? (fault.argument as Partial<TargetSpec> | undefined) ?? {};
     const random = split(request.seed, 'present', fault.nemesis.type);
-    return withPresentVictims(planned, deployments, { initial, areNamed, random });
+    return withPresentVictims(planned, deployments, {
+      initial,
+      areNamed: type === 'names',
+      isMinority: type === 'minority',
+      random,
+    });
   });
   const starts = [...others, ...deployments].filter(startsMembers);
   const following = requested

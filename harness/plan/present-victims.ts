@@ -1,7 +1,15 @@
 /** Keeps faults away from members that a deployment has removed by then. */
 import type { Random } from '../../impl/protocol.ts';
 import { addedBy, isPermanent, type PlannedFault } from '../../nemesis/registry.ts';
+import { minorityOf } from '../../nemesis/targets.ts';
 import { overlap, targetsOf } from '../model/fault.ts';
+
+interface Choice {
+  readonly initial: readonly string[];
+  readonly areNamed: boolean;
+  readonly isMinority: boolean;
+  readonly random: Random;
+}
 
 /**
  * Replaces the removed victims of one nemesis with members of that time, unless the user named them. A role is looked
@@ -10,7 +18,7 @@ import { overlap, targetsOf } from '../model/fault.ts';
 export function withPresentVictims(
   faults: readonly PlannedFault[],
   steps: readonly PlannedFault[],
-  { initial, areNamed, random }: { initial: readonly string[]; areNamed: boolean; random: Random },
+  { initial, areNamed, isMinority, random }: Choice,
 ): readonly PlannedFault[] {
   const removedAtMs = new Map(
     steps.filter(isPermanent).flatMap((step) => targetsOf(step).map((name) => [name, step.atMs] as const)),
@@ -25,14 +33,22 @@ export function withPresentVictims(
     const added = addedAtMs.flatMap(([name, atMs]) => (atMs < fault.atMs ? name : []));
     // The faults are in order of time, and no more of them overlap than there are members.
     const near = result.slice(Math.max(0, index - initial.length), index + initial.length);
-    const busy = new Set(near.filter((other) => overlap(other, fault)).flatMap(targetsOf));
+    const concurrent = near.filter((other) => overlap(other, fault));
+    const busy = new Set(concurrent.flatMap(targetsOf).filter(isPresent));
     const spare = [initial, added].flatMap((names) =>
       random.shuffle(names.filter((name) => isPresent(name) && !busy.has(name))),
     );
-    const targets =
-      fault.role === undefined
-        ? victims.map((name) => (isPresent(name) ? name : (spare.shift() ?? name)))
-        : [...victims, ...added];
+    // A minority of the initial members may be a majority of the remaining ones.
+    const downAt = (ms: number) =>
+      concurrent
+        .filter(({ atMs, untilMs }) => atMs <= ms && ms < untilMs)
+        .flatMap(targetsOf)
+        .filter(isPresent);
+    const down = Math.max(...concurrent.map(({ atMs }) => downAt(atMs).length));
+    const room = isMinority ? Math.max(0, minorityOf(busy.size + spare.length) - down) : spare.length;
+    const replaced = [...victims.filter(isPresent), ...spare.slice(0, room)].slice(0, victims.length);
+    const targets = fault.role === undefined ? replaced : [...victims, ...added];
+    if (targets.length === 0) continue;
     result[index] = { ...fault, targets };
   }
   return result;
