@@ -13,6 +13,7 @@ const FOREIGN: Outcome = { type: 'fail', error: 'not my key' };
 
 interface Flaws {
   readonly hasKeyPerMember?: boolean;
+  readonly holdsAllData?: boolean;
   readonly lagMs?: number;
   readonly ackMs?: number;
   readonly isCompared?: boolean;
@@ -21,7 +22,15 @@ interface Flaws {
 }
 
 /** Three members of a last-write-wins store. */
-function createStore({ lagMs = 0, ackMs = 0, isCompared = true, healAtMs = 0, read, hasKeyPerMember }: Flaws) {
+function createStore({
+  lagMs = 0,
+  ackMs = 0,
+  isCompared = true,
+  healAtMs = 0,
+  read,
+  hasKeyPerMember,
+  holdsAllData = false,
+}: Flaws) {
   const checks = createDataChecks({ isCompared, readsPerSecond: RATE, healAtMs }, now, hasKeyPerMember);
   const written = { keys: new Set<string>(), hasNumbers: false, firstNumber: 0 };
   const tables = [0, 1, 2].map(() => new Map<string, { value: Data; stamp: number }>());
@@ -48,7 +57,7 @@ function createStore({ lagMs = 0, ackMs = 0, isCompared = true, healAtMs = 0, re
       [...own.values()].map(({ value }) => value).filter((value) => typeof value === 'number');
     return new MemberData({
       member: `n${index}`,
-      client: { numbers },
+      client: { numbers, ...(holdsAllData && { holdsAllData }) },
       written,
       keyPrefix: 'run-',
       checks,
@@ -232,12 +241,15 @@ it.each([
   { hasKeyPerMember: true, isGone: false, value: null, isEqual: false },
   { hasKeyPerMember: false, isGone: true, value: null, isEqual: false },
 ])("lets only a member's own key go with it: %j", async ({ hasKeyPerMember, isGone, value, isEqual }) => {
-  const store = createStore({
-    hasKeyPerMember,
-    read: (member) => (member === 2 ? { type: 'ok', value: { value } } : undefined),
-  });
-  store.send(0, 'write', { key: 'n0', value: 'a' });
-  await pass(100);
-  if (isGone) store.members[0]?.stop();
-  expect(await store.isEqual()).toBe(isEqual);
+  for (const holdsAllData of [false, true]) {
+    const store = createStore({
+      holdsAllData,
+      hasKeyPerMember,
+      read: (member) => (member === 2 ? { type: 'ok', value: { value } } : undefined),
+    });
+    store.send(0, 'write', { key: 'n0', value: 'a' });
+    await pass(100);
+    if (isGone) store.members[0]?.stop();
+    expect(await store.isEqual()).toBe(isEqual);
+  }
 });

@@ -196,11 +196,15 @@ export class MemberData {
         const { [SET]: numbers, ...values } = Object.fromEntries(entries);
         return hasKeys ? { values, ...(numbers !== undefined && { numbers }) } : { values: numbers };
       };
-      // A member's key may go with it. Those who keep it must still agree, which a digest of all data cannot express.
+      // A member's key may go with it, but those who keep it must agree.
       const mayBeGone = (key: string): boolean => isHealed && key !== SET && checks?.owners?.has(key) === false;
-      const required = new Map([...read].filter(([key, value]) => !mayBeGone(key) || (value !== null && !isWhole)));
-      const differences = round?.differences(required) ?? [];
-      const compared = isWhole ? fieldsOf(required) : differences.length === 0 ? {} : { differences };
+      const byRound = new Map([...read].filter(([key, value]) => (mayBeGone(key) ? value !== null : !isWhole)));
+      const shared = isWhole && byRound.size > 0 ? checks?.rounds?.roundOf(number, keys, isFull, now()) : round;
+      const differences = shared?.differences(byRound) ?? [];
+      const compared = {
+        ...(isWhole && fieldsOf([...read].filter(([key]) => !mayBeGone(key)))),
+        ...(differences.length > 0 && { differences }),
+      };
       return { full: fieldsOf(read), compared };
     });
   }
