@@ -1,7 +1,4 @@
-/**
- * Finds members that failed every request for longer than the bound between two faults, and served again later. The
- * final probes judge those that never did. Times are in ns.
- */
+/** Finds members that failed every request for longer than the bound between two faults. Times are in ns. */
 
 import type { CheckContext, MaybeResult } from '../../../harness/facts/checker.ts';
 import type { ProbedMember } from '../../../harness/facts/final-probes.ts';
@@ -13,22 +10,22 @@ import { initialSize } from '../../../harness/model/plans/added-members.ts';
 import { formatDuration, plural, seconds } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { groupBy } from '../../../impl/primitives/entries.ts';
+import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { claimOf, conclude, declaredClaim, NOTHING_CHECKED, unconditionalClaim } from '../common/claims.ts';
 import { failedJoinExemptions } from '../common/disconnected-members.ts';
 import { Exemptions } from '../common/exemptions.ts';
 import { lastErrors } from '../common/forms.ts';
 import { recoveryIntervals } from '../common/recovery-intervals.ts';
-import { type Answer, type Answers, answersOf, unservedOf } from './expected-service.ts';
+import { type Answer, type Answers, answersOf, expectationOf } from './expected-service.ts';
 import { boundOf, MIN_PROBED_MS } from './final-probes.ts';
 
 const PROPERTY = 'final-availability';
 /** The probability below which a series of failures is no accident, such as of requests for other members' shards. */
 const ALPHA = 1e-4;
 
-interface Streak {
-  readonly from: number;
-  until: number;
-  failures: number;
+interface Counts {
+  readonly sent: number;
+  readonly failed: number;
 }
 
 interface Outage extends ProbedMember {
@@ -36,7 +33,7 @@ interface Outage extends ProbedMember {
 }
 
 /** Returns undefined if there was no such outage. */
-export function checkEarlierOutages(context: CheckContext, channel: CheckedChannel): MaybeResult {
+export function checkEarlierOutages(context: CheckContext, channel: CheckedChannel, atEnd: MaybeResult): MaybeResult {
   const probed = context.facts.finalProbes.all.filter((one) => one.channel === channel.name);
   if (probed.length === 0) return undefined;
   const boundMs = Math.max(MIN_PROBED_MS, boundOf(context, channel));
@@ -44,8 +41,11 @@ export function checkEarlierOutages(context: CheckContext, channel: CheckedChann
   const exemptions = claimed?.exemptions ?? new Exemptions(failedJoinExemptions(context));
   const intervals = recoveryIntervals(context, boundMs, exemptions);
   if (intervals.length === 0) return undefined;
+  const isDecided = atEnd?.verdict === 'valid' || atEnd?.verdict === 'invalid';
+  const judgedAtEnd = (final: readonly ProbedMember[]): string[] =>
+    final.flatMap(({ member, state }) => (isDecided && state !== 'ok' ? member : []));
   const outages = [...groupBy(probed, ({ workload, f }) => `${workload} ${f}`).values()]
-    .flatMap((ofKind) => outagesOf(context, ofKind, intervals, boundMs))
+    .flatMap((ofKind) => new OutageFinder(context, ofKind).find(intervals, boundMs, judgedAtEnd(ofKind)))
     .filter((outage) => !isAllowed(context, channel, outage));
   const stallOf = ({ from, until }: Outage) => context.timeline.delays.explainDelay(from, until, boundMs);
   const shown = outages.find((outage) => stallOf(outage) === undefined) ?? outages[0];
@@ -67,60 +67,89 @@ export function checkEarlierOutages(context: CheckContext, channel: CheckedChann
   });
 }
 
-/** `final` has the final probes of one kind of request. */
-function outagesOf(
-  context: CheckContext,
-  final: readonly ProbedMember[],
-  intervals: Intervals,
-  boundMs: number,
-): Outage[] {
-  const [kind] = final;
-  if (kind === undefined) return [];
-  const answers = answersOf(context, kind);
-  return [...answers].flatMap(([member, own]) => {
-    const failsAtEnd = final.some((one) => one.member === member && one.state !== 'ok');
-    return intervals
-      .flatMap((interval) => streaksIn(own, interval))
-      .filter(({ from, until }) => until - from > boundMs * NS_PER_MS)
-      .filter(({ until }) => !failsAtEnd || own.some(({ served, from }) => served && from > until))
-      .flatMap((streak) => judge(context, answers, { ...kind, ...streak, member }) ?? []);
-  });
-}
+/** Judges one kind of request. */
+class OutageFinder {
+  readonly #context: CheckContext;
+  readonly #kind: ProbedMember;
+  readonly #answers: Answers;
+  readonly #expectation: ReturnType<typeof expectationOf>;
+  readonly #beforeFaults: Counts;
+  /** For each answer of a member: until when it and the earlier ones show service. A streak of probes can be long. */
+  readonly #servedUntil = new Map<string, number[]>();
 
-/** Returns the series of failed requests that no success interrupts. Each ends when its last request was sent. */
-function streaksIn(answers: readonly Answer[], [start, end]: Intervals[number]): Streak[] {
-  const streaks: Streak[] = [];
-  let [current, servedUntil]: [Streak | undefined, number] = [undefined, start];
-  for (const { served, from, until } of answers) {
-    if (from >= end) break;
-    if (served) [current, servedUntil] = [undefined, Math.max(servedUntil, until)];
-    if (served || from < servedUntil || until > end) continue;
-    if (current === undefined) {
-      current = { from, until: from, failures: 0 };
-      streaks.push(current);
+  /** `final` has its final probes, and is not empty. */
+  constructor(context: CheckContext, final: readonly ProbedMember[]) {
+    this.#context = context;
+    this.#kind = final[0] as ProbedMember;
+    this.#answers = answersOf(context, this.#kind);
+    const arePeers = final.length > 1 && final.every(({ state, failures }) => state === 'ok' && failures === 0);
+    this.#expectation = expectationOf(context, this.#kind.channel, this.#answers, arePeers);
+    const faultAt = context.timeline.faults.reduce((first, { from }) => Math.min(first, from), Infinity);
+    this.#beforeFaults = countsOf([...this.#answers.values()].flat().filter(({ until }) => until < faultAt));
+    for (const [member, own] of this.#answers) {
+      const times: number[] = [];
+      for (const { served, until } of own) times.push(Math.max(times.at(-1) ?? 0, served ? until : 0));
+      this.#servedUntil.set(member, times);
     }
-    current.until = from;
-    current.failures++;
   }
-  return streaks;
+
+  /** Leaves out the last outage of the members in `judgedAtEnd`, if it never ended. */
+  find(intervals: Intervals, boundMs: number, judgedAtEnd: readonly string[]): Outage[] {
+    return [...this.#answers.keys()]
+      .flatMap((member) => intervals.flatMap(([from, until]) => this.#streaksOf(member, from, until)))
+      .filter(({ from, until }) => until - from > boundMs * NS_PER_MS)
+      .filter(({ member, until }) => !judgedAtEnd.includes(member) || this.#lastService(member, Infinity) > until)
+      .flatMap((streak) => this.#judge(streak) ?? []);
+  }
+
+  /** Returns the series of failures in one role. Each ends when its last request was sent. */
+  #streaksOf(member: string, start: number, end: number): ProbedMember[] {
+    const roleAt = (time: number) => this.#context.facts.roleChanges.get(this.#kind.channel)?.roleOf(member, time);
+    const streaks: ProbedMember[] = [];
+    for (const { served, from, until } of this.#sentWithin(member, start, end)) {
+      const [last, servedUntil] = [streaks.at(-1), this.#lastService(member, from)];
+      if (served || from < servedUntil || until > end) continue;
+      if (last === undefined || last.from < servedUntil || roleAt(last.from) !== roleAt(from))
+        streaks.push({ ...this.#kind, member, from, until: from, failures: 1 });
+      else Object.assign(last, { until: from, failures: last.failures + 1 });
+    }
+    return streaks;
+  }
+
+  /** Returns the streak as an outage, unless the member's role or the usual rate of failures explains it. */
+  #judge(streak: ProbedMember): Outage | undefined {
+    const { member, from, until, failures } = streak;
+    const members = [...this.#answers.keys()];
+    const serving = members.filter((name) => this.#lastService(name, until) > from);
+    const failing = members.filter((name) => !serving.includes(name) && this.#sentWithin(name, from, until).length > 0);
+    const [before, others] = [
+      this.#beforeFaults,
+      countsOf(serving.flatMap((name) => this.#sentWithin(name, from, until))),
+    ];
+    const failureRate = (before.failed + others.failed + 1) / (before.sent + others.sent + 2);
+    const isOutage = failureRate ** failures <= ALPHA && this.#expectation(serving, failing, until)(member);
+    return isOutage ? { ...streak, isFull: serving.length === 0 } : undefined;
+  }
+
+  #countUntil(member: string, time: number): number {
+    const own = this.#answers.get(member) ?? [];
+    return countBefore(own.length, (index) => (own[index]?.from ?? 0) <= time);
+  }
+
+  #sentWithin(member: string, from: number, until: number): readonly Answer[] {
+    return this.#answers.get(member)?.slice(this.#countUntil(member, from), this.#countUntil(member, until)) ?? [];
+  }
+
+  /** Returns the end of the last success that had begun by then. */
+  #lastService(member: string, time: number): number {
+    return this.#servedUntil.get(member)?.[this.#countUntil(member, time) - 1] ?? 0;
+  }
 }
 
-/** Returns the streak as an outage, unless the member's role or the usual rate of failures explains it. */
-function judge(context: CheckContext, answers: Answers, streak: ProbedMember): Outage | undefined {
-  const all = [...answers.values()].flat();
-  const during = all.filter(({ from, until }) => from <= streak.until && until > streak.from);
-  const serving = new Set(during.filter(({ served }) => served).map(({ member }) => member));
-  const faultAt = context.timeline.faults.reduce((first, { from }) => Math.min(first, from), Infinity);
-  const usual = [...all.filter(({ until }) => until < faultAt), ...during.filter(({ member }) => serving.has(member))];
-  const failureRate = (usual.filter(({ served }) => !served).length + 1) / (usual.length + 2);
-  if (failureRate ** streak.failures > ALPHA) return undefined;
-  const asked = [...new Set(during.map(({ member }) => member))];
-  const states = asked.map(
-    (member): ProbedMember => ({ ...streak, member, state: serving.has(member) ? 'ok' : 'refused' }),
-  );
-  const isUnserved = unservedOf(context, states, streak.until).some(({ member }) => member === streak.member);
-  return isUnserved ? { ...streak, isFull: serving.size === 0 } : undefined;
-}
+const countsOf = (answers: readonly Answer[]): Counts => ({
+  sent: answers.length,
+  failed: answers.filter(({ served }) => !served).length,
+});
 
 /** The fault model of a system that declares none, as for the final probes, but from the faults until then. */
 function isAllowed({ plan, timeline }: CheckContext, channel: CheckedChannel, outage: Outage): boolean {

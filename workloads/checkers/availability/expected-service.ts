@@ -27,17 +27,21 @@ export interface Unserved extends ProbedMember {
   readonly failingSince: number;
 }
 
-/** Returns the members that fail one kind of request and should not, with their roles `at` that time. */
-export function unservedOf(context: CheckContext, probed: readonly ProbedMember[], at = Infinity): Unserved[] {
+/** Returns the members that fail their final probes and should not. `probed` are those of one kind of request. */
+export function unservedOf(context: CheckContext, probed: readonly ProbedMember[]): Unserved[] {
   const failing = probed.filter(({ state }) => state !== 'ok');
   if (failing[0] === undefined) return [];
   const serving = probed.filter(({ state }) => state === 'ok').map(({ member }) => member);
   const answers = answersOf(context, failing[0]);
-  const isExpected = expectation(context, answers, serving, failing, at);
+  const isExpected = expectationOf(context, failing[0].channel, answers)(
+    serving,
+    failing.map(({ member }) => member),
+    Infinity,
+  );
   // A role explains a refusal. It explains a timeout only if that is how most members decline.
   const mayTimeOut = serving.length <= failing.length && failing.every(({ state }) => state === 'timeout');
   return failing
-    .filter((one) => isExpected(one) || (one.state === 'timeout' && serving.length > 0 && !mayTimeOut))
+    .filter((one) => isExpected(one.member) || (one.state === 'timeout' && serving.length > 0 && !mayTimeOut))
     .map((one) => {
       const own = answers.get(one.member) ?? [];
       const lastSuccess = own.reduce((last, { served, until }) => (served ? Math.max(last, until) : last), 0);
@@ -45,29 +49,36 @@ export function unservedOf(context: CheckContext, probed: readonly ProbedMember[
     });
 }
 
-function expectation(
-  context: CheckContext,
-  answers: Answers,
-  serving: readonly string[],
-  failing: readonly ProbedMember[],
-  at: number,
-): (one: ProbedMember) => boolean {
-  const lastSuccessOf = (member: string) => answers.get(member)?.findLast(({ served }) => served)?.until;
-  if (serving.length === 0) return () => [...answers.keys()].some((member) => lastSuccessOf(member) !== undefined);
+/** Tells which of the members that fail a request `at` some time should serve it, like those in `serving`. */
+type Expectation = (serving: readonly string[], failing: readonly string[], at: number) => (member: string) => boolean;
+
+/** With `arePeers`, all members are known to serve together, whichever of them the load reached before the faults. */
+export function expectationOf(context: CheckContext, channel: string, answers: Answers, arePeers = false): Expectation {
+  const roleAt = (name: string, time: number) => context.facts.roleChanges.get(channel)?.roleOf(name, time);
+  const servedRoles = new Map(
+    [...answers].map(([member, own]) => [
+      member,
+      new Set(own.filter(({ served }) => served).map(({ from }) => roleAt(member, from))),
+    ]),
+  );
+  const hasServed = (member: string): boolean => Boolean(servedRoles.get(member)?.size);
   const added = addedBy(context.plan.faults);
-  const hasOtherRole = ({ member, channel }: ProbedMember): boolean => {
-    const roleAt = (name: string, time: number) => context.facts.roleChanges.get(channel)?.roleOf(name, time);
-    const role = roleAt(member, at);
-    const servedInRole = answers.get(member)?.some(({ served, from }) => served && roleAt(member, from) === role);
-    return role !== undefined && !servedInRole && serving.every((name) => roleAt(name, at) !== role);
-  };
   const { servers, refusers } = beforeFaults(context, answers);
-  const neverServed = failing.filter(({ member }) => lastSuccessOf(member) === undefined && !added.has(member));
-  const hasRoles = refusers.length + neverServed.length > 0 || Math.max(servers.length, serving.length) < 2;
-  if (!hasRoles) return (one) => !hasOtherRole(one);
-  const stopped = failing.filter((one) => servers.includes(one.member) && !hasOtherRole(one));
-  const successors = serving.filter((member) => !servers.includes(member));
-  return (one) => stopped.includes(one) && stopped.length > successors.length;
+  return (serving, failing, at) => {
+    if (serving.length === 0) return () => [...answers.keys()].some(hasServed);
+    const hasOtherRole = (member: string): boolean => {
+      const role = roleAt(member, at);
+      return (
+        role !== undefined && !servedRoles.get(member)?.has(role) && serving.every((name) => roleAt(name, at) !== role)
+      );
+    };
+    const neverServed = failing.filter((member) => !hasServed(member) && !added.has(member));
+    const hasRoles = refusers.length + neverServed.length > 0 || Math.max(servers.length, serving.length) < 2;
+    if (arePeers || !hasRoles) return (member) => !hasOtherRole(member);
+    const stopped = failing.filter((member) => servers.includes(member) && !hasOtherRole(member));
+    const successors = serving.filter((member) => !servers.includes(member));
+    return (member) => stopped.includes(member) && stopped.length > successors.length;
+  };
 }
 
 /** Returns the members that served together before the first fault, and the others that got a request by then. */

@@ -47,7 +47,7 @@ export function createFinalAvailabilityChecker(context: CheckContext): Checker {
       context.channels.flatMap((channel) => {
         const atFinalReads = channels.includes(channel) ? checkChannel(context, channel, reads) : undefined;
         const atEnd = worseOf(atFinalReads, checkFinalProbes(context, channel));
-        return withEarlier(atEnd, checkEarlierOutages(context, channel)) ?? [];
+        return withEarlier(atEnd, checkEarlierOutages(context, channel, atEnd)) ?? [];
       }),
   };
 }

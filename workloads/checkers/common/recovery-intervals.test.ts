@@ -11,10 +11,12 @@ import { loss, outcomeOf, pause, Scenario } from './scenario.testkit.ts';
 interface Variation {
   readonly plan?: Partial<Plan>;
   readonly faults?: readonly PlannedFault[];
+  /** These refuse their final probes. */
+  readonly refusing?: readonly string[];
   readonly exempt?: readonly Exemption[];
 }
 
-function twoFaults({ plan, faults = [], exempt = [] }: Variation = {}): Scenario {
+function twoFaults({ plan, faults = [], exempt = [], refusing = [] }: Variation = {}): Scenario {
   const claims = [claim('convergence', { exemptions: () => exempt })];
   const run = new Scenario(
     {
@@ -26,10 +28,27 @@ function twoFaults({ plan, faults = [], exempt = [] }: Variation = {}): Scenario
   run.meet().phase(30_000, 'heal').phase(31_000, 'final');
   for (const member of MEMBERS) {
     run.view(31_000, member, 1, 'db', 'same', { alive: [...MEMBERS], suspect: [] });
-    run.add({ type: 'final-probe', time: 32e9, member, channel: 'db', workload: 'register', f: 'write', event: 'ok' });
+    run.add({
+      type: 'final-probe',
+      time: 32e9,
+      member,
+      channel: 'db',
+      workload: 'register',
+      f: 'write',
+      event: refusing.includes(member) ? 'refused' : 'ok',
+    });
   }
   return run.end(33_000);
 }
+
+const operatorStep = (step: string, atMs: number): PlannedFault => ({
+  id: step,
+  type: 'operator',
+  step,
+  targets: ['n1'],
+  atMs,
+  untilMs: atMs + 1000,
+});
 
 const convergence = (run: Scenario) => run.check(createConvergenceChecker)[0];
 const availability = (run: Scenario) => run.check(createFinalAvailabilityChecker)[0];
@@ -42,9 +61,9 @@ function lagging(
   run: Scenario,
   atMs: number,
   untilMs: number,
-  { workload = 'register', isHeld = true } = {},
+  { workload = 'register', isHeld = true, write = 'write' } = {},
 ): Scenario {
-  const [f, value] = workload === 'register' ? ['write', { key: 'k', value: atMs }] : ['add', atMs];
+  const [f, value] = workload === 'register' ? [write, { key: 'k', value: atMs }] : ['add', atMs];
   const operation = run.invoke(atMs, 'n2', workload, 'db', f, value);
   return run
     .complete(atMs + 1, operation, 'ok')
@@ -114,6 +133,7 @@ describe.each([
   it.each<Variation>([
     { faults: [loss(6000, 22_000)] },
     { exempt: [{ why: 'split', fromMs: 2000, untilMs: 22_000 }] },
+    { faults: [operatorStep('evict', 4000), operatorStep('join', 22_000)] },
     { plan: { checksRecoveries: undefined } },
   ])('is no violation with %j', (variation) => expect(outcomeOf(resultOf(twoFaults(variation)))).toBe('valid'));
 
@@ -137,6 +157,10 @@ describe('a missing write', () => {
     const run = twoFaults();
     for (let atMs = 3000; atMs <= 24_000; atMs += 1000) lagging(run, atMs, 24_500);
     expect(convergence(run)).toMatchObject({ verdict: 'invalid', details: { isData: true } });
+  });
+
+  it('may be a delete that lost, and that a member without state seems to get', () => {
+    expect(outcomeOf(convergence(lagging(twoFaults(), 3000, 24_500, { write: 'delete' })))).toBe('valid');
   });
 
   it('cannot have lost a conflict in a set', () => {
@@ -173,8 +197,21 @@ describe('failed requests', () => {
     expect(outcomeOf(availability(writing(twoFaults(), (_, atMs) => isBetween(atMs))))).toBe('full-outage');
   });
 
+  it('that never end are not excused by a later exemption', () => {
+    const run = twoFaults({ refusing: ['n1'], exempt: [{ why: 'split', fromMs: 24_000 }] });
+    expect(outcomeOf(availability(outage(run, Infinity)))).toBe('partial-outage');
+  });
+
+  it('are an outage even if the member served nothing before the fault', () => {
+    const run = writing(twoFaults(), (member, atMs) => member !== 'n2' && atMs < 24_500);
+    expect(outcomeOf(availability(run))).toBe('partial-outage');
+  });
+
   it('are normal for a leader that has a successor', () => {
-    const run = writing(twoFaults(), (member, atMs) => member !== (isBetween(atMs) ? 'n2' : 'n1'));
+    const run = writing(
+      twoFaults({ refusing: ['n2', 'n3'] }),
+      (member, atMs) => member !== (isBetween(atMs) ? 'n2' : 'n1'),
+    );
     expect(outcomeOf(availability(run))).toBe('valid');
   });
 
@@ -182,8 +219,8 @@ describe('failed requests', () => {
     const run = twoFaults();
     for (const member of MEMBERS) run.observe(0, member, 'db', { kind: 'roles', roles: ['voter'] });
     run.observe(3000, 'n1', 'db', { kind: 'roles', roles: ['learner'] });
-    run.observe(24_200, 'n1', 'db', { kind: 'roles', roles: ['voter'] });
-    expect(outcomeOf(availability(outage(run)))).toBe('valid');
+    run.observe(14_900, 'n1', 'db', { kind: 'roles', roles: ['voter'] });
+    expect(outcomeOf(availability(outage(run, 15_100)))).toBe('valid');
   });
 
   it('may follow each other by chance where most requests fail', () => {

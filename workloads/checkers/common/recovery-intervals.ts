@@ -25,6 +25,7 @@ export function recoveryIntervals(context: CheckContext, boundMs: number, exempt
     [0, firstFaultAt],
     ...timeline.faults.map(({ id, from, until }) => [from, until + (drainsNs.get(id) ?? 0)] as const),
     ...plan.members.flatMap(({ name, startAtMs }) => absencesOf(context, name, startAtMs * NS_PER_MS)),
+    ...plan.members.flatMap(({ name }) => maintenanceOf(context, name)),
     ...exemptions.ofAny,
     [healedAt, Infinity],
   ];
@@ -42,4 +43,11 @@ function absencesOf({ timeline }: CheckContext, member: string, launchedAt: numb
     [Math.min(launchedAt, upAt), upAt],
     ...uptimes.map(({ until, leftAt = until }, boot) => [leftAt, uptimes[boot + 1]?.from ?? until] as const),
   ];
+}
+
+/** An operator step, such as an eviction, may be meant to last until a later one undoes it. */
+function maintenanceOf({ plan }: CheckContext, member: string): Intervals {
+  const steps = plan.faults.filter((fault) => fault.type === 'operator' && fault.targets.includes(member));
+  const times = steps.map(({ atMs }) => atMs * NS_PER_MS);
+  return times.length === 0 ? [] : [[Math.min(...times), Math.max(...times)]];
 }

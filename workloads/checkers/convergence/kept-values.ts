@@ -12,7 +12,7 @@ import { groupBy } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { KeyHistory, KeyRead } from '../data/key-history.ts';
-import type { KeyUpdate } from '../data/key-updates.ts';
+import { updatesByKey } from '../data/key-updates.ts';
 import type { Lag } from './lag.ts';
 
 export function keptValues(
@@ -23,7 +23,7 @@ export function keptValues(
   boundNs: number,
 ): Lag[] {
   const effective = [...updates.values()].filter(({ ended }) => ended?.type !== 'fail');
-  const sources = groupBy(effective, idOf);
+  const byKey = updatesByKey(effective);
   const sorted = reads.toSorted((a, b) => a.invoked.time - b.invoked.time);
   return intervals.flatMap(([from, until]) => {
     const runs = (member: string): boolean => timeline.ranThroughout(member, from, from);
@@ -35,7 +35,9 @@ export function keptValues(
     return [...groupBy(within, ({ key }) => key).values()].flatMap((ofKey) =>
       equalReads(ofKey).flatMap(([first, last]) => {
         if (first === last) return [];
-        const writtenAt = lastWrittenAt(sources.get(idOf(first)) ?? [], first, last);
+        const endedAt = byKey.get(first.key)?.writtenUntil(first.value, last.source.time) ?? -Infinity;
+        // Only the empty value is written more than once.
+        const writtenAt = first.value === null ? endedAt : Math.min(endedAt, first.source.time);
         const dueAt = writtenAt === -Infinity ? from : Math.max(from, writtenAt) + boundNs;
         const others = ofKey
           .slice(countUntil(ofKey, dueAt), countUntil(ofKey, last.invoked.time))
@@ -49,7 +51,7 @@ export function keptValues(
   });
 }
 
-const idOf = ({ key, value }: KeyRead | KeyUpdate): string => JSON.stringify([key, value]);
+const idOf = ({ value }: KeyRead): string => JSON.stringify(value);
 const countUntil = (reads: readonly KeyRead[], time: number): number =>
   countBefore(reads.length, (index) => (reads[index]?.invoked.time ?? 0) < time);
 
@@ -62,14 +64,6 @@ function equalReads(reads: readonly KeyRead[]): [first: KeyRead, last: KeyRead][
     else series.push([read, read]);
   }
   return series;
-}
-
-/** Only the empty value is written more than once. It is -Infinity for a key that was never deleted. */
-function lastWrittenAt(sources: readonly KeyUpdate[], first: KeyRead, last: KeyRead): number {
-  const endedAt = sources
-    .filter(({ invoked }) => invoked.time <= last.source.time)
-    .reduce((latest, { ended }) => Math.max(latest, ended?.type === 'ok' ? ended.time : Infinity), -Infinity);
-  return first.value === null ? endedAt : Math.min(endedAt, first.source.time);
 }
 
 function lagOf(other: KeyRead, kept: KeyRead): Lag {

@@ -75,8 +75,10 @@ class WriteSpread {
     const countUntil = (time: number): number =>
       countBefore(writes.length, (index) => operations.invokedAt.get(writes[index] ?? 0) <= time);
     const wasOverwritten = countUntil(arrival.time) > countUntil(operations.invokedAt.get(op));
-    // If the write itself arrived in the end, it had not lost.
-    if (operations.workload(op) !== 'register' || !wasOverwritten) return Math.max(from, this.#heldSince(op, until));
+    const isDelete = operations.kinds[operations.kind.get(op)]?.f === 'delete';
+    // If the write itself arrived in the end, it had not lost. A member that restarts empty only seems to get a delete.
+    if (operations.workload(op) !== 'register' || !(wasOverwritten || isDelete))
+      return Math.max(from, this.#heldSince(op, until));
     // After one bound, every member must have the older value too. A write that one of them returns then has won.
     for (let index = countUntil(from + this.#boundNs), end = countUntil(until); index < end; index++) {
       const since = this.#heldSince(writes[index] ?? 0, until);

@@ -40,7 +40,7 @@ import { formByTime } from '../common/forms.ts';
 import { whyNoWrite } from '../common/rejections.ts';
 import { DataExemptions, withRecovery } from './data-exemptions.ts';
 import { KeyHistory, type KeyRead, OPERATION_LINES } from './key-history.ts';
-import { type KeyUpdate, KeyUpdates } from './key-updates.ts';
+import { type KeyUpdate, updatesByKey } from './key-updates.ts';
 
 interface ObservedValue {
   readonly key: string;
@@ -157,11 +157,6 @@ class FinalValuesChecker {
     return { ...update, ended: read?.source };
   }
 
-  #notFailedByKey(): ReadonlyMap<string, KeyUpdates> {
-    const groups = groupBy(this.#notFailed(), ({ key }) => key);
-    return new Map([...groups].map(([key, updates]) => [key, new KeyUpdates(updates)]));
-  }
-
   #checkLostWrites(context: CheckContext): readonly PropertyResult[] {
     const claimed = claimOf(context, this.#channel, 'lost-writes');
     if (claimed === undefined) return [];
@@ -177,7 +172,7 @@ class FinalValuesChecker {
     const exempt = new DataExemptions(exemptions);
     const read = groupBy(this.#finalValues, ({ key }) => key);
     const running = upAtEnd(timeline);
-    const ofClients = [...this.#notFailedByKey()].flatMap(([key, updates]): FinalKey | [] => {
+    const ofClients = [...updatesByKey(this.#notFailed())].flatMap(([key, updates]): FinalKey | [] => {
       const [all, last] = [preferCorrect(read.get(key) ?? [], this.#byzantine), updates.lastRequired(exempt)];
       // A member's own key may go with it.
       const mayBeGone = this.#channel.hasKeyPerMember === true && !running.has(key);
@@ -254,10 +249,10 @@ class FinalValuesChecker {
     const reads = this.keys.reads.filter(
       ({ key, invoked, source }) => !exempt.coversRead(key, invoked.time, source.time),
     );
-    const updatesByKey = this.#notFailedByKey();
+    const byKey = updatesByKey(this.#notFailed());
     const stale = new Violations();
     for (const read of reads) {
-      const updates = updatesByKey.get(read.key);
+      const updates = byKey.get(read.key);
       const last = updates?.lastRequired(exempt, read.invoked.time);
       if (last === undefined || updates?.isOlder(read.value, last, read.source.time) !== true) continue;
       stale.add(

@@ -1,5 +1,6 @@
 /** The updates of one unversioned key, ordered by real time. */
 import type { CompletionLine, InvokeLine } from '../../../harness/model/history.ts';
+import { groupBy } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { DataExemptions } from './data-exemptions.ts';
@@ -62,9 +63,16 @@ export class KeyUpdates {
    * delete that began after `readUntil` does not explain an empty key.
    */
   isOlder(value: Data, last: KeyUpdate, readUntil = Number.POSITIVE_INFINITY): boolean {
+    return !((this.writtenUntil(value, readUntil) ?? -1) >= last.invoked.time);
+  }
+
+  /** Returns the latest time at which a value that was read may have been written, or undefined if it never was. */
+  writtenUntil(value: Data, readUntil: number): number | undefined {
+    if (value !== null) return this.#until.get(value);
     const deletes = this.#deletes;
-    const begun = (): number => countBefore(deletes.length, (index) => (deletes[index]?.[0] ?? 0) <= readUntil);
-    const until = value === null ? deletes[begun() - 1]?.[1] : this.#until.get(value);
-    return !((until ?? -1) >= last.invoked.time);
+    return deletes[countBefore(deletes.length, (index) => (deletes[index]?.[0] ?? 0) <= readUntil) - 1]?.[1];
   }
 }
+
+export const updatesByKey = (updates: readonly KeyUpdate[]): ReadonlyMap<string, KeyUpdates> =>
+  new Map([...groupBy(updates, ({ key }) => key)].map(([key, ofKey]) => [key, new KeyUpdates(ofKey)]));
