@@ -160,7 +160,8 @@ export interface Declaration<Settings> {
   readonly usualWorkloads?: readonly string[];
   /**
    * In the workload `register`, each member writes only one key, named after it, as for metadata about itself. Probes
-   * only read that key, so without `probeWrite` the workload's own writes measure write outages.
+   * only read that key, so without `probeWrite` the workload's own writes measure write outages. The key of a member
+   * that stays down may be empty at the others.
    */
   readonly hasKeyPerMember?: true;
   /** What `--set` can change. */
