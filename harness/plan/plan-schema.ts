@@ -5,6 +5,7 @@
 
 import type * as Zod from 'zod';
 import { FAULT_KINDS } from '../../nemesis/registry.ts';
+import { TRANSPORTS } from '../model/fault.ts';
 import { PLAN_FORMAT, PLAN_VERSION } from '../model/plan.ts';
 import { MAX_MESSAGE_BYTES, MIN_MESSAGE_BYTES } from '../model/plans/message-size.ts';
 import { CONGESTION_CONTROL_NAME } from '../model/plans/network.ts';
@@ -44,8 +45,9 @@ export function createPlanSchema(z: typeof Zod) {
     extendMs: timeMs.optional(),
   };
   const shapes = { z, probability: fraction, name, channel: protocol, links, blocks, targets: names };
+  const onLinks = { transport: z.enum(TRANSPORTS).optional() };
   const [first, ...others] = FAULT_KINDS.map((kind) =>
-    z.strictObject({ type: z.literal(kind.type), ...window, ...kind.fields(shapes) }),
+    z.strictObject({ type: z.literal(kind.type), ...window, ...(kind.link && onLinks), ...kind.fields(shapes) }),
   );
   const fault = z.discriminatedUnion('type', [first as NonNullable<typeof first>, ...others]);
 
