@@ -25,6 +25,7 @@ import { createLinearizabilityChecker } from './checkers/data/linearizability.ts
 import { createRegisterChecker } from './checkers/data/register.ts';
 import { createFaultEffectChecker } from './checkers/injection/fault-effect.ts';
 import { createPreloadChecker } from './checkers/injection/preload.ts';
+import { createStepsChecker } from './checkers/injection/steps.ts';
 import { createLogChecker } from './checkers/maelstrom/log.ts';
 import { createNodesChecker } from './checkers/maelstrom/nodes.ts';
 import { createTransactionsChecker } from './checkers/maelstrom/transactions.ts';
@@ -114,6 +115,7 @@ export const checkers: readonly RegisteredChecker[] = [
   checker(createResponsivenessChecker, ['responsiveness']),
   checker(createReturnToIdleChecker, ['return-to-idle']),
   checker(createPreloadChecker, ['preload']),
+  checker(createStepsChecker, ['steps']),
   checker(createFaultEffectChecker, ['fault-effect']),
 ];
 

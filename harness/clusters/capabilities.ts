@@ -14,7 +14,7 @@ interface BackendCapabilities extends Partial<Record<SubjectKind, readonly Capab
 
 const BASIC = ['packets', 'kill', 'pause', 'operator'] as const;
 /** Possible wherever hearsay starts and configures the members. */
-const MANAGED = [...BASIC, 'leave', 'add', 'remove', 'upgrade', 'preload', 'network'] as const;
+const MANAGED = [...BASIC, 'leave', 'add', 'remove', 'upgrade', 'preload', 'network', 'steps', 'logs'] as const;
 const SEEDS = ['seeds', 'seed-lookups'] as const;
 const ADDRESSES = ['new-address', 'reused-address', 'foreign-member'] as const;
 /** What hearsay's member program can inject into itself. */
@@ -39,6 +39,9 @@ const SYSTEM = [...MANAGED, 'host-failure', 'wall-clock', 'new-build', ...ADDRES
 /** What the simulator adds for Go services. */
 const GO_MACHINE = ['preemption', 'system-calls'] as const;
 
+const without = (all: readonly Capability[], ...missing: readonly Capability[]): Capability[] =>
+  all.filter((one) => !missing.includes(one));
+
 const BACKENDS = {
   docker: {
     protocols: [...MANAGED, ...IN_PROCESS, 'cpu', 'host-failure', 'congestion-control'],
@@ -54,7 +57,11 @@ const BACKENDS = {
     protocols: PROCESSES,
     program: ['packets', 'kill', 'pause', 'remove', 'blocked-io', 'byzantine', 'preload', 'network', 'link-jitter'],
   },
-  sim: { protocols: [...SIMULATED, ...GO_MACHINE], program: SIMULATED, system: [...SYSTEM, ...GO_MACHINE, 'disk'] },
+  sim: {
+    protocols: without([...SIMULATED, ...GO_MACHINE], 'logs'),
+    program: without(SIMULATED, 'logs', 'steps'),
+    system: without([...SYSTEM, ...GO_MACHINE, 'disk'], 'logs'),
+  },
   kubernetes: {
     protocols: [...MANAGED, ...IN_PROCESS],
     image: [...MANAGED, 'host-failure', 'congestion-control'],

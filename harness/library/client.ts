@@ -8,7 +8,7 @@
 import { exportAdapter } from './adapter-bridge.ts';
 import { serveAdapter } from './adapter-rpc-server.ts';
 import { CallWorker } from './call-worker.ts';
-import { cloneable } from './cloneable.ts';
+import { cloneable, cloneableSteps } from './cloneable.ts';
 import { splitCredentials } from './credential-options.ts';
 import type { Call, ClusterCall, StepName } from './messages.ts';
 import { soleArgument } from './step-arguments.ts';
@@ -95,7 +95,10 @@ async function startCall(kind: ClusterCall['kind'], { signal, ...all }: RunOptio
   const isObject = typeof system === 'object' && !(system instanceof URL);
   const served = isObject ? await serveAdapter(system) : undefined;
   try {
-    const options = cloneable({ ...given, system: served?.path ?? system });
+    const options = {
+      ...cloneable({ ...given, steps: undefined, system: served?.path ?? system }),
+      steps: cloneableSteps(given.steps),
+    };
     const adapter = served && exportAdapter(served.adapter);
     const { worker, result } = startWorker<RunResult>({ kind, options, adapter }, signal, environment);
     return { worker, result: result.finally(() => served?.close()) };

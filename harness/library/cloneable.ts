@@ -1,5 +1,7 @@
 /** Converts values that cross between the caller's thread and the worker thread. */
+
 import { fileURLToPath } from 'node:url';
+import { UserError } from '../model/errors.ts';
 
 /**
  * Makes options safe for structured cloning. A file URL becomes its path. Functions, and objects nested deeper than any
@@ -13,6 +15,15 @@ export function cloneable<T>(value: T, depth = 2): T {
   // The entries of a Map or a Set are no properties, so its copy would be empty.
   if (Symbol.iterator in value && !Array.isArray(value)) return String(value) as T;
   return depth === 0 ? (String(value) as T) : mapValues(value, (item) => cloneable(item, depth - 1));
+}
+
+/** For steps, which nest to any depth. The parser refuses cycles. */
+export function cloneableSteps<T>(steps: T): T {
+  try {
+    return structuredClone(steps);
+  } catch {
+    throw new UserError('steps must be plain data, with little nesting', undefined, 'remove any function from them');
+  }
 }
 
 /**

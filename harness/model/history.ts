@@ -8,7 +8,9 @@
  */
 
 import type { Data, Observation } from '../../impl/protocol.ts';
+import type { LinkBlock } from './fault.ts';
 import type { Resources } from './plans/idle.ts';
+import type { SingleStep, StepLabel } from './plans/steps.ts';
 import type { FaultedConnection } from './recorded/connections.ts';
 import type { EffectCounts } from './recorded/effects.ts';
 import type { InjectorCounts } from './recorded/injector.ts';
@@ -17,10 +19,10 @@ import type { DroppedMulticast } from './recorded/multicast.ts';
 export const HISTORY_FORMAT = 'hearsay-history';
 /**
  * Version 3 adds `process` lines, version 4 `usage` lines, and version 5 `hosts`, `non-member` and `final-probe`
- * lines, the faults that copy members, `redeliver` and `relist`. A history has the lowest version that it can, so that
- * earlier releases can read it.
+ * lines, the faults that copy members, `redeliver` and `relist`. Version 6 adds `step` lines. A history has the lowest
+ * version that it can, so that earlier releases can read it.
  */
-export const HISTORY_VERSIONS = [2, 3, 4, 5] as const;
+export const HISTORY_VERSIONS = [2, 3, 4, 5, 6] as const;
 
 export interface EnvironmentLine {
   readonly type: 'environment';
@@ -94,6 +96,20 @@ export interface FaultLine {
    * On the `start` of a fault that targets a role: the members that it resolved to. Empty if no member had the role.
    */
   readonly found?: readonly string[] | undefined;
+  /** On the `start` of a step's fault: its members, or its links unless it has all. */
+  readonly targets?: readonly string[] | undefined;
+  readonly links?: readonly LinkBlock[] | undefined;
+}
+
+/** `timeout`: the step gave up. `abort`: something else ended the steps while it ran. Both have a `reason`. */
+export interface StepLine extends Omit<StepLabel, 'text'> {
+  readonly type: 'step';
+  readonly time: number;
+  readonly kind: SingleStep['type'];
+  readonly event: 'start' | 'end' | 'timeout' | 'abort';
+  readonly reason?: string | undefined;
+  /** On the `end` of a check: how long after its start the cluster was first seen recovered. */
+  readonly recoveryMs?: number | undefined;
 }
 
 /**
@@ -435,6 +451,7 @@ export type HistoryLine =
   | ObserveLine
   | FaultLine
   | MemberLine
+  | StepLine
   | ProcessLine
   | ForeignLine
   | NonMemberLine

@@ -14,6 +14,9 @@ export interface WorkloadContext {
   readonly firstSerial?: number | undefined;
 }
 
+/** No operation has more unique values than this. A transaction has the most. */
+export const MAX_VALUES_PER_OPERATION = 10;
+
 /** An operation without its id, which is assigned when the operations of all workloads are merged in time order. */
 export type WorkloadOperation = Omit<PlannedOperation, 'id' | 'workload' | 'channel'>;
 

@@ -100,6 +100,7 @@ function shortMildFaults(context: PlanContext, channel: CheckedChannel): ShortWi
 
 /** Plans do not depend on the backend, so the default has the bounds of real hosts, which are the longest. */
 export function shortWindows(plan: Plan, protocols: readonly AnyDeclaration[], cluster = 'local'): ShortWindow[] {
+  if (plan.steps !== undefined) return [];
   const context = contextOf(plan, protocols, cluster);
   return context.channels.flatMap((channel) => [
     ...shortCrashes(context, channel),

@@ -1,52 +1,25 @@
 /** Plans the faults of a request. */
 
-import { addTo } from '../../impl/primitives/entries.ts';
 import type { AnyDeclaration, Random } from '../../impl/protocol.ts';
 import { faultId } from '../../nemesis/arguments.ts';
 import { isCopyFault, isStale } from '../../nemesis/copies.ts';
 import { addedBy, endsProcesses, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import { linksAt, resolveTargets, type TargetSpec } from '../../nemesis/targets.ts';
-import { hasAddresses, rolesOf, usesSeeds } from '../model/claims/declarations.ts';
-import { claimedProperties, toleratedMembers } from '../model/claims/tolerance.ts';
 import type { FaultBase } from '../model/fault.ts';
 import { targetsOf } from '../model/fault.ts';
 import type { FaultWithoutId, NemesisContext } from '../model/nemesis.ts';
 import type { PlannedChannel, PlannedMember } from '../model/plan.ts';
 import { checkFaultCount, checkFaultNameCount, faultNameCount } from '../model/plans/plan-size.ts';
-import { type Obstacle, refuseIfAny } from '../model/support/refusal.ts';
-import { nemesisFor, subjectSupport, systemAmong } from '../model/support/subject-support.ts';
+import { refuseIfAny } from '../model/support/refusal.ts';
+import { nemesisFor } from '../model/support/subject-support.ts';
 import { split } from '../util/rng.ts';
 import { mayPreventCopy } from './check-copies.ts';
-import { type AttackTarget, defaultAttacks } from './default-attacks.ts';
 import { faultWindows, type PlannedWindow } from './fault-windows.ts';
+import { sharedContext, unplannable } from './nemesis-context.ts';
 import { regionsFor } from './plan-network.ts';
 import type { PlanRequest, RequestedFault } from './plan-request.ts';
 import { withPresentVictims } from './present-victims.ts';
 import { separateCopies } from './separate-copies.ts';
-
-/** Roles that take their peers from the membership protocol, if there is one. */
-export const MEMBERSHIP_CONSUMERS = ['dissemination', 'map', 'aggregation'];
-
-/**
- * Returns how many Byzantine members with this behaviour a protocol tolerates while keeping `all` or `some` of its
- * claims. A membership protocol from which others take their peers must keep converging.
- */
-function toleratedByzantineMembers(
-  targets: readonly AttackTarget[],
-  channel: string,
-  behaviour: string,
-): { readonly all: number; readonly some: number } {
-  const target = targets.find(({ protocol }) => protocol.name === channel);
-  if (target === undefined) return { all: 0, some: 0 };
-  const suppliesPeers =
-    target.protocol.role === 'membership' &&
-    targets.some(({ protocol }) => MEMBERSHIP_CONSUMERS.includes(protocol.role));
-  const max = suppliesPeers ? toleratedMembers(target, behaviour, 'convergence') : Number.POSITIVE_INFINITY;
-  const tolerated = claimedProperties(target).map((property) =>
-    Math.min(max, toleratedMembers(target, behaviour, property)),
-  );
-  return tolerated.length === 0 ? { all: 0, some: 0 } : { all: Math.min(...tolerated), some: Math.max(...tolerated) };
-}
 
 export function planFaults(
   request: PlanRequest,
@@ -56,19 +29,7 @@ export function planFaults(
 ): PlannedFault[] {
   const requested = request.faults.map((fault) => ({ ...fault, nemesis: nemesisFor(fault.nemesis, protocols) }));
   refuseIfAny(unplannable(requested, protocols));
-  const behaviours = new Map<string, string[]>();
-  for (const protocol of protocols) {
-    for (const behaviour of Object.keys(protocol.byzantineBehaviours ?? {}))
-      addTo(behaviours, behaviour, protocol.name);
-  }
-  const targets = protocols.map((protocol, index) => ({
-    protocol,
-    settings: channels[index]?.settings ?? {},
-    n: members.length,
-  }));
-  /** Without a workload, a protocol has no data to tamper with. */
-  const isActive = ({ protocol }: AttackTarget): boolean =>
-    protocol.role === 'membership' || (request.workloads?.some((name) => protocol.workloads.includes(name)) ?? true);
+  const shared = sharedContext(request, protocols, channels, members.length);
   const initial = members.map((member) => member.name);
   /** The initial members, and those that the nemeses planned so far add. */
   const everyone = [...initial];
@@ -82,31 +43,18 @@ export function planFaults(
   ): PlannedFault[] => {
     const random = split(request.seed, 'nemesis', nemesis.type);
     const context: NemesisContext = {
+      ...shared,
       // An added member that a partition left out would connect its sides.
       members:
         nemesis.family === 'partition' || nemesis.family === 'link' || nemesis.followsStarts === true
           ? [...everyone]
           : initial,
       regions,
-      system: systemAmong(protocols)?.name,
       takenNames: everyone,
       starts,
-      ignoreSeeds: !protocols.some(usesSeeds),
-      graceMs: request.graceMs ?? request.rollout?.graceMs,
-      rollout: request.rollout,
-      isUpgrade: request.isUpgrade,
       timeMs: request.timeMs,
       random: down.size === 0 ? random : avoiding(down, random),
       windows,
-      behaviours,
-      tolerated: (channel, behaviour) => toleratedByzantineMembers(targets, channel, behaviour),
-      defaultAttacks: (count) => defaultAttacks(targets.filter(isActive), count),
-      roles: rolesOf(protocols),
-      operatorSteps: Object.assign({}, ...protocols.map((protocol) => protocol.operatorSteps)),
-      withoutState: request.withoutState === true,
-      isVolatile: request.isVolatile,
-      cannotLeave: protocols.some((protocol) => protocol.cannotLeave === true),
-      haveAddresses: protocols.some(hasAddresses),
     };
     const all = nemesis.plan(argument, context);
     const planned = at === undefined ? all : retarget(at, all, context, `--${nemesis.type}`);
@@ -167,15 +115,6 @@ export function planFaults(
     .filter(({ nemesis }) => nemesis.followsStarts === true)
     .flatMap((fault) => planIn(fault, windowsOf(fault), starts));
   return separateCopies([...others, ...deployments, ...following], everyone, split(request.seed, 'copies'));
-}
-
-/** Returns an obstacle for each requested fault that needs what these protocols lack. */
-function unplannable(faults: readonly RequestedFault[], protocols: readonly AnyDeclaration[]): Obstacle[] {
-  const support = subjectSupport(protocols);
-  return faults.flatMap(({ nemesis: { needs, type } }) => {
-    const [missing] = needs.flatMap((need) => support(need) ?? []);
-    return missing === undefined ? [] : { ...missing, given: `--${type}` };
-  });
 }
 
 const startsMembers = (fault: PlannedFault): boolean =>

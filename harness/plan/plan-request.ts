@@ -1,10 +1,12 @@
 /** What a plan is built from. */
+
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import type { TargetSpec } from '../../nemesis/targets.ts';
 import type { NemesisContext, RequestedNemesis } from '../model/nemesis.ts';
 import type { Scenario } from '../model/plans/scenario.ts';
 import type { Stratum } from './fault-shift.ts';
 import type { Region, RegionLatencies } from './regions.ts';
+import type { RequestedStep } from './steps/requested-steps.ts';
 import type { RequestedUplink } from './uplinks.ts';
 import type { SecondFault, Varied } from './variants.ts';
 
@@ -43,6 +45,8 @@ export interface PlanRequest {
   /** The size of broadcast and written values. By default they have a few bytes. */
   readonly messageBytes?: number | undefined;
   readonly faults: readonly RequestedFault[];
+  /** In place of `faults` and `timeMs`. */
+  readonly steps?: readonly RequestedStep[] | undefined;
   /** Faults that are already planned, in place of `faults`. */
   readonly plannedFaults?: readonly PlannedFault[] | undefined;
   /** For one of several runs, whose faults are shifted. */

@@ -11,6 +11,7 @@ import { MAX_MESSAGE_BYTES, MIN_MESSAGE_BYTES } from '../model/plans/message-siz
 import { CONGESTION_CONTROL_NAME } from '../model/plans/network.ts';
 import { NAME_PATTERN, PLAN_LIMITS, PLAN_SEED_PATTERN, PROTOCOL_PATTERN } from '../model/plans/plan-limits.ts';
 import { MAX_PRELOAD_KEYS } from '../model/plans/preload.ts';
+import { stepsSchema } from './steps/steps-schema.ts';
 
 /** The schema is strict: an unknown key is an error. */
 export function createPlanSchema(z: typeof Zod) {
@@ -131,6 +132,11 @@ export function createPlanSchema(z: typeof Zod) {
     workloads: z.array(workload).max(PLAN_LIMITS.workloads),
     operations: z.array(operation).max(PLAN_LIMITS.operations),
     faults: z.array(fault).max(PLAN_LIMITS.faults),
+    steps: stepsSchema(z, { name, names, timeMs, howMany }).optional(),
+    outline: z
+      .string()
+      .regex(/^\P{Cc}*$/u)
+      .optional(),
     operationTimeoutMs: z.number().min(1).max(PLAN_LIMITS.timeMs),
     closing: z.strictObject({
       healAtMs: timeMs,

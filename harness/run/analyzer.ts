@@ -5,6 +5,7 @@ import { uncheckedName } from '../../impl/properties/catalogue.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
 import { MAX_DATAGRAM_BYTES } from '../../impl/wire/frame.ts';
 import { byzantineOn } from '../../nemesis/registry.ts';
+import { withStep } from '../../workloads/checkers/injection/steps.ts';
 import { type CheckContext, type Checker, type LineKind, lineKindOf, type NamedChecker } from '../facts/checker.ts';
 import { clientsOf } from '../facts/clients.ts';
 import { byzantineOutcome } from '../facts/copies.ts';
@@ -154,7 +155,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         properties: results,
       };
       const multicast = multicastLossOf(facts);
-      const explained = assumed.properties.map((result) => multicast?.discount(result) ?? result);
+      const explained = assumed.properties.map((result) => withStep(context, multicast?.discount(result) ?? result));
       const properties = [...explained, ...metricsFailure].map((result) => {
         const property = tested.has(result.name) ? openIfExempt(result) : result;
         const isGuaranteed = extraGuarantees.get(property.channel ?? '')?.has(property.name) === true;

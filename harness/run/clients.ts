@@ -12,6 +12,7 @@ import {
   TIMEOUT_ERROR,
 } from '../model/history.ts';
 import type { Plan, PlannedOperation } from '../model/plan.ts';
+import { PLAN_LIMITS } from '../model/plans/plan-limits.ts';
 import { isApiOperation } from '../model/systems/api.ts';
 import { quoteOutput } from '../util/mask.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
@@ -26,9 +27,12 @@ const BATCH_MS = 100;
 /** A member counts as up until its exit is reported, so an operation that comes back must not be retried at once. */
 const RETRY_MS = 10;
 
+export type UnplannedOperation = Omit<PlannedOperation, 'id'> & { readonly id?: number };
+
 interface Request {
   readonly operation: PlannedOperation;
   readonly onRejected?: (() => void) | undefined;
+  readonly onEnd?: ((isServed: boolean) => void) | undefined;
   /** The member's twin or clone, if the request goes there. */
   readonly copy?: string | undefined;
 }
@@ -143,12 +147,29 @@ export class ClientPool {
 
   /** Invokes a broadcast that is not in the plan, and returns its unique value. */
   broadcast(member: string, channel: string, onRejected: () => void): string {
-    this.#nextId ??= this.#plan.operations.reduce((next, { id }) => Math.max(next, id + 1), 0);
-    const [id, atMs] = [this.#nextId++, this.#cluster.now() / NS_PER_MS];
+    const [id, atMs] = [this.#takeId(), this.#cluster.now() / NS_PER_MS];
     const value = `${member}:${id}`;
     const operation = { id, atMs, member, workload: 'broadcast', channel, f: 'broadcast', value };
     this.#invoke({ operation, onRejected });
     return value;
+  }
+
+  /** Invokes an operation now. Without an ID it gets the next free one. */
+  send(operation: UnplannedOperation, onEnd?: Request['onEnd']): void {
+    const request = { operation: { ...operation, id: operation.id ?? this.#takeId() }, onEnd };
+    const copy = this.#cluster.schedule && this.#route(operation.member);
+    if (copy === undefined) this.#invoke(request);
+    else this.#handOver(copy, [{ ...request, copy }]);
+  }
+
+  /** Whether the history is about to have more operations than can be read back. */
+  get isFull(): boolean {
+    return (this.#nextId ?? 0) > 0.99 * PLAN_LIMITS.operations;
+  }
+
+  #takeId(): number {
+    this.#nextId ??= this.#plan.operations.reduce((next, { id }) => Math.max(next, id + 1), 0);
+    return this.#nextId++;
   }
 
   #invoke(request: Request): void {
@@ -182,14 +203,14 @@ export class ClientPool {
     this.#invokeWhenDue({ ...request, copy: undefined }, this.#cluster.now() + RETRY_MS * NS_PER_MS);
   }
 
-  #open({ operation, onRejected, copy }: Request, time: number): void {
+  #open({ operation, onRejected, onEnd, copy }: Request, time: number): void {
     const { id: op, member, workload, channel, f, value } = operation;
     const process = this.#idle.get(member)?.pop() ?? this.#processes++;
     const planned = operation.atMs * NS_PER_MS;
     this.#write({ type: 'invoke', time, process, op, member, workload, channel, f, value, planned }, copy);
     // If the news that it was sent came late, so does the response.
     const deadline = this.#cluster.now() + this.#plan.operationTimeoutMs * NS_PER_MS;
-    this.#pending.set(op, { operation, process, sentAt: time, deadline, onRejected, copy });
+    this.#pending.set(op, { operation, process, sentAt: time, deadline, onRejected, onEnd, copy });
   }
 
   #write(line: InvokeLine | CompletionLine, copy: string | undefined): void {
@@ -269,5 +290,6 @@ export class ClientPool {
     }
     // As in Jepsen, a process is retired after an `info`.
     if (outcome.type !== 'info') addTo(this.#idle, member, process);
+    pending.onEnd?.(outcome.type === 'ok' || (outcome.type === 'fail' && outcome.nothingToDo === true));
   }
 }

@@ -19,6 +19,7 @@ import type { FaultInjector } from './fault-injector.ts';
 import type { Load } from './load.ts';
 import { Readiness } from './readiness.ts';
 import type { RunState } from './run-state.ts';
+import type { StepRunner } from './steps/step-runner.ts';
 import type { ViewPoller } from './view-poller.ts';
 
 const OF_DATA: readonly Observation['kind'][] = ['broadcast', 'deliver', 'redeliver', 'relist', 'read-back'];
@@ -28,9 +29,11 @@ export class EventRouter implements ClusterEvents {
   readonly #faults: FaultInjector;
   readonly #load: Load;
   readonly #poller: ViewPoller;
+  readonly #steps: StepRunner | undefined;
   readonly #readiness: Readiness;
 
-  constructor(run: RunState, faults: FaultInjector, load: Load, poller: ViewPoller) {
+  constructor(run: RunState, faults: FaultInjector, load: Load, poller: ViewPoller, steps?: StepRunner) {
+    this.#steps = steps;
     this.#run = run;
     this.#faults = faults;
     this.#load = load;
@@ -70,6 +73,7 @@ export class EventRouter implements ClusterEvents {
     }
     if (!members.down(member, life, time, expected, reason)) return;
     this.#faults.memberDown(member);
+    this.#steps?.memberDown(member);
     this.#readiness.down(member);
     this.#load.memberDown(member, time);
     if (this.#run.phase === 'done') this.#run.finishIfAllDown();
@@ -120,6 +124,7 @@ export class EventRouter implements ClusterEvents {
     const line = observedLine(time, member, life, channel, observation);
     run.quiescence.observe(line);
     this.#faults.observe(member, channel, observation);
+    this.#steps?.watch.observe(member, observation);
     this.#load.observe(line, observation);
     run.record(line);
     this.#readiness.observe(member, channel, observation, time);

@@ -36,6 +36,10 @@ export class FaultGates {
 
   constructor(faults: readonly PlannedFault[], members: GateMembers) {
     this.#members = members;
+    this.add(faults);
+  }
+
+  add(faults: readonly PlannedFault[]): void {
     for (const fault of faults) if (fault.after !== undefined) this.#enqueue(fault);
   }
 

@@ -18,7 +18,7 @@ export class FaultInjector {
   readonly schedule: FaultSchedule;
   readonly #run: RunState;
   readonly #discovery: DiscoveryPublisher;
-  readonly #roleHolders: RoleHolders;
+  readonly roles: RoleHolders;
   readonly #crashes: UndecidedCrashes;
   /** Until when the faults that have ended may have kept each member from running, in ns. */
   readonly #delayedUntil = new Map<string, number>();
@@ -27,7 +27,7 @@ export class FaultInjector {
   constructor(run: RunState, protocols: Declarations, onInjected: (started: Faults) => void) {
     const { plan, record, members } = run;
     this.#run = run;
-    this.#roleHolders = new RoleHolders(plan);
+    this.roles = new RoleHolders(plan);
     this.#discovery = new DiscoveryPublisher(members);
     this.#crashes = new UndecidedCrashes(plan, protocols);
     this.schedule = new FaultSchedule({
@@ -35,7 +35,7 @@ export class FaultInjector {
       record,
       members,
       active: run.activeFaults,
-      roleHolders: this.#roleHolders,
+      roleHolders: this.roles,
       stalls: run.stalls,
       isOpen: () => run.phase === 'load',
       isUndecided: (crash) => this.#crashes.isUndecided(crash, members.namesIn('up')),
@@ -48,7 +48,7 @@ export class FaultInjector {
 
   /** Returns the members that a fault on a role would hit now. */
   holdersOf(fault: PlannedFault): readonly string[] {
-    return this.#roleHolders.find(fault) ?? [];
+    return this.roles.find(fault) ?? [];
   }
 
   /** Ends the active faults that match. */
@@ -74,12 +74,12 @@ export class FaultInjector {
 
   memberDown(member: string): void {
     this.publishDiscovery();
-    this.#roleHolders.down(member);
+    this.roles.down(member);
     this.#crashes.down(member);
   }
 
   observe(member: string, channel: string, observation: Observation): void {
-    this.#roleHolders.observe(member, channel, observation);
+    this.roles.observe(member, channel, observation);
     this.#crashes.observe(member, observation);
   }
 

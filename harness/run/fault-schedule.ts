@@ -3,12 +3,13 @@
  * resolved.
  */
 
+import { groupBy } from '../../impl/primitives/entries.ts';
 import { isCopyFault } from '../../nemesis/copies.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
 import { byzantineBehaviourOf, isGraceful, type PlannedFault } from '../../nemesis/registry.ts';
 import type { Stalls } from '../facts/timeline/stalls.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { targetsOf } from '../model/fault.ts';
+import { linksOf, targetsOf } from '../model/fault.ts';
 import type { HistorySink } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
 import { EXTENSION_STEP_MS } from '../model/plans/executed-plan.ts';
@@ -43,14 +44,13 @@ export class FaultSchedule {
   readonly #overdue = new Set<PlannedFault>();
   /** Crashes that go on past their planned end. */
   readonly #extended = new Set<PlannedFault>();
-  /** The IDs of the gated faults that have yet to end. */
-  readonly #unfinished: Set<string>;
+  /** The scheduled faults that have yet to end, by ID. */
+  readonly #unfinished = new Map<string, PlannedFault>();
   #clock: Pick<Cluster, 'now' | 'at'> | undefined;
 
   constructor(options: FaultScheduleOptions) {
     this.#options = options;
-    this.#gates = new FaultGates(options.plan.faults, options.members);
-    this.#unfinished = new Set(options.plan.faults.flatMap(({ id, after }) => (after === undefined ? [] : id)));
+    this.#gates = new FaultGates([], options.members);
   }
 
   /**
@@ -62,7 +62,25 @@ export class FaultSchedule {
     const beforeStarts = plan.faults.filter(hitsColdStart);
     if (beforeStarts.length > 0) clock.at(0, () => this.change([], beforeStarts));
     scheduleStarts();
-    for (const atMs of faultBoundaries(plan)) clock.at(atMs * NS_PER_MS, () => this.#crossBoundary(atMs));
+    if (plan.steps === undefined) this.launch(plan.faults, plan.closing.healAtMs);
+  }
+
+  /** Schedules faults for their times and gates. Those that last until `healAtMs` are left to the heal. */
+  launch(faults: Faults, healAtMs = Infinity): void {
+    this.#gates.add(faults);
+    for (const fault of faults) this.#unfinished.set(fault.id, fault);
+    const timed = faults.filter(({ after }) => after === undefined);
+    const starting = groupBy(
+      timed.filter((fault) => fault.untilMs > fault.atMs && !hitsColdStart(fault)),
+      ({ atMs }) => atMs,
+    );
+    const times = new Set(timed.flatMap(({ atMs, untilMs }) => [atMs, untilMs]));
+    for (const atMs of [...times].filter((time) => time < healAtMs).sort((a, b) => a - b))
+      this.#clock?.at(atMs * NS_PER_MS, () => this.#crossBoundary(atMs, starting.get(atMs) ?? []));
+  }
+
+  isOver(id: string): boolean {
+    return !this.#unfinished.has(id) && !this.#options.active.has(id);
   }
 
   /**
@@ -73,21 +91,20 @@ export class FaultSchedule {
     const { plan, active, isOpen } = this.#options;
     if (!isOpen()) return;
     const awaitsSteps =
-      this.#unfinished.size > 0 && plan.closing.extendMs !== undefined && this.#now() < latestHealNs(plan);
+      [...this.#unfinished.values()].some(({ after }) => after !== undefined) &&
+      plan.closing.extendMs !== undefined &&
+      this.#now() < latestHealNs(plan);
     if (!awaitsSteps && ![...active.values()].some((fault) => this.#mustExtend(fault))) {
       heal();
       return;
     }
-    this.#end(
-      [...active.values()].filter((fault) => fault.after === undefined && endsAtHeal(plan, fault)),
-      [],
-    );
+    this.end([...active.values()].filter((fault) => fault.after === undefined && endsAtHeal(plan, fault)));
     this.#clock?.at(this.#now() + EXTENSION_STEP_MS * NS_PER_MS, () => this.finish(heal));
   }
 
   /** Call after a process has exited. */
   exited(): void {
-    if (this.#options.isOpen() && this.#overdue.size > 0) this.#end([...this.#overdue], []);
+    if (this.#options.isOpen() && this.#overdue.size > 0) this.end([...this.#overdue]);
     else if (this.#options.members.tracksReadiness) this.releaseGated();
   }
 
@@ -110,7 +127,7 @@ export class FaultSchedule {
       });
       this.#clock?.at(endNs, () => {
         const started = active.get(id);
-        if (!isHeld && isOpen() && started !== undefined) this.#end([started], []);
+        if (!isHeld && isOpen() && started !== undefined) this.end([started]);
       });
     }
   }
@@ -119,7 +136,7 @@ export class FaultSchedule {
   change(expiring: Faults, planned: Faults): void {
     if (expiring.length === 0 && planned.length === 0) return;
     const { active, record, roleHolders, apply } = this.#options;
-    const time = this.#now();
+    const [time, hasSteps] = [this.#now(), this.#options.plan.steps !== undefined];
     for (const fault of expiring) {
       active.delete(fault.id);
       this.#unfinished.delete(fault.id);
@@ -129,25 +146,30 @@ export class FaultSchedule {
       const found = roleHolders.find(plan);
       const fault = found === undefined ? plan : roleHolders.retarget(plan, found);
       active.set(fault.id, fault);
-      record({ type: 'fault', time, fault: fault.id, kind: fault.type, event: 'start', found });
+      record({
+        type: 'fault',
+        time,
+        fault: fault.id,
+        kind: fault.type,
+        event: 'start',
+        found,
+        ...(hasSteps && victimsOf(fault)),
+      });
       return fault;
     });
     apply(expiring, starting);
   }
 
   /** Applies all fault ends and starts at one time atomically, so that no member sees an intermediate state. */
-  #crossBoundary(atMs: number): void {
-    const { plan, active, isOpen } = this.#options;
+  #crossBoundary(atMs: number, starting: Faults): void {
+    const { active, isOpen } = this.#options;
     if (!isOpen()) return;
     const due = [...active.values()].filter((fault) => fault.after === undefined && fault.untilMs <= atMs);
-    const starting = plan.faults.filter(
-      (fault) => fault.after === undefined && fault.atMs === atMs && fault.untilMs > atMs && !hitsColdStart(fault),
-    );
-    this.#end(due, starting);
+    this.end(due, starting);
   }
 
   /** Ends faults whose time is over, and starts others. A graceful stop lasts until its processes have exited. */
-  #end(due: Faults, starting: Faults): void {
+  end(due: Faults, starting: Faults = []): void {
     const { members } = this.#options;
     for (const fault of due) {
       if (isGraceful(fault) && targetsOf(fault).some((name) => members.isTerminating(name))) this.#overdue.add(fault);
@@ -173,7 +195,7 @@ export class FaultSchedule {
     this.#extended.add(fault);
     this.#clock?.at(this.#now() + EXTENSION_STEP_MS * NS_PER_MS, () => {
       this.#extended.delete(fault);
-      if (this.#options.isOpen()) this.#end([fault], []);
+      if (this.#options.isOpen()) this.end([fault]);
     });
     return true;
   }
@@ -187,12 +209,10 @@ export class FaultSchedule {
 export const endsAtHeal = (plan: Plan, fault: PlannedFault): boolean =>
   (byzantineBehaviourOf(fault) === undefined || isCopyFault(fault)) && !outlastsHeal(plan, fault);
 
-const latestHealNs = ({ closing: { healAtMs, extendMs = 0 } }: Plan): number => (healAtMs + extendMs) * NS_PER_MS;
+const latestHealNs = ({ closing: { healAtMs, extendMs = 0 }, steps }: Plan): number =>
+  steps === undefined ? (healAtMs + extendMs) * NS_PER_MS : Infinity;
 
-/** Returns the distinct times before the heal at which a fault starts or ends, sorted, in ms. */
-function faultBoundaries(plan: Plan): number[] {
-  const times = new Set(
-    plan.faults.flatMap(({ atMs, untilMs, after }) => (after === undefined ? [atMs, untilMs] : [])),
-  );
-  return [...times].filter((time) => time < plan.closing.healAtMs).sort((a, b) => a - b);
+function victimsOf(fault: PlannedFault) {
+  const links = linksOf(fault);
+  return { targets: fault.targets, links: links === 'all' ? undefined : links };
 }

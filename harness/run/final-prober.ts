@@ -12,7 +12,7 @@ import { upAtEnd } from '../facts/timeline/uptimes.ts';
 import type { Declarations } from '../model/claims/channel-claims.ts';
 import { declarationOf } from '../model/claims/declarations.ts';
 import type { FinalProbeLine } from '../model/history.ts';
-import type { PlannedOperation } from '../model/plan.ts';
+import type { Plan, PlannedOperation } from '../model/plan.ts';
 import { copiedMembers } from '../model/plans/copied-members.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import type { AdminOperations } from './admin-operations.ts';
@@ -46,11 +46,11 @@ export class FinalProber {
   #serial: number;
   #done: (() => void) | undefined;
 
-  constructor(run: RunState, operations: AdminOperations, needsProbes: NeedsProbes) {
+  constructor(run: RunState, operations: AdminOperations, needsProbes: NeedsProbes, serial = 0) {
     this.#run = run;
     this.#operations = operations;
     this.#needsProbes = needsProbes;
-    this.#serial = run.plan.operations.reduce((max, { value }) => Math.max(max, Number(value) || 0), 0);
+    this.#serial = run.plan.operations.reduce((max, { value }) => Math.max(max, Number(value) || 0), serial);
   }
 
   run(protocols: Declarations, done: () => void): void {
@@ -62,9 +62,8 @@ export class FinalProber {
       .filter((name) => up.has(name) && run.members.processes?.silentSince(name) === undefined);
     const { probing, hasKeyPerMember } =
       (plan.channels[0] && declarationOf(plan.channels[0], protocols.values())) ?? {};
-    const probed = plan.operations.filter(({ f }) => PROBED.includes(f));
     this.#done = done;
-    for (const planned of groupBy(probed, ({ workload, f }) => `${workload} ${f}`).values()) {
+    for (const planned of probedKinds(plan)) {
       const kind = { planned, sharesKeys: probing !== false && hasKeyPerMember !== true };
       for (const member of members) this.#probe(kind, member);
     }
@@ -133,6 +132,12 @@ export class FinalProber {
     this.#done = undefined;
     done?.();
   }
+}
+
+/** Returns the planned operations of each kind of request that a member must serve. */
+export function probedKinds({ operations }: Plan): PlannedOperation[][] {
+  const probed = operations.filter(({ f }) => PROBED.includes(f));
+  return [...groupBy(probed, ({ workload, f }) => `${workload} ${f}`).values()];
 }
 
 function eventOf(outcome: Outcome, tookNs: number): FinalProbeLine['event'] {

@@ -18,8 +18,11 @@ import { Preloader } from './preloader.ts';
 import { Prober } from './prober.ts';
 import { type AdminContext, ProtocolSteps } from './protocol-steps.ts';
 import type { RunState } from './run-state.ts';
+import { ContinuousLoad } from './steps/continuous-load.ts';
 
 export class Load {
+  /** Set in a run with steps. */
+  continuous: ContinuousLoad | undefined;
   readonly #run: RunState;
   readonly #protocols: Declarations;
   #clients: ClientPool | undefined;
@@ -36,7 +39,7 @@ export class Load {
     this.#protocols = protocols;
   }
 
-  get clients(): Pick<ClientPool, 'sent' | 'unsent' | 'memberDown'> | undefined {
+  get clients(): Pick<ClientPool, 'sent' | 'unsent' | 'memberDown' | 'isFull'> | undefined {
     return this.#clients;
   }
 
@@ -87,7 +90,8 @@ export class Load {
       (member) => members.isUp(member),
       (member) => copies.route(member),
     );
-    this.#clients.begin();
+    if (plan.steps === undefined) this.#clients.begin();
+    else this.continuous = new ContinuousLoad(this.#run, this.#clients, this.#protocols);
     scheduleApiCalls(plan, cluster, (member) => this.#run.phase === 'load' && members.isUp(member));
     this.#prober = plan.probes && new Prober(plan, plan.probes, cluster, record, (member) => members.isRunning(member));
     this.#prober?.begin();
@@ -131,7 +135,7 @@ export class Load {
     const { needsProbes } = run.quiescence;
     if (needsProbes === undefined || this.#admin === undefined || !hasFinalProbes(run)) return;
     this.stop();
-    const prober = new FinalProber(run, this.#admin, needsProbes);
+    const prober = new FinalProber(run, this.#admin, needsProbes, this.continuous?.serial);
     this.#finalProber = prober;
     yield (resume) => prober.run(this.#protocols, resume);
   }

@@ -12,6 +12,9 @@ export class ViewPoller {
   /** The full views of this read. Members of a preformed cluster share view objects, and each is written only once. */
   readonly #recordedViews = new Set<Data>();
   #onRead: (() => void) | undefined;
+  #pauses = 0;
+  /** By round. */
+  readonly #listeners = new Map<number, (line: ViewLine) => void>();
 
   constructor(run: RunState) {
     this.#run = run;
@@ -23,10 +26,25 @@ export class ViewPoller {
     const { members, loadPollEveryMs = 1000 * secondsBetweenLines(members.length) } = run.plan;
     const pollAgain = (): void => {
       if (run.phase !== 'load') return;
-      this.poll();
+      if (this.#pauses === 0) this.poll();
       run.after(loadPollEveryMs, pollAgain);
     };
     run.cluster?.at(loadPollEveryMs * NS_PER_MS, pollAgain);
+  }
+
+  /** Returns a function that resumes them. */
+  pauseLoadPolls(): () => void {
+    this.#pauses++;
+    return () => void this.#pauses--;
+  }
+
+  /** Asks for digests that cover the data too, while the load is paused. Returns a function that stops listening. */
+  compare(members: readonly string[], onResponse: (line: ViewLine) => void): () => void {
+    const round = ++this.#round;
+    this.#listeners.set(round, onResponse);
+    this.#run.quiescence.startRound(members);
+    for (const name of members) this.#run.cluster?.poll(name, round, false, true);
+    return () => void this.#listeners.delete(round);
   }
 
   /** Asks for the digests of the views. */
@@ -47,6 +65,7 @@ export class ViewPoller {
     const isKnown = view === undefined || (plan.hasFormed === true && this.#recordedViews.has(view));
     if (!isKnown) this.#recordedViews.add(view);
     record(isKnown ? line : { ...line, view });
+    this.#listeners.get(line.round)?.(line);
     if (line.round === this.#round) quiescence.onResponse(line);
     if (this.#run.phase === 'final' && quiescence.isComplete) this.#onRead?.();
   }
@@ -65,6 +84,7 @@ export class ViewPoller {
     this.#round++;
     const polled = run.phase === 'load' ? run.members.namesIn('up') : this.#awaited(isFull);
     run.quiescence.startRound(polled);
-    for (const name of polled) run.cluster?.poll(name, this.#round, isFull);
+    const isQuiet = run.plan.steps && run.phase !== 'load';
+    for (const name of polled) run.cluster?.poll(name, this.#round, isFull, isQuiet);
   }
 }

@@ -28,7 +28,7 @@ export function loadAndFaultsOf(plan: PlanWithoutOps): Record<string, string> {
   const latencies = new Set(plan.network.links?.map(({ latencyMs }) => latencyMs));
   return {
     load: load.sort().join(' + ') || 'none',
-    ...Object.fromEntries(faults),
+    ...(plan.outline === undefined ? Object.fromEntries(faults) : { steps: plan.outline }),
     ...(plan.preload && { preload: describePreload(plan.preload.keys) }),
     ...describeNetwork(plan),
     ...(latencies.size > 0 && { 'link latency': `${[...latencies].sort((a, b) => a - b).join(', ')} ms` }),

@@ -81,6 +81,13 @@ export const RUN = {
     forms: {},
     adapterNeeds: [],
   },
+  steps: {
+    doc: 'every step of the scenario ran, and every wait ended by its deadline',
+    violated: 'a wait timed out',
+    forms: { timeout: 'a wait with onTimeout: fail missed its deadline' },
+    adapterNeeds: [],
+    isOccasional: true,
+  },
   'fault-effect': {
     doc: 'every planned fault had a measured effect',
     held: 'faults took effect',

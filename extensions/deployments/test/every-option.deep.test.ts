@@ -123,6 +123,7 @@ const RUN: Samples<RunOptions> = {
   faultEvery: '9s',
   faultFor: '3s',
   faultShift: '2s',
+  steps: [{ kill: 'one', for: '1s' }],
   secondFault: 'same',
   vary: 'duration',
   plan: join(dir, 'missing.json'),

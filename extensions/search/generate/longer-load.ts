@@ -3,14 +3,12 @@
 import type { Plan } from '../../../harness/model/plan.ts';
 import { outlastsHeal } from '../../../harness/model/plans/liveness-core.ts';
 import { PLAN_LIMITS } from '../../../harness/model/plans/plan-limits.ts';
+import { MAX_VALUES_PER_OPERATION } from '../../../harness/model/workload.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { withDeadline, withRemovals } from '../../../harness/plan/make-plan.ts';
 import { split } from '../../../harness/util/rng.ts';
 import { byzantineBehaviourOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { roundToMicros } from '../../../workloads/open-loop.ts';
-
-/** No operation has more unique values than this. A transaction has the most. */
-const MAX_VALUES_PER_OPERATION = 10;
 
 export interface MoreLoad {
   readonly timeMs: number;

@@ -76,6 +76,7 @@ interface MemberDataOptions {
 export class MemberData {
   readonly #options: MemberDataOptions;
   #isStopped = false;
+  #isQuiet: boolean | undefined;
   /** The latest poll's reads of all data, while they are pending. */
   #sweep: { readonly isHealed: boolean; readonly isSaturated: (() => boolean) | undefined } | undefined;
 
@@ -147,8 +148,13 @@ export class MemberData {
     return ofThisRun?.map((number) => number - written.firstNumber).sort((a, b) => a - b);
   }
 
+  /** Overrides the planned time of the heal, in a run whose load pauses or has no planned end. */
+  setQuiet(isQuiet: boolean): void {
+    this.#isQuiet = isQuiet;
+  }
+
   get #isHealed(): boolean {
-    return this.#options.now() >= (this.#options.checks?.comparesFrom ?? 0);
+    return this.#isQuiet ?? this.#options.now() >= (this.#options.checks?.comparesFrom ?? 0);
   }
 
   /**

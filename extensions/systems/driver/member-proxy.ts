@@ -469,7 +469,8 @@ export class MemberProxy {
       report({ type: 'reply', time, id: request.id, outcome: { type: 'ok', value: view } });
       return;
     }
-    const { round, full } = request;
+    const { round, full, isQuiet } = request;
+    if (isQuiet !== undefined) this.#data.setQuiet(isQuiet);
     // A round that lacks a response is no evidence of agreement.
     if (!full && this.#data.isBehind) return;
     const reading = this.#data.poll(round, full);

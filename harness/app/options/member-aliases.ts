@@ -1,6 +1,5 @@
 import { addTo } from '../../../impl/primitives/entries.ts';
 import { checkMemberCount } from '../../model/plans/plan-size.ts';
-import type { RequestedFault } from '../../plan/plan-request.ts';
 import { membersIn, type Region } from '../../plan/regions.ts';
 
 /** By lower-case name. A service with several containers stands for all of them. */
@@ -43,13 +42,13 @@ export const expandAliases = (names: readonly string[], aliases: MemberAliases |
   ...new Set(names.flatMap((name) => aliases?.get(name.toLowerCase()) ?? name)),
 ];
 
-/** Every parsed argument keeps the members that the user named in a field `names`, at any depth. */
-export function withMemberNames(fault: RequestedFault, aliases: MemberAliases | undefined): RequestedFault {
+/** Every parsed fault or step keeps the members that the user named in a field `names`, at any depth. */
+export function withMemberNames<Parsed>(parsed: Parsed, aliases: MemberAliases | undefined): Parsed {
   const expand = <T>(value: T, key?: string): T => {
     if (Array.isArray(value))
       return (key === 'names' ? expandAliases(value, aliases) : value.map((item) => expand(item))) as T;
-    if (typeof value !== 'object' || value === null) return value;
+    if (typeof value !== 'object' || value === null || key === 'nemesis') return value;
     return Object.fromEntries(Object.entries(value).map(([field, item]) => [field, expand(item, field)])) as T;
   };
-  return aliases === undefined ? fault : { ...fault, argument: expand(fault.argument), at: expand(fault.at) };
+  return aliases === undefined ? parsed : expand(parsed);
 }

@@ -4,7 +4,7 @@
  * What an option takes in hearsay.yaml. A `list` is one text or several; a `fault` is a text, or `true` for its
  * default.
  */
-export type OptionType = 'text' | 'integer' | 'boolean' | 'list' | 'settings' | 'fault';
+export type OptionType = 'text' | 'integer' | 'boolean' | 'list' | 'settings' | 'fault' | 'steps';
 
 export type Tag =
   // Who receives the value: these parts of the `RunRequest`, or only the command itself.

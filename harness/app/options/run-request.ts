@@ -24,7 +24,7 @@ export function toRunRequest(options: ParsedOptions): RunRequest {
   return {
     subject: pickSubjectFlags(options),
     planning: {
-      ...pick(options, [...namesWith('planning'), 'faults']),
+      ...pick(options, [...namesWith('planning'), 'faults', 'steps']),
       avoidsReadBack: options.cluster === 'sim' || options.attach !== undefined,
     },
     backend: pick(options, namesWith('backend')),

@@ -96,7 +96,7 @@ export type ControllerCommand =
   /** What lookups of seeds return from now on. */
   | { readonly type: 'discovery'; readonly discovery: Discovery }
   | { readonly type: 'leave' }
-  | { readonly type: 'poll'; readonly round: number; readonly full: boolean }
+  | { readonly type: 'poll'; readonly round: number; readonly full: boolean; readonly isQuiet?: boolean | undefined }
   /** Flush and exit. The member also exits when stdin closes, but without a flush. */
   | { readonly type: 'stop' };
 

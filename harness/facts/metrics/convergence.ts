@@ -76,6 +76,15 @@ export function measureConvergence(sink: MetricSink, context: CheckContext): voi
   else if (isObserved) sink.set('channels_unequal', unconverged);
 }
 
+export function measureRecoveries(sink: MetricSink, { facts: { steps } }: CheckContext): void {
+  if (!steps.hasChecks) sink.notDue('recovery_ms', 'the scenario has no check step');
+  for (const { from, end } of steps.checks) {
+    if (end === undefined) continue;
+    const until = end.recoveryMs === undefined ? end.time : from + end.recoveryMs * NS_PER_MS;
+    sink.recordBetween('recovery_ms', [], elapsed(sink, from, until) / NS_PER_MS, end.recoveryMs ?? Infinity);
+  }
+}
+
 function whyNoneConverges({ plan }: CheckContext): string {
   return plan.members.length < 2 ? 'the plan has one member' : 'convergence is not claimed';
 }

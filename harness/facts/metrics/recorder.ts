@@ -15,7 +15,7 @@ import type { CheckContext, CountedAmount } from '../checker.ts';
 import type { Stalls } from '../timeline/stalls.ts';
 import { measureBandwidth } from './bandwidth.ts';
 import { metricSpec } from './catalogue.ts';
-import { measureConvergence } from './convergence.ts';
+import { measureConvergence, measureRecoveries } from './convergence.ts';
 import { measureCrossRegion } from './cross-region.ts';
 import { AMOUNT_SPECS } from './declarations/amounts.ts';
 import { measureDissemination } from './dissemination.ts';
@@ -86,6 +86,7 @@ export class MetricRecorder implements MetricSink {
     measureMembership(this, context);
     measureViewSize(this, context);
     measureConvergence(this, context);
+    measureRecoveries(this, context);
     measureDissemination(this, context);
     measureBandwidth(this, context);
     measureCrossRegion(this, context);

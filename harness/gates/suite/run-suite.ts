@@ -8,6 +8,7 @@ import { asDiskFull } from '../../model/disk-full.ts';
 import { InterruptedError, StartError, UserError } from '../../model/errors.ts';
 import { exitCodeOfSuite } from '../../model/results/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
+import { StepError } from '../../plan/steps/requested-steps.ts';
 import { UNKNOWN_RUNS } from '../../slo/slo-file.ts';
 import { mask } from '../../util/mask.ts';
 import { Host } from '../runner/host.ts';
@@ -83,7 +84,8 @@ async function planAll({ scenarios }: Suite, seed: string, options: SuiteOptions
       for (const note of each.notes) log(note);
       planned.push(options.adjust?.(each) ?? each);
     } catch (error) {
-      if (error instanceof UserError) error.message = `${source}: scenario ${name}: ${error.message}`;
+      if (error instanceof UserError && !(error instanceof StepError))
+        error.message = `${source}: scenario ${name}: ${error.message}`;
       throw error;
     }
   }

@@ -6,14 +6,16 @@
 
 import { addedBy, isGraceful, type PlannedFault } from '../../../nemesis/registry.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
-import type { HistoryLine } from '../history.ts';
+import { withLinks } from '../fault.ts';
+import type { FaultLine, HistoryLine } from '../history.ts';
 import type { Plan } from '../plan.ts';
 import { retargetFault } from './role-targets.ts';
+import { stepsByFault } from './steps.ts';
 
 /** Whether the fault's window may differ from the planned one. */
-export const hasOpenTimes = (fault: PlannedFault): boolean => isStep(fault) || fault.extendMs !== undefined;
+export const hasOpenTimes = (fault: PlannedFault): boolean => isGatedOrGraceful(fault) || fault.extendMs !== undefined;
 
-const isStep = (fault: PlannedFault): boolean => fault.after !== undefined || isGraceful(fault);
+const isGatedOrGraceful = (fault: PlannedFault): boolean => fault.after !== undefined || isGraceful(fault);
 
 /**
  * Crashes and the load are extended in steps of this length. A smaller difference from the plan is the controller's
@@ -25,12 +27,14 @@ const extendedMs = (plannedMs: number, actualMs = plannedMs): number =>
   actualMs - plannedMs < EXTENSION_STEP_MS ? plannedMs : actualMs;
 
 /** Whether a run of the plan decides anything that the analysis needs. */
-export function hasOpenDecisions({ faults }: Pick<Plan, 'faults'>): boolean {
-  return faults.some((fault) => fault.role !== undefined || hasOpenTimes(fault));
+export function hasOpenDecisions({ faults, steps }: Pick<Plan, 'faults' | 'steps'>): boolean {
+  return steps !== undefined || faults.some((fault) => fault.role !== undefined || hasOpenTimes(fault));
 }
 
 /** Whether `executedPlan` reads this line. */
 export const isDecision = (line: HistoryLine): boolean => line.type === 'fault' || isHeal(line);
+
+const msOf = (line: { readonly time: number } | undefined) => line && Math.floor(line.time / NS_PER_MS);
 
 const isHeal = (line: HistoryLine): boolean => line.type === 'phase' && line.phase === 'heal';
 
@@ -38,8 +42,8 @@ const isHeal = (line: HistoryLine): boolean => line.type === 'phase' && line.pha
  * Returns a function that takes the history line by line, and returns true at the line after which nothing is left to
  * decide.
  */
-export function awaitDecisions({ faults }: Pick<Plan, 'faults'>): (line: HistoryLine) => boolean {
-  if (faults.some(hasOpenTimes)) return isHeal;
+export function awaitDecisions({ faults, steps }: Pick<Plan, 'faults' | 'steps'>): (line: HistoryLine) => boolean {
+  if (steps !== undefined || faults.some(hasOpenTimes)) return isHeal;
   let unresolved = faults.filter(({ role }) => role !== undefined).length;
   return (line) => line.type === 'fault' && line.found !== undefined && --unresolved === 0;
 }
@@ -47,32 +51,41 @@ export function awaitDecisions({ faults }: Pick<Plan, 'faults'>): (line: History
 /** Returns the plan with the decisions in these lines. Without the heal among them, undecided times stay as planned. */
 export function executedPlan(plan: Plan, lines: Iterable<HistoryLine>): Plan {
   if (!hasOpenDecisions(plan)) return plan;
-  const holders = new Map<string, readonly string[]>();
-  const times = { start: new Map<string, number>(), end: new Map<string, number>() };
+  const events = { start: new Map<string, FaultLine>(), end: new Map<string, FaultLine>() };
   let healedMs: number | undefined;
+  let lastMs: number | undefined;
   for (const line of lines) {
     // A live analysis starts at the heal, so later lines must not matter.
-    if (line.type === 'phase' && isHeal(line)) healedMs ??= Math.floor(line.time / NS_PER_MS);
+    if (line.type === 'phase' && isHeal(line)) healedMs ??= msOf(line);
     if (line.type !== 'fault' || healedMs !== undefined) continue;
-    times[line.event].set(line.fault, Math.floor(line.time / NS_PER_MS));
-    if (line.found !== undefined) holders.set(line.fault, line.found);
+    events[line.event].set(line.fault, line);
+    lastMs = msOf(line);
   }
-  const isHealed = healedMs !== undefined;
+  const steps = stepsByFault(plan.steps);
+  const stepsEndMs = plan.steps && (healedMs ?? lastMs);
   const mayExtend = [plan.closing, ...plan.faults].some(({ extendMs }) => extendMs !== undefined);
-  const healAtMs = extendedMs(plan.closing.healAtMs, mayExtend ? healedMs : undefined);
-  const isSkipped = ({ id, after }: PlannedFault): boolean => isHealed && after !== undefined && !times.start.has(id);
+  const healAtMs = stepsEndMs ?? extendedMs(plan.closing.healAtMs, mayExtend ? healedMs : undefined);
+  const isSkipped = ({ id, after }: PlannedFault): boolean =>
+    !events.start.has(id) && (stepsEndMs !== undefined || (healedMs !== undefined && after !== undefined));
   const withTimes = (fault: PlannedFault): PlannedFault => {
-    const startMs = times.start.get(fault.id);
-    if (!hasOpenTimes(fault) || startMs === undefined) return fault;
-    if (!isStep(fault)) return { ...fault, untilMs: extendedMs(fault.untilMs, times.end.get(fault.id) ?? healedMs) };
+    const [startMs, endMs] = [events.start, events.end].map((byId) => msOf(byId.get(fault.id)));
+    if (startMs === undefined) return fault;
+    if (!isGatedOrGraceful(fault) && plan.steps === undefined)
+      return hasOpenTimes(fault) ? { ...fault, untilMs: extendedMs(fault.untilMs, endMs ?? healedMs) } : fault;
     const atMs = Math.min(startMs, healAtMs - 1);
-    return { ...fault, atMs, untilMs: Math.max(atMs + 1, Math.min(times.end.get(fault.id) ?? healAtMs, healAtMs)) };
+    return { ...fault, atMs, untilMs: Math.max(atMs + 1, Math.min(endMs ?? healAtMs, healAtMs)) };
   };
-  const faults = plan.faults
-    .filter((fault) => !isSkipped(fault))
-    .map((fault) => withTimes(retargetFault(fault, holders.get(fault.id) ?? [], plan)));
-  const loadEndMs = plan.closing.healAtMs;
-  const closing = healAtMs === loadEndMs ? plan.closing : { ...plan.closing, healAtMs, loadEndMs };
+  const withVictims = (fault: PlannedFault): PlannedFault => {
+    const { found = [], targets, links } = events.start.get(fault.id) ?? {};
+    const select = steps.get(fault.id)?.select;
+    if (select === undefined) return retargetFault(fault, found, plan);
+    if (targets === undefined) return links === undefined ? fault : withLinks(fault, links);
+    const role = 'members' in select ? select.members.role : undefined;
+    return { ...fault, targets, ...(role !== undefined && { found: { role, members: targets } }) };
+  };
+  const faults = plan.faults.filter((fault) => !isSkipped(fault)).map((fault) => withTimes(withVictims(fault)));
+  const loadEndMs = stepsEndMs ?? plan.closing.healAtMs;
+  const closing = { ...plan.closing, healAtMs, ...(healAtMs !== loadEndMs && { loadEndMs }) };
   const skipped = plan.faults.filter(isSkipped);
   const starts = addedBy([...faults, ...skipped.map((fault) => ({ ...fault, atMs: healAtMs }))]);
   const members = plan.members.map((member) => ({ ...member, startAtMs: starts.get(member.name) ?? member.startAtMs }));

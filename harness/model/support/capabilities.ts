@@ -33,6 +33,8 @@ export const CAPABILITIES = {
   network: 'regions, round trips or uplinks',
   'congestion-control': 'a choice of TCP congestion control',
   'link-jitter': 'jitter on the links of a plan',
+  steps: 'steps',
+  logs: 'waits for a log line',
   preload: 'preloaded keys',
 } as const;
 

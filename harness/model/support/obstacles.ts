@@ -1,12 +1,14 @@
 /** Compares what a plan needs with what is supported. */
+
 import { flagOf, needsOf, nemesisOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import type { Plan } from '../plan.ts';
 import { regionsOf } from '../plans/network.ts';
+import { waitsForLogs } from '../plans/steps.ts';
 import type { Capability, Support } from './capabilities.ts';
 import type { Obstacle } from './refusal.ts';
 
 /** Returns an obstacle for each fault and each other part of the plan that is not supported. */
-export function obstaclesOf({ faults, channels, network, preload }: Plan, support: Support): Obstacle[] {
+export function obstaclesOf({ faults, channels, network, preload, steps }: Plan, support: Support): Obstacle[] {
   const check = (isNeeded: boolean, need: Capability, given: string, fix?: string): Obstacle[] => {
     const missing = isNeeded ? support(need) : undefined;
     return missing === undefined ? [] : [{ reason: missing.reason, given, fix }];
@@ -29,6 +31,8 @@ export function obstaclesOf({ faults, channels, network, preload }: Plan, suppor
     ...check(network.links?.some(({ jitterMs }) => jitterMs > 0) === true, 'link-jitter', 'network.links'),
     ...check(network.congestionControl !== undefined, 'congestion-control', '--congestion-control'),
     ...check(preload !== undefined, 'preload', '--preload'),
+    ...check(steps !== undefined, 'steps', 'steps'),
+    ...check(waitsForLogs(steps), 'logs', 'until: { log }'),
   ];
 }
 

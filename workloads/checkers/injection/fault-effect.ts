@@ -1,9 +1,9 @@
 /**
  * Checks that each planned fault had an effect, from the counts of what it saw and affected at the point of injection.
  * A fault that affected nothing makes the run `unknown`, unless another fault kept all its targets down, or it is a
- * limit that members stayed below, a skipped repetition (role-effect.ts), or a variant of a partition that cut only
- * unused links (variant-effect.ts). So does a fault that reached only some of its members, a leave or join that the
- * system refused, and an operator step that did not take place (step-effect.ts).
+ * limit that members stayed below, one of many repetitions (role-effect.ts, repetition-effect.ts), or a variant of a
+ * partition that cut only unused links (variant-effect.ts). So does a fault that reached only some of its members, a
+ * leave or join that the system refused, and an operator step that did not take place (step-effect.ts).
  * Whether the effect is the right one is tested by the clusters' conformance suite, not here.
  */
 
@@ -25,6 +25,7 @@ import { isCopyFault } from '../../../nemesis/copies.ts';
 import { hitsColdStart, isDiscovery } from '../../../nemesis/discovery.ts';
 import { byzantineBehaviourOf, effectOf, isPermanent, kindOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
+import { idleRepetitions } from './repetition-effect.ts';
 import { skippedRepetitions } from './role-effect.ts';
 import { stepEffectOf } from './step-effect.ts';
 import { withIdleTcpFaults } from './tcp-effect.ts';
@@ -43,7 +44,17 @@ export function createFaultEffectChecker(context: CheckContext): Checker {
     end: () => {
       const skipped = new Set(skippedRepetitions(context).map(({ id }) => id));
       const varied = new Set(variedPartitions(context).map(({ id }) => id));
-      const evidence = { counts: facts.effects, steps, skipped, varied, connections: facts.hosts?.connections };
+      const idle = new Set(idleRepetitions(context).map(({ id }) => id));
+      const hasSteps = plan.steps !== undefined;
+      const evidence = {
+        counts: facts.effects,
+        steps,
+        skipped,
+        varied,
+        idle,
+        hasSteps,
+        connections: facts.hosts?.connections,
+      };
       const counted = checkEffects(plan.faults, evidence, timeline, sentNoMessages(facts));
       const effects = withIdleTcpFaults(counted, plan.faults, facts.effects);
       const bypass = whySeedsWereBypassed(context);
@@ -58,7 +69,8 @@ export function createFaultEffectChecker(context: CheckContext): Checker {
 function withSkipped(result: PropertyResult, plan: CheckContext['plan'], timeline: Timeline): PropertyResult {
   const { faults, skipped = [] } = plan;
   const [first] = skipped;
-  if (first === undefined) return result;
+  // The property `steps` reports those that did not run.
+  if (first === undefined || plan.steps !== undefined) return result;
   const ids = names(
     skipped.map(({ id }) => id),
     3,
@@ -137,13 +149,15 @@ interface Evidence {
   readonly counts: EffectCounts | undefined;
   readonly steps: readonly StepResult[];
   readonly skipped: ReadonlySet<string>;
+  readonly idle: ReadonlySet<string>;
+  readonly hasSteps: boolean;
   readonly varied: ReadonlySet<string>;
   readonly connections: readonly FaultedConnection[] | undefined;
 }
 
 function checkEffects(
   faults: readonly PlannedFault[],
-  { counts, steps, skipped, varied, connections }: Evidence,
+  { counts, steps, skipped, varied, idle, hasSteps, connections }: Evidence,
   timeline: Timeline,
   isSilent: boolean,
 ): PropertyResult {
@@ -168,7 +182,7 @@ function checkEffects(
       ...(skipped.has(fault.id) && { isSkipped: true }),
       ...(broken !== undefined && { connections: broken }),
       ...(peak !== undefined && { peak }),
-      ...(hasOpenTimes(fault) && { atMs: fault.atMs, untilMs: fault.untilMs }),
+      ...((hasSteps || hasOpenTimes(fault)) && { atMs: fault.atMs, untilMs: fault.untilMs }),
     };
   });
   const sawNothing = ({ id }: PlannedFault): boolean => counts !== undefined && (counts[id]?.[0] ?? 0) === 0;
@@ -196,7 +210,9 @@ function checkEffects(
       .map(({ id }) => id),
   );
   const partial = new Set(faults.filter((fault) => missedTarget(fault, counts, timeline)).map(({ id }) => id));
-  const injected = rows.filter(({ isSkipped }) => !isSkipped);
+  const isIdle = ({ fault, peak }: (typeof rows)[number]) =>
+    idle.has(fault) && !exempt.has(fault) && peak === undefined;
+  const injected = rows.filter((row) => !row.isSkipped && !isIdle(row));
   const ineffective = injected.filter(
     ({ fault, hit: affected, peak }) =>
       partial.has(fault) ||
@@ -229,12 +245,17 @@ function checkEffects(
       redundant.length === 0 ? '' : `; ${names(redundant, 3)} arrived, but another attempt did the work`;
     const skips = [...skipped].map((id) => `${id} (${reasons.get(id)})`);
     const skippedText = skips.length === 0 ? '' : `; skipped ${names(skips, 3)}`;
+    const idleIds = rows.filter(isIdle).map(({ fault }) => fault);
+    const idleText =
+      idleIds.length === 0
+        ? ''
+        : `; ${plural(idleIds.length, 'more repetition')} affected nothing (${names(idleIds, 3)})`;
     const unreached = rows.flatMap(({ fault, hit, peak }) => (hit === 0 && peak ? `${fault} (${peak})` : []));
     const outcome =
       unreached.length === 0
         ? 'took effect'
         : `${checked === 1 ? 'was' : 'were'} injected; members stayed below the limit of ${names(unreached, 3)}`;
-    const reason = `${checked === 1 ? 'the fault' : `all ${checked} faults`} ${outcome}${exemptText}${redundantText}${skippedText}`;
+    const reason = `${checked === 1 ? 'the fault' : `all ${checked} faults`} ${outcome}${exemptText}${redundantText}${skippedText}${idleText}`;
     return { name: NAME, verdict: 'valid', reason, judged: checked, violations: 0, details };
   }
   const described = ineffective.map(

@@ -205,8 +205,8 @@ export class SystemCluster implements Cluster {
     this.#command(member, { type: 'probes', channel, probes });
   }
 
-  poll(member: string, round: number, full: boolean): void {
-    this.#command(member, { type: 'poll', round, full });
+  poll(member: string, round: number, full: boolean, isQuiet?: boolean): void {
+    this.#command(member, { type: 'poll', round, full, isQuiet });
   }
 
   run(): void {

@@ -36,6 +36,19 @@ export const CONVERGENCE_METRICS: readonly MetricSpec[] = [
       'starts at the end of each fault and includes membership, so it usually rises.',
     compared: [{ statistic: 'max', least: LEAST_RECOVERY_MS }],
   }),
+  distribution('recovery_ms', 'ms', [], {
+    title: 'recovery at a check',
+    doc: 'Time that a `check` step waited until views and data agreed and every member served.',
+    sample: 'each `check` step that ended or gave up',
+    clock: {
+      from: 'the start of the step',
+      until:
+        'the first poll from which all views and data stayed right and equal or, if a member then took 250 ms or more to serve a request, ' +
+        'the last such response',
+      never: 'censored when the step gives up',
+    },
+    resolution: { text: 'members are polled every 50 to 250 ms, plus the time that a poll takes', absolute: 250 },
+  }),
   number('channels_unequal', 'count', [], {
     title: 'unconverged protocols',
     doc: 'Protocols that had not converged at the end of the run.',

@@ -89,16 +89,12 @@ const exploreOptions = (): OptionKey[] => [
 ];
 
 export const PLACES = {
-  top: place('at the top of the file', 'nemesis', RUN_OPTIONS, [
-    'build',
-    'slo',
-    'acceptLogs',
-    'acceptOldFailures',
-    'scenarios',
-    'capacity',
-    'explore',
-    '$schema',
-  ]),
+  top: place(
+    'at the top of the file',
+    'nemesis',
+    RUN_OPTIONS.filter(({ type }) => type !== 'steps'),
+    ['build', 'slo', 'acceptLogs', 'acceptOldFailures', 'scenarios', 'capacity', 'explore', '$schema'],
+  ),
   scenario: place('in a scenario', 'nemesis', RUN_OPTIONS, ['slo', 'expect', 'acceptLogs', 'acceptOldFailures']),
   capacity: place('under capacity', 'capacity', CAPACITY_OPTIONS, ['slo', 'expect']),
   // This module may be loaded before the extension is.

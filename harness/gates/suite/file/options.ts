@@ -3,16 +3,31 @@
 import { bothNamesError } from '../../../app/options/aliases.ts';
 import { FIXED_BY_PLAN } from '../../../app/options/plan-from-options.ts';
 import { canonicalSettingName } from '../../../app/options/setting-name.ts';
+import { ITEM_LINES, parseSteps } from '../../../app/options/steps/parse-steps.ts';
+import { REPLACED_BY_STEPS } from '../../../library/read-options.ts';
 import { excerpt, UserError } from '../../../model/errors.ts';
+import { atStep } from '../../../plan/steps/requested-steps.ts';
 import { atEntry, unknownKeyError } from './key-errors.ts';
 import { canonicalValue, type OptionKey, type Place, QUOTED_INTEGER } from './keys.ts';
 import { checkValueLength } from './limits.ts';
-import { type Entry, entriesOf, isEmpty, isNull, isOff, textOf, withCanonicalKeys, wrongType } from './yaml-tree.ts';
+import {
+  type Entry,
+  entriesOf,
+  isEmpty,
+  isNull,
+  isOff,
+  type Tree,
+  textOf,
+  withCanonicalKeys,
+  wrongType,
+} from './yaml-tree.ts';
 
 /** By leading name, with values as the library takes them. */
 export type Options = Readonly<Record<string, unknown>>;
 
 const MAX_HINT_LENGTH = 1000;
+/** At the top of the file, these are for the scenarios without steps. */
+const TIMING = REPLACED_BY_STEPS.filter((name) => name !== 'plan' && name !== 'scenario');
 
 /** Throws a UserError, also for any key that does not belong in this place. */
 export function optionsOf(entries: readonly Entry[], place: Place, inherited: Options = {}): Options {
@@ -32,6 +47,7 @@ export function optionsOf(entries: readonly Entry[], place: Place, inherited: Op
     if (isEmpty(entry.value) && inherited[name] === undefined)
       throw new UserError(`${entry.where}: ${entry.key} has no value`, undefined, 'give it one, or remove the key');
     if (isOff(entry.value)) delete options[name];
+    else if (option.type === 'steps') options[name] = stepsOf(entry);
     else if (option.type === 'settings')
       options[name] = settingsOf(entry, option, inherited[name] as Options | undefined);
     else {
@@ -45,12 +61,29 @@ export function optionsOf(entries: readonly Entry[], place: Place, inherited: Op
 
 /** A saved plan has its own members, load and faults, so those at the top of the file are for the other scenarios. */
 function inheritedBy(entries: readonly Entry[], place: Place, all: Options): Options {
-  if (!entries.some(({ key, value }) => key === 'plan' && !isOff(value))) return all;
+  const has = (name: string): boolean => entries.some(({ key, value }) => key === name && !isOff(value));
+  if (has('steps')) return Object.fromEntries(Object.entries(all).filter(([name]) => !TIMING.includes(name)));
+  if (!has('plan')) return all;
   // Without its protocol, a project's plan could test the built-in ones instead.
   const fixed = new Set<string>(FIXED_BY_PLAN.filter((name) => name !== 'protocol'));
   return Object.fromEntries(
     Object.entries(all).filter(([name]) => !fixed.has(name) && place.options.get(name)?.type !== 'fault'),
   );
+}
+
+function stepsOf({ where, value }: Entry): unknown {
+  const steps = withLines(value);
+  atStep({ step: '', where }, () => parseSteps(steps));
+  return steps;
+}
+
+/** Numbers stay as they were written, such as `+1`. */
+function withLines(tree: Tree): unknown {
+  if (tree.type === 'scalar') return typeof tree.value === 'number' ? tree.text : tree.value;
+  if (tree.type === 'mapping') return Object.fromEntries(tree.entries.map(({ key, value }) => [key, withLines(value)]));
+  const items = tree.items.map(withLines);
+  ITEM_LINES.set(items, tree.lines);
+  return items;
 }
 
 function optionValue(entry: Entry, option: OptionKey): unknown {

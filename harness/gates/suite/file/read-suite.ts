@@ -182,6 +182,7 @@ const SAME_OPTIONS = [
   'set',
   'upgradeTo',
   'plan',
+  'steps',
 ] as const;
 
 /** `section` has the options of the command. Each expectation needs all kinds of fault of its scenario. */

@@ -2,6 +2,7 @@
  * Generates the JSON Schema of hearsay.yaml from the reader's tables and the help of the flags. It accepts whatever the
  * reader accepts. The reader also knows the syntax and the range of each value.
  */
+
 import { definitionOf } from '../../../../impl/properties/catalogue.ts';
 import { checkedProperties } from '../../../../workloads/registry.ts';
 import { scenarios } from '../../../../workloads/scenarios/registry.ts';
@@ -20,6 +21,7 @@ import {
   RESERVED_NAMES,
   SCENARIO_NAME,
 } from './keys.ts';
+import { stepDefinitions } from './steps-schema.testkit.ts';
 
 const silent = { stdout: { write: () => true }, stderr: { write: () => true }, environment: {} };
 const { commands } = createProgram(silent, () => undefined);
@@ -45,6 +47,7 @@ const RUN_DESCRIPTIONS: Readonly<Record<string, string>> = {
 };
 
 export function descriptionOf({ name }: OptionKey, { command, options }: Place): string {
+  if (name === 'steps') return 'a sequence of faults, waits and checks, in place of the fault keys and `time`';
   if (name === 'set') return 'settings by PROTOCOL.SETTING or SYSTEM.SETTING; null restores a default';
   const flag = commands.find((each) => each.name() === command)?.options.find(({ long }) => long === flagOf(name));
   if (flag === undefined) throw new RangeError(`${command} has no flag for ${name}`);
@@ -166,6 +169,7 @@ export function suiteSchema() {
       scenario: placeSchema(PLACES.scenario),
       capacity: placeSchema(PLACES.capacity),
       explore: placeSchema(PLACES.explore),
+      ...stepDefinitions(),
       ...expectDefinitions(),
       slo: mapping(slo.properties, { patternProperties: slo.patternProperties }),
       ...Object.fromEntries(Object.entries(slo.definitions).map(([id, threshold]) => [id, orOff(threshold)])),

@@ -18,7 +18,8 @@ import { unquotedError } from '../../../slo/slo-file.ts';
 export type Tree =
   /** `text` is the value as written, without quotes: `007` for the number 7. */
   | { readonly type: 'scalar'; readonly value: unknown; readonly text: string }
-  | { readonly type: 'list'; readonly items: readonly Tree[] }
+  /** `lines` has the `FILE:LINE` of each item. */
+  | { readonly type: 'list'; readonly items: readonly Tree[]; readonly lines: readonly string[] }
   | { readonly type: 'mapping'; readonly entries: readonly Entry[] };
 
 export interface Entry {
@@ -70,7 +71,7 @@ export function parseYaml(text: string, file: string): Tree {
     const tree: Tree = isMap(node)
       ? { type: 'mapping', entries: entriesIn(node) }
       : isSeq(node)
-        ? { type: 'list', items: node.items.map(convert) }
+        ? { type: 'list', items: node.items.map(convert), lines: node.items.map(({ range }) => at(range[0])) }
         : { type: 'scalar', value: node.value, text: node.source };
     if (node.anchor !== undefined)
       anchors.set(node.anchor, { tree, size: count - before.count, length: characters - before.characters });

@@ -1,0 +1,53 @@
+/** Parses the values of a step's keys. */
+import { inspect } from 'node:util';
+import { parseTargets } from '../../../../nemesis/targets.ts';
+import { UserError, unknownName } from '../../../model/errors.ts';
+import { PLAN_LIMITS } from '../../../model/plans/plan-limits.ts';
+import { STEP_LIMITS } from '../../../model/plans/steps.ts';
+import { parseDuration } from '../../../model/units.ts';
+import type { Range, RequestedTargets } from '../../../plan/steps/requested-steps.ts';
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+export const isMapping = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+export const shown = (value: unknown): string =>
+  typeof value === 'string' ? value : value === null ? '' : inspect(value, { breakLength: Infinity, depth: 1 });
+
+export function textOf(key: string, value: unknown, example: string): string {
+  const text = typeof value === 'string' || typeof value === 'number' ? String(value).trim() : '';
+  if (text === '' || /\p{Cc}/u.test(text))
+    throw new UserError(`${key} needs one line of text or a number`, shown(value), `write ${key}: ${example}`);
+  if (text.length <= STEP_LIMITS.text) return text;
+  throw new UserError(`${key} has more than ${STEP_LIMITS.text} characters`, text, 'shorten it');
+}
+
+export function flagOf(key: string, value: unknown): boolean | undefined {
+  if (value === undefined || typeof value === 'boolean') return value;
+  throw new UserError(`${key} must be true or false`, shown(value), `write ${key}: true`);
+}
+
+export function choiceOf<T extends string>(key: string, value: unknown, choices: readonly T[]): T | undefined {
+  const found = choices.find((choice) => choice === shown(value).toLowerCase());
+  if (value === undefined || found !== undefined) return found;
+  throw unknownName(`${key} is unknown`, shown(value), choices, `write one of ${choices.join(', ')}`);
+}
+
+export const durationOf = (key: string, value: unknown): number =>
+  parseDuration(textOf(key, value, '2s'), key, { suggestedUnit: 's', min: 1, max: PLAN_LIMITS.timeMs });
+
+export function rangeOf(key: string, value: unknown): Range {
+  const text = textOf(key, value, '2s, or 1s..3s');
+  const [minMs = 0, maxMs = minMs, more] = text
+    .split('..')
+    .map((part, index, all) => (index < all.length - 1 && /^0(m?s)?$/.test(part) ? 1 : durationOf(key, part)));
+  if (minMs <= maxMs && more === undefined) return [minMs, maxMs];
+  throw new UserError(`${key} is not a range from a shorter to a longer time`, text, `write ${key}: 1s..3s`);
+}
+
+export function targetsOf(key: string, value: unknown): RequestedTargets {
+  const text = [value].flat().map((item) => textOf(key, item, 'one').toLowerCase());
+  const [, targets = '', except] = /^(.*?)(?: +except +(.*))?$/.exec(text.join()) ?? [];
+  return { targets: parseTargets(targets, key), except: except === undefined ? undefined : parseTargets(except, key) };
+}

@@ -1,0 +1,51 @@
+/** The steps that a run began, in order, with their outcomes. Times are in ns. */
+import { countBefore } from '../../impl/primitives/search-sorted.ts';
+import type { StepLine } from '../model/history.ts';
+import type { PlanWithoutOps } from '../model/plan.ts';
+import { type SingleStep, singleSteps, stepKey, WARM_UP } from '../model/plans/steps.ts';
+
+export interface StepRun {
+  readonly step: SingleStep;
+  readonly from: number;
+  /** Undefined if the steps ended while it ran. */
+  end?: StepLine;
+}
+
+const isUsersCheck = ({ type, step }: SingleStep): boolean => type === 'check' && step !== WARM_UP;
+
+export class StepLog {
+  readonly planned: readonly SingleStep[];
+  readonly begun: StepRun[] = [];
+  /** The step that ended the others early. */
+  stoppedAt: Required<StepRun> | undefined;
+  readonly #byKey: ReadonlyMap<string, SingleStep>;
+
+  constructor({ steps }: Pick<PlanWithoutOps, 'steps'>) {
+    this.planned = singleSteps(steps);
+    this.#byKey = new Map(this.planned.map((step) => [stepKey(step.type, step), step]));
+  }
+
+  add(line: StepLine): void {
+    const step = this.#byKey.get(stepKey(line.kind, line));
+    if (step === undefined) return;
+    if (line.event === 'start') return void this.begun.push({ step, from: line.time });
+    const begun = this.begun.findLast((one) => one.step === step);
+    if (begun === undefined) return;
+    begun.end = line;
+    const goesOn = line.event === 'timeout' && step.type === 'wait' && step.onTimeout === 'continue';
+    if (line.event !== 'end' && !goesOn) this.stoppedAt ??= { ...begun, end: line };
+  }
+
+  get hasChecks(): boolean {
+    return this.planned.some(isUsersCheck);
+  }
+
+  get checks(): StepRun[] {
+    return this.begun.filter(({ step }) => isUsersCheck(step));
+  }
+
+  /** Returns the last step that had begun by then. */
+  at(time: number): StepRun | undefined {
+    return this.begun[countBefore(this.begun.length, (index) => (this.begun[index]?.from ?? 0) <= time) - 1];
+  }
+}

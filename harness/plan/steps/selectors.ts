@@ -1,0 +1,67 @@
+/** Decides what the words in a step's targets stand for: members, regions, roles or the victims of earlier steps. */
+import { chooseVictims, describeTargets, expandRegions, type TargetSpec } from '../../../nemesis/targets.ts';
+import { UserError, unknownName } from '../../model/errors.ts';
+import type { NemesisContext } from '../../model/nemesis.ts';
+import type { Selection, Selector, WaitStep } from '../../model/plans/steps.ts';
+import { nameList } from '../../util/member-names.ts';
+import { split } from '../../util/rng.ts';
+import type { RequestedSelection, RequestedTargets, RequestedWait } from './requested-steps.ts';
+
+export interface KnownNames extends Pick<NemesisContext, 'members' | 'regions' | 'roles'> {
+  /** What earlier steps gave as `as`. */
+  readonly labels: ReadonlySet<string>;
+}
+
+export function selectionOf(requested: RequestedSelection, known: KnownNames): Selection {
+  if ('shape' in requested) return requested;
+  const { members, peers, direction } = requested;
+  return {
+    members: selectorOf(members, known, 'one'),
+    ...(peers && { peers: selectorOf(peers, known, 'one') }),
+    ...(direction && { direction }),
+  };
+}
+
+export function waitOf(requested: RequestedWait, known: KnownNames): Omit<WaitStep, 'step' | 'text'> {
+  const { type, until, value, as, withinMs, onTimeout, of } = requested;
+  if ((until === 'role' || until === 'new-role') && !known.roles.includes(value ?? '')) {
+    const all = ['detected', 'ready', 'converged', ...known.roles.flatMap((role) => [role, `new ${role}`])];
+    const hint = `write ${all.join(', ')} or { log: TEXT }${known.roles.length > 0 ? '' : '; these members have no roles'}`;
+    throw unknownName('until has an unknown condition', `${until === 'role' ? '' : 'new '}${value}`, all, hint);
+  }
+  return { type, until, value, as, withinMs, onTimeout, of: of && selectorOf(of, known, 'all') };
+}
+
+export function checkLabel(label: string, { members, roles, regions }: Omit<KnownNames, 'labels'>): void {
+  if ([...members, ...roles, ...(regions?.values() ?? [])].includes(label))
+    throw new UserError('as is the name of a member, a role or a region', label, 'choose another, such as victim');
+}
+
+/** `ofRole` is how many members a role without an amount stands for. */
+function selectorOf({ targets, except }: RequestedTargets, known: KnownNames, ofRole: 'one' | 'all'): Selector {
+  return { ...partOf(targets, known, ofRole), ...(except && { except: partOf(except, known, 'all') }) };
+}
+
+function partOf(requested: TargetSpec, known: KnownNames, ofRole: string): Selector {
+  const { members, roles, labels } = known;
+  const targets = expandRegions(requested, known);
+  const amount = (howMany: string) => (howMany === 'all' ? {} : { howMany });
+  if (targets.type === 'role')
+    return { ...partOf({ type: 'names', names: [targets.role] }, known, 'all'), ...amount(targets.howMany) };
+  if (targets.type !== 'names') {
+    chooseVictims(targets, members, split('', 'fits'), 'the step');
+    return amount(describeTargets(targets));
+  }
+  const names = targets.names.filter((name) => members.includes(name));
+  const victimsOf = targets.names.filter((name) => labels.has(name));
+  const other = targets.names.find((name) => !names.includes(name) && !labels.has(name));
+  if (other === undefined) return { ...(names.length > 0 && { names }), ...(victimsOf.length > 0 && { victimsOf }) };
+  if (roles.includes(other)) {
+    if (targets.names.length === 1) return { role: other, ...amount(ofRole) };
+    const hint = `name its member first, with a step { pick: ${other}, as: NAME }`;
+    throw new UserError('a list of targets cannot have a role', describeTargets(targets), hint);
+  }
+  const choices = [nameList(members), ...roles, ...labels, 'one', 'minority', 'majority', 'all'];
+  const hint = `write ${choices.join(', ')}, or the name that an earlier step gives with as`;
+  throw unknownName('unknown target', other, [...roles, ...labels, ...members], hint);
+}

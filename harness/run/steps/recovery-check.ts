@@ -1,0 +1,191 @@
+/**
+ * Waits for a recovery between faults. It decides no verdict: it gives up only after a bound has passed, and the run
+ * then goes to its final checks, whose bounds count from the last fault.
+ */
+import { boundOf, MIN_PROBED_MS } from '../../../workloads/checkers/availability/final-probes.ts';
+import { convergenceBoundMs, declaredClaim } from '../../../workloads/checkers/common/claims.ts';
+import type { CheckContext } from '../../facts/checker.ts';
+import { Polls, pollStatusOf } from '../../facts/polls.ts';
+import type { PlannedOperation } from '../../model/plan.ts';
+import { operationLabel } from '../../model/workload.ts';
+import { names } from '../../util/format.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
+import { probedKinds } from '../final-prober.ts';
+import type { Load } from '../load.ts';
+import type { Coroutine } from '../phases/coroutine.ts';
+import type { RunState } from '../run-state.ts';
+import type { ViewPoller } from '../view-poller.ts';
+import type { ClusterWatch } from './cluster-watch.ts';
+import { elapsedMs, type Missing, sleep, waitFor } from './deadline.ts';
+
+/** A poll may read only the keys that differed, and the next one then reads all. */
+const STEADY_POLLS = 2;
+const MIN_POLL_MS = 50;
+const RETRY_MS = 250;
+/** How often each member is asked before the first fault. */
+const BASELINE_ATTEMPTS = 4;
+/** The final checks allow for the uncertain end of a fault. */
+const MARGIN_MS = 500;
+
+export interface CheckParts {
+  readonly run: RunState;
+  readonly load: Load;
+  readonly poller: ViewPoller;
+  readonly watch: ClusterWatch;
+  /** Returns the claims and bounds under the faults so far. This is slow in a long run. */
+  contextSoFar(): CheckContext;
+}
+
+/** `at` is when the cluster was first seen in the state that it then kept, in ns. */
+type Outcome = { readonly at: number; readonly missing?: undefined } | { readonly missing: string };
+
+export class RecoveryCheck {
+  readonly #parts: CheckParts;
+  /** The protocols that guarantee convergence. */
+  #channels: readonly string[];
+  #context: CheckContext | undefined;
+  /** By kind of request: how many members did not serve it before the first fault, such as followers. */
+  #refusers: Map<PlannedOperation, number> | undefined;
+
+  constructor(parts: CheckParts) {
+    this.#parts = parts;
+    this.#channels = parts.run.quiescence.context.channels
+      .filter((channel) => channel.converges && declaredClaim(channel, 'convergence') !== undefined)
+      .map(({ name }) => name);
+  }
+
+  /** The step `check`. The requests that test each member could overwrite a divergence, so agreement comes first. */
+  *check(startupMs: number): Coroutine<Outcome> {
+    const { run, load, watch } = this.#parts;
+    const resume = load.continuous?.pause();
+    try {
+      const missing = yield* waitFor(run, startupMs, () => watch.whyNotUp());
+      if (missing !== undefined) return { missing };
+      const agreed = yield* this.#agree((channel, ms) => this.#isOverdue(channel, ms));
+      if (agreed.missing !== undefined || run.plan.tracksProcesses !== true) return agreed;
+      const served = yield* this.#serve(agreed.at);
+      if (served.missing !== undefined || run.plan.systemData?.isCompared !== true) return served;
+      const replicated = yield* this.#agree((channel, ms) => this.#isOverdue(channel, ms));
+      return replicated.missing === undefined ? served : replicated;
+    } finally {
+      resume?.();
+    }
+  }
+
+  /** The wait `converged`, which may run under faults. */
+  *converge(withinMs: number): Coroutine<Missing> {
+    const { run, load } = this.#parts;
+    const [resume, since] = [load.continuous?.pause(), run.now()];
+    const { missing } = yield* this.#agree(() => elapsedMs(run, since) >= withinMs);
+    resume?.();
+    return missing;
+  }
+
+  /** `isOverdue` gets the time since the last operation ended. */
+  *#agree(isOverdue: (channel: string, elapsedMs: number) => boolean): Coroutine<Outcome> {
+    const { run, load, poller } = this.#parts;
+    const resume = poller.pauseLoadPolls();
+    let [since, steady] = [run.now(), 0];
+    let at: number | undefined;
+    try {
+      for (;;) {
+        const [isQuiet, polledAt, waitedMs] = [!load.hasPendingOperations, run.now(), elapsedMs(run, since)];
+        const problems = yield* this.#poll();
+        if (!isQuiet) since = run.now();
+        at = problems.length === 0 ? (at ?? polledAt) : undefined;
+        steady = at !== undefined && isQuiet ? steady + 1 : 0;
+        if (at !== undefined && steady === STEADY_POLLS) return { at };
+        const overdue = problems.find(([channel]) => isOverdue(channel, isQuiet ? waitedMs : 0));
+        if (overdue !== undefined) return { missing: overdue[1] };
+        yield* sleep(run, Math.min(run.plan.closing.pollEveryMs, Math.max(MIN_POLL_MS, waitedMs / 10)));
+      }
+    } finally {
+      resume();
+    }
+  }
+
+  /** Returns what is wrong, by protocol. */
+  *#poll(): Coroutine<(readonly [channel: string, problem: string])[]> {
+    const { run, poller, watch } = this.#parts;
+    const polls = new Map(this.#channels.map((name) => [name, new Polls()]));
+    const [members, down] = [watch.expected, watch.whyNotUp()];
+    if (down !== undefined) return this.#channels.map((channel) => [channel, down]);
+    const whySilent = ({ last }: Polls): Missing => {
+      const silent = members.filter((name) => !last.has(name));
+      return silent.length === 0 ? undefined : `${names(silent)} did not respond`;
+    };
+    const stop = poller.compare(members, (line) => polls.get(line.channel)?.add(line));
+    yield* waitFor(run, run.plan.operationTimeoutMs, () => [...polls.values()].map(whySilent).find(Boolean));
+    stop();
+    const membership = run.quiescence.context.channels.find(({ role }) => role === 'membership')?.name;
+    const polled = members.map((name) => [name] as const);
+    return [...polls].flatMap(([channel, own]) => {
+      const { pair } = pollStatusOf(own.last, polled);
+      const problem =
+        whySilent(own) ??
+        (channel === membership ? watch.whyViewsAreWrong() : undefined) ??
+        (pair && `${pair.join(' and ')} differed in ${polls.size > 1 ? channel : 'their views or data'}`);
+      return problem === undefined ? [] : [[channel, problem] as const];
+    });
+  }
+
+  /** More faults can lengthen a bound, so one that has passed is computed again. */
+  #isOverdue(name: string, waitedMs: number): boolean {
+    const hasPassed = (context: CheckContext): boolean =>
+      context.channels.some(
+        (one) =>
+          one.name === name &&
+          waitedMs > (convergenceBoundMs(context, one) ?? context.plan.closing.deadlineMs) + MARGIN_MS,
+      );
+    this.#context ??= this.#parts.contextSoFar();
+    if (!hasPassed(this.#context)) return false;
+    this.#context = this.#parts.contextSoFar();
+    return hasPassed(this.#context);
+  }
+
+  /** Sends each kind of request through each member, until no more members refuse it than before the first fault. */
+  *#serve(agreedAt: number): Coroutine<Outcome> {
+    const { run, load, watch } = this.#parts;
+    const [members, baseline] = [watch.expected, this.#refusers];
+    const kinds = [...(baseline?.keys() ?? probedKinds(run.plan).flatMap(([first]) => first ?? []))];
+    const unserved = new Map(kinds.map((kind) => [kind, new Set(members)]));
+    const lacks = (kind: PlannedOperation): boolean =>
+      (unserved.get(kind)?.size ?? 0) > Math.max(0, Math.min(baseline?.get(kind) ?? 0, members.length - 1));
+    let [open, isOver] = [0, false];
+    const send = (kind: PlannedOperation, member: string, attempt: number): void => {
+      if (isOver || run.phase !== 'load' || !lacks(kind) || (!baseline && attempt > BASELINE_ATTEMPTS)) return;
+      open++;
+      load.continuous?.send(kind, member, (isServed) => {
+        if (isServed) unserved.get(kind)?.delete(member);
+        run.after(isServed ? 0 : RETRY_MS, () => {
+          if (!isServed) send(kind, member, attempt + 1);
+          open--;
+        });
+      });
+    };
+    const startedAt = run.now();
+    for (const kind of kinds) for (const member of members) send(kind, member, 1);
+    if (baseline === undefined) {
+      yield* waitFor(run, Infinity, () => (open > 0 ? 'requests were open' : undefined));
+      const served = [...unserved].filter(([, { size }]) => size < members.length);
+      this.#refusers = new Map(served.map(([kind, { size }]) => [kind, size]));
+      return { at: agreedAt };
+    }
+    const missing = yield* this.#awaitService(() => {
+      const kind = kinds.find(lacks);
+      if (kind === undefined) return watch.whyUnavailable();
+      return `${operationLabel(kind.workload, kind.f)} through ${names([...(unserved.get(kind) ?? [])])} failed`;
+    });
+    isOver = true;
+    if (missing !== undefined) return { missing };
+    return { at: run.now() - startedAt < RETRY_MS * NS_PER_MS ? agreedAt : run.now() };
+  }
+
+  *#awaitService(whyPending: () => Missing): Coroutine<Missing> {
+    const { run, contextSoFar } = this.#parts;
+    if ((yield* waitFor(run, MIN_PROBED_MS, whyPending)) === undefined) return undefined;
+    const context = contextSoFar();
+    const boundMs = Math.max(MIN_PROBED_MS, ...context.channels.map((channel) => boundOf(context, channel)));
+    return yield* waitFor(run, boundMs - MIN_PROBED_MS + MARGIN_MS, whyPending);
+  }
+}

@@ -1,0 +1,231 @@
+/** Runs the steps of a plan, and records each in the history. The first one that cannot be completed ends them all. */
+import type { Random } from '../../../impl/protocol.ts';
+import { longestGraceMs, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
+import { responseBoundMs } from '../../model/claims/channel-claims.ts';
+import { linksOf, targetsOf, withLinks } from '../../model/fault.ts';
+import type { StepLine } from '../../model/history.ts';
+import { isOperatorFault } from '../../model/plans/operator-steps.ts';
+import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
+import type { InjectStep, PlannedStep, Selection, SingleStep, WaitStep } from '../../model/plans/steps.ts';
+import { names } from '../../util/format.ts';
+import { split } from '../../util/rng.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
+import type { FaultInjector } from '../fault-injector.ts';
+import { type Coroutine, runCoroutine } from '../phases/coroutine.ts';
+import type { RunState } from '../run-state.ts';
+import { ClusterWatch } from './cluster-watch.ts';
+import { type Missing, sleep, waitFor } from './deadline.ts';
+import { type CheckParts, RecoveryCheck } from './recovery-check.ts';
+import { type Chosen, Victims } from './victims.ts';
+import { awaitCondition, noteFault, nothingRecent, type Recent, type WaitParts } from './waits.ts';
+
+const MIN_DEADLINE_MS = 30_000;
+
+type Result = Pick<StepLine, 'reason' | 'recoveryMs'>;
+
+export class StepRunner {
+  readonly watch: ClusterWatch;
+  /** The step that began last. */
+  current: SingleStep | undefined;
+  readonly #run: RunState;
+  readonly #load: CheckParts['load'];
+  readonly #faults: FaultInjector;
+  readonly #parts: WaitParts;
+  readonly #planned: ReadonlyMap<string, PlannedFault>;
+  /** By ID: the name under which a fault waits for its heal. */
+  readonly #unhealed = new Map<string, string | undefined>();
+  readonly #recent = nothingRecent();
+  #onEnd: (() => void) | undefined;
+
+  constructor(parts: Omit<CheckParts, 'watch'>, faults: FaultInjector) {
+    const { run } = parts;
+    const [watch, { roles }] = [new ClusterWatch(run), faults];
+    const recovery = new RecoveryCheck({ ...parts, watch });
+    this.watch = watch;
+    this.#run = run;
+    this.#load = parts.load;
+    this.#faults = faults;
+    this.#parts = { run, watch, roles, victims: new Victims(run, roles), recovery };
+    this.#planned = new Map(run.plan.faults.map((fault) => [fault.id, fault]));
+  }
+
+  /** `onEnd` must end the load. */
+  begin(steps: readonly PlannedStep[], onEnd: () => void): void {
+    this.#onEnd = onEnd;
+    this.#recent.logs = this.#run.cluster?.searchLogs?.();
+    this.spawn(this.#runAll(steps, this.#recent), onEnd);
+  }
+
+  /** Runs a coroutine while the load lasts. */
+  spawn<T>(coroutine: Coroutine<T>, onEnd: (result: T) => void): void {
+    function* whole(): Coroutine {
+      onEnd(yield* coroutine);
+    }
+    runCoroutine(whole(), () => this.#run.phase !== 'load');
+  }
+
+  /** A member that has crashed by itself stays down, so the remaining steps would test another cluster. */
+  memberDown(member: string): void {
+    const run = this.#run;
+    this.watch.down(member);
+    if (this.current !== undefined && run.members.hasFailed(member))
+      run.after(0, () => this.current && this.#abort(this.current, `${member} crashed`));
+  }
+
+  /** Waits until enough members match, and returns the faults on them. Returns undefined at the deadline. */
+  *aim(
+    { select, as }: Pick<InjectStep, 'select' | 'as'>,
+    faults: readonly PlannedFault[],
+    random: Random,
+    recent = this.#recent,
+  ): Coroutine<readonly PlannedFault[] | undefined> {
+    const chosen = select && (yield* this.#choose(select, random, faults.every(isOperatorFault)));
+    if (select !== undefined && chosen === undefined) return undefined;
+    const members = chosen?.members ?? [...new Set(faults.filter(({ role }) => !role).flatMap(targetsOf))];
+    const ids = faults.map(({ id }) => id);
+    this.#parts.victims.remember(members, ids, as);
+    if (faults.length > 0) noteFault(this.#parts, recent, members);
+    if (chosen === undefined) return faults;
+    return faults.map((fault) => (linksOf(fault) ? withLinks(fault, chosen.links) : { ...fault, targets: members }));
+  }
+
+  wait(step: Omit<WaitStep, 'step' | 'text'>, random: Random, recent = this.#recent): Coroutine<Missing> {
+    return awaitCondition(this.#parts, { ...step, withinMs: step.withinMs ?? this.#deadlineMs }, recent, random);
+  }
+
+  /** The deadline of a wait that has none of its own. */
+  get #deadlineMs(): number {
+    const { plan, quiescence } = this.#run;
+    return Math.max(MIN_DEADLINE_MS, plan.closing.deadlineMs, responseBoundMs(quiescence.context));
+  }
+
+  *#runAll(steps: readonly PlannedStep[], recent: Recent): Coroutine {
+    for (const step of steps) {
+      if (this.#run.phase !== 'load') return;
+      if (step.type === 'together') yield* this.#runTogether(step.branches, recent);
+      else yield* this.#runOne(step, recent);
+    }
+  }
+
+  *#runTogether(branches: readonly (readonly PlannedStep[])[], recent: Recent): Coroutine {
+    const own = branches.map(() => ({ ...recent }));
+    let open = branches.length;
+    yield (resume) => {
+      for (const [index, steps] of branches.entries())
+        this.spawn(this.#runAll(steps, own[index] ?? recent), () => --open === 0 && this.#run.after(1, resume));
+    };
+    const changed = own.filter(({ holders, logs }) => holders !== recent.holders || logs !== recent.logs);
+    const victims = changed.flatMap((one) => (one.victims === recent.victims ? [] : one.victims));
+    const deposed = new Map(own.flatMap((one) => [...one.deposed]));
+    Object.assign(recent, changed[0], { deposed }, victims.length > 0 && { victims });
+  }
+
+  *#runOne(step: SingleStep, recent: Recent): Coroutine {
+    this.current = step;
+    this.#record(step, 'start');
+    if (this.#run.now() >= PLAN_LIMITS.timeMs * NS_PER_MS) return this.#abort(step, 'the run had lasted a day');
+    if (this.#load.clients?.isFull) return this.#abort(step, 'the history had reached its limit of operations');
+    const result = yield* this.#execute(step, recent);
+    this.#record(step, result.reason === undefined ? 'end' : 'timeout', result);
+    if (result.reason !== undefined && !(step.type === 'wait' && step.onTimeout === 'continue')) this.#onEnd?.();
+  }
+
+  #abort(step: SingleStep, reason: string): void {
+    if (this.#run.phase !== 'load') return;
+    this.#record(step, 'abort', { reason });
+    this.#onEnd?.();
+  }
+
+  #record({ type: kind, step, repetition }: SingleStep, event: StepLine['event'], result?: Result): void {
+    this.#run.record({ type: 'step', time: this.#run.now(), step, repetition, kind, event, ...result });
+  }
+
+  *#execute(step: SingleStep, recent: Recent): Coroutine<Result> {
+    const run = this.#run;
+    const random = split(run.plan.seed, 'victims', step.step, step.repetition?.join() ?? '');
+    switch (step.type) {
+      case 'inject':
+        return { reason: yield* this.#inject(step, recent, random) };
+      case 'heal':
+        return { reason: yield* this.#heal(step.name, recent) };
+      case 'wait':
+        return { reason: yield* this.wait(step, random, recent) };
+      case 'sleep':
+        yield* sleep(run, step.forMs);
+        return {};
+      default: {
+        const since = run.now();
+        const outcome = yield* this.#parts.recovery.check(this.#deadlineMs);
+        return outcome.missing === undefined
+          ? { recoveryMs: (outcome.at - since) / NS_PER_MS }
+          : { reason: outcome.missing };
+      }
+    }
+  }
+
+  *#choose(select: Selection, random: Random, allowsRemoved: boolean): Coroutine<Chosen | undefined> {
+    let chosen: Chosen | undefined;
+    yield* waitFor(this.#run, this.#deadlineMs, () => {
+      chosen = this.#parts.victims.choose(select, random, allowsRemoved);
+      return chosen === undefined ? 'targets' : undefined;
+    });
+    return chosen;
+  }
+
+  *#inject(step: InjectStep, recent: Recent, random: Random): Coroutine<Missing> {
+    const run = this.#run;
+    const planned = step.faults.flatMap((id) => this.#planned.get(id) ?? []);
+    const aimed = yield* this.aim(step, planned, random, recent);
+    if (aimed === undefined) return 'too few members matched its targets';
+    const { forMs } = step;
+    const nowMs = Math.floor(run.now() / NS_PER_MS);
+    const faults = aimed.map((fault) => ({
+      ...fault,
+      atMs: forMs === undefined ? nowMs : fault.atMs - step.atMs + nowMs,
+      untilMs: forMs === undefined ? PLAN_LIMITS.timeMs : fault.untilMs - step.atMs + nowMs,
+    }));
+    if (forMs !== undefined) {
+      this.#faults.schedule.launch(faults);
+      yield* sleep(run, forMs);
+      return yield* this.#awaitEnd(faults);
+    }
+    for (const { id } of faults) this.#unhealed.set(id, step.as);
+    this.#faults.schedule.change([], faults);
+    yield* this.#settle();
+    const stopped = faults.filter((fault) => processOf(fault)?.action === 'kill').flatMap(targetsOf);
+    return yield* waitFor(run, this.#deadlineMs + (longestGraceMs(faults) ?? 0), () => {
+      const down = run.members.namesIn('down');
+      const running = stopped.filter((name) => run.members.isHeld(name) && !down.includes(name));
+      return running.length === 0 ? undefined : `${names(running)} had not exited`;
+    });
+  }
+
+  *#heal(name: string | undefined, recent: Recent): Coroutine<Missing> {
+    const ids = [...this.#unhealed].flatMap(([id, own]) => (name === undefined || name === own ? id : []));
+    const faults = ids.flatMap((id) => this.#run.activeFaults.get(id) ?? []);
+    for (const id of ids) this.#unhealed.delete(id);
+    if (faults.length > 0) recent.logs = this.#run.cluster?.searchLogs?.();
+    this.#faults.schedule.end(faults);
+    return yield* this.#awaitEnd(faults);
+  }
+
+  /** Each fault of a rollout gets the deadline anew. */
+  *#awaitEnd(faults: readonly PlannedFault[]): Coroutine<Missing> {
+    for (const fault of faults) {
+      const withinMs = this.#deadlineMs + (fault.minReadyMs ?? 0) + (longestGraceMs([fault]) ?? 0);
+      const missing = yield* waitFor(this.#run, withinMs, () =>
+        this.#faults.schedule.isOver(fault.id) ? undefined : `${fault.id} had not finished`,
+      );
+      if (missing !== undefined) return this.watch.whyNotReady(this.watch.expected) ?? missing;
+    }
+    yield* this.#settle();
+    return undefined;
+  }
+
+  /** Waits until the network has the last change. A cluster reports its own failure. */
+  *#settle(): Coroutine {
+    const run = this.#run;
+    const settled = run.cluster?.settled?.();
+    if (settled !== undefined) yield (resume) => void settled.then(() => run.after(0, resume));
+  }
+}

@@ -1,0 +1,78 @@
+/** Chooses the victims of a step among the members of that moment, and remembers those of earlier steps. */
+import type { Random } from '../../../impl/protocol.ts';
+import { blockedLinksOf, type PartitionShape, supportsShape } from '../../../nemesis/partition.ts';
+import { linksBetween, victimCountOf } from '../../../nemesis/targets.ts';
+import type { LinkBlock } from '../../model/fault.ts';
+import type { Selection, Selector } from '../../model/plans/steps.ts';
+import type { RoleHolders } from '../role-holders.ts';
+import type { RunState } from '../run-state.ts';
+
+export interface Chosen {
+  readonly members: readonly string[];
+  readonly links: readonly LinkBlock[];
+}
+
+export class Victims {
+  readonly #run: RunState;
+  readonly #roles: RoleHolders;
+  readonly #byLabel = new Map<string, readonly string[]>();
+  readonly #byFault = new Map<string, readonly string[]>();
+
+  constructor(run: RunState, roles: RoleHolders) {
+    this.#run = run;
+    this.#roles = roles;
+  }
+
+  remember(members: readonly string[], faults: readonly string[], label: string | undefined): void {
+    if (label !== undefined) this.#byLabel.set(label, members);
+    for (const id of faults) this.#byFault.set(id, members);
+  }
+
+  /** Returns undefined if too few members match. With `allowsRemoved`, a name may stand for a former member. */
+  choose(selection: Selection, random: Random, allowsRemoved: boolean): Chosen | undefined {
+    if ('shape' in selection) return this.#ofShape(selection.shape as PartitionShape, random);
+    const { members: own, peers: other, direction } = selection;
+    // The more specific end goes first, so that the other cannot take its only candidate.
+    const reserved = other && isSpecific(other) && !isSpecific(own) ? this.select(other, random) : undefined;
+    const members = this.select(own, random, reserved, allowsRemoved);
+    // A member that is added later must not bridge a partition.
+    const rest = this.#run.plan.members.flatMap(({ name }) => (members.includes(name) ? [] : name));
+    const peers = reserved ?? (other ? this.select(other, random, members) : rest);
+    if (members.length === 0 || (other !== undefined && peers.length === 0)) return undefined;
+    const links = linksBetween(members, peers).filter((_, index) => direction !== ['in', 'out'][index]);
+    return { members, links: peers.length === 0 ? [] : links };
+  }
+
+  /** Returns no member if too few match. Those without an active fault are preferred. */
+  select(selector: Selector, random: Random, taken: readonly string[] = [], allowsRemoved = false): string[] {
+    const { names, victimsOf, role, howMany, except } = selector;
+    const { members, plan, activeFaults } = this.#run;
+    const named = (names ?? victimsOf) && [
+      ...(names ?? []),
+      ...(victimsOf ?? []).flatMap((label) => this.#byLabel.get(label) ?? []),
+    ];
+    const excluded = new Set([...taken, ...(except ? this.select(except, random) : [])]);
+    const matching = (named && allowsRemoved ? plan.members.map(({ name }) => name) : members.present).filter(
+      (name) => (named?.includes(name) ?? true) && (role === undefined || this.#roles.holds(name, role)),
+    );
+    const candidates = matching.filter((name) => !excluded.has(name));
+    if (howMany === undefined) return candidates;
+    const count = victimCountOf(howMany, matching.length);
+    if (count > candidates.length) return [];
+    const faulty = new Set([...activeFaults.keys()].flatMap((id) => this.#byFault.get(id) ?? []));
+    const rank = (name: string): number => Number(faulty.has(name)) + Number(!members.isRunning(name));
+    const ranked = random.shuffle([...candidates]).sort((a, b) => rank(a) - rank(b));
+    const chosen = new Set(ranked.slice(0, count));
+    return candidates.filter((name) => chosen.has(name));
+  }
+
+  /** The victims are the smaller side. */
+  #ofShape(shape: PartitionShape, random: Random): Chosen | undefined {
+    const { present } = this.#run.members;
+    const links = supportsShape(shape, present.length) ? blockedLinksOf(shape, present, random) : [];
+    const [first] = links;
+    return first && { members: first.from.length <= first.to.length ? first.from : first.to, links };
+  }
+}
+
+const isSpecific = ({ names, victimsOf, role }: Selector): boolean => (names ?? victimsOf ?? role) !== undefined;

@@ -1,0 +1,26 @@
+/** A short fault may meet no message. Among repetitions that mostly had an effect, that leaves nothing untested. */
+import type { CheckContext } from '../../../harness/facts/checker.ts';
+import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
+import { stepsByFault } from '../../../harness/model/plans/steps.ts';
+import { groupBy } from '../../../impl/primitives/entries.ts';
+import { kindOf, type PlannedFault } from '../../../nemesis/registry.ts';
+
+/** Returns the repetitions that affected nothing, where more than half of their series did. */
+export function idleRepetitions({ plan, facts }: CheckContext): PlannedFault[] {
+  if ((plan.steps ?? plan.checksRecoveries) === undefined) return [];
+  const steps = stepsByFault(plan.steps);
+  const seriesOf = (fault: PlannedFault): string => {
+    const step = steps.get(fault.id);
+    if (step !== undefined) return `${step.step} ${step.faults.indexOf(fault.id)}`;
+    // The steps of a deployment are no repetitions.
+    if (fault.after !== undefined) return fault.id;
+    const strength = fault.type === 'partition' ? fault.shape : kindOf(fault).strength(fault);
+    return `${fault.type} ${strength} ${fault.transport} ${fault.untilMs - fault.atMs}`;
+  };
+  // step-effect.ts and role-effect.ts have the rules for the others.
+  const counted = plan.faults.filter((fault) => !isOperatorFault(fault) && fault.found?.members.length !== 0);
+  return [...groupBy(counted, seriesOf).values()].flatMap((series) => {
+    const idle = series.filter(({ id }) => (facts.effects?.[id]?.[1] ?? 0) === 0);
+    return 2 * idle.length < series.length ? idle : [];
+  });
+}

@@ -1,0 +1,59 @@
+/**
+ * Checks that all steps ran. If one was not completed, the rest of the scenario was not tested: `unknown`. Only a wait
+ * that the user made an assertion is a violation here; the other checkers judge a recovery that a `check` gave up on.
+ */
+import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
+import { fieldsOf } from '../../../harness/facts/data-fields.ts';
+import { groupByForm } from '../../../harness/facts/violations.ts';
+import { describeStep, WARM_UP } from '../../../harness/model/plans/steps.ts';
+import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import { formatDuration, formatNumber, plural, sentence } from '../../../harness/util/format.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+
+export const createStepsChecker = (context: CheckContext): Checker => ({
+  end: () => (context.plan.steps === undefined ? [] : [checkSteps(context)]),
+});
+
+function checkSteps({ facts: { steps }, timeline }: CheckContext): PropertyResult {
+  const { stoppedAt, checks } = steps;
+  const planned = steps.planned.filter(({ step }) => step !== WARM_UP).length;
+  const ended = steps.begun.filter(({ step, end }) => step.step !== WARM_UP && end && step !== stoppedAt?.step);
+  const result = { name: 'steps', judged: ended.length, violations: 0 } as const;
+  const progress = `${formatNumber(ended.length)} of ${plural(planned, 'step')} ran`;
+  if (stoppedAt === undefined) {
+    if (ended.length < planned) return { ...result, verdict: 'unknown', reason: `only ${progress}` };
+    const timeouts = ended.filter(({ end }) => end?.event === 'timeout').length;
+    const slowestMs = checks.reduce((ms, { end }) => Math.max(ms, end?.recoveryMs ?? 0), 0);
+    const parts = [
+      progress,
+      checks.length > 0 && `${plural(checks.length, 'check')} passed, in at most ${formatDuration(slowestMs)}`,
+      timeouts > 0 && `${plural(timeouts, 'wait')} timed out and continued`,
+    ];
+    return { ...result, verdict: 'valid', reason: parts.filter(Boolean).join('; ') };
+  }
+  const { step, from, end } = stoppedAt;
+  const tookMs = (end.time - from) / NS_PER_MS;
+  const how = end.event === 'abort' ? 'was aborted' : `gave up after ${formatDuration(tookMs)}`;
+  const what = `${describeStep(step)} ${how}: ${end.reason}`;
+  const reason = `${what}; ${progress}`;
+  if (end.event === 'abort' || step.type !== 'wait' || step.onTimeout !== 'fail')
+    return { ...result, verdict: 'unknown', reason };
+  const forms = groupByForm(
+    [end],
+    () => 'timeout',
+    ({ type, time, event }) => ({ summary: sentence(what), lines: [{ type, time, step: step.step, event }] }),
+    () => timeline.delays.explainDelay(from, end.time, step.withinMs ?? tookMs),
+  );
+  const violation = { judged: ended.length + 1, violations: 1, forms, witness: forms[0]?.witness };
+  return { ...result, ...violation, verdict: 'invalid', reason, isLate: true };
+}
+
+/** Adds to a violation the step in which its witness ends. */
+export function withStep({ facts: { steps }, timeline }: CheckContext, result: PropertyResult): PropertyResult {
+  if (result.verdict !== 'invalid' || result.name === 'steps' || steps.begun.length === 0) return result;
+  const times = (result.witness?.lines ?? []).map((line) => Number(fieldsOf(line).time)).filter(Number.isFinite);
+  const time = times.length === 0 ? Infinity : Math.max(...times);
+  const found = time < (timeline.healedAt ?? Infinity) ? steps.at(time) : steps.stoppedAt;
+  if (found === undefined && times.length === 0) return result;
+  return { ...result, reason: `${result.reason}; ${found ? `in ${describeStep(found.step)}` : 'after the last step'}` };
+}
