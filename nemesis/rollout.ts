@@ -10,6 +10,7 @@ import { addressesFrom } from './addresses.ts';
 import { faultId, namer } from './arguments.ts';
 import { DEFAULT_GRACE_MS, type RestartFault } from './restart.ts';
 import { type AddFault, checkFits, type RemoveFault, STEP_MS } from './scale.ts';
+import { compile, inWindows, lasting, type Schedule, separated, sequence, sleep, untilReady } from './schedule.ts';
 import { TARGET_NAME } from './targets.ts';
 
 const SWITCHES = ['ungated', 'hold', 'rollback', 'same-address', 'new-names', 'reuse-addresses', 'extend'] as const;
@@ -24,6 +25,7 @@ export interface RolloutArgument {
 }
 
 type RolloutFault = RestartFault | AddFault | RemoveFault;
+type Steps = Schedule<FaultWithoutId<RolloutFault>>;
 
 const USAGE = `write a batch size, member names, min-ready=10s, or ${SWITCHES.join(', ')}, separated by commas`;
 
@@ -108,37 +110,38 @@ function planRollout(argument: RolloutArgument, context: NemesisContext) {
   }
   /** The members whose addresses the last step left free. */
   let freed: readonly string[] = [];
-  const faults: FaultWithoutId<RolloutFault>[] = [];
-  for (const window of context.windows) {
-    const first = faults.length;
-    /** Returns the times and the gate of the next step. */
-    const next = (gate: Partial<typeof wait>) => {
-      const previous = faults.length === first ? undefined : faults.at(-1);
-      if (previous === undefined) return { atMs: window.atMs, untilMs: window.atMs + STEP_MS };
-      const atMs = previous.untilMs + (gate.minReadyMs ?? 0);
-      return { atMs, untilMs: atMs + STEP_MS, after: faultId('rollout', faults.length - 1), ...gate };
-    };
-    for (const passVersion of versions) {
-      const version = isUpgrade ? { version: passVersion } : {};
-      for (let place = 0; place < places.length; place += batch) {
-        const targets = places.slice(place, place + batch);
-        if (!switches.includes('new-names')) {
-          const isSwap = reuses && targets.length > 1;
-          const donors = isSwap ? [...targets.slice(1), ...targets] : freed.filter((name) => name !== targets[0]);
-          const reuse = addressesFrom(targets, donors);
-          faults.push({ type: 'restart', targets, restart, graceMs, ...address, ...reuse, ...version, ...next(wait) });
-          freed = reuses && !isSwap ? targets : [];
-          continue;
-        }
-        // A Deployment starts the new pod first (`maxSurge`), and stops an old one when that is ready.
-        const added = newNames(targets.length);
-        places.splice(place, targets.length, ...added);
-        faults.push({ type: 'add', targets: added, ...addressesFrom(added, freed), ...version, ...next({}) });
-        faults.push({ type: 'remove', targets, graceMs, ...next(wait) });
-        freed = reuses ? targets : [];
-      }
+  const idOf = (index: number): string => faultId('rollout', index);
+  const ready: Steps = sequence([untilReady(idOf, wait), sleep(minReadyMs)]);
+  const hasNewNames = switches.includes('new-names');
+  const batchAt = (place: number, version: { readonly version?: Version }): Steps => {
+    const targets = places.slice(place, place + batch);
+    const isSwap = reuses && targets.length > 1 && !hasNewNames;
+    const donors = isSwap ? [...targets.slice(1), ...targets] : freed.filter((name) => name !== targets[0]);
+    freed = reuses && !isSwap ? targets : [];
+    if (!hasNewNames) {
+      const fields = { targets, restart, graceMs, ...address, ...addressesFrom(targets, donors), ...version } as const;
+      return lasting(STEP_MS, (times) => ({ type: 'restart', ...fields, ...times }));
     }
-  }
+    // A Deployment starts the new pod first (`maxSurge`), and stops an old one when that is ready.
+    const added = newNames(targets.length);
+    places.splice(place, targets.length, ...added);
+    return separated(ready, [
+      lasting(STEP_MS, (times) => ({
+        type: 'add',
+        targets: added,
+        ...addressesFrom(added, donors),
+        ...version,
+        ...times,
+      })),
+      lasting(STEP_MS, (times) => ({ type: 'remove', targets, graceMs, ...times })),
+    ]);
+  };
+  const starts = [...places.keys()].filter((place) => place % batch === 0);
+  const batches = () =>
+    versions.flatMap((version) => starts.map((place) => batchAt(place, isUpgrade ? { version } : {})));
+  const faults = compile(
+    inWindows(context.windows, () => separated(hasNewNames ? untilReady(idOf) : ready, batches())),
+  );
   if (reuses && !faults.some((fault) => 'addressOf' in fault))
     throw new UserError('--rollout has no address to reuse', 'reuse-addresses', 'let it restart more members');
   return checkFits(faults, context, '--rollout');

@@ -1,7 +1,15 @@
 /** Scaling: `add` starts members for the first time, and `remove` stops members gracefully and permanently. */
+
 import { UserError } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
-import type { FaultKind, FaultWithoutId, NemesisContext, RequestedNemesis, Version } from '../harness/model/nemesis.ts';
+import type {
+  FaultKind,
+  FaultWithoutId,
+  NemesisContext,
+  RequestedNemesis,
+  TimeWindow,
+  Version,
+} from '../harness/model/nemesis.ts';
 import { parseDuration } from '../harness/model/units.ts';
 import {
   addressesFrom,
@@ -14,6 +22,18 @@ import {
 } from './addresses.ts';
 import { faultId, namer } from './arguments.ts';
 import { DEFAULT_GRACE_MS, graceField, versionField } from './restart.ts';
+import {
+  compile,
+  inWindows,
+  lasting,
+  notBefore,
+  type Schedule,
+  separated,
+  sequence,
+  sleep,
+  together,
+  untilReady,
+} from './schedule.ts';
 
 /** The targets are planned members, which do not run before this fault starts. */
 export interface AddFault extends MemberFault, TakesAddresses {
@@ -126,6 +146,8 @@ export const scale: RequestedNemesis<AddFault | RemoveFault, ScaleArgument> = {
   plan: planScaling,
 };
 
+type Steps = Schedule<FaultWithoutId<AddFault | RemoveFault>>;
+
 function planScaling(argument: ScaleArgument, context: NemesisContext) {
   const { changes, isParallel, isUngated, gapMs = UNGATED_MS, reusesAddresses } = argument;
   const { graceMs = DEFAULT_GRACE_MS } = context;
@@ -133,31 +155,34 @@ function planScaling(argument: ScaleArgument, context: NemesisContext) {
   const newNames = namer(context);
   /** Removed members whose addresses are free, the latest first. */
   const freed: string[] = [];
-  const faults: FaultWithoutId<AddFault | RemoveFault>[] = [];
-  for (const window of context.windows) {
-    const first = faults.length;
-    for (const [index, change] of changes.entries()) {
-      if (-change >= present.length) {
-        const hint = `remove at most ${present.length - 1}, or write a larger --members`;
-        throw new UserError('--scale would remove every member', String(change), hint);
-      }
-      const names = change > 0 ? newNames(change) : present.splice(change).reverse();
-      if (change > 0) present.push(...names);
-      // The changes are spread over the window, so that the cluster runs at each size.
-      const startMs =
-        window.atMs + (isUngated ? 0 : Math.floor(((window.untilMs - window.atMs) * index) / changes.length));
-      for (const targets of isParallel ? [names] : names.map((name) => [name])) {
-        const earliestMs = faults.length === first ? 0 : (faults.at(-1)?.atMs ?? 0) + (isUngated ? gapMs : STEP_MS);
-        const atMs = Math.max(startMs, earliestMs);
-        const gate = isUngated || faults.length === first ? {} : { after: faultId('scale', faults.length - 1) };
-        const step = { targets, atMs, untilMs: atMs + STEP_MS, ...gate };
-        if (change > 0)
-          faults.push({ type: 'add', ...step, ...addressesFrom(targets, freed.splice(0, targets.length)) });
-        else faults.push({ type: 'remove', ...step, graceMs });
-        if (change < 0 && reusesAddresses === true) freed.unshift(...targets);
-      }
+  const stepsOf = (change: number): Steps[] => {
+    if (-change >= present.length) {
+      const hint = `remove at most ${present.length - 1}, or write a larger --members`;
+      throw new UserError('--scale would remove every member', String(change), hint);
     }
-  }
+    const names = change > 0 ? newNames(change) : present.splice(change).reverse();
+    if (change > 0) present.push(...names);
+    return (isParallel ? [names] : names.map((name) => [name])).map((targets): Steps => {
+      if (change < 0 && reusesAddresses === true) freed.unshift(...targets);
+      if (change < 0) return lasting(STEP_MS, (times) => ({ type: 'remove', targets, ...times, graceMs }));
+      const addresses = addressesFrom(targets, freed.splice(0, targets.length));
+      return lasting(STEP_MS, (times) => ({ type: 'add', targets, ...times, ...addresses }));
+    });
+  };
+  const ungated = () => together(changes.flatMap(stepsOf).map((step, index) => sequence([sleep(index * gapMs), step])));
+  const ready: Steps = untilReady((index) => faultId('scale', index));
+  // The changes are spread over the window, so that the cluster runs at each size.
+  const gated = ({ atMs, untilMs }: TimeWindow): Steps =>
+    separated(
+      ready,
+      changes.map((change, index) =>
+        sequence([
+          notBefore(atMs + Math.floor(((untilMs - atMs) * index) / changes.length)),
+          separated(ready, stepsOf(change)),
+        ]),
+      ),
+    );
+  const faults = compile(inWindows(context.windows, isUngated ? ungated : gated));
   if (reusesAddresses === true && !faults.some((fault) => 'addressOf' in fault))
     throw new UserError('--scale has no address to reuse', 'reuse-addresses', 'remove members first, as in -2,+2');
   return checkFits(faults, context, '--scale');

@@ -2,24 +2,25 @@
 import type { FaultBase } from '../harness/model/fault.ts';
 import type { TimeWindow } from '../harness/model/nemesis.ts';
 
-export type Gate = Pick<FaultBase, 'after' | 'gate' | 'minReadyMs'>;
+type Gate = Pick<FaultBase, 'after' | 'gate' | 'minReadyMs'>;
 
 /** The earliest time of what comes next, and what else the next fault waits for. */
-export interface Cursor {
+interface Cursor {
   readonly atMs: number;
   readonly gate?: Gate;
+  /** The index of what its sequence planned last. */
+  readonly last?: number;
 }
 
 /** Adds what it plans to `planned`, and returns the cursor after that. */
 export type Schedule<Item> = (cursor: Cursor, planned: Item[]) => Cursor;
 
-/** One fault, or several with the same window. */
+/** One fault or step. */
 export const lasting =
-  <Item>(forMs: number, make: (times: TimeWindow & Gate) => Item | Item[]): Schedule<Item> =>
+  <Item>(forMs: number, make: (times: TimeWindow & Gate) => NoInfer<Item>): Schedule<Item> =>
   ({ atMs, gate }, planned) => {
-    const made = make({ atMs, untilMs: atMs + forMs, ...gate });
-    planned.push(...(Array.isArray(made) ? made : [made]));
-    return { atMs: atMs + forMs };
+    planned.push(make({ atMs, untilMs: atMs + forMs, ...gate }));
+    return { atMs: atMs + forMs, last: planned.length - 1 };
   };
 
 export const sleep =
@@ -30,10 +31,11 @@ export const notBefore =
   <Item>(atMs: number): Schedule<Item> =>
   (cursor) => ({ ...cursor, atMs: Math.max(cursor.atMs, atMs) });
 
-/** The next fault waits for the members of an earlier one. `gateOf` gets the index of the last one. */
+/** The next fault waits for the members of the one before it in its sequence, if there is one. */
 export const untilReady =
-  <Item>(gateOf: (last: number) => Gate): Schedule<Item> =>
-  ({ atMs }, planned) => ({ atMs, gate: gateOf(planned.length - 1) });
+  <Item>(idOf: (index: number) => string, options?: Omit<Gate, 'after'>): Schedule<Item> =>
+  (cursor) =>
+    cursor.last === undefined ? cursor : { ...cursor, gate: { after: idOf(cursor.last), ...options } };
 
 export const sequence =
   <Item>(parts: readonly Schedule<Item>[]): Schedule<Item> =>
@@ -46,11 +48,11 @@ export const together =
   (cursor, planned) => ({ atMs: parts.reduce((end, part) => Math.max(end, part(cursor, planned).atMs), cursor.atMs) });
 
 export const repeat = <Item>(count: number, partOf: (index: number) => Schedule<Item>): Schedule<Item> =>
-  sequence(Array.from({ length: count }, (_, index) => partOf(index)));
+  sequence(Array.from({ length: count }, (_, index) => (cursor, planned) => partOf(index)(cursor, planned)));
 
-/** Starts the parts this far apart, however long they last. */
-export const every = <Item>(periodMs: number, parts: readonly Schedule<Item>[]): Schedule<Item> =>
-  together(parts.map((part, index) => sequence([sleep(index * periodMs), part])));
+/** Puts `gap` between the parts. */
+export const separated = <Item>(gap: Schedule<Item>, parts: readonly Schedule<Item>[]): Schedule<Item> =>
+  sequence(parts.flatMap((part, index) => (index === 0 ? [part] : [gap, part])));
 
 /** Runs a schedule from the start of each window. */
 export const inWindows = <Item>(

@@ -52,7 +52,7 @@ export class CallWorker<Result> {
     return new Promise((resolve, reject) => {
       if (this.#isEnding) throw this.#endedError();
       const id = ++this.#lastStep;
-      this.#send({ type: 'step', id, name, argument: cloneable(argument) });
+      this.#send({ type: 'step', id, name, argument: cloneable(argument, 4) });
       this.#steps.set(id, { resolve, reject });
     });
   }

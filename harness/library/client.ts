@@ -64,6 +64,7 @@ export const startCluster: StartCluster = async (options = {}) => {
     partition: step('partition'),
     inject,
     hurt: inject,
+    wait: step('wait'),
     heal: step('heal'),
     kill: step('kill'),
     replace: step('replace'),

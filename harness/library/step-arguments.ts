@@ -18,7 +18,8 @@ export function soleArgument(name: StepName, given: readonly unknown[]): unknown
   if (second === undefined || (typeof second === 'number' && Array.isArray(third))) return first;
   const hint = {
     inject: "pass one object, such as { loss: 0.1, kill: 'n1' }",
-    partition: "pass the members to isolate from all others, such as ['n1', 'n2']",
+    partition: "pass the members to isolate from all others, such as ['n1', 'n2'], or { between: ['n1', 'n2'] }",
+    wait: "pass one object, such as { until: 'ready', within: '10s' }",
   }[name as string];
   throw new UserError(`${name}() takes one argument`, text(), hint ?? "pass a list, such as ['n1', 'n2']");
 }

@@ -2,6 +2,7 @@
  * Schedules when a fault is active: from `--fault-every` and `--fault-for`, or else in the default window of its family
  * (link, partition, process, ...).
  */
+import { compile, lasting, repeat, sleep, together } from '../../nemesis/schedule.ts';
 import { UserError } from '../model/errors.ts';
 import type { Nemesis } from '../model/nemesis.ts';
 import { checkFaultCount } from '../model/plans/plan-size.ts';
@@ -38,21 +39,20 @@ export function faultWindows(
 ): PlannedWindow[] {
   const [from, until] = defaultWindowOf(nemesis);
   const start = Math.round(from * timeMs);
-  if (everyMs === undefined && forMs === undefined) {
-    return [{ atMs: start, untilMs: Math.round(until * timeMs) }];
-  }
-  const durationMs = forMs ?? Math.max(1, Math.round((everyMs ?? 0) / 2));
+  const usualMs = everyMs === undefined ? Math.round(until * timeMs) - start : Math.max(1, Math.round(everyMs / 2));
+  const durationMs = forMs ?? usualMs;
   if (everyMs !== undefined && durationMs > everyMs) {
     throw new UserError('--fault-for is longer than --fault-every', `${durationMs} ms`, `use at most ${everyMs} ms`);
   }
-  if (start + durationMs > timeMs) {
+  if ((everyMs ?? forMs) !== undefined && start + durationMs > timeMs) {
     const hint = `use at most ${timeMs - start} ms, or a longer --time`;
     throw new UserError('a fault would outlast the load phase', `${durationMs} ms`, hint);
   }
-  if (everyMs !== undefined) checkFaultCount(Math.floor((timeMs - start - durationMs) / everyMs) + 1);
-  const windows: PlannedWindow[] = [];
-  for (let atMs = start; atMs + durationMs <= timeMs; atMs += everyMs ?? timeMs) {
-    windows.push({ atMs, untilMs: atMs + durationMs });
-  }
-  return windows;
+  const count = everyMs === undefined ? 1 : Math.floor((timeMs - start - durationMs) / everyMs) + 1;
+  checkFaultCount(count);
+  const one = lasting<PlannedWindow>(durationMs, (window) => window);
+  return compile(
+    repeat(count, () => together([one, sleep(everyMs ?? 0)])),
+    start,
+  );
 }

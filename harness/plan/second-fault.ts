@@ -2,11 +2,14 @@
  * Plans a second fault during the recovery from a crash. It waits for the restarted members and not for a fixed time,
  * so it meets their recovery however long they take to start.
  */
+
 import { faultId } from '../../nemesis/arguments.ts';
 import { isCrash, type PlannedFault } from '../../nemesis/registry.ts';
+import { compile, lasting, sequence, untilReady } from '../../nemesis/schedule.ts';
 import { linksBetween, pick } from '../../nemesis/targets.ts';
 import { UserError } from '../model/errors.ts';
 import { originOf, SECOND_FAULT, targetsOf } from '../model/fault.ts';
+import type { TimeWindow } from '../model/nemesis.ts';
 import { split } from '../util/rng.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { Variant } from './variants.ts';
@@ -43,16 +46,16 @@ export function planSecondFault(
     throw new UserError('--second-fault needs a member that did not crash', kinds.join(), 'crash fewer, or use same');
   const random = split(seed, ID);
   const [earliest, latest] = second.offset;
-  const schedule = {
-    id: ID,
-    atMs: first.untilMs,
-    untilMs: first.untilMs + Math.round(second.length * timeMs),
-    after: first.id,
-    ...(second.gate && { gate: second.gate }),
-    minReadyMs: Math.round((earliest + random.next() * (latest - earliest)) * timeMs),
-  };
+  const minReadyMs = Math.round((earliest + random.next() * (latest - earliest)) * timeMs);
   const kind = kinds[(number - 1) % kinds.length];
-  if (kind === 'partition')
-    return [{ ...schedule, type: 'partition', shape: 'chosen', cuts: linksBetween(victims, others) }];
-  return [{ ...first, ...schedule, targets: kind === 'same' ? victims : pick(others, 1, random) } as PlannedFault];
+  const faultAt = (times: TimeWindow): PlannedFault =>
+    kind === 'partition'
+      ? { id: ID, ...times, type: kind, shape: 'chosen', cuts: linksBetween(victims, others) }
+      : ({ ...first, id: ID, ...times, targets: kind === 'same' ? victims : pick(others, 1, random) } as PlannedFault);
+  const both = sequence<PlannedFault>([
+    lasting(first.untilMs - first.atMs, () => first),
+    untilReady(() => first.id, { ...(second.gate && { gate: second.gate }), minReadyMs }),
+    lasting(Math.round(second.length * timeMs), faultAt),
+  ]);
+  return compile(both, first.atMs).slice(1);
 }

@@ -46,11 +46,6 @@ export class FaultInjector {
     });
   }
 
-  /** Returns the members that a fault on a role would hit now. */
-  holdersOf(fault: PlannedFault): readonly string[] {
-    return this.roles.find(fault) ?? [];
-  }
-
   /** Ends the active faults that match. */
   remove(matches: (fault: PlannedFault) => boolean): void {
     this.schedule.change([...this.#run.activeFaults.values()].filter(matches), []);

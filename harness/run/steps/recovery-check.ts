@@ -40,9 +40,11 @@ export interface CheckParts {
 type Outcome = { readonly at: number; readonly missing?: undefined } | { readonly missing: string };
 
 export class RecoveryCheck {
+  /** If a check gave up on agreement: how long the cluster had then been without faults and load. */
+  overdueAfterMs = 0;
   readonly #parts: CheckParts;
   /** The protocols that guarantee convergence. */
-  #channels: readonly string[];
+  readonly #channels: readonly string[];
   #context: CheckContext | undefined;
   /** By kind of request: how many members did not serve it before the first fault, such as followers. */
   #refusers: Map<PlannedOperation, number> | undefined;
@@ -51,6 +53,8 @@ export class RecoveryCheck {
     this.#parts = parts;
     this.#channels = parts.run.quiescence.context.channels
       .filter((channel) => channel.converges && declaredClaim(channel, 'convergence') !== undefined)
+      // An interactive run cannot pause its load, which keeps the data apart.
+      .filter(({ role }) => parts.run.plan.steps !== undefined || role === 'membership')
       .map(({ name }) => name);
   }
 
@@ -140,7 +144,8 @@ export class RecoveryCheck {
     this.#context ??= this.#parts.contextSoFar();
     if (!hasPassed(this.#context)) return false;
     this.#context = this.#parts.contextSoFar();
-    return hasPassed(this.#context);
+    if (hasPassed(this.#context)) this.overdueAfterMs = waitedMs;
+    return this.overdueAfterMs > 0;
   }
 
   /** Sends each kind of request through each member, until no more members refuse it than before the first fault. */

@@ -1,12 +1,15 @@
 /** Runs the steps of a plan, and records each in the history. The first one that cannot be completed ends them all. */
+
 import type { Random } from '../../../impl/protocol.ts';
 import { longestGraceMs, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
 import { responseBoundMs } from '../../model/claims/channel-claims.ts';
 import { linksOf, targetsOf, withLinks } from '../../model/fault.ts';
 import type { StepLine } from '../../model/history.ts';
+import type { Plan } from '../../model/plan.ts';
 import { isOperatorFault } from '../../model/plans/operator-steps.ts';
 import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
 import type { InjectStep, PlannedStep, Selection, SingleStep, WaitStep } from '../../model/plans/steps.ts';
+import { victimsOf } from '../../plan/victims.ts';
 import { names } from '../../util/format.ts';
 import { split } from '../../util/rng.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
@@ -20,6 +23,7 @@ import { type Chosen, Victims } from './victims.ts';
 import { awaitCondition, noteFault, nothingRecent, type Recent, type WaitParts } from './waits.ts';
 
 const MIN_DEADLINE_MS = 30_000;
+const MIN_LEFT_MS = 5000;
 
 type Result = Pick<StepLine, 'reason' | 'recoveryMs'>;
 
@@ -52,8 +56,24 @@ export class StepRunner {
   /** `onEnd` must end the load. */
   begin(steps: readonly PlannedStep[], onEnd: () => void): void {
     this.#onEnd = onEnd;
-    this.#recent.logs = this.#run.cluster?.searchLogs?.();
+    this.markLogs();
     this.spawn(this.#runAll(steps, this.#recent), onEnd);
+  }
+
+  /** A wait for a log line ignores what was logged before this call. */
+  markLogs(recent = this.#recent): void {
+    recent.logs = this.#run.cluster?.searchLogs?.();
+  }
+
+  victimsOf(label: string): readonly string[] | undefined {
+    return this.#parts.victims.named(label);
+  }
+
+  /** The time that a failed check has waited counts towards the run's final deadline. */
+  withDeadlineLeft(plan: Plan): Plan {
+    const { deadlineMs } = plan.closing;
+    const leftMs = Math.max(Math.min(deadlineMs, MIN_LEFT_MS), deadlineMs - this.#parts.recovery.overdueAfterMs);
+    return { ...plan, closing: { ...plan.closing, deadlineMs: leftMs } };
   }
 
   /** Runs a coroutine while the load lasts. */
@@ -81,7 +101,8 @@ export class StepRunner {
   ): Coroutine<readonly PlannedFault[] | undefined> {
     const chosen = select && (yield* this.#choose(select, random, faults.every(isOperatorFault)));
     if (select !== undefined && chosen === undefined) return undefined;
-    const members = chosen?.members ?? [...new Set(faults.filter(({ role }) => !role).flatMap(targetsOf))];
+    const planned = faults.flatMap((fault) => victimsOf({ ...this.#run.plan, faults: [fault] }));
+    const members = chosen?.members ?? [...new Set(planned)];
     const ids = faults.map(({ id }) => id);
     this.#parts.victims.remember(members, ids, as);
     if (faults.length > 0) noteFault(this.#parts, recent, members);
@@ -204,7 +225,7 @@ export class StepRunner {
     const ids = [...this.#unhealed].flatMap(([id, own]) => (name === undefined || name === own ? id : []));
     const faults = ids.flatMap((id) => this.#run.activeFaults.get(id) ?? []);
     for (const id of ids) this.#unhealed.delete(id);
-    if (faults.length > 0) recent.logs = this.#run.cluster?.searchLogs?.();
+    if (faults.length > 0) this.markLogs(recent);
     this.#faults.schedule.end(faults);
     return yield* this.#awaitEnd(faults);
   }

@@ -28,6 +28,10 @@ export class Victims {
     for (const id of faults) this.#byFault.set(id, members);
   }
 
+  named(label: string): readonly string[] | undefined {
+    return this.#byLabel.get(label);
+  }
+
   /** Returns undefined if too few members match. With `allowsRemoved`, a name may stand for a former member. */
   choose(selection: Selection, random: Random, allowsRemoved: boolean): Chosen | undefined {
     if ('shape' in selection) return this.#ofShape(selection.shape as PartitionShape, random);

@@ -16,7 +16,10 @@ socket.on('message', (data) => {
   if (broken !== 'data') values[name] = value;
 });
 setInterval(() => {
-  if (Date.now() - tickAt > 1500) broken = BUG;
+  if (Date.now() - tickAt > 1500) {
+    broken = BUG;
+    console.log('was paused');
+  }
   tickAt = Date.now();
   for (const peer of PEERS.split(' ')) socket.send(JSON.stringify([NAME, values[NAME]]), 7000, peer, () => {});
 }, 100);

@@ -1,9 +1,13 @@
 /** Through an adapter, every metric agrees with the service's own event log. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'vitest';
+import { samplePlan } from '../../../../harness/app/options/plan-from-options.ts';
 import { whySystemCannotRun } from '../../../../harness/clusters/netns/requirements.testkit.ts';
 import { metricSpec } from '../../../../harness/facts/metrics/catalogue.ts';
+import { resolveOptions } from '../../../../harness/library/resolve-options.ts';
+import { planText } from '../../../../harness/model/plan.ts';
 import { type Reading, readMetric } from '../../../../harness/model/results/measurements.ts';
 import { metricOf } from '../../../../harness/test/calibration/calibration.testkit.ts';
 import {
@@ -40,7 +44,7 @@ function agrees(name: string, reading: Reading | undefined, [low, high]: Range, 
   return reading.low - margin <= high && low <= reading.high + margin && isNarrow;
 }
 
-async function calibrate({ flags, isFlawed, truths }: SystemCalibration) {
+async function calibrate({ flags, steps, isFlawed, truths }: SystemCalibration) {
   const runs = await SystemTestRunner.create();
   try {
     const adapter = join(runs.root, 'adapter.mjs');
@@ -49,7 +53,12 @@ async function calibrate({ flags, isFlawed, truths }: SystemCalibration) {
       runs.root,
     ].map((text) => JSON.stringify(text));
     writeFileSync(adapter, `import { adapterOf } from ${source};\nexport default adapterOf(${logs}, ${isFlawed});\n`);
-    const { verdict, lines } = await runs.run('--system', adapter, '--cluster', 'netns', ...flags);
+    const plan = steps === undefined ? [] : [join(runs.root, 'steps.json')];
+    for (const path of plan) {
+      const { subject, request } = await resolveOptions({ system: adapter, steps });
+      writeFileSync(path, planText(await samplePlan(subject, request.planning)));
+    }
+    const { verdict, lines } = await runs.run('--system', adapter, '--cluster', 'netns', ...flags, ...plan);
     const log = new EventLog(runs.root, lines);
     const rows = Object.entries(truths).map(([name, truthOf]) => {
       const [truth, reading] = [truthOf(log), readMetric(verdict, name)];

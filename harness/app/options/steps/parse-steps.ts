@@ -1,5 +1,7 @@
 /** Parses the option `steps`, of hearsay.yaml and of the library. Throws a UserError that names the wrong step. */
+
 import { UserError, unknownName } from '../../../model/errors.ts';
+import { checkFaultCount } from '../../../model/plans/plan-size.ts';
 import { STEP_LIMITS, TIMEOUT_ACTIONS } from '../../../model/plans/steps.ts';
 import { parseInteger } from '../../../model/units.ts';
 import { atStep, type RequestedStep, type RequestedWait, type StepBody } from '../../../plan/steps/requested-steps.ts';
@@ -41,6 +43,10 @@ export function parseSteps(given: unknown): readonly RequestedStep[] {
         const one = { ...parseStep(item, (key, inner) => parseList(key, inner, position)), ...source };
         total = countOf(one) + (key === 'oneOf' ? 0 : total);
         checkCount(total);
+        checkFaultCount(
+          countOf(one, (each) => 'fault' in each && each.fault !== undefined),
+          'lower repeat',
+        );
         return one;
       });
     });
@@ -48,9 +54,9 @@ export function parseSteps(given: unknown): readonly RequestedStep[] {
   return parseList('steps', given, []);
 }
 
-function countOf(one: StepBody): number {
-  if (!('steps' in one)) return 1;
-  const counts = one.steps.map(countOf);
+function countOf(one: StepBody, isCounted = (_: StepBody) => true): number {
+  if (!('steps' in one)) return Number(isCounted(one));
+  const counts = one.steps.map((each) => countOf(each, isCounted));
   return one.type === 'oneOf' ? Math.max(...counts) : sumOf(counts) * (one.type === 'repeat' ? one.count : 1);
 }
 

@@ -1,13 +1,15 @@
 /** The runs of the reference service, and the metrics that each calibrates. */
+import type { Step } from '../../../library/types.ts';
 import { CLIENTS, OUTAGES } from './clients.testkit.ts';
 import { CATCH_UP, PROPAGATION } from './data.testkit.ts';
 import { MEMBERS, type Truths } from './event-log.testkit.ts';
 import { KEYS } from './keys.testkit.ts';
-import { HOST_FAILURE, LEAVES, MEMBERSHIP, PARTITION, PROCESSES, VICTIM } from './membership.testkit.ts';
+import { HOST_FAILURE, LEAVES, MEMBERSHIP, PARTITION, PROCESSES, RECOVERY, VICTIM } from './membership.testkit.ts';
 import { CROSS_REGION, REDUNDANCY, SETTLED, TRAFFIC } from './traffic.testkit.ts';
 
 export interface SystemCalibration {
   readonly flags: readonly string[];
+  readonly steps?: readonly Step[];
   /** The service makes mistakes by itself, so that a run without faults has some to measure. */
   readonly isFlawed: boolean;
   readonly truths: Truths;
@@ -42,6 +44,7 @@ export const SYSTEM_CALIBRATIONS: readonly SystemCalibration[] = [
     isFlawed: false,
     truths: CROSS_REGION,
   },
+  { flags: ['--plan'], steps: [{ partition: VICTIM, for: '4s' }, 'check'], isFlawed: false, truths: RECOVERY },
 ];
 
 const NO_PARAMETERS = 'an adapter cannot report the parameters of an adaptive protocol';

@@ -62,6 +62,14 @@ export const PARTITION: Truths = {
   'after:partition/convergence_ms.max': (log) => convergenceFrom(log, log.fault[1]),
 };
 
+/** A check waits for the views and the keys, but not for broadcasts. */
+export const RECOVERY: Truths = {
+  'recovery_ms.max': (log) => {
+    const from = (log.lines('step').findLast(({ event }) => event === 'start')?.time ?? Number.NaN) / MS;
+    return [Math.max(0, revivedAt(log) - from), convergenceFrom(log, from)];
+  },
+};
+
 /** Returns the members that logged this event, and were not told to stop. */
 const staying = (log: EventLog, type: 'start' | 'listening'): string[] =>
   [...new Set(log.events(type).map(({ member }) => member))].filter(

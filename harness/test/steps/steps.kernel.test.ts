@@ -1,0 +1,52 @@
+/** Steps through a user's adapter. A pause breaks a member, and a later restart would repair it. */
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, it } from 'vitest';
+import { enterProject } from '../../app/subjects/project.testkit.ts';
+import { run, startCluster } from '../../library/client.ts';
+import type { Step } from '../../library/types.ts';
+
+const system = fileURLToPath(new URL('../recoveries/adapter.mjs', import.meta.url));
+const VIOLATED = { data: 'convergence', view: 'convergence', service: 'final-availability', none: undefined };
+const STEPS: readonly Step[] = [
+  { pause: 'one', as: 'victim', for: '2s' },
+  { until: { log: 'was paused' }, of: 'victim' },
+  'check',
+  { kill: 'victim', for: '500ms' },
+  'check',
+];
+
+for (const [bug, violated] of Object.entries(VIOLATED))
+  it(`checks a recovery with the bug "${bug}"`, {
+    tags: bug === 'view' ? ['slow'] : [],
+    timeout: 180_000,
+  }, async () => {
+    const out = join(enterProject({}), 'run');
+    const { properties } = await run({ system, steps: STEPS, set: { 'masked.bug': bug }, seed: 1, out });
+    const reasonOf = (wanted?: string) =>
+      properties.flatMap(({ name, reason }) => (name === wanted ? reason : [])).join();
+    expect(reasonOf('steps')).toContain(violated === undefined ? '5 of 5 steps ran' : 'gave up');
+    // On a stalled host, a violation is `unknown`, and keeps its reason.
+    if (violated !== undefined) expect(reasonOf(violated), JSON.stringify(properties)).toMatch(/; in (step|the warm)/);
+    else expect(properties.filter(({ verdict }) => verdict === 'invalid')).toEqual([]);
+  });
+
+it('gives startCluster the same targets and waits', { timeout: 180_000 }, async () => {
+  const cluster = await startCluster({ system, out: join(enterProject({}), 'run') });
+  try {
+    await cluster.partition({ between: ['n1', 'n2'] });
+    await expect(cluster.wait({ until: 'detected', within: '3s' })).rejects.toThrow(
+      /timed out: n\d listed n1 as alive/,
+    );
+    await cluster.heal();
+    await cluster.inject({ kill: 'one except n1', as: 'victim' });
+    await cluster.wait('detected');
+    await cluster.restart('victim');
+    await cluster.wait('converged');
+    await expect(cluster.wait({ until: { log: 'never' }, within: '100ms' })).rejects.toThrow('no member had logged');
+    await expect(cluster.wait('new leader')).rejects.toThrow('no roles');
+  } finally {
+    const { properties } = await cluster.end();
+    expect(properties.filter(({ verdict }) => verdict === 'invalid')).toEqual([]);
+  }
+});

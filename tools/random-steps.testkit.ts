@@ -1,0 +1,46 @@
+/** Runs random schedules on correct subjects, and lists each run that is not valid. */
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import type { Run } from '../harness/library/types.ts';
+import { runOnSim } from '../harness/test/e2e/scenario.testkit.ts';
+import { planOfSteps, randomSteps } from '../harness/test/steps/steps.testkit.ts';
+import { protocols } from '../impl/registry.ts';
+import { SUITE } from '../impl/suite.ts';
+
+const text = { type: 'string' } as const;
+const { values } = parseArgs({
+  options: {
+    seed: text,
+    first: text,
+    runs: text,
+    system: text,
+    profile: text,
+    roles: text,
+    out: text,
+    elastic: { type: 'boolean' },
+  },
+});
+const { system, profile, out, elastic: isElastic = system === undefined } = values;
+const subjects = [
+  SUITE,
+  ...[...protocols.keys()].filter((name) => !name.startsWith('textbook/')).map((name) => [name]),
+];
+const { run }: { run: Run } = await import(new URL('../entry/index.js', import.meta.url).href);
+const counts = { valid: 0, unknown: 0, invalid: 0 };
+
+for (let index = Number(values.first ?? 1); index <= Number(values.runs ?? 500); index++) {
+  const seed = `${values.seed ?? 'steps'}-${index}`;
+  const steps = randomSteps(seed, { roles: values.roles?.split(',') ?? [], isElastic });
+  const subject = subjects[index % subjects.length] ?? SUITE;
+  const { properties } =
+    system === undefined
+      ? runOnSim(planOfSteps(steps, { seed, protocols: subject, nodes: 5 + (index % 3) }))
+      : await run({ system, profile: profile as 'quick', members: 5, steps, seed, out: out && join(out, seed) });
+  const failed = properties.filter(({ verdict }) => verdict === 'invalid' || verdict === 'unknown');
+  counts[failed.some(({ verdict }) => verdict === 'invalid') ? 'invalid' : failed.length > 0 ? 'unknown' : 'valid']++;
+  for (const { name, verdict, reason } of failed)
+    console.log(`${seed} ${system ?? subject}: ${verdict} ${name}: ${reason}`);
+  if (failed.some(({ verdict }) => verdict === 'invalid')) console.log(`  steps: ${JSON.stringify(steps)}`);
+}
+console.table([counts]);
+process.exitCode = Number(counts.invalid > 0);
