@@ -17,6 +17,7 @@ import {
   isMaintenance,
   isPermanent,
   losesState,
+  processEndOf,
 } from '../../../nemesis/registry.ts';
 import { BoundClock, wideningOf } from '../common/bound-clock.ts';
 import { plannedImpairments, timingMarginMs } from '../common/fault-free-intervals.ts';
@@ -26,7 +27,8 @@ import { withoutWallClocks } from '../common/mild-faults.ts';
 export const REAL_PLAN_MARGIN_MS = 1500;
 
 /** Whether other members have to detect that this fault has ended its targets. */
-export const needsDetection = (fault: PlannedFault): boolean => endsProcesses(fault) && !isMaintenance(fault);
+export const needsDetection = (fault: PlannedFault): boolean =>
+  endsProcesses(fault) && !isMaintenance(fault) && processEndOf(fault)?.runsOn !== true;
 
 /** Returns the planned time by which a target of the fault must have been detected, if it is still down. */
 export function detectionDueMs(
