@@ -98,14 +98,14 @@ export function kindOf({ type }: Pick<FaultBase, 'type'>): FaultKind {
   return kind;
 }
 
-/** Returns the nemesis that planned a fault, or undefined if its ID is the user's own. */
-export function nemesisOf(fault: Pick<FaultBase, 'id'>): RequestedNemesis | undefined {
+/** Returns the nemesis that planned a fault, or undefined if that has no flag. */
+export function nemesisOf(fault: Pick<FaultBase, 'origin' | 'type'>): RequestedNemesis | undefined {
   const origin = originOf(fault);
   return CLI_NEMESES.find(({ type }) => type === origin);
 }
 
-/** Returns the flag that planned a fault. For an ID of the user's own, that of its type. */
-export function flagOf(fault: Pick<FaultBase, 'id' | 'type'>): string {
+/** Returns the flag that planned a fault, or else that of its type. */
+export function flagOf(fault: Pick<FaultBase, 'origin' | 'type'>): string {
   return `--${(nemesisOf(fault) ?? fault).type}`;
 }
 

@@ -1,7 +1,7 @@
 /** Plans the faults of a request. */
 
 import type { AnyDeclaration, Random } from '../../impl/protocol.ts';
-import { faultId } from '../../nemesis/arguments.ts';
+import { faultId, originField } from '../../nemesis/arguments.ts';
 import { isCopyFault, isStale } from '../../nemesis/copies.ts';
 import { addedBy, endsProcesses, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import { linksAt, resolveTargets, type TargetSpec } from '../../nemesis/targets.ts';
@@ -59,7 +59,10 @@ export function planFaults(
     const all = nemesis.plan(argument, context);
     const planned = at === undefined ? all : retarget(at, all, context, `--${nemesis.type}`);
     return planned.map((fault, index) =>
-      withOwnGrace({ id: faultId(nemesis.type, index), ...fault } as PlannedFault, request),
+      withOwnGrace(
+        { id: faultId(nemesis.type, index), ...fault, ...originField(nemesis.type, fault) } as PlannedFault,
+        request,
+      ),
     );
   };
   const windowsOf = ({ nemesis, argument }: RequestedFault) => {

@@ -38,6 +38,7 @@ export function createPlanSchema(z: typeof Zod) {
   const gate = { after: name.optional(), gate: z.literal('started').optional(), minReadyMs: timeMs.optional() };
   const window = {
     id: name,
+    origin: name.optional(),
     atMs: timeMs,
     untilMs: timeMs,
     ...gate,

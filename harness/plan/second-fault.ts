@@ -50,8 +50,14 @@ export function planSecondFault(
   const kind = kinds[(number - 1) % kinds.length];
   const faultAt = (times: TimeWindow): PlannedFault =>
     kind === 'partition'
-      ? { id: ID, ...times, type: kind, shape: 'chosen', cuts: linksBetween(victims, others) }
-      : ({ ...first, id: ID, ...times, targets: kind === 'same' ? victims : pick(others, 1, random) } as PlannedFault);
+      ? { id: ID, origin: SECOND_FAULT, ...times, type: kind, shape: 'chosen', cuts: linksBetween(victims, others) }
+      : ({
+          ...first,
+          id: ID,
+          origin: SECOND_FAULT,
+          ...times,
+          targets: kind === 'same' ? victims : pick(others, 1, random),
+        } as PlannedFault);
   const both = sequence<PlannedFault>([
     lasting(first.untilMs - first.atMs, () => first),
     untilReady(() => first.id, { ...(second.gate && { gate: second.gate }), minReadyMs }),

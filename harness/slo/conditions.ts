@@ -19,8 +19,7 @@ export function loadAndFaultsOf(plan: PlanWithoutOps): Record<string, string> {
     .filter(({ ratePerSecond }) => ratePerSecond > 0)
     .map(({ name, ratePerSecond }) => `${name} ${Number(ratePerSecond.toPrecision(6))}/s`);
   const byType = new Map<string, PlannedFault[]>();
-  for (const fault of nominalTimes(plan).faults)
-    addTo(byType, fault.id.startsWith('churn-') ? 'churn' : fault.type, fault);
+  for (const fault of nominalTimes(plan).faults) addTo(byType, fault.origin === 'churn' ? 'churn' : fault.type, fault);
   const faults = [...byType].map(([type, all]) => [
     type,
     type === 'churn' ? plural(all.length, 'event') : scheduleOf(all),

@@ -46,6 +46,7 @@ const MEMBER_FIELDS = ['name', 'startAtMs', 'publicKey'];
 const FAULT_FIELDS = [
   'type',
   'id',
+  'origin',
   'atMs',
   'untilMs',
   'targets',

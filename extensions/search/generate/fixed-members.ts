@@ -14,8 +14,8 @@ export function withFixedMembers(plan: Plan, catalog: PlanCatalog): Plan {
 
 function keepingState(fault: PlannedFault): PlannedFault {
   if (fault.type === 'leave') {
-    const { id, targets, atMs, untilMs, rejoin } = fault;
-    return { type: 'kill', id, targets, atMs, untilMs, restart: rejoin ? 'with-state' : 'never' };
+    const { id, origin = fault.type, targets, atMs, untilMs, rejoin } = fault;
+    return { type: 'kill', id, origin, targets, atMs, untilMs, restart: rejoin ? 'with-state' : 'never' };
   }
   return 'restart' in fault && fault.restart === 'without-state' ? { ...fault, restart: 'with-state' } : fault;
 }

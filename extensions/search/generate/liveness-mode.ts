@@ -41,7 +41,7 @@ export function withLivenessMode(plan: Plan, catalog: PlanCatalog, seed: string)
 function isolation(id: string, name: string, core: readonly string[], healAtMs: number, random: Random): PlannedFault {
   // Isolate after startup: a member that never started does not count as lost.
   const atMs = EARLIEST_MS + random.int(Math.max(1, healAtMs - EARLIEST_MS));
-  const window = { id, atMs, untilMs: healAtMs };
+  const window = { id, origin: 'outside', atMs, untilMs: healAtMs };
   const faultType = ISOLATION_TYPES[random.int(ISOLATION_TYPES.length)];
   if (faultType === 'kill') return { type: 'kill', ...window, targets: [name], restart: 'never' };
   if (faultType === 'pause') return { type: 'pause', ...window, targets: [name] };

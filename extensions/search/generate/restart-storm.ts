@@ -50,11 +50,11 @@ interface Storm {
   readonly isPunctual?: boolean;
 }
 
-const STORM_ID = 'storm-';
+const STORM = 'storm';
 
-/** Whether withRestartStorm added the fault, going by its id. */
+/** Whether withRestartStorm added the fault. */
 export function isStormFault(fault: PlannedFault): boolean {
-  return fault.id.startsWith(STORM_ID);
+  return fault.origin === STORM;
 }
 
 export function withRestartStorm(plan: Plan, catalog: PlanCatalog, seed: string): Plan {
@@ -117,17 +117,18 @@ function faultsOf(storm: Storm, plan: Plan, random: Random): PlannedFault[] {
     const survivor = storm.isMuting ? candidates[random.int(candidates.length)] : undefined;
     const chosen = new Set(random.sample(names, size));
     const targets = names.filter((name) => chosen.has(name) && name !== survivor);
-    if (targets.length > 0) faults.push({ type: 'kill', id: `${STORM_ID}${kill}`, targets, restart, ...window });
+    if (targets.length > 0)
+      faults.push({ type: 'kill', origin: STORM, id: `${STORM}-${kill}`, targets, restart, ...window });
     if (survivor === undefined) continue;
     const others = names.filter((other) => other !== survivor);
     const cuts = [{ from: [survivor], to: others }];
     const muteFromMs = Math.max(0, atMs - random.int(MUTE_BEFORE_MS));
     const muteUntilMs = Math.min(healAtMs, window.untilMs + random.int(MUTE_AFTER_MS));
     const span = { atMs: muteFromMs, untilMs: muteUntilMs };
-    faults.push({ type: 'partition', id: `${STORM_ID}mute-${kill}`, shape: 'one-way', cuts, ...span });
+    faults.push({ type: 'partition', origin: STORM, id: `${STORM}-mute-${kill}`, shape: 'one-way', cuts, ...span });
     const starFromMs = Math.max(0, atMs - 1 - random.int(STAR_BEFORE_MS));
     const star = { shape: 'star', cuts: [{ from: others, to: others }], atMs: starFromMs, untilMs: atMs };
-    faults.push({ type: 'partition', id: `${STORM_ID}star-${kill}`, ...star });
+    faults.push({ type: 'partition', origin: STORM, id: `${STORM}-star-${kill}`, ...star });
   }
   return faults;
 }

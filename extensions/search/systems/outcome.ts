@@ -1,5 +1,6 @@
 /** The part of a real system's run result that a search uses. */
 
+import { type FaultBase, originOf } from '../../../harness/model/fault.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { ExpectationResult } from '../../../harness/model/results/expectation.ts';
 import { hasViolation, type PropertyResult, type RunVerdict } from '../../../harness/model/verdict.ts';
@@ -77,8 +78,8 @@ export const isOverload = (run: SystemRun | 'not started' | undefined): boolean 
   run === 'not started' || run?.isOverloaded === true;
 
 /** Returns the deployment that a fault is a step of, such as `rollout`. */
-export const deploymentOf = ({ id }: { readonly id: string }): string | undefined =>
-  DEPLOYMENT_FLAGS.find((flag) => id.startsWith(`${flag}-`));
+export const deploymentOf = (fault: FaultBase): string | undefined =>
+  DEPLOYMENT_FLAGS.find((flag) => flag === originOf(fault));
 
 export const kindsOf = ({ faults }: Pick<Plan, 'faults'>): readonly string[] =>
   [...new Set(faults.map((fault) => deploymentOf(fault) ?? fault.type))].sort();

@@ -97,11 +97,12 @@ const PLAN_FIELDS = new Map([
 function inPlanFile(obstacles: readonly Obstacle[], { faults }: Plan): Obstacle[] {
   const byOrigin = new Map<string, string[]>();
   for (const fault of faults) addTo(byOrigin, originOf(fault), fault.id);
+  const originById = new Map(faults.map((fault) => [fault.id, originOf(fault)]));
   return obstacles.map((obstacle) => {
     const { fault: id, given } = obstacle;
     if (id === undefined || !given.startsWith('--')) return { ...obstacle, given: PLAN_FIELDS.get(given) ?? given };
-    const origin = originOf({ id });
-    const isSeries = origin !== id && given === `--${origin}` && (byOrigin.get(origin)?.length ?? 0) > 1;
+    const origin = originById.get(id) ?? id;
+    const isSeries = id.startsWith(`${origin}-`) && given === `--${origin}` && (byOrigin.get(origin)?.length ?? 0) > 1;
     return { ...obstacle, given: isSeries ? `${origin}-*` : id, fix: undefined };
   });
 }

@@ -87,7 +87,10 @@ export function hasHistoryOf(arm: Arm, plan: Plan, directory: string): boolean {
   if (stored === undefined || !existsSync(join(directory, FILES.history))) return false;
   // A run of an earlier release is the same experiment, with fewer checks.
   const absent = ['checksRefutation', 'checksRecoveries'].filter((key) => !stored.includes(`"${key}"`));
-  const asStored = { ...plan, ...Object.fromEntries(absent.map((key) => [key, undefined])) };
+  const faults = /^ {3}"origin":/m.test(stored)
+    ? plan.faults
+    : plan.faults.map((fault) => ({ ...fault, origin: undefined }));
+  const asStored = { ...plan, faults, ...Object.fromEntries(absent.map((key) => [key, undefined])) };
   const planned = planText(withFaultCaveats(planForSlos(asStored, arm.target.slo), arm.target.subject));
   if (mask(stored) === mask(planned)) return true;
   throw new UserError('a stored run has other settings, times or seeds', directory, RESUME_HINT);

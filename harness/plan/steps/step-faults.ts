@@ -1,6 +1,6 @@
 /** Has the nemeses plan the faults of steps, and follows the members that these add and remove. */
 import type { AnyDeclaration, Random } from '../../../impl/protocol.ts';
-import { faultId } from '../../../nemesis/arguments.ts';
+import { faultId, originField } from '../../../nemesis/arguments.ts';
 import { addedBy, isPermanent, type PlannedFault } from '../../../nemesis/registry.ts';
 import { UserError } from '../../model/errors.ts';
 import { linksOf, targetsOf } from '../../model/fault.ts';
@@ -100,6 +100,7 @@ export class StepFaults {
         ({
           id: faultId(nemesis.type, first + index),
           ...fault,
+          ...originField(nemesis.type, fault),
           ...step.fields,
           // As flags, some faults begin with the run.
           ...(fault.atMs < window.atMs && window),

@@ -73,7 +73,14 @@ export function sampleSize(target: Target, { seed, isEarly }: Draw, minMembers: 
 const FLAGS: Readonly<Record<string, string>> = { restart: 'rollout', add: 'scale', remove: 'scale' };
 
 const withIds = (faults: readonly SampledFault[]): PlannedFault[] =>
-  faults.map((fault, index) => ({ id: `${FLAGS[fault.type] ?? fault.type}-${index + 1}`, ...fault }) as PlannedFault);
+  faults.map(
+    (fault, index) =>
+      ({
+        id: `${FLAGS[fault.type] ?? fault.type}-${index + 1}`,
+        ...fault,
+        ...(FLAGS[fault.type] && { origin: FLAGS[fault.type] }),
+      }) as PlannedFault,
+  );
 
 /** Returns the request of a plan with a light load and no faults, as close to `wantedMs` as `--time` allows. */
 export function quietRequest(target: Target, seed: string, nodes: number, wantedMs: number): PlanRequest {
