@@ -30,8 +30,9 @@ const counts = { valid: 0, unknown: 0, invalid: 0 };
 
 for (let index = Number(values.first ?? 1); index <= Number(values.runs ?? 500); index++) {
   const seed = `${values.seed ?? 'steps'}-${index}`;
-  const steps = randomSteps(seed, { roles: values.roles?.split(',') ?? [], isElastic });
   const subject = subjects[index % subjects.length] ?? SUITE;
+  const hasViews = system !== undefined || subject.some((name) => protocols.get(name)?.role === 'membership');
+  const steps = randomSteps(seed, { roles: values.roles?.split(',') ?? [], isElastic, hasViews });
   const { properties } =
     system === undefined
       ? runOnSim(planOfSteps(steps, { seed, protocols: subject, nodes: 5 + (index % 3) }))

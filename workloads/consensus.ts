@@ -20,7 +20,7 @@ export const consensus: Workload = {
     let startedMs = 0;
     const propose = (atMs: number, member: string, number: number): void => {
       const value = `${member}!${number}.${serialOf(context, operations.length)}`;
-      operations.push({ atMs, member, f: 'propose', value: { instance: number, value } });
+      operations.push({ atMs, member, f: 'propose', value: { instance: (context.lastInstance ?? 0) + number, value } });
     };
     arrivals(context).forEach((atMs, i) => {
       const positionInCycle = i % 6;

@@ -12,7 +12,7 @@ import type { Plan } from '../model/plan.ts';
 import { regionByMember } from '../model/plans/network.ts';
 import type { InjectStep } from '../model/plans/steps.ts';
 import type { RequestedFault } from '../plan/plan-request.ts';
-import { checkLabel, type KnownNames, selectionOf, waitOf } from '../plan/steps/selectors.ts';
+import { aimable, checkLabel, type KnownNames, selectionOf, waitOf } from '../plan/steps/selectors.ts';
 import type { LiveRun } from '../run/interactive-run.ts';
 import { split } from '../util/rng.ts';
 import type { TargetedFault, Wait } from './types.ts';
@@ -30,7 +30,8 @@ export class ClusterSteps {
     this.#subject = subject;
     this.#run = run;
     const [members, roles] = [plan.members.map(({ name }) => name), rolesOf(declarationsOf(plan, subject))];
-    this.#known = { members, roles, regions: regionByMember(plan), labels: new Set() };
+    const hasViews = declarationsOf(plan, subject).some(({ role }) => role === 'membership');
+    this.#known = { members, roles, regions: regionByMember(plan), hasViews, labels: new Set() };
     this.#random = split(plan.seed, 'victims');
   }
 
@@ -58,7 +59,7 @@ export class ClusterSteps {
     if (step.type !== 'inject' || step.fault === undefined || (step.length !== undefined && isMapping(given.partition)))
       throw new UserError('this call takes a fault and its targets', shown(given), "pass { loss: 0.1, from: 'n1' }");
     const select = step.select && selectionOf(step.select, this.#known);
-    const faults = plan(step.fault).map((fault) => ({
+    const faults = aimable(step, plan(step.fault)).map((fault) => ({
       ...fault,
       ...step.fields,
       ...(fault.type === 'partition' && select && 'members' in select && { shape: 'chosen' }),

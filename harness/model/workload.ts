@@ -12,6 +12,8 @@ export interface WorkloadContext {
   readonly random: Random;
   /** Unique values are numbered from here, so that a load can follow another. Defaults to 0. */
   readonly firstSerial?: number | undefined;
+  /** Instances of consensus are numbered from above this. Defaults to 0. */
+  readonly lastInstance?: number | undefined;
 }
 
 /** No operation has more unique values than this. A transaction has the most. */

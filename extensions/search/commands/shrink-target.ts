@@ -50,6 +50,16 @@ export interface ShrinkTarget extends Awaited<ReturnType<typeof readPlanOrRun>> 
 
 /** Reads the plan at `path`, and runs it once. Rejects with a UserError if the simulator cannot. */
 export async function shrinkTarget(path: string, flags: ShrinkTargetFlags, loaded: ProtocolSet): Promise<ShrinkTarget> {
+  const target = await readTarget(path, flags, loaded);
+  if (target.plan.steps === undefined) return target;
+  throw new UserError(
+    'a plan with steps cannot be shrunk',
+    path,
+    'shorten the scenario to the step that the violation names',
+  );
+}
+
+async function readTarget(path: string, flags: ShrinkTargetFlags, loaded: ProtocolSet): Promise<ShrinkTarget> {
   const { program, system, binary, strict, upgradeTo, expect } = flags;
   const systemFlags = { binary, strict, upgradeTo };
   if (system !== undefined && program !== undefined)

@@ -291,9 +291,9 @@ export class MemberProxy {
   #leave(): void {
     this.#reportedView = undefined;
     this.#data.stop();
-    const { client, report } = this.#options;
+    const { client } = this.#options;
     if (client.leave !== undefined) client.leave().catch((error) => this.reportRefusal('leave', error));
-    else report({ type: 'failed', reason: 'its adapter has neither leaveSignal nor leave(), so it cannot leave' });
+    else void this.reportRefusal('leave', 'its adapter has neither leaveSignal nor leave()');
   }
 
   #now(): number {

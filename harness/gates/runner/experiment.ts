@@ -10,6 +10,7 @@ import type { CheckContext } from '../../facts/checker.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { InvariantError, StartError } from '../../model/errors.ts';
+import type { HistorySink } from '../../model/history.ts';
 import { describeInjectorLimit } from '../../model/recorded/injector.ts';
 import { lackedCpu, OVERLOADED } from '../../model/recorded/overload.ts';
 import { readMetric } from '../../model/results/measurements.ts';
@@ -30,6 +31,7 @@ import {
 import { Host } from './host.ts';
 import { keepAttempt, removeCiFiles } from './kept-attempts.ts';
 import { type Attempt, runSchedule, type StopReason } from './schedule.ts';
+import { stepProgress } from './step-progress.ts';
 
 export interface Experiment<A extends Arm, Result> {
   readonly arms: readonly A[];
@@ -234,8 +236,14 @@ class Runner<A extends Arm, Result> {
     const watcher = target.cluster === 'sim' ? undefined : this.#host.admission.watch();
     if (directory !== undefined) this.#unreported.delete(directory);
     try {
-      const listeners = { onLine: watcher?.line, onProgress: arm.progressOf?.(run) };
-      const options = { ...target, ...listeners, plan: await arm.planOf(run), signal, run: arm.labelOf?.(run) };
+      const plan = await arm.planOf(run);
+      const progress = plan.steps && stepProgress(plan, (text) => this.#experiment.log(`run ${run}: ${text}`));
+      const onLine: HistorySink = (line) => {
+        watcher?.line(line);
+        progress?.(line);
+      };
+      const listeners = { onLine: watcher && onLine, onProgress: arm.progressOf?.(run) };
+      const options = { ...target, ...listeners, plan, signal, run: arm.labelOf?.(run) };
       if (options.plan.probes?.leadMs !== undefined) watcher?.probesLater();
       const outcome = await (executor?.execute(options, { arm, run, directory }) ?? this.#runOnce(options, arm, run));
       if (outcome === undefined) return undefined;

@@ -53,6 +53,10 @@ export function checkOrder(steps: readonly RequestedStep[]): void {
 
 function checkConcurrent(branches: readonly RequestedStep[]): void {
   const leaves = branches.map(leavesOf);
+  const deploys = (one: RequestedStep): boolean => isFault(one) && one.fault?.nemesis.deployment !== undefined;
+  const [, second] = leaves.flatMap((own) => own.find(deploys) ?? []);
+  if (second !== undefined)
+    throw new UserError('add, scale and rollout cannot run beside each other', second.text, 'put them in sequence');
   const faults = leaves.map((own) => own.find(isFault));
   for (const [index, own] of leaves.entries()) {
     const check = own.find(({ type }) => type === 'check');

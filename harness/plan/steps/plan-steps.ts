@@ -1,14 +1,16 @@
 /** Unrolls the steps of a request, makes their seeded choices, and plans their faults at the earliest times. */
+
 import type { Random } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { lasting, repeat, type Schedule, sequence, together } from '../../../nemesis/schedule.ts';
 import { UserError } from '../../model/errors.ts';
 import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
 import { type PlannedStep, type StepLabel, WARM_UP } from '../../model/plans/steps.ts';
+import { nextNames } from '../../util/member-names.ts';
 import { split } from '../../util/rng.ts';
 import type { PlanRequest } from '../plan-request.ts';
 import { checkOrder } from './check-order.ts';
-import { atStep, type Range, type RequestedStep } from './requested-steps.ts';
+import { atStep, leavesOf, type Range, type RequestedStep } from './requested-steps.ts';
 import { checkLabel, selectionOf, waitOf } from './selectors.ts';
 import { StepFaults, type StepSubject } from './step-faults.ts';
 
@@ -27,6 +29,7 @@ export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: n
   checkOrder(requested);
   const faults = new StepFaults(request, subject);
   const labels = new Set<string>();
+  const announced = new Map<string, RequestedStep>();
 
   const scheduleOf =
     (one: RequestedStep, repetition: readonly number[]): Schedule<PlannedStep> =>
@@ -51,8 +54,16 @@ export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: n
         return sequence(inner(one.steps));
       case 'repeat':
         return repeat(one.count, (index) => sequence(inner(one.steps, [...repetition, index + 1])));
-      case 'oneOf':
-        return sequence(inner(random.sample(one.steps, 1)));
+      case 'oneOf': {
+        const isCertain = (name: string): boolean => one.steps.every((branch) => labelsOf(branch).includes(name));
+        const uncertain = labelsOf(one).filter((name) => !labels.has(name) && !isCertain(name));
+        return (cursor, planned) => {
+          const end = sequence(inner(random.sample(one.steps, 1)))(cursor, planned);
+          // Whether a later step is valid must not depend on the seed.
+          for (const name of uncertain) labels.delete(name);
+          return end;
+        };
+      }
       case 'together':
         return concurrently(inner(one.steps));
       case 'sleep': {
@@ -67,7 +78,11 @@ export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: n
         faults.heal(one.name, atMs);
         return taking(0, { type: 'heal', ...label, name: one.name });
       default: {
-        const select = one.select && selectionOf(one.select, known);
+        // Some systems must be told of a member before it starts.
+        const next = one.fault?.nemesis.type === 'operator' ? nextNames(known.members, 1) : [];
+        const select = one.select && selectionOf(one.select, { ...known, members: [...known.members, ...next] });
+        if (next.some((name) => select && 'members' in select && select.members.names?.includes(name)))
+          announced.set(next.join(), one);
         const forMs = one.length && draw(one.length, random);
         const own = faults.plan(one, select, { atMs, untilMs: atMs + (forMs ?? 1) }, random);
         const lengthMs = own.reduce((ms, { untilMs }) => Math.max(ms, untilMs - atMs), forMs ?? 0);
@@ -84,12 +99,19 @@ export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: n
     taking(forMs, { type: 'sleep', ...warmUp, forMs }),
     ...requested.map((one) => scheduleOf(one, [])),
   ])({ atMs: 0 }, steps);
+  for (const [name, one] of announced)
+    atStep(one, () => {
+      if (!faults.names.members.includes(name))
+        throw new UserError('no later step adds this member', name, 'add the step add: 1, or name another member');
+    });
   faults.heal(undefined, timeMs);
   // Drops the undefined fields, so that the plan equals its file.
   return { steps: JSON.parse(JSON.stringify(steps)), faults: faults.all, timeMs };
 }
 
 const taking = (forMs: number, step: PlannedStep): Schedule<PlannedStep> => lasting(forMs, () => step);
+
+const labelsOf = (one: RequestedStep): string[] => leavesOf(one).flatMap((leaf) => ('as' in leaf && leaf.as) || []);
 
 const draw = ([minMs, maxMs]: Range, random: Random): number => Math.round(minMs + random.next() * (maxMs - minMs));
 

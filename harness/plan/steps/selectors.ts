@@ -5,9 +5,10 @@ import type { NemesisContext } from '../../model/nemesis.ts';
 import type { Selection, Selector, WaitStep } from '../../model/plans/steps.ts';
 import { nameList } from '../../util/member-names.ts';
 import { split } from '../../util/rng.ts';
-import type { RequestedSelection, RequestedTargets, RequestedWait } from './requested-steps.ts';
+import type { RequestedInjection, RequestedSelection, RequestedTargets, RequestedWait } from './requested-steps.ts';
 
 export interface KnownNames extends Pick<NemesisContext, 'members' | 'regions' | 'roles'> {
+  readonly hasViews: boolean;
   /** What earlier steps gave as `as`. */
   readonly labels: ReadonlySet<string>;
 }
@@ -24,6 +25,12 @@ export function selectionOf(requested: RequestedSelection, known: KnownNames): S
 
 export function waitOf(requested: RequestedWait, known: KnownNames): Omit<WaitStep, 'step' | 'text'> {
   const { type, until, value, as, withinMs, onTimeout, of } = requested;
+  if (until === 'detected' && !known.hasViews)
+    throw new UserError(
+      'these members have no membership views',
+      'until: detected',
+      'use sleep, or add the protocol swim',
+    );
   if ((until === 'role' || until === 'new-role') && !known.roles.includes(value ?? '')) {
     const all = ['detected', 'ready', 'converged', ...known.roles.flatMap((role) => [role, `new ${role}`])];
     const hint = `write ${all.join(', ')} or { log: TEXT }${known.roles.length > 0 ? '' : '; these members have no roles'}`;
@@ -31,6 +38,10 @@ export function waitOf(requested: RequestedWait, known: KnownNames): Omit<WaitSt
   }
   return { type, until, value, as, withinMs, onTimeout, of: of && selectorOf(of, known, 'all') };
 }
+
+/** Returns the faults of a flag that a step can aim. Skews ahead and behind would cancel out on the same victims. */
+export const aimable = <Fault>({ fault, select }: RequestedInjection, planned: readonly Fault[]): readonly Fault[] =>
+  select !== undefined && fault?.nemesis.family === 'clock' ? planned.slice(0, 1) : planned;
 
 export function checkLabel(label: string, { members, roles, regions }: Omit<KnownNames, 'labels'>): void {
   if ([...members, ...roles, ...(regions?.values() ?? [])].includes(label))

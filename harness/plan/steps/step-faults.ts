@@ -15,7 +15,7 @@ import { sharedContext, unplannable } from '../nemesis-context.ts';
 import { regionsFor } from '../plan-network.ts';
 import type { PlanRequest } from '../plan-request.ts';
 import type { RequestedInjection } from './requested-steps.ts';
-import type { KnownNames } from './selectors.ts';
+import { aimable, type KnownNames } from './selectors.ts';
 
 export interface StepSubject {
   readonly protocols: readonly AnyDeclaration[];
@@ -43,14 +43,23 @@ export class StepFaults {
     this.#request = request;
     this.#subject = subject;
     this.#shared = sharedContext(request, protocols, channels, members.length);
-    this.names = { members, regions: regionsFor(request, members, []), roles: this.#shared.roles };
+    this.names = {
+      members,
+      regions: regionsFor(request, members, []),
+      roles: this.#shared.roles,
+      hasViews: protocols.some(({ role }) => role === 'membership'),
+    };
   }
 
   plan(step: RequestedInjection, select: Selection | undefined, window: TimeWindow, random: Random): PlannedFault[] {
     const drafts = this.#draft(step, window, random);
     if (select === undefined && this.#hasOpenRemoval && drafts.some(needsKnownMembers)) {
       const what = 'this fault chooses its members before the run, but an earlier step removes one during the run';
-      throw new UserError(what, step.fault?.nemesis.type, 'remove that member by its name, such as n3');
+      throw new UserError(
+        what,
+        step.fault?.nemesis.type,
+        'remove that member by its name, such as n3, or give this fault its victims with at',
+      );
     }
     const faults = select === undefined ? drafts : drafts.map((fault) => this.#withCandidates(fault, select));
     for (const fault of faults) {
@@ -91,8 +100,7 @@ export class StepFaults {
       graceMs,
       random,
     });
-    // Clocks that are skewed ahead and behind would cancel out on the same victims.
-    const own = step.select !== undefined && nemesis.family === 'clock' ? planned.slice(0, 1) : planned;
+    const own = aimable(step, planned);
     const first = this.#counts.get(nemesis.type) ?? 0;
     this.#counts.set(nemesis.type, first + own.length);
     return own.map(

@@ -2,6 +2,7 @@
 
 import { withKeyPerMember } from '../../../workloads/register.ts';
 import { workloads } from '../../../workloads/registry.ts';
+import { fieldsOf } from '../../facts/data-fields.ts';
 import type { Declarations } from '../../model/claims/channel-claims.ts';
 import { declarationOf } from '../../model/claims/declarations.ts';
 import type { PlannedOperation, PlannedWorkload } from '../../model/plan.ts';
@@ -28,6 +29,7 @@ export class ContinuousLoad {
   /** When the period began, plus the time for which it was paused. */
   #startMs = 0;
   #members: readonly string[];
+  #lastInstance = 0;
   #pauses = 0;
   #pausedAtMs = 0;
   /** Counts up to cancel the timer. */
@@ -73,6 +75,8 @@ export class ContinuousLoad {
       if (timer !== this.#timer || run.phase !== 'load' || this.#clients.isFull) return;
       const [next, { present }] = [this.#queue.pop(), run.members];
       const isSame = present.length === this.#members.length && present.at(-1) === this.#members.at(-1);
+      if (next?.f === 'propose')
+        this.#lastInstance = Math.max(this.#lastInstance, Number(fieldsOf(next.value).instance));
       if (next !== undefined && isSame) this.#clients.send({ ...next, atMs });
       else this.#beginPeriod(atMs, present);
       this.#schedule();
@@ -96,7 +100,15 @@ export class ContinuousLoad {
     const { seed, channels } = this.#run.plan;
     const members = names.map((name) => ({ name, startAtMs: 0 }));
     const random = split(seed, 'load', String(this.serial));
-    const context = { members, channel, ratePerSecond, timeMs, random, firstSerial: this.serial };
+    const context = {
+      members,
+      channel,
+      ratePerSecond,
+      timeMs,
+      random,
+      firstSerial: this.serial,
+      lastInstance: this.#lastInstance,
+    };
     const drawn = workloads.get(workload)?.plan(context) ?? [];
     this.serial += MAX_VALUES_PER_OPERATION * drawn.length;
     const planned = channels.find(({ name }) => name === channel);

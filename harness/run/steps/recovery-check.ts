@@ -46,8 +46,9 @@ export class RecoveryCheck {
   /** The protocols that guarantee convergence. */
   readonly #channels: readonly string[];
   #context: CheckContext | undefined;
-  /** By kind of request: how many members did not serve it before the first fault, such as followers. */
-  #refusers: Map<PlannedOperation, number> | undefined;
+  /** By kind of request: how many members served it before the first fault, or Infinity if all did. */
+  #servers: Map<PlannedOperation, number> | undefined;
+  #initial: readonly string[] = [];
 
   constructor(parts: CheckParts) {
     this.#parts = parts;
@@ -93,7 +94,11 @@ export class RecoveryCheck {
     let at: number | undefined;
     try {
       for (;;) {
-        const [isQuiet, polledAt, waitedMs] = [!load.hasPendingOperations, run.now(), elapsedMs(run, since)];
+        const [isQuiet, polledAt, waitedMs] = [
+          load.continuous === undefined || !load.hasPendingOperations,
+          run.now(),
+          elapsedMs(run, since),
+        ];
         const problems = yield* this.#poll();
         if (!isQuiet) since = run.now();
         at = problems.length === 0 ? (at ?? polledAt) : undefined;
@@ -148,14 +153,18 @@ export class RecoveryCheck {
     return this.overdueAfterMs > 0;
   }
 
-  /** Sends each kind of request through each member, until no more members refuse it than before the first fault. */
+  /** Sends each kind of request through each member, until as many serve it as before the first fault. */
   *#serve(agreedAt: number): Coroutine<Outcome> {
     const { run, load, watch } = this.#parts;
-    const [members, baseline] = [watch.expected, this.#refusers];
+    const [members, baseline] = [watch.expected, this.#servers];
     const kinds = [...(baseline?.keys() ?? probedKinds(run.plan).flatMap(([first]) => first ?? []))];
     const unserved = new Map(kinds.map((kind) => [kind, new Set(members)]));
-    const lacks = (kind: PlannedOperation): boolean =>
-      (unserved.get(kind)?.size ?? 0) > Math.max(0, Math.min(baseline?.get(kind) ?? 0, members.length - 1));
+    // Each member that is gone may have been one of those that served.
+    const gone = this.#initial.filter((name) => !members.includes(name)).length;
+    const lacks = (kind: PlannedOperation): boolean => {
+      const needed = Math.min(members.length, Math.max(1, (baseline?.get(kind) ?? Infinity) - gone));
+      return members.length - (unserved.get(kind)?.size ?? 0) < needed;
+    };
     let [open, isOver] = [0, false];
     const send = (kind: PlannedOperation, member: string, attempt: number): void => {
       if (isOver || run.phase !== 'load' || !lacks(kind) || (!baseline && attempt > BASELINE_ATTEMPTS)) return;
@@ -173,7 +182,8 @@ export class RecoveryCheck {
     if (baseline === undefined) {
       yield* waitFor(run, Infinity, () => (open > 0 ? 'requests were open' : undefined));
       const served = [...unserved].filter(([, { size }]) => size < members.length);
-      this.#refusers = new Map(served.map(([kind, { size }]) => [kind, size]));
+      this.#servers = new Map(served.map(([kind, { size }]) => [kind, size === 0 ? Infinity : members.length - size]));
+      this.#initial = members;
       return { at: agreedAt };
     }
     const missing = yield* this.#awaitService(() => {

@@ -99,13 +99,13 @@ export class StepRunner {
     random: Random,
     recent = this.#recent,
   ): Coroutine<readonly PlannedFault[] | undefined> {
-    const chosen = select && (yield* this.#choose(select, random, faults.every(isOperatorFault)));
+    const chosen = select && (yield* this.#choose(select, random, faults));
     if (select !== undefined && chosen === undefined) return undefined;
     const planned = faults.flatMap((fault) => victimsOf({ ...this.#run.plan, faults: [fault] }));
     const members = chosen?.members ?? [...new Set(planned)];
     const ids = faults.map(({ id }) => id);
     this.#parts.victims.remember(members, ids, as);
-    if (faults.length > 0) noteFault(this.#parts, recent, members);
+    if (faults.length > 0) noteFault(this.#parts, recent, members, ids);
     if (chosen === undefined) return faults;
     return faults.map((fault) => (linksOf(fault) ? withLinks(fault, chosen.links) : { ...fault, targets: members }));
   }
@@ -184,10 +184,12 @@ export class StepRunner {
     }
   }
 
-  *#choose(select: Selection, random: Random, allowsRemoved: boolean): Coroutine<Chosen | undefined> {
+  *#choose(select: Selection, random: Random, faults: readonly PlannedFault[]): Coroutine<Chosen | undefined> {
+    const mustRun = faults.some((fault) => processOf(fault)?.action === 'leave');
     let chosen: Chosen | undefined;
     yield* waitFor(this.#run, this.#deadlineMs, () => {
-      chosen = this.#parts.victims.choose(select, random, allowsRemoved);
+      chosen = this.#parts.victims.choose(select, random, faults.every(isOperatorFault));
+      if (mustRun && !chosen?.members.every((name) => this.#run.members.isRunning(name))) chosen = undefined;
       return chosen === undefined ? 'targets' : undefined;
     });
     return chosen;

@@ -55,7 +55,10 @@ export class Victims {
       ...(names ?? []),
       ...(victimsOf ?? []).flatMap((label) => this.#byLabel.get(label) ?? []),
     ];
-    const excluded = new Set([...taken, ...(except ? this.select(except, random) : [])]);
+    const spared = except && this.select(except, random, [], true);
+    // During an election, `all except leader` is not everyone.
+    if (spared?.length === 0) return [];
+    const excluded = new Set([...taken, ...(spared ?? [])]);
     const matching = (named && allowsRemoved ? plan.members.map(({ name }) => name) : members.present).filter(
       (name) => (named?.includes(name) ?? true) && (role === undefined || this.#roles.holds(name, role)),
     );
@@ -75,7 +78,12 @@ export class Victims {
     const { present } = this.#run.members;
     const links = supportsShape(shape, present.length) ? blockedLinksOf(shape, present, random) : [];
     const [first] = links;
-    return first && { members: first.from.length <= first.to.length ? first.from : first.to, links };
+    if (first === undefined) return undefined;
+    const [members, others] = first.from.length <= first.to.length ? [first.from, first.to] : [first.to, first.from];
+    // A member that is added later joins the larger side.
+    const later = this.#run.members.future;
+    const extended = (side: readonly string[]) => (side.includes(others[0] ?? '') ? [...side, ...later] : side);
+    return { members, links: links.map(({ from, to }) => ({ from: extended(from), to: extended(to) })) };
   }
 }
 

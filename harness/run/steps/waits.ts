@@ -1,4 +1,4 @@
-/** The conditions of `until`. Some refer to the faults before them, which `injected` and `healed` announce. */
+/** The conditions of `until`. Some refer to the faults before them, which `noteFault` announces. */
 import type { Random } from '../../../impl/protocol.ts';
 import type { LogSearch } from '../../model/cluster.ts';
 import type { WaitStep } from '../../model/plans/steps.ts';
@@ -7,7 +7,7 @@ import type { Coroutine } from '../phases/coroutine.ts';
 import type { RoleHolders } from '../role-holders.ts';
 import type { RunState } from '../run-state.ts';
 import type { ClusterWatch } from './cluster-watch.ts';
-import { type Missing, waitFor } from './deadline.ts';
+import { elapsedMs, type Missing, waitFor } from './deadline.ts';
 import type { RecoveryCheck } from './recovery-check.ts';
 import type { Victims } from './victims.ts';
 
@@ -25,19 +25,25 @@ export interface Recent {
   victims: readonly string[];
   /** The roles of all members, as the last fault began. */
   holders: ReadonlyMap<string, readonly string[]>;
-  /** By role: its holders as the last fault on one of them began, until a wait or a check has dealt with that. */
-  deposed: ReadonlyMap<string, readonly string[]>;
+  /** By role: its holders as the last fault on one of them began. Later faults keep this while that one lasts. */
+  deposed: ReadonlyMap<string, { readonly holders: readonly string[]; readonly faults: readonly string[] }>;
   /** Searches what was logged since the last fault or heal began. */
   logs: LogSearch | undefined;
 }
 
 export const nothingRecent = (): Recent => ({ victims: [], holders: new Map(), deposed: new Map(), logs: undefined });
 
-export function noteFault({ roles, run }: WaitParts, recent: Recent, victims: readonly string[]): void {
+export function noteFault(
+  { roles, run }: WaitParts,
+  recent: Recent,
+  victims: readonly string[],
+  faults: readonly string[],
+): void {
   if (victims.length > 0) recent.victims = victims;
   recent.holders = roles.byRole();
+  const lasting = [...recent.deposed].filter(([, earlier]) => earlier.faults.some((id) => run.activeFaults.has(id)));
   const hit = [...recent.holders].filter(([, holders]) => holders.some((name) => victims.includes(name)));
-  recent.deposed = new Map([...recent.deposed, ...hit]);
+  recent.deposed = new Map([...lasting, ...hit.map(([role, holders]) => [role, { holders, faults }] as const)]);
   recent.logs = run.cluster?.searchLogs?.();
 }
 
@@ -53,9 +59,12 @@ export function* awaitCondition(
   recent: Recent,
   random: Random,
 ): Coroutine<Missing> {
-  const given = of && victims.select(of, random, [], true);
-  if (given?.length === 0) return 'no member matched of';
-  const wait = (whyPending: () => Missing) => waitFor(run, withinMs, whyPending);
+  const since = run.now();
+  const wait = (whyPending: () => Missing) => waitFor(run, withinMs - elapsedMs(run, since), whyPending);
+  const select = () => of && victims.select(of, random, [], true);
+  const unmatched = yield* wait(() => (select()?.length === 0 ? 'too few members matched of' : undefined));
+  if (unmatched !== undefined) return unmatched;
+  const given = select();
   const nobody = given === undefined ? 'no member' : `none of ${names(given)}`;
   switch (until) {
     case 'converged':
@@ -74,7 +83,7 @@ export function* awaitCondition(
       return yield* wait(() => (isLogged?.() ? undefined : `${nobody} had logged the text`));
     }
     default: {
-      const before = until === 'role' ? [] : (recent.deposed.get(value) ?? recent.holders.get(value) ?? []);
+      const before = until === 'role' ? [] : (recent.deposed.get(value)?.holders ?? recent.holders.get(value) ?? []);
       if (until === 'new-role') recent.deposed = new Map([...recent.deposed].filter(([role]) => role !== value));
       const hasRole = (name: string): boolean => !before.includes(name) && roles.holds(name, value);
       const missing = `${nobody}${before.length > 0 ? ` other than ${names(before)}` : ''} was ${value}`;

@@ -228,3 +228,27 @@ describe.each(Array.from({ length: seedCount(3, 20) }, (_, index) => `random-${i
     expect(runConditionsOf(planOf('other'), 'sim')).toEqual(runConditionsOf(planOf(), 'sim'));
   });
 });
+
+it('lets no added member bridge a partition', () => {
+  const { faults } = run([{ partition: 'halves' }, { add: 1 }, 'heal', 'check']);
+  expect(faults[0]?.links?.map(({ from, to }) => [from.length, to.length])).toEqual([
+    [2, 4],
+    [4, 2],
+  ]);
+});
+
+it('waits until the member that except spares is known', () => {
+  const { faults } = run([{ together: [[{ sleep: '3s' }, { pick: 'n1', as: 'a' }], { kill: 'all except a' }] }]);
+  expect(faults[0]?.targets).toEqual(['n2', 'n3', 'n4', 'n5']);
+});
+
+it('proposes new instances of consensus in each period of the load', () => {
+  const { lines, properties } = run([{ sleep: '55s' }], 'consensus');
+  const instances = lines('invoke').map(({ value }) => (value as { instance: number }).instance);
+  expect(new Set(instances).size).toBeGreaterThan(35);
+  expect(failuresOf(properties)).toEqual([]);
+});
+
+it('refuses to wait for a detection without views', () => {
+  expect(() => run([{ kill: 'n1' }, { until: 'detected' }], 'rumor')).toThrow('no membership views');
+});

@@ -13,10 +13,11 @@ export interface StepSpace {
   readonly roles?: readonly string[];
   /** Members may leave, lose their state, and be added and removed. */
   readonly isElastic: boolean;
+  readonly hasViews?: boolean;
 }
 
 /** Returns two to four episodes of faults, waits and checks. */
-export function randomSteps(seed: string, { roles = [], isElastic }: StepSpace): Step[] {
+export function randomSteps(seed: string, { roles = [], isElastic, hasViews = true }: StepSpace): Step[] {
   const random = split(seed, 'random steps');
   const any = <T>(...items: readonly T[]): T => items[random.int(items.length)] as T;
   const target = () => any('one', 'one', 'minority', ...roles);
@@ -35,7 +36,7 @@ export function randomSteps(seed: string, { roles = [], isElastic }: StepSpace):
     );
   const timed = (): Step => ({ ...fault(), for: any('100ms..1s', '1s..6s') });
   const wait = (): Step => {
-    const until = any('detected', 'ready', 'converged', ...roles.map((role) => `new ${role}`));
+    const until = any(hasViews ? 'detected' : 'ready', 'ready', 'converged', ...roles.map((role) => `new ${role}`));
     return any<Step>({ sleep: '500ms..4s' }, { until, within: '4s', onTimeout: 'continue' });
   };
   const recovery = (): Step => any<Step>('check', 'check', { sleep: '1s..15s' }, { until: 'ready' });

@@ -99,7 +99,7 @@ function kindOf(fields: Fields): readonly [string, StepKind] {
   }
   const extra = keys.find((one) => one !== key && !kind.keys.some((known) => known === one));
   if (extra === undefined) return [key, kind];
-  const hint = kind.keys.length === 0 ? 'remove it' : `it takes ${kind.keys.join(', ')}`;
+  const hint = kind.keys.length === 0 ? 'remove it' : `its keys are: ${kind.keys.join(', ')}`;
   throw unknownName(`${key} does not take this key`, extra, kind.keys, hint);
 }
 
