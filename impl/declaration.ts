@@ -307,10 +307,10 @@ export interface OperatorStep {
   readonly isGenerated?: false;
   /**
    * Real systems only. `when-up`: the step waits until its target responds. `at-start`: it is part of each start of its
-   * target while the fault is active, so `command` gets `member.step`, and `run` is called at the first such start. By
-   * default it runs immediately.
+   * target while the fault is active, so `command` gets `member.step`, and `run` is called at the first such start.
+   * `before-add`: its target may be a member that has yet to be added. By default it runs immediately.
    */
-  readonly timing?: 'when-up' | 'at-start';
+  readonly timing?: 'when-up' | 'at-start' | 'before-add';
   /**
    * Protocols only: who receives the step. `peer` is the first other running member, `peers` each of them in turn.
    * Defaults to the target.

@@ -3,6 +3,7 @@ import type { Member } from '../../../harness/model/system.ts';
 import { registerAlias, updateAddress } from '../adapters/shared/names-by-address.ts';
 
 export class MemberLists {
+  #lastLaunch: { readonly member: Member; readonly absent: Member['others'] | undefined } | undefined;
   /** The latest boot of each member, by name. Its `others` are the members that exist. */
   readonly members = new Map<string, Member>();
   /** The names of the members of other clusters. */
@@ -21,6 +22,7 @@ export class MemberLists {
    * include those.
    */
   launched(member: Member, absent: Member['others'] = []): Member {
+    if (member.isForeign !== true) this.#lastLaunch = { member, absent };
     const { name, address, others } = member;
     if (member.isForeign === true) {
       this.foreign.add(name);
@@ -41,5 +43,25 @@ export class MemberLists {
     }
     updateAddress(member, [...this.members.values(), ...this.#forClients.values()]);
     return forClient;
+  }
+
+  /** Returns the member that is added next, as it will start. */
+  future(name: string): Member | undefined {
+    const { member, absent } = this.#lastLaunch ?? {};
+    const own = absent?.find((other) => other.name === name);
+    if (member === undefined || own === undefined) return undefined;
+    const { settings, prepared, dependencies, config } = member;
+    const others = [...this.members.values()].map(({ name, address, region }) => ({ name, address, region }));
+    return {
+      ...own,
+      place: others.length,
+      others,
+      settings,
+      prepared,
+      dependencies,
+      config,
+      isBack: false,
+      isAdded: true,
+    };
   }
 }

@@ -11,11 +11,13 @@ export interface StepTargets {
   /** Returns the member's latest boot, or undefined if it has never started. */
   memberOf(name: string): Member | undefined;
   isUp(name: string): boolean;
+  /** Returns a member that has yet to be added. */
+  futureMember?(name: string): Member | undefined;
 }
 
 export function createStepRunner(
   { operatorSteps = {} }: Pick<AnySystem, 'operatorSteps'>,
-  { memberOf, isUp }: StepTargets,
+  { memberOf, isUp, futureMember }: StepTargets,
   onResult: (result: StepResult) => void,
 ): StepScheduler {
   const attempt = async (fault: OperatorFault, name: string, isRepeat: boolean): Promise<StepOutcome> => {
@@ -24,7 +26,7 @@ export function createStepRunner(
     const isWaiting = (): boolean =>
       step.timing === 'at-start' ? memberOf(name)?.step?.fault !== fault.id : step.timing === 'when-up' && !isUp(name);
     while (isWaiting()) await delay(POLL_EVERY_MS, undefined, { ref: false });
-    const member = memberOf(name);
+    const member = memberOf(name) ?? (step.timing === 'before-add' ? futureMember?.(name) : undefined);
     if (member === undefined) return { refused: `${name} has not started yet` };
     return attemptStep(step, member, { abortAfter: fault.abortAfter, isRepeat });
   };

@@ -154,7 +154,11 @@ export class RunDriver {
     const running = (): string[] => [...this.proxies.values()].flatMap(({ member, isUp }) => (isUp ? member : []));
     this.#operators = createStepRunner(
       system,
-      { memberOf: (name) => members.get(name), isUp: (name) => running().includes(name) },
+      {
+        memberOf: (name) => members.get(name),
+        isUp: (name) => running().includes(name),
+        futureMember: (name) => this.lists.future(name),
+      },
       // Any member may have gone down during the step.
       (result) =>
         [...this.proxies.values()].find(({ isUp, member }) => isUp && members.has(member))?.reportStep(result),

@@ -65,12 +65,16 @@ export function describeExitReason(text: string): string {
   return `${prefix}${form === undefined ? detail : detail.replace(...form)}`;
 }
 
+export function isCleanExit(text: string): boolean {
+  const { cause, detail } = parseExitReason(text);
+  return cause === undefined && /^exit code 0(;|$)/.test(detail);
+}
+
 /**
  * For an exit that nobody asked for. Success is what a start script reports once it has put its server in the
  * background.
  */
 export function foregroundHint(text: string): string | undefined {
-  const { cause, detail } = parseExitReason(text);
-  if (cause !== undefined || !/^exit code 0(;|$)/.test(detail)) return undefined;
+  if (!isCleanExit(text)) return undefined;
   return 'it must stay in the foreground: start a server with exec, without & or a daemon option';
 }

@@ -10,7 +10,7 @@ import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
 import { checkFaultCount, checkFaultNameCount, faultNameCount } from '../../model/plans/plan-size.ts';
 import type { Selection } from '../../model/plans/steps.ts';
 import { refuseIfAny } from '../../model/support/refusal.ts';
-import { nemesisFor } from '../../model/support/subject-support.ts';
+import { nemesisFor, systemAmong } from '../../model/support/subject-support.ts';
 import { sharedContext, unplannable } from '../nemesis-context.ts';
 import { regionsFor } from '../plan-network.ts';
 import type { PlanRequest } from '../plan-request.ts';
@@ -88,6 +88,7 @@ export class StepFaults {
     const { protocols } = this.#subject;
     const nemesis = nemesisFor(step.fault.nemesis, protocols);
     refuseIfAny(unplannable([{ ...step.fault, nemesis }], protocols));
+    if (nemesis.type === 'leave') checkLeave(protocols, 'runsOn' in (step.fields ?? {}));
     const { withoutState = this.#shared.withoutState, graceMs = this.#shared.graceMs } = step;
     const planned = nemesis.plan(step.fault.argument, {
       ...this.#shared,
@@ -141,6 +142,14 @@ export class StepFaults {
     if (this.#removed.size === this.names.members.length)
       throw new UserError('this step removes the last member', undefined, 'keep one, or add one before it');
   }
+}
+
+function checkLeave(protocols: readonly AnyDeclaration[], keepsRunning: boolean): void {
+  const hint = 'use remove without keepRunning, or an operator action';
+  if (protocols.some(({ cannotLeave }) => cannotLeave))
+    throw new UserError('these members cannot leave', undefined, hint);
+  if (keepsRunning && systemAmong(protocols)?.leaveSignal !== undefined)
+    throw new UserError('these members leave only by exiting', 'keepRunning', hint);
 }
 
 const needsKnownMembers = (fault: PlannedFault): boolean =>

@@ -36,6 +36,8 @@ export class Member {
   readiness: 'pending' | 'ready' | 'lost' = 'pending';
   /** A deployment started the process, so the history records when it is ready. */
   isDeployed = false;
+  /** It has left, and its process is meant to keep running. */
+  runsOn = false;
   /** The last process exited although neither a fault nor its protocol told it to. */
   hasFailed = false;
 

@@ -149,6 +149,7 @@ export class ProcessFaults {
     const { cluster } = this.#context;
     const { name, life, boot } = member;
     this.#record(member, 'leave');
+    member.runsOn = keptRunningBy !== undefined;
     if (cluster === undefined) return;
     cluster.leave(name);
     cluster.at(cluster.now() + LEAVE_MS * NS_PER_MS, () => {

@@ -1,8 +1,10 @@
 /** Steps through a user's adapter. A pause breaks a member, and a later restart would repair it. */
+
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
+import { hasProgram } from '../../clusters/requirements.ts';
 import { run, startCluster } from '../../library/client.ts';
 import type { Step } from '../../library/types.ts';
 
@@ -50,3 +52,21 @@ it('gives startCluster the same targets and waits', { timeout: 180_000 }, async 
     expect(properties.filter(({ verdict }) => verdict === 'invalid')).toEqual([]);
   }
 });
+
+it.skipIf(!hasProgram(process.env, 'etcd'))(
+  'replaces a member of etcd',
+  { tags: ['slow'], timeout: 300_000 },
+  async () => {
+    const etcd = new URL('../../../examples/systems/etcd.mjs', import.meta.url);
+    const steps: Step[] = [
+      { remove: 'follower', as: 'old' },
+      { operator: 'remove-member', at: 'old' },
+      { operator: 'add-member', at: 'n4' },
+      { add: 1 },
+      'check',
+    ];
+    const { properties } = await run({ system: etcd, members: 3, steps, out: join(enterProject({}), 'run') });
+    expect(properties.find(({ name }) => name === 'steps')?.reason).toContain('1 check passed');
+    expect(properties.filter(({ verdict }) => verdict === 'invalid')).toEqual([]);
+  },
+);
