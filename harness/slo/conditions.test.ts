@@ -34,7 +34,7 @@ const pauseAt = (second: number, seconds = 1): PlannedFault => ({
   atMs: 1000 * second,
   untilMs: 1000 * (second + seconds),
 });
-const CHURN: PlannedFault = { ...pauseAt(2), id: 'churn-1' };
+const CHURN: PlannedFault = { ...pauseAt(2), id: 'churn-1', origin: 'churn' };
 
 test.each<[string, string, PlannedFault[]]>([
   ['partition', 'halves for 3 s at 2 s', [{ ...WINDOW, type: 'partition', shape: 'halves', cuts: CUTS }]],

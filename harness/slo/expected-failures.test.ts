@@ -1,12 +1,13 @@
 import { expect, it } from 'vitest';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import type { PropertyResult } from '../model/verdict.ts';
+import { withOrigins } from '../plan/legacy-origins.ts';
 import { isSameForm, withExpectedFailures } from './expected-failures.ts';
 import { hasNoneOf, sampledKindOf } from './fault-kinds.ts';
 
 const KNOWN = { property: 'lost-writes', form: 'during-fault', reason: 'replication is asynchronous' };
-const faults = ['pause-1', 'rollout-1'].map(
-  (id): PlannedFault => ({ id, type: 'pause', targets: [], atMs: 0, untilMs: 9 }),
+const faults = withOrigins(
+  ['pause-1', 'rollout-1'].map((id): PlannedFault => ({ id, type: 'pause', targets: [], atMs: 0, untilMs: 9 })),
 );
 
 function lost(...names: string[]): PropertyResult {

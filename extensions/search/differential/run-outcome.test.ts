@@ -93,7 +93,7 @@ it('counts traffic and warnings until the heal, and calls and leaves throughout'
 });
 
 it('mixes versions from the start, or by an upgrade and a rollback', () => {
-  const faults = [1, 2].map((step) => ({ id: `rollout-${step}`, type: 'restart', targets: ['n1'] }));
+  const faults = [1, 2].map((step) => ({ id: `rollout-${step}`, origin: 'rollout', type: 'restart', targets: ['n1'] }));
   const base = { members: [{ name: 'n1' }, { name: 'n2' }], channels: [{ protocol: 'p' }], faults };
   const shapes = Array.from({ length: 200 }, (_, trial) => {
     const plan = withMixedVersions({ ...base, seed: `s${trial}` } as unknown as Plan, trial, ['p']);

@@ -83,8 +83,8 @@ test('reports why the search stopped early', () => {
 test("names the faults of a failure's trial as --faults does", () => {
   const faults = [
     { id: 'kill-1', type: 'kill', atMs: 900 },
-    { id: 'rollout-1', type: 'add', atMs: 100 },
-    { id: 'rollout-2', type: 'remove', atMs: 200 },
+    { id: 'rollout-1', origin: 'rollout', type: 'add', atMs: 100 },
+    { id: 'rollout-2', origin: 'rollout', type: 'remove', atMs: 200 },
     { id: 'clock-behind', type: 'clock-skew', atMs: 950 },
   ] as PlannedFault[];
   const found = group('refutation', 'n1 went from suspect to alive.');

@@ -216,7 +216,7 @@ it('records that a failure needs short timeouts, and runs a pending retry at def
 
 it('drops a needless rollout in one step, and counts it under its flag', async () => {
   const { env } = fakeEnv([{ property: 'failover', needs: ['kill'], rate: 1 }]);
-  const steps = [1, 2, 3].map((step) => ({ ...ofType('restart', step), id: `rollout-${step}` }));
+  const steps = [1, 2, 3].map((step) => ({ ...ofType('restart', step), id: `rollout-${step}`, origin: 'rollout' }));
   const sizes = new Set<number>();
   const record = await search(
     {

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import { supportedBy } from '../../../harness/app/support/sampled-faults.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { withOrigins } from '../../../harness/plan/legacy-origins.ts';
 import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { serf } from '../../systems/adapters/serf/serf.ts';
@@ -53,4 +54,9 @@ it.each(Object.entries(GENERATORS))('a search of %s leaves out the excluded kind
   expect(rest.filter(Boolean).length).toBeGreaterThan(0.9 * all.filter(Boolean).length);
   // With a list of kinds that names a deployment, every plan would have one.
   expect(rest.filter((plan) => kindsIn([plan]).includes('rollout')).length).toBeLessThan(SEEDS.length / 3);
+});
+
+it.each(Object.entries(GENERATORS))('the faults of %s have the origins that they get from a file', (_, generate) => {
+  const faults = SEEDS.flatMap((seed) => generate(seed, [])?.faults ?? []);
+  expect(withOrigins(faults)).toEqual(faults);
 });

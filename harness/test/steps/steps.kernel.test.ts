@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
+import { startTestEngine, whyNoEngine } from '../../clusters/docker/engine.testkit.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
 import { run, startCluster } from '../../library/client.ts';
 import type { Step } from '../../library/types.ts';
@@ -70,3 +71,40 @@ it.skipIf(!hasProgram(process.env, 'etcd'))(
     expect(properties.filter(({ verdict }) => verdict === 'invalid')).toEqual([]);
   },
 );
+
+const MIXED: readonly Step[] = [
+  { partition: { from: 'one' }, as: 'mute' },
+  { until: 'detected' },
+  { loss: '50%', to: 'mute', transport: 'udp', for: '3s' },
+  { kill: 'one except mute', for: '1s' },
+  'heal',
+  'check',
+];
+
+for (const [cluster, subject] of [
+  ['local', { protocol: 'swim' }],
+  ['docker', { protocol: 'swim' }],
+  ['docker', { system }],
+] as const)
+  it.skipIf(cluster === 'docker' && whyNoEngine() !== undefined)(
+    `runs the steps of a ${Object.keys(subject)} on ${cluster}`,
+    { tags: cluster === 'local' ? [] : ['slow'], timeout: 400_000 },
+    async () => {
+      const engine = cluster === 'docker' ? await startTestEngine() : undefined;
+      try {
+        const out = join(enterProject({}), 'run');
+        const { properties } = await run({
+          ...subject,
+          cluster,
+          dockerHost: engine?.host,
+          members: 3,
+          steps: MIXED,
+          out,
+        });
+        expect(properties.find(({ name }) => name === 'steps')?.reason).toContain('6 of 6 steps ran');
+        expect(properties.filter(({ verdict }) => verdict === 'invalid')).toEqual([]);
+      } finally {
+        await engine?.stop();
+      }
+    },
+  );

@@ -48,7 +48,7 @@ test.each<readonly [string, Run]>([
   ['the partition let messages pass', { counts: { 'partition-1': [9, 0] } }],
   ['the partition was never injected', { isInjected: false }],
   ['nothing was counted', { counts: null }],
-  ['the partition is a second fault', { faults: [{ ...BRIDGE, id: 'second-fault-1' }] }],
+  ['the partition is a second fault', { faults: [{ ...BRIDGE, id: 'second-fault-1', origin: 'second-fault' }] }],
   ['no member had its role', { faults: [{ ...BRIDGE, found: { role: 'leader', members: [] } }] }],
   ['another fault had no effect either', { faults: [BRIDGE, LOSS] }],
 ])('the run stays unknown if %s', (_, run) => {

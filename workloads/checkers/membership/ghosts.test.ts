@@ -264,7 +264,14 @@ describe('forms of ghosts', () => {
     targets: [target],
     graceMs: 100,
   });
-  const restart: PlannedFault = { ...window, id: 'rollout-1', type: 'restart', restart: 'with-state', graceMs: 100 };
+  const restart: PlannedFault = {
+    ...window,
+    id: 'rollout-1',
+    origin: 'rollout',
+    type: 'restart',
+    restart: 'with-state',
+    graceMs: 100,
+  };
   const forget: PlannedFault = { ...window, id: 'f', type: 'operator', step: 'forget' };
   const crashed = (...faults: PlannedFault[]) => listing({ faults }).member('n3', 2000, 'crash');
   const left = () => listing().member('n3', 2000, 'leave').member('n3', 2500, 'stop');
@@ -278,8 +285,18 @@ describe('forms of ghosts', () => {
       ', although it had left the cluster',
       () => left().mark(2200, 'n2', 'n3', 'left'),
     ],
-    ['has a new name after a rollout', 'old-address', '', () => crashed(remove('remove-1', 'n2'), remove('rollout-1'))],
-    ['crashed beside a rollout', 'crashed-member', '', () => crashed(remove('rollout-1', 'n2'))],
+    [
+      'has a new name after a rollout',
+      'old-address',
+      '',
+      () => crashed(remove('remove-1', 'n2'), { ...remove('rollout-1'), origin: 'rollout' }),
+    ],
+    [
+      'crashed beside a rollout',
+      'crashed-member',
+      '',
+      () => crashed({ ...remove('rollout-1', 'n2'), origin: 'rollout' }),
+    ],
     ['did not return from a rollout', 'crashed-member', '', () => crashed(restart)],
     ['crashed during its removal', 'crashed-member', '', () => crashed(remove('remove-1'))],
     [
