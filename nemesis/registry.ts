@@ -119,6 +119,8 @@ export function needsOf(fault: FaultBase): readonly Capability[] {
   if (changesAddress(fault)) needs.add('new-address');
   if (Object.keys(start?.addressOf ?? {}).length > 0) needs.add('reused-address');
   if (disturbsLookups(fault)) needs.add('seed-lookups');
+  if (fault.transport !== undefined) needs.add('transport');
+  if (fault.transport === 'tcp' && !isPartitionFault(fault)) needs.add('tcp-packets');
   return [...needs];
 }
 
@@ -137,9 +139,19 @@ export function lossRateOf(fault: FaultBase): number {
   return limit === undefined && connection === undefined ? lossRate : 0;
 }
 
-/** Returns whether the fault blocks all traffic on its links, including streams. */
+/** Returns whether the fault blocks its links, for all traffic or for one transport. */
 export function isPartitionFault(fault: Pick<FaultBase, 'type'>): boolean {
   return kindOf(fault).link?.isPartition === true;
+}
+
+/** Returns whether the fault blocks all traffic on its links, so that their ends cannot hear each other. */
+export function isFullPartition(fault: FaultBase): boolean {
+  return isPartitionFault(fault) && fault.transport === undefined;
+}
+
+/** Describes the fault's intensity and its transport, such as `10 %, UDP only`. Empty if it has neither. */
+export function strengthOf(fault: FaultBase, intensity = kindOf(fault).strength(fault)): string {
+  return [intensity, fault.transport && `${fault.transport.toUpperCase()} only`].filter(Boolean).join(', ');
 }
 
 /** Returns the operator action that the fault runs, by its name in the subject's `operatorSteps`. */

@@ -12,7 +12,7 @@ interface BackendCapabilities extends Partial<Record<SubjectKind, readonly Capab
   readonly unavailable?: readonly Capability[];
 }
 
-const BASIC = ['packets', 'kill', 'pause', 'operator'] as const;
+const BASIC = ['packets', 'transport', 'kill', 'pause', 'operator'] as const;
 /** Possible wherever hearsay starts and configures the members. */
 const MANAGED = [...BASIC, 'leave', 'add', 'remove', 'upgrade', 'preload', 'network', 'steps', 'logs'] as const;
 const SEEDS = ['seeds', 'seed-lookups'] as const;
@@ -21,7 +21,7 @@ const ADDRESSES = ['new-address', 'reused-address', 'foreign-member'] as const;
 const IN_PROCESS = ['wall-clock', 'timers', 'blocked-io', 'disk', 'byzantine', 'link-jitter', ...SEEDS] as const;
 
 const PROCESSES = [...MANAGED, ...IN_PROCESS, 'cpu', 'new-build'] as const;
-const SIMULATED = [...PROCESSES, 'host-failure', ...ADDRESSES] as const;
+const SIMULATED = [...PROCESSES, 'tcp-packets', 'host-failure', ...ADDRESSES] as const;
 /** What the kernel can deny to any process. */
 const RESOURCES = ['cpu', 'blocked-io', 'disk'] as const;
 const SYSTEM_IN_DOCKER = [
@@ -32,10 +32,11 @@ const SYSTEM_IN_DOCKER = [
   'new-build',
   'new-address',
   'copies',
+  'tcp-packets',
   'tcp-connections',
   'congestion-control',
 ] as const;
-const SYSTEM = [...MANAGED, 'host-failure', 'wall-clock', 'new-build', ...ADDRESSES, ...SEEDS] as const;
+const SYSTEM = [...MANAGED, 'tcp-packets', 'host-failure', 'wall-clock', 'new-build', ...ADDRESSES, ...SEEDS] as const;
 /** What the simulator adds for Go services. */
 const GO_MACHINE = ['preemption', 'system-calls'] as const;
 
@@ -44,13 +45,13 @@ const without = (all: readonly Capability[], ...missing: readonly Capability[]):
 
 const BACKENDS = {
   docker: {
-    protocols: [...MANAGED, ...IN_PROCESS, 'cpu', 'host-failure', 'congestion-control'],
+    protocols: [...MANAGED, ...IN_PROCESS, 'cpu', 'tcp-packets', 'host-failure', 'congestion-control'],
     system: SYSTEM_IN_DOCKER,
     image: SYSTEM_IN_DOCKER,
-    attached: BASIC,
+    attached: [...BASIC, 'tcp-packets'],
   },
   netns: {
-    protocols: [...PROCESSES, 'host-failure', 'congestion-control'],
+    protocols: [...PROCESSES, 'tcp-packets', 'host-failure', 'congestion-control'],
     system: [...SYSTEM, ...RESOURCES, 'copies', 'tcp-connections', 'congestion-control'],
   },
   local: {
@@ -64,8 +65,8 @@ const BACKENDS = {
   },
   kubernetes: {
     protocols: [...MANAGED, ...IN_PROCESS],
-    image: [...MANAGED, 'host-failure', 'congestion-control'],
-    attached: [...BASIC, 'new-address'],
+    image: [...MANAGED, 'tcp-packets', 'host-failure', 'congestion-control'],
+    attached: [...BASIC, 'tcp-packets', 'new-address'],
     unavailable: ['cpu', 'wall-clock', 'new-address'],
   },
 } satisfies Record<string, BackendCapabilities>;

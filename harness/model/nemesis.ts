@@ -96,7 +96,7 @@ export interface RateLimit {
  * space for `rule`.
  */
 interface LinkInjection<Fault> {
-  /** The fault blocks all traffic on its links, including streams, and needs no rule. */
+  /** The fault blocks its links, also for streams, and needs no rule. */
   readonly isPartition?: true;
   /** Creates the fault's message rule. All links share it, so per-link state belongs in the message's `ruleState`. */
   rule?(fault: Fault): LinkRule;

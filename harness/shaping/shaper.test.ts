@@ -147,3 +147,16 @@ describe('LinkShaper', () => {
     expect(effects.take()).toEqual({ x: [3, 2] });
   });
 });
+
+describe.each(['tcp', 'udp'] as const)('a fault of %s alone', (transport) => {
+  it.each([partition, delay])('affects and counts no other packets: $type', (fault) => {
+    const effects = new Effects();
+    const shaper = new LinkShaper('s', effects);
+    shaper.setFaults([{ ...fault, transport }]);
+    const changed = (['tcp', 'udp', 'other'] as const).filter((sent) =>
+      isChanged(shaper.shapeOn(shaper.link('a', 'b'), 100, 0, sent === 'tcp', sent)),
+    );
+    expect([changed, effects.take()]).toEqual([[transport], { [fault.id]: [1, 1] }]);
+    expect(shaper.isPartitioned('a', 'b')).toBe(fault === partition && transport === 'tcp');
+  });
+});

@@ -3,7 +3,7 @@
  * are equal.
  */
 import { addTo } from '../../impl/primitives/entries.ts';
-import { kindOf, type PlannedFault } from '../../nemesis/registry.ts';
+import { type PlannedFault, strengthOf } from '../../nemesis/registry.ts';
 import { UserError } from '../model/errors.ts';
 import { linksOf } from '../model/fault.ts';
 import { nominalTimes, type Plan, type PlanWithoutOps } from '../model/plan.ts';
@@ -50,7 +50,7 @@ function scheduleOf(faults: readonly PlannedFault[]): string {
 
 /** Describes a fault's strength and how many members it affects. Which ones they are varies with the seed. */
 function detailsOf(fault: PlannedFault): string[] {
-  const strength = fault.type === 'partition' ? fault.shape : kindOf(fault).strength(fault);
+  const strength = fault.type === 'partition' ? strengthOf(fault, fault.shape) : strengthOf(fault);
   const links = linksOf(fault);
   const isShape = fault.type === 'partition' && fault.shape !== 'chosen';
   const members = fault.targets ?? (links === 'all' || isShape ? undefined : links?.[0]?.from);

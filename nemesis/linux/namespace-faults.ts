@@ -1,7 +1,7 @@
 /**
  * Applies faults and the plan's network to the packets that cross one network namespace. Incoming packets pass a packet
  * filter and, for what no other kernel feature supports, NFQUEUE. Qdiscs are on a member's devices and on the hub's
- * detour. They affect all IP packets between two members. Nothing is removed afterwards, as most namespaces
+ * detour. By default they affect all IP packets between two members. Nothing is removed afterwards, as most namespaces
  * end with the run; for the others, see `HUB_CLEANUP` and fault-removal.ts.
  */
 
@@ -148,7 +148,9 @@ export class NamespaceFaults {
     const filtered = faults.flatMap((fault) => {
       const rule = kindOf(fault).link?.filter?.(fault);
       const pairs = this.#pairsOf([fault]);
-      return rule === undefined || pairs.length === 0 ? [] : [{ id: fault.id, rule, pairs }];
+      return rule === undefined || pairs.length === 0
+        ? []
+        : [{ id: fault.id, rule, pairs, transport: fault.transport }];
     });
     const matches = this.#queueMatches(queued);
     const rulesJson = JSON.stringify([filtered, matches]);

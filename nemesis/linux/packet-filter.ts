@@ -7,6 +7,7 @@
  * a hook drops every queued packet.
  */
 
+import type { Transport } from '../../harness/model/fault.ts';
 import type { FilterRule } from '../../harness/model/nemesis.ts';
 import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
 import { DETOUR } from './detour.ts';
@@ -29,6 +30,8 @@ export const QUEUE_RULE_REMOVAL = QUEUE_RULE.map((arg) => (arg === '-A' ? '-D' :
 
 /** Chain priorities at `prerouting`. The NFQUEUE rule (mangle, -150) runs between the last two. */
 export const PRIORITY = { arrive: -300, passed: -299, copy: -140 } as const;
+
+export const IP_PROTOCOLS = { tcp: 6, udp: 17 } as const;
 
 export const FILTER_TABLE = 'ip hearsay';
 /** The modulus of nft's random numbers: a probability is scaled to an integer below this. */
@@ -68,6 +71,7 @@ export interface FilterFault {
   readonly rule: FilterRule;
   /** Directed links, as nft `source . destination` pairs. */
   readonly pairs: readonly string[];
+  readonly transport?: Transport | undefined;
 }
 
 /**
@@ -113,9 +117,9 @@ export class PacketFilter {
   ): string {
     const setup: string[] = [];
     const rules: string[] = [];
-    for (const { id, rule, pairs } of faults) {
+    for (const { id, rule, pairs, transport } of faults) {
       const n = this.#numberOf(id, rule);
-      const match = `ip saddr . ip daddr @pairs${n}`;
+      const match = `ip saddr . ip daddr @pairs${n}${transport ? ` ip protocol ${IP_PROTOCOLS[transport]}` : ''}`;
       const sampled =
         rule.share >= 1
           ? match

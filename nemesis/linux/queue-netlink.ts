@@ -9,7 +9,6 @@ const HEADER_BYTES = 20;
 const MESSAGE = { packet: 0x300, verdict: 0x301 } as const;
 const ATTRIBUTE = { packet: 1, verdict: 2, mark: 3, timestamp: 4, payload: 10 } as const;
 const NLM_F_REQUEST = 1;
-const TCP = 6;
 
 const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 const aligned = (length: number): number => (length + 3) & ~3;
@@ -22,14 +21,15 @@ export interface QueuedPacket {
   source: number;
   destination: number;
   bytes: number;
-  isTcp: boolean;
+  /** The protocol number of its IP header. */
+  protocol: number;
 }
 
 export const addressKey = (address: string): number =>
   address.split('.').reduce((key, part) => (key << 8) | Number(part), 0);
 
 export class PacketReader {
-  readonly #packet: QueuedPacket = { id: 0, wallMs: 0, source: 0, destination: 0, bytes: 0, isTcp: false };
+  readonly #packet: QueuedPacket = { id: 0, wallMs: 0, source: 0, destination: 0, bytes: 0, protocol: 0 };
   #remainder = Buffer.alloc(0);
   #skippedIds = 0;
 
@@ -73,7 +73,7 @@ export class PacketReader {
         packet.wallMs = view.getUint32(value + 4) * 1000 + view.getUint32(value + 12) / 1000;
       } else if (type === ATTRIBUTE.payload) {
         packet.bytes = view.getUint16(value + 2);
-        packet.isTcp = view.getUint8(value + 9) === TCP;
+        packet.protocol = view.getUint8(value + 9);
         packet.source = view.getInt32(value + 12);
         packet.destination = view.getInt32(value + 16);
       }

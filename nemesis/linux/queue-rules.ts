@@ -3,6 +3,7 @@ import { ETHERNET_HEADER_BYTES } from '../../harness/model/plans/uplink-queue.ts
 import { Effects } from '../../harness/model/recorded/effects.ts';
 import { type Link, LinkShaper } from '../../harness/shaping/shaper.ts';
 import type { PlannedFault } from '../registry.ts';
+import { IP_PROTOCOLS } from './packet-filter.ts';
 import { addressKey, type QueuedPacket, type Verdict } from './queue-netlink.ts';
 
 /** Keeps rounding errors from placing the end of a block inside it. */
@@ -58,12 +59,14 @@ export class QueueRules {
     );
   }
 
-  decide({ id, source, destination, bytes, isTcp }: Readonly<QueuedPacket>, arrivedMs: number): Decision {
+  decide({ id, source, destination, bytes, protocol }: Readonly<QueuedPacket>, arrivedMs: number): Decision {
     const shaper = this.#shaper;
     const path = shaper && this.#pathOf(shaper, source, destination);
     if (shaper === undefined || path === undefined) return { id, verdict: 'accept', arrivedMs, dueMs: arrivedMs };
     const { link, delayMs } = path;
-    const transit = shaper.shapeOn(link, bytes + ETHERNET_HEADER_BYTES, (arrivedMs - this.#startedAtMs) * 1e6, isTcp);
+    const transport = protocol === IP_PROTOCOLS.tcp ? 'tcp' : protocol === IP_PROTOCOLS.udp ? 'udp' : 'other';
+    const nowNs = (arrivedMs - this.#startedAtMs) * 1e6;
+    const transit = shaper.shapeOn(link, bytes + ETHERNET_HEADER_BYTES, nowNs, transport === 'tcp', transport);
     if (transit.isLost) return { id, verdict: 'drop', arrivedMs, dueMs: arrivedMs };
     // A corrupt packet has a bad checksum, so the receiver's kernel would drop it anyway.
     const verdict = transit.isCorrupt ? 'drop' : transit.copies > 1 ? 'copy' : 'accept';

@@ -14,7 +14,9 @@ function kernelFeaturesFor(fault: PlannedFault): readonly KernelFeature[] {
   if (blocksIo(fault)) return ['queue'];
   const { link } = kindOf(fault);
   if (link === undefined) return [];
-  const features = [link.filter?.(fault).verdict, link.netem && 'netem', link.rate && 'htb', 'queue'] as const;
+  // The filters of qdiscs match only addresses.
+  const qdiscs = fault.transport === undefined ? ([link.netem && 'netem', link.rate && 'htb'] as const) : [];
+  const features = [link.filter?.(fault).verdict, ...qdiscs, 'queue' as const];
   return features.filter((feature) => feature !== undefined);
 }
 

@@ -12,7 +12,7 @@ import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { formatDuration, formatNumber, percent, plural } from '../../harness/util/format.ts';
 import { nameList } from '../../harness/util/member-names.ts';
 import { runsCopies } from '../../nemesis/copies.ts';
-import { isPartitionFault, kindOf, type PlannedFault } from '../../nemesis/registry.ts';
+import { isPartitionFault, type PlannedFault, strengthOf } from '../../nemesis/registry.ts';
 import { isTcpFault } from '../../nemesis/tcp-fault.ts';
 import { actualSystemName } from '../system-version.ts';
 import type { FaultRow, Setup } from './model.ts';
@@ -83,8 +83,8 @@ export function faultRows({ faults }: PlanWithoutOps, { properties }: Pick<RunVe
 export function faultParameters(fault: PlannedFault, roleHolders = describeRoleTargets(fault)): string {
   const targets =
     roleHolders ?? (linksOf(fault) === 'all' && !isTcpFault(fault) ? 'all links' : nameList(targetsOf(fault)));
-  if (runsCopies(fault)) return `${fault.type} of ${targets}, ${kindOf(fault).strength(fault)}`;
-  return [kindOf(fault).strength(fault), targets].filter((part) => part !== '').join(' · ');
+  if (runsCopies(fault)) return `${fault.type} of ${targets}, ${strengthOf(fault)}`;
+  return [strengthOf(fault), targets].filter((part) => part !== '').join(' · ');
 }
 
 export function effectText({ type, effect, isSkipped }: FaultRow): string {

@@ -5,7 +5,7 @@ import { containsLink, linksOf } from '../../../harness/model/fault.ts';
 import { split } from '../../../harness/util/rng.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Random } from '../../../impl/protocol.ts';
-import { fullDisksOf, isPartitionFault, type PlannedFault } from '../../../nemesis/registry.ts';
+import { fullDisksOf, isFullPartition, type PlannedFault } from '../../../nemesis/registry.ts';
 import type { ErrorOf, SocketCall, SystemCall } from '../../../nemesis/syscall-error.ts';
 import type { DiskCall, DiskCode } from '../../sandbox/memory-disk.ts';
 import type { SimNetwork } from './network/sim-network.ts';
@@ -51,7 +51,7 @@ export class CallFaults {
     if (id === undefined) return false;
     const peer = this.#network.holderOf(peerIp);
     const cuts = this.#active.filter(
-      (fault) => peer !== undefined && isPartitionFault(fault) && containsLink(linksOf(fault) ?? [], member, peer),
+      (fault) => peer !== undefined && isFullPartition(fault) && containsLink(linksOf(fault) ?? [], member, peer),
     );
     const isRejected = peer === undefined || cuts.length > 0 || !this.#env.isUp(peer);
     for (const fault of [{ id }, ...cuts]) this.#env.faultEffects.count(fault.id, isRejected);

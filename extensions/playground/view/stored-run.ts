@@ -5,7 +5,7 @@ import type { Plan } from '../../../harness/model/plan.ts';
 import { executedPlan } from '../../../harness/model/plans/executed-plan.ts';
 import type { RunVerdict } from '../../../harness/model/verdict.ts';
 import { plural } from '../../../harness/util/format.ts';
-import { kindOf, type PlannedFault } from '../../../nemesis/registry.ts';
+import { type PlannedFault, strengthOf } from '../../../nemesis/registry.ts';
 import { orderBySide, partitionLineOf } from '../../../reports/circle/layout.ts';
 import { versionOf } from '../../../reports/system-version.ts';
 import { clockText } from './fault-labels.ts';
@@ -104,7 +104,7 @@ function faultIntervalsOf(
     const fault = faults.find(({ id }) => id === start.fault);
     if (fault === undefined) return [{ kind: start.kind, ...window, members: [], strength: '' }];
     const targets = (fault.targets ?? []).map((name) => members.indexOf(name));
-    const strength = fault.type === 'clock-skew' ? clockText(fault.skewMs) : kindOf(fault).strength(fault);
+    const strength = fault.type === 'clock-skew' ? clockText(fault.skewMs) : strengthOf(fault);
     return [{ kind: fault.type, ...window, members: targets, partition: partitionLineOf(fault, members), strength }];
   });
 }

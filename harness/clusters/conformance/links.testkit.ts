@@ -270,12 +270,23 @@ export function linkConformance(runScenario: RunScenario, precision: Precision):
     expect(new Set(sentBy(SENDER))).toEqual(new Set(['hurt.push', 'healed.push']));
   });
 
-  it('partitions datagrams and streams in both directions, then heals', async ({ expect }) => {
+  it.for([
+    ['datagrams and streams', undefined],
+    ['streams alone', 'tcp'],
+  ] as const)('partitions %s in both directions, then heals', async ([, transport], { expect }) => {
     const cuts = [
       { from: ['n1'], to: ['n2'] },
       { from: ['n2'], to: ['n1'] },
     ];
-    const partition: PlannedFault = { type: 'partition', id: 'f1', shape: 'halves', cuts, atMs: 0, untilMs: 1500 };
+    const partition: PlannedFault = {
+      type: 'partition',
+      id: 'f1',
+      shape: 'halves',
+      cuts,
+      transport,
+      atMs: 0,
+      untilMs: 1500,
+    };
     let healedAt = Number.POSITIVE_INFINITY;
     const fixture = await runScenario({
       plan: planOf(PAIR, { 'anti-entropy': { intervalMs: 50 } }, [partition]),
@@ -286,9 +297,9 @@ export function linkConformance(runScenario: RunScenario, precision: Precision):
           [
             () => fixture.ups.length === 2,
             (cluster) => {
-              // Too much data for a datagram, so anti-entropy must use a stream.
+              // Each is too large for a datagram, so anti-entropy must use a stream.
               for (let i = 0; i < 20; i++) {
-                const write = { key: `k${i}`, value: 'x'.repeat(400) };
+                const write = { key: `k${i}`, value: 'x'.repeat(1500) };
                 cluster.invoke('n1', i, 'anti-entropy', 'write', write);
               }
             },

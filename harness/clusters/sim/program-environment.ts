@@ -33,7 +33,7 @@ export interface ProgramRunContext extends Pick<Cluster, 'now' | 'at'> {
   readonly log: StderrLogger | undefined;
   /**
    * Sends between a member and a non-member (client or service), subject to link faults. Calls `arrive` once per
-   * delivered copy, or never if the message is lost.
+   * delivered copy, or never if the message is lost. For a fault of one transport, it is TCP.
    */
   pass(from: string, to: string, bytes: number, arrive: () => void): void;
   /** Sends a packet over the link between two members, whether or not their processes run. */

@@ -202,7 +202,8 @@ export class SimTransport {
 
   pass(from: string, to: string, bytes: number, arrive: () => void): void {
     this.#sim.at(this.shaper.blockedUntilNs(from, this.#sim.now()), () => {
-      const { isCorrupt, isLost, delayNs, copies } = this.shaper.shape(from, to, bytes, this.#sim.now());
+      const link = this.shaper.link(from, to);
+      const { isCorrupt, isLost, delayNs, copies } = this.shaper.shapeOn(link, bytes, this.#sim.now(), false, 'tcp');
       if (isLost || isCorrupt) return;
       const read = (): void => this.#sim.at(this.shaper.blockedUntilNs(to, this.#sim.now()), arrive);
       const latencyNs = this.#latencyNs + (this.#delaysHandshakes ? this.#baseLatency.sampleNs(from, to, 0) : 0);

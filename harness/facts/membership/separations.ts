@@ -2,7 +2,7 @@
  * When two members could not hear each other, so that even a perfect failure detector would suspect one of them. Times
  * are in ns.
  */
-import { isPartitionFault, lossRateOf, type PlannedFault } from '../../../nemesis/registry.ts';
+import { isFullPartition, isPartitionFault, lossRateOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { type LinkBlock, linkMatcher, linksOf } from '../../model/fault.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
 import type { FaultWindow } from '../timeline/fault-windows.ts';
@@ -29,17 +29,21 @@ export const blocksLinks = (fault: PlannedFault): boolean =>
   isPartitionFault(fault) || lossRateOf(fault) > MAX_CONNECTED_LOSS;
 
 export class Separations {
+  /** Those of all traffic. Members need not detect a partition of one transport, but it explains their suspicions. */
   readonly partitions: readonly { window: FaultWindow; cuts: readonly LinkBlock[] }[];
   readonly #linkFaults: readonly { window: FaultWindow; blocks: (from: string, to: string) => boolean }[];
+  /** The IDs of the faults that let one transport pass. */
+  readonly #partial: ReadonlySet<string>;
   readonly #absences = new Map<string, readonly Separation[]>();
   readonly #groups = new Map<string, string>();
 
   constructor({ faults }: PlanWithoutOps, timeline: Timeline) {
-    const cutsByFault = new Map(faults.map(({ id, cuts }) => [id, cuts]));
+    const cutsByFault = new Map(faults.filter(isFullPartition).map(({ id, cuts }) => [id, cuts]));
     this.partitions = timeline.faults.flatMap((window) => {
       const cuts = cutsByFault.get(window.id);
       return cuts === undefined ? [] : [{ window, cuts }];
     });
+    this.#partial = new Set(faults.flatMap(({ id, transport }) => (transport === undefined ? [] : id)));
     const linksByFault = new Map(faults.filter(blocksLinks).map((fault) => [fault.id, linksOf(fault)]));
     this.#linkFaults = timeline.faults.flatMap((window) => {
       const links = linksByFault.get(window.id);
@@ -95,7 +99,7 @@ export class Separations {
   /** Whether a message from `sender` could reach `receiver` at that time. */
   isLinkOpen(sender: string, receiver: string, time: number): boolean {
     for (const { window, blocks } of this.#linkFaults) {
-      if (overlaps(window, time, time) && blocks(sender, receiver)) return false;
+      if (overlaps(window, time, time) && blocks(sender, receiver) && !this.#partial.has(window.id)) return false;
     }
     return true;
   }

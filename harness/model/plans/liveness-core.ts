@@ -4,7 +4,7 @@
  * core must treat it as crashed.
  */
 
-import { byzantineBehaviourOf, isPartitionFault, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
+import { byzantineBehaviourOf, isFullPartition, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
 import { containsLink, type LinkBlock, linksOf, targetsOf } from '../fault.ts';
 import type { PlanWithoutOps } from '../plan.ts';
 
@@ -55,7 +55,7 @@ export function isolatedBy(plan: PlanWithoutOps, fault: PlannedFault): readonly 
   const action = processOf(fault)?.action;
   if (action === 'kill' || action === 'pause') return targetsOf(fault);
   const links = linksOf(fault);
-  if (links === undefined || !isPartitionFault(fault)) return [];
+  if (links === undefined || !isFullPartition(fault)) return [];
   const core = plan.closing.core ?? [];
   return nonCoreMembers(plan).filter((name) =>
     core.every((other) => containsLink(links, name, other) && containsLink(links, other, name)),

@@ -6,6 +6,8 @@
 /** Each capability with its name in messages. */
 export const CAPABILITIES = {
   packets: 'network faults',
+  transport: 'faults of TCP or UDP alone',
+  'tcp-packets': 'faults of TCP alone other than partitions',
   'tcp-connections': 'faults of single TCP connections',
   kill: 'stopping members',
   'host-failure': 'host failures',

@@ -41,6 +41,7 @@ function obstacleOf(fault: PlannedFault, support: Support): Obstacle | undefined
     const missing = support(need);
     if (missing === undefined) continue;
     const obstacle = { reason: missing.reason, given: flagOf(fault), fault: fault.id };
+    if (need === 'transport' || need === 'tcp-packets') return { ...obstacle, fix: "remove the fault's transport" };
     const fallback = nemesisOf(fault)?.fallbacks?.[need];
     return fallback === undefined
       ? { ...missing, ...obstacle }

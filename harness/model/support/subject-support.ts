@@ -39,6 +39,9 @@ function whyNot(need: Capability, declarations: readonly AnyDeclaration[]): stri
       return system === undefined ? 'only real systems have twins, clones and stale restarts' : undefined;
     case 'tcp-connections':
       return system === undefined ? 'only real systems have faults of single TCP connections' : undefined;
+    case 'transport':
+      if (declarations.every((declaration) => declaration.name !== MAELSTROM_PROTOCOL)) break;
+      return "a program's messages use neither TCP nor UDP";
     case 'new-address':
       if (declarations.some(hasAddresses) && !declarations.some(hasOnlyNames)) break;
       return 'only real systems and libraries with hasAddresses can change addresses';

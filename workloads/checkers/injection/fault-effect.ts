@@ -23,7 +23,14 @@ import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatNumber, names, plural } from '../../../harness/util/format.ts';
 import { isCopyFault } from '../../../nemesis/copies.ts';
 import { hitsColdStart, isDiscovery } from '../../../nemesis/discovery.ts';
-import { byzantineBehaviourOf, effectOf, isPermanent, kindOf, type PlannedFault } from '../../../nemesis/registry.ts';
+import {
+  byzantineBehaviourOf,
+  effectOf,
+  isPermanent,
+  kindOf,
+  type PlannedFault,
+  strengthOf,
+} from '../../../nemesis/registry.ts';
 import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
 import { idleRepetitions } from './repetition-effect.ts';
 import { skippedRepetitions } from './role-effect.ts';
@@ -171,8 +178,8 @@ function checkEffects(
   const rows = faults.map((fault) => {
     const step = stepEffects.get(fault.id);
     const [seen, affected] = step ? [targetsOf(fault).length, step.affected] : (counts?.[fault.id] ?? [0, 0]);
-    const { strength, counts: unit } = kindOf(fault);
-    const row = { fault: fault.id, kind: fault.type, asked: strength(fault), what: unit, met: seen, hit: affected };
+    const { counts: unit } = kindOf(fault);
+    const row = { fault: fault.id, kind: fault.type, asked: strengthOf(fault), what: unit, met: seen, hit: affected };
     const found = fault.found && { found: describeRoleTargets(fault) };
     const peak = peakBelowLimit(fault, counts);
     const broken = describeConnections(connections, fault.id);
