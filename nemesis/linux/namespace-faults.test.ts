@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
+import { Effects } from '../../harness/model/recorded/effects.ts';
 import type { PlannedFault } from '../registry.ts';
 import type { KernelFeature } from './capabilities.ts';
 import { NamespaceFaults } from './namespace-faults.ts';
+import { PacketFilter } from './packet-filter.ts';
 
 /**
  * Applies faults in the namespace of n1, which has two addresses and a companion application. Returns the input to nft
@@ -87,4 +89,23 @@ test('reports the packets that a full netem dropped, once', async () => {
   const loss: PlannedFault = { ...window, type: 'loss', id: 'loss', links, probability: 0.1 };
   for (const active of [[delay], [], [loss], []]) await namespace.apply(active, 0);
   expect(dropped).toEqual([7]);
+});
+
+test('reuses the counters of faults that have ended, and credits each packet to its own fault', () => {
+  const [filter, effects, packets] = [new PacketFilter(), new Effects(), new Map<string, number>()];
+  let counting: string[] = [];
+  const send = (count: number): void => {
+    for (const name of counting) packets.set(name, (packets.get(name) ?? 0) + count);
+  };
+  for (const ids of ['a', 'b', 'bc', 'c', 'd', '', 'e', '', '']) {
+    const faults = [...ids].map((id) => ({ id, rule: { verdict: 'drop', share: 1 } as const, pairs: ['x . y'] }));
+    const batch = filter.batch(faults, []);
+    effects.add(filter.read([...packets].map(([name, count]) => `counter ${name} { packets ${count} }`).join()));
+    // One packet passes between the listing and the commit.
+    send(1);
+    counting = [...(batch.match(/(?<=counter name )met\d+/g) ?? [])];
+    send(10);
+  }
+  expect(effects.take()).toEqual({ a: [11, 11], b: [22, 22], c: [22, 22], d: [11, 11], e: [11, 11] });
+  expect(packets.size).toBe(2);
 });

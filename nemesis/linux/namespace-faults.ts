@@ -6,7 +6,7 @@
  */
 
 import { containsLink, linksOf, targetsOf } from '../../harness/model/fault.ts';
-import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
+import { type EffectCounts, Effects } from '../../harness/model/recorded/effects.ts';
 import { type InjectorReport, NO_COUNTS } from '../../harness/model/recorded/injector.ts';
 import { blocksIo, kindOf, type PlannedFault } from '../registry.ts';
 import type { KernelCapabilities, KernelFeature } from './capabilities.ts';
@@ -60,8 +60,8 @@ export class NamespaceFaults {
   /** The installed filter rules as JSON, to skip updates that change nothing. */
   #installedRules = '[[],[]]';
   #queue: QueueProgram | undefined;
-  readonly #queueCounts: EffectCounts[] = [];
-  #filterCounts: EffectCounts = {};
+  /** Those of the queue and the filter. */
+  readonly #effects = new Effects();
 
   constructor(options: NamespaceOptions) {
     const { shell, leaseMs, onFailure } = options;
@@ -125,7 +125,10 @@ export class NamespaceFaults {
 
   /** The faults' seen and affected counts in this namespace, as of the last `apply`. */
   get counts(): readonly EffectCounts[] {
-    return [...this.#queueCounts, this.#filterCounts, this.#qdiscs.counts];
+    const counts = this.#effects.take();
+    // `take` resets them.
+    this.#effects.add(counts);
+    return [counts, this.#qdiscs.counts];
   }
 
   /** Stops the NFQUEUE program, which would keep the namespace alive. Packets still queued are lost. */
@@ -141,7 +144,7 @@ export class NamespaceFaults {
       Object.fromEntries(receivers.map((to) => [to, network?.delayMs(from, to) ?? 0]));
     const delaysMs = network ? Object.fromEntries([...addresses.keys()].map((from) => [from, delaysFrom(from)])) : {};
     const names = Object.fromEntries([...addresses].flatMap(([name, ips]) => ips.map((ip) => [ip, name])));
-    this.#queueCounts.push(await this.#queue.request({ seed, names, faults, nowMs, delaysMs }));
+    this.#effects.add(await this.#queue.request({ seed, names, faults, nowMs, delaysMs }));
   }
 
   async #filterPackets(faults: readonly PlannedFault[], queued: readonly PlannedFault[]): Promise<void> {
@@ -161,7 +164,7 @@ export class NamespaceFaults {
       ['nft', '-f', '-'],
       this.#filter.batch(filtered, matches, { hasDetour: this.#hasDetour, restamped: this.#restamped }),
     );
-    this.#filterCounts = this.#filter.read(output);
+    this.#effects.add(this.#filter.read(output));
     this.#installedRules = rulesJson;
   }
 

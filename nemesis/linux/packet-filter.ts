@@ -9,7 +9,7 @@
 
 import type { Transport } from '../../harness/model/fault.ts';
 import type { FilterRule } from '../../harness/model/nemesis.ts';
-import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
+import { type EffectCounts, Effects } from '../../harness/model/recorded/effects.ts';
 import { DETOUR } from './detour.ts';
 
 /** Packet mark: send to NFQUEUE. */
@@ -96,10 +96,19 @@ export function leaseRenewal(leaseMs: number): string {
   ].join('\n');
 }
 
+type SlotOwner = Pick<FilterFault, 'id' | 'rule'> | undefined;
+
 export class PacketFilter {
   readonly #leaseMs: number | undefined;
-  /** Every fault that was ever active. Its index names its nft set and counters, which are never deleted. */
-  readonly #faults: Pick<FilterFault, 'id' | 'rule'>[] = [];
+  /**
+   * The faults of the installed rules, by the number of their nft set and counters. Numbers are reused, so that the
+   * table does not grow during a run.
+   */
+  #installed: readonly SlotOwner[] = [];
+  /** Those of the rules before, whose last packets were counted after the latest listing. */
+  #previous: readonly SlotOwner[] = [];
+  #next: SlotOwner[] = [];
+  #packets: ReadonlyMap<string | undefined, number> = new Map();
 
   /** The rules expire `leaseMs` after the last batch or `leaseRenewal`. By default they never expire. */
   constructor(leaseMs?: number) {
@@ -117,8 +126,10 @@ export class PacketFilter {
   ): string {
     const setup: string[] = [];
     const rules: string[] = [];
+    this.#next = [];
     for (const { id, rule, pairs, transport } of faults) {
-      const n = this.#numberOf(id, rule);
+      const n = this.#slotOf(id);
+      this.#next[n] = { id, rule };
       const match = `ip saddr . ip daddr @pairs${n}${transport ? ` ip protocol ${IP_PROTOCOLS[transport]}` : ''}`;
       const sampled =
         rule.share >= 1
@@ -161,19 +172,21 @@ export class PacketFilter {
   }
 
   /**
-   * Parses the faults' cumulative seen and affected counts from nft's output. The counter `metN` counts packets before
-   * the rules, `afterN` after them.
+   * Takes the output of the latest batch, which nft prints before it commits. Returns the faults' counts since the
+   * previous call. The counter `metN` counts packets before the rules, `afterN` after them.
    */
   read(text: string): EffectCounts {
     const counters = text.matchAll(/counter (\w+) \{\s*packets (\d+)/g);
     const packets = new Map([...counters].map(([, name, count]) => [name, Number(count)]));
-    return Object.fromEntries(
-      this.#faults.map(({ id, rule }, n) => {
-        const seen = packets.get(`met${n}`) ?? 0;
-        const after = packets.get(`after${n}`) ?? 0;
-        return [id, [seen, rule.verdict === 'copy' ? after : Math.max(0, seen - after)]];
-      }),
-    );
+    const gainOf = (name: string): number => (packets.get(name) ?? 0) - (this.#packets.get(name) ?? 0);
+    const effects = new Effects();
+    for (let n = 0; n < Math.max(this.#installed.length, this.#previous.length); n++) {
+      const owner = this.#installed[n] ?? this.#previous[n];
+      const [seen, after] = [gainOf(`met${n}`), gainOf(`after${n}`)];
+      if (owner) effects.add({ [owner.id]: [seen, owner.rule.verdict === 'copy' ? after : Math.max(0, seen - after)] });
+    }
+    [this.#previous, this.#installed, this.#packets] = [this.#installed, this.#next, packets];
+    return effects.take();
   }
 
   #leaseRules(): string[] {
@@ -182,9 +195,12 @@ export class PacketFilter {
     return [leaseRenewal(this.#leaseMs), ...Object.keys(PRIORITY).map(bypass)];
   }
 
-  #numberOf(id: string, rule: FilterRule): number {
-    const n = this.#faults.findIndex((known) => known.id === id);
-    return n >= 0 ? n : this.#faults.push({ id, rule }) - 1;
+  #slotOf(id: string): number {
+    const own = this.#installed.findIndex((owner) => owner?.id === id);
+    if (own >= 0) return own;
+    let free = 0;
+    while (this.#installed[free] ?? this.#next[free]) free++;
+    return free;
   }
 }
 

@@ -15,6 +15,9 @@ const MIN_HTB_BITS_PER_SECOND = { hub: 10e6, sender: 100e6 } as const;
 /** A fault that needs filters for more links than this would begin noticeably late. */
 const MAX_LINKS_PER_CHANGE = 2500;
 
+/** Qdiscs are never deleted, and each heal reads them all, so with more faults the later ones would be late. */
+const MAX_SHAPED_FAULTS = 100;
+
 export const rateOf = (fault: PlannedFault) => kindOf(fault).link?.rate?.(fault);
 
 /** Returns whether the fault has state for each link, so that links cannot share its qdisc. */
@@ -34,6 +37,7 @@ export function whyQdiscsDiffer(
   const shaped = faults.filter((fault) => (kindOf(fault).link?.netem ?? rateOf(fault)) !== undefined);
   const delayed = network?.delayed ?? [];
   if (hub === undefined && network !== undefined) return "a container's qdisc is reserved for its uplink";
+  if (shaped.length > MAX_SHAPED_FAULTS && features.has('queue')) return 'NFQUEUE is faster with this many faults';
   if (!fitsKernel(faults, shaped, delayed, hub?.hosts ?? 1)) return 'the plan needs too many qdiscs and filters';
   for (const fault of shaped) {
     const isWithin = (ms: number): boolean => fault.atMs < ms && ms < fault.untilMs;
