@@ -1,14 +1,12 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { ResidentShell } from './resident-shell.ts';
-import { localShell } from './shell.ts';
+import { CommandTimeoutError, localShell } from './shell.ts';
 
-function open(timeoutMs?: number) {
-  const resident = new ResidentShell({}, timeoutMs);
+function open() {
+  const resident = new ResidentShell({});
   onTestFinished(() => resident.close());
   return resident.withPrefix(['env']);
 }
-
-const PARENT = ['sh', '-c', 'echo $PPID'];
 
 it('passes arguments and input as text, like a direct spawn', async () => {
   const shell = open();
@@ -25,14 +23,22 @@ it('rejects with the error output, and goes on', async () => {
   expect(await shell.run(['sh'], 'echo out; echo why >&2')).toBe('out');
 });
 
-it('forks this process only for a command that would have to wait', async () => {
+it('starts another shell only for a command that would have to wait', async () => {
   const shell = open();
-  const parents = await Promise.all([shell.run(PARENT, ''), shell.run(PARENT, '')]);
-  expect(parents.map((pid) => Number(pid) === process.pid)).toEqual([false, true]);
+  const shellOf = () => shell.run(['sh', '-c', 'ps -o pgid= -p $$'], '');
+  const first = await Promise.all([shellOf(), shellOf()]);
+  expect(new Set(first).size).toBe(2);
+  expect(await Promise.all([shellOf(), shellOf()])).toEqual(first);
 });
 
-it('ends a command that hangs, and spawns later ones directly', async () => {
-  const shell = open(50);
-  await expect(shell.run(['sleep', '30'], '')).rejects.toThrow('sleep 30');
-  expect(Number(await shell.run(PARENT, ''))).toBe(process.pid);
+it('waits for a command on a host that stalls for a minute, but ends one that hangs', async () => {
+  const shell = open();
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const hanging = shell.run(['sleep', '30'], '');
+  vi.runOnlyPendingTimers();
+  await expect(hanging).rejects.toThrow(CommandTimeoutError);
+  const slow = shell.run(['cat'], 'done');
+  vi.advanceTimersByTime(60_000);
+  expect(await slow).toBe('done');
 });

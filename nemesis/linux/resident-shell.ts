@@ -1,24 +1,62 @@
 /**
- * Runs short commands from one `sh` that stays. A fork of the controller blocks it for about 10 ms, and each page of its
+ * Runs short commands from shells that stay. A fork of the controller blocks it for about 10 ms, and each page of its
  * heap then faults on the next write.
  */
 import { randomUUID } from 'node:crypto';
 import type { Environment } from '../../harness/host/environment.ts';
 import { signalGroup } from '../../harness/host/signal-group.ts';
 import { singleQuote } from '../../harness/util/shell-quote.ts';
-import { CommandError, type NamespaceShell, prefixShell, RUN_TIMEOUT_MS, type RunningProgram } from './shell.ts';
+import {
+  CommandError,
+  CommandTimeoutError,
+  type NamespaceShell,
+  prefixShell,
+  RUN_TIMEOUT_MS,
+  type RunningProgram,
+} from './shell.ts';
+
+/** Beyond this many commands at a time, the others are spawned directly. */
+const MAX_SHELLS = 16;
 
 export class ResidentShell {
-  readonly #program: RunningProgram;
   readonly #environment: Environment;
-  readonly #timeoutMs: number;
+  readonly #shells: ShellProcess[];
+  #isClosed = false;
+
+  constructor(environment: Environment) {
+    this.#environment = environment;
+    this.#shells = [new ShellProcess(environment)];
+  }
+
+  /** Like `prefixShell`. A command never waits for another: if all shells are busy, one more is started. */
+  withPrefix(prefix: readonly string[]): NamespaceShell {
+    const direct = prefixShell(prefix, this.#environment);
+    return {
+      start: direct.start,
+      run: (command, stdin) => this.#idleShell()?.run(prefix, command, stdin) ?? direct.run(command, stdin),
+    };
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all(this.#shells.map((shell) => shell.close()));
+  }
+
+  #idleShell(): ShellProcess | undefined {
+    const idle = this.#shells.find(({ isIdle }) => isIdle);
+    if (idle !== undefined || this.#isClosed || this.#shells.length === MAX_SHELLS) return idle;
+    this.#shells.push(new ShellProcess(this.#environment));
+    return this.#shells.at(-1);
+  }
+}
+
+class ShellProcess {
+  readonly #program: RunningProgram;
   /** Fails the command that is running. */
   #fail: ((why: string) => void) | undefined;
   #hasEnded = false;
 
-  constructor(environment: Environment, timeoutMs = RUN_TIMEOUT_MS) {
-    this.#environment = environment;
-    this.#timeoutMs = timeoutMs;
+  constructor(environment: Environment) {
     this.#program = prefixShell([], environment).start(['sh']);
     void this.#program.ended.then((why) => {
       this.#hasEnded = true;
@@ -26,14 +64,8 @@ export class ResidentShell {
     });
   }
 
-  /** Like `prefixShell`. A command never waits for another: while one runs, the next is spawned directly. */
-  withPrefix(prefix: readonly string[]): NamespaceShell {
-    const direct = prefixShell(prefix, this.#environment);
-    return {
-      start: direct.start,
-      run: (command, stdin) =>
-        this.#hasEnded || this.#fail !== undefined ? direct.run(command, stdin) : this.#run(prefix, command, stdin),
-    };
+  get isIdle(): boolean {
+    return !this.#hasEnded && this.#fail === undefined;
   }
 
   async close(): Promise<void> {
@@ -41,14 +73,15 @@ export class ResidentShell {
     await this.#program.stop();
   }
 
-  #run(prefix: readonly string[], command: readonly string[], stdin: string): Promise<string> {
+  run(prefix: readonly string[], command: readonly string[], stdin: string): Promise<string> {
     const { pid } = this.#program;
-    const timer = setTimeout(() => {
-      this.#hasEnded = true;
-      this.#fail?.(`still running after ${this.#timeoutMs / 1000} s`);
-      if (pid !== undefined) signalGroup(pid, 'SIGKILL');
-    }, this.#timeoutMs);
+    let timer: NodeJS.Timeout | undefined;
     return new Promise<string>((resolve, reject) => {
+      timer = setTimeout(() => {
+        this.#hasEnded = true;
+        reject(new CommandTimeoutError(command));
+        if (pid !== undefined) signalGroup(pid, 'SIGKILL');
+      }, RUN_TIMEOUT_MS);
       this.#fail = (why) => reject(new CommandError(command, why));
       // This line follows the output, the exit status and the error output.
       const separator = randomUUID();

@@ -12,6 +12,12 @@ export class CommandError extends Error {
   }
 }
 
+export class CommandTimeoutError extends CommandError {
+  constructor(command: readonly string[]) {
+    super(command, `still running after ${RUN_TIMEOUT_MS / 1000} s`);
+  }
+}
+
 /** A long-running child process. It exits when its stdin closes, so it never outlives its parent. */
 export interface RunningProgram {
   readonly pid: number | undefined;
@@ -34,8 +40,8 @@ export interface NamespaceShell {
 // Commands run `detached`, in their own session, so that Ctrl-C reaches only the controller, which shuts down
 // gracefully.
 const STOP_TIMEOUT_MS = 2000;
-/** All commands are short, and one that hangs must not block the run forever. */
-export const RUN_TIMEOUT_MS = 20_000;
+/** A command that hangs must not block the run forever. One that an overloaded host delays only makes a fault late. */
+export const RUN_TIMEOUT_MS = 120_000;
 
 /**
  * Returns a shell that enters a namespace with this command prefix (`ip netns exec NAME`). An empty prefix runs
@@ -55,6 +61,7 @@ export function prefixShell(prefix: readonly string[], env: Environment = {}): N
       } as const;
       const result = await execa(program, args, options);
       if (!result.failed) return result.stdout;
+      if (result.timedOut) throw new CommandTimeoutError(command);
       throw new CommandError(command, result.stderr || result.stdout || (result.shortMessage ?? ''));
     },
     start: (command) => startProgram([...prefix, ...command], env),

@@ -6,10 +6,15 @@
 import { createInterface } from 'node:readline';
 import type { PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
-import { CommandError, type NamespaceShell, type RunningProgram } from '../../../../nemesis/linux/shell.ts';
+import {
+  CommandError,
+  CommandTimeoutError,
+  type NamespaceShell,
+  RUN_TIMEOUT_MS,
+  type RunningProgram,
+} from '../../../../nemesis/linux/shell.ts';
 import { demux, reasonOf, requestWithin } from './engine.ts';
 
-const RUN_TIMEOUT_MS = 20_000;
 const REQUEST_TIMEOUT_MS = 60_000;
 const STOP_TIMEOUT_MS = 2000;
 
@@ -40,7 +45,7 @@ export class ExecShell implements NamespaceShell {
       const { ExitCode: code, Running: running } = await requestWithin(this.#timeoutMs, (abortSignal) =>
         execution.exec.inspect({ abortSignal }),
       );
-      if (running) throw new CommandError(command, `still running after ${RUN_TIMEOUT_MS / 1000} s`);
+      if (running) throw new CommandTimeoutError(command);
       if (code === 0) return stdout().trimEnd();
       throw new CommandError(command, stderr() || stdout() || `exit code ${code}`);
     } catch (error) {
