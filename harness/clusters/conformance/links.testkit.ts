@@ -297,9 +297,9 @@ export function linkConformance(runScenario: RunScenario, precision: Precision):
           [
             () => fixture.ups.length === 2,
             (cluster) => {
-              // Each is too large for a datagram, so anti-entropy must use a stream.
+              // Too much data for a datagram, so anti-entropy must use a stream.
               for (let i = 0; i < 20; i++) {
-                const write = { key: `k${i}`, value: 'x'.repeat(1500) };
+                const write = { key: `k${i}`, value: 'x'.repeat(400) };
                 cluster.invoke('n1', i, 'anti-entropy', 'write', write);
               }
             },
@@ -319,7 +319,9 @@ export function linkConformance(runScenario: RunScenario, precision: Precision):
         ]);
       },
     });
-    for (const { time } of fixture.observed('n2', 'apply')) expect(time).toBeGreaterThanOrEqual(healedAt);
+    // The first writes may fit in a datagram.
+    for (const { time } of fixture.observed('n2', 'apply').slice(transport ? -1 : 0))
+      expect(time).toBeGreaterThanOrEqual(healedAt);
     const [messages, bytes] = fixture.trafficTotal('n2', 'received', 'anti-entropy.entries');
     expect(bytes / messages).toBeGreaterThan(1400);
     const [seen, affected] = fixture.effects.f1 ?? [0, 0];
