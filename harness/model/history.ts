@@ -19,8 +19,8 @@ import type { DroppedMulticast } from './recorded/multicast.ts';
 export const HISTORY_FORMAT = 'hearsay-history';
 /**
  * Version 3 adds `process` lines, version 4 `usage` lines, and version 5 `hosts`, `non-member` and `final-probe`
- * lines, the faults that copy members, `redeliver` and `relist`. Version 6 adds `step` lines. A history has the lowest
- * version that it can, so that earlier releases can read it.
+ * lines, the faults that copy members, `redeliver` and `relist`. Version 6 adds `step` and `applied` lines. A history
+ * has the lowest version that it can, so that earlier releases can read it.
  */
 export const HISTORY_VERSIONS = [2, 3, 4, 5, 6] as const;
 
@@ -290,6 +290,21 @@ export interface InjectorLine extends InjectorCounts {
   readonly namespace: string;
 }
 
+/**
+ * An injector has confirmed the start or end of a fault, which a `fault` line only requests. The change took effect
+ * between `since` and `time`.
+ */
+export interface AppliedLine {
+  readonly type: 'applied';
+  readonly time: number;
+  /** When the change was requested, ns. */
+  readonly since: number;
+  readonly fault: string;
+  readonly event: FaultLine['event'];
+  /** `pending`: the change is overdue, and not yet confirmed. `skipped`: the fault was over before it could start. */
+  readonly status?: 'pending' | 'skipped' | undefined;
+}
+
 /** The use of the controller's host in an interval. */
 export interface HostCpu {
   readonly cores: number;
@@ -460,6 +475,7 @@ export type HistoryLine =
   | EffectsLine
   | LatenessLine
   | InjectorLine
+  | AppliedLine
   | ClocksLine
   | HostsLine
   | ViewLine

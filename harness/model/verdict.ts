@@ -361,6 +361,8 @@ export interface RunVerdict extends Measurements {
   readonly contention?: Contention | undefined;
   /** Set if the members sent more packets than hearsay could delay or filter in time. */
   readonly injectorLimit?: InjectorLimit | undefined;
+  /** Says which faults started or ended late, and how late, and which were skipped. */
+  readonly lateFaults?: string | undefined;
   /** Without what the members caused. Undefined in the simulator, and in older verdicts. */
   readonly cpuWait?: CpuWait | undefined;
   /** Names the run's longest stall, without a full stop. Undefined if there was none. */

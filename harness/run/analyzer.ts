@@ -147,7 +147,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
       const metricsFailure =
         metricsError === undefined ? [] : [crashed('metrics', `computing metrics: ${metricsError}`)];
       const { stalls } = timeline;
-      const { overload, contention, cpuWait, injectorLimit } = timeline.host.load();
+      const { overload, contention, cpuWait, injectorLimit, lateFaults } = timeline.host.load();
       const isSaturated = overload !== undefined || backlog?.limit === 'host';
       const extraGuarantees = new Map(channels.map((channel) => [channel.name, explicitGuarantees(channel)]));
       const tested = new Set(planWithoutOps.faults.flatMap(propertiesTestedBy));
@@ -197,6 +197,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...(((isSaturated && contention === undefined) || overrun !== undefined) && { isOverloaded: true as const }),
         ...((isSaturated || overrun !== undefined) && contention && { contention }),
         ...(injectorLimit && { injectorLimit }),
+        ...(lateFaults && { lateFaults }),
         ...(backlog && { backlog }),
         ...(cpuWait === undefined ? {} : { cpuWait }),
         ...(stalls.isEmpty ? {} : { stall: stalls.text }),

@@ -3,10 +3,12 @@
 import type { Data, Observation, Outcome } from '../../impl/protocol.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
 import { injectorStallsIn } from '../facts/timeline/injector-load.ts';
+import { faultStallsIn } from '../facts/timeline/late-faults.ts';
 import { stallsIn } from '../facts/timeline/stalls.ts';
 import { uplinkWaitIn } from '../facts/timeline/uplinks.ts';
 import type { ClusterEvents, ProcessReport } from '../model/cluster.ts';
 import type {
+  AppliedLine,
   ClocksLine,
   HostsLine,
   InjectorLine,
@@ -175,6 +177,11 @@ export class EventRouter implements ClusterEvents {
   injector(line: InjectorLine): void {
     this.#run.record(line);
     for (const stall of injectorStallsIn(line)) this.#run.stalls.add(stall);
+  }
+
+  applied(line: AppliedLine): void {
+    this.#run.record(line);
+    for (const stall of faultStallsIn(line)) this.#run.stalls.add(stall);
   }
 
   clocks(line: ClocksLine): void {

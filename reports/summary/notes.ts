@@ -57,6 +57,7 @@ export function notesOf(
     ...notes(
       'host',
       contentionText([run]),
+      run.lateFaults,
       injectorText([run]) ?? (disturbance && `${disturbance}, so times may be longer than the cluster needs`),
     ),
     ...notes('setup', ...(run.caveats ?? [])),

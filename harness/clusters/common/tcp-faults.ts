@@ -29,6 +29,7 @@ const SNAPSHOTS = { count: 8, minIntervalMs: 1000, maxIntervalMs: 10_000 } as co
 type PeerConnection = Connection & { readonly peer: string };
 
 export class TcpFaults implements FaultInjector {
+  readonly runsInBackground = true;
   readonly #seed: string;
   readonly #addresses: ReadonlyMap<string, readonly string[]>;
   readonly #members: ReadonlyMap<string, TcpFilters>;

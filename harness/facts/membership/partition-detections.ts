@@ -18,6 +18,7 @@ export function partitionDetectionsOf(source: MembershipSource): PartitionDetect
   const found: PartitionDetections = { detected: [], missed: new Map() };
   const members = [...timeline.uptimes.keys()];
   for (const { window, cuts } of separations.partitions) {
+    if (window.appliedAt === Number.POSITIVE_INFINITY) continue;
     const blocks = matcherOf(cuts, members);
     const sides = sidesOf(members, blocks).map((side) => side.filter((name) => !byzantine.has(name)));
     for (const side of sides) {
@@ -87,7 +88,8 @@ function addSamples(
     const mark = log.entries.find((entry) => entry.time > window.from && entry.time <= end && !isListed(entry));
     const until = mark?.time ?? end;
     if (downAt(uptime) < until || uptime.pauses.some((pause) => overlaps(pause, since, until - 1))) continue;
-    const ns = elapsed({ stalls }, since, until);
+    const silentAt = since < window.from ? since : Math.min(until, window.appliedAt ?? since);
+    const ns = elapsed({ stalls }, silentAt, until);
     if (mark === undefined) missed.set(ns, (missed.get(ns) ?? 0) + 1);
     else detected.push(ns);
   }

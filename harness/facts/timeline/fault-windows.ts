@@ -12,18 +12,23 @@ import {
   processOf,
 } from '../../../nemesis/registry.ts';
 import { linksOf, targetsOf } from '../../model/fault.ts';
-import type { FaultLine } from '../../model/history.ts';
+import type { AppliedLine, FaultLine } from '../../model/history.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
 import { isolatedBy } from '../../model/plans/liveness-core.ts';
 import type { FaultedConnection } from '../../model/recorded/connections.ts';
 import { type FaultExtent, tcpExtents } from './fault-extents.ts';
 
-/** When a fault was actually active, in ns. `until` is Infinity until it ends. */
+/**
+ * When a fault may have been active, in ns: from the request of its start until its end was confirmed. `until` is
+ * Infinity until it ends.
+ */
 export interface FaultWindow {
   readonly id: string;
   readonly kind: string;
   readonly from: number;
   until: number;
+  /** When its start was confirmed, if the history says so. Infinity if it never was. */
+  appliedAt?: number;
 }
 
 /** What a planned fault does to members. */
@@ -48,7 +53,8 @@ export class FaultWindows {
   /** By the fault's id. Only TCP faults have one, and only at the end of the history. */
   extents: ReadonlyMap<string, FaultExtent> = new Map();
   readonly #plan: PlanWithoutOps;
-  readonly #open = new Map<string, FaultWindow>();
+  /** The latest window of each fault. */
+  readonly #latest = new Map<string, FaultWindow>();
 
   constructor(plan: PlanWithoutOps) {
     this.#plan = plan;
@@ -57,10 +63,10 @@ export class FaultWindows {
 
   /** Opens a window. Returns false if the fault is already active. */
   start(line: FaultLine): boolean {
-    if (this.#open.has(line.fault)) return false;
+    if (this.#latest.get(line.fault)?.until === Number.POSITIVE_INFINITY) return false;
     const window = { id: line.fault, kind: line.kind, from: line.time, until: Number.POSITIVE_INFINITY };
     this.windows.push(window);
-    this.#open.set(line.fault, window);
+    this.#latest.set(line.fault, window);
     return true;
   }
 
@@ -69,9 +75,15 @@ export class FaultWindows {
   }
 
   end(line: FaultLine): void {
-    const open = this.#open.get(line.fault);
-    if (open !== undefined) open.until = line.time;
-    this.#open.delete(line.fault);
+    const window = this.#latest.get(line.fault);
+    if (window?.until === Number.POSITIVE_INFINITY) window.until = line.time;
+  }
+
+  applied({ fault, event, status, time }: AppliedLine): void {
+    const window = this.#latest.get(fault);
+    if (window === undefined) return;
+    if (event === 'end') window.until = Math.max(window.until, time);
+    else window.appliedAt = status === undefined ? time : Number.POSITIVE_INFINITY;
   }
 }
 

@@ -3,12 +3,13 @@
  * members' own CPU time.
  */
 
-import type { InjectorLine, LatenessLine, TrafficLine, UsageLine } from '../../model/history.ts';
+import type { AppliedLine, InjectorLine, LatenessLine, TrafficLine, UsageLine } from '../../model/history.ts';
 import type { InjectorLimit } from '../../model/recorded/injector.ts';
 import { type Contention, type CpuWait, Overload } from '../../model/recorded/overload.ts';
 import { CpuAccounts, type Wait } from './cpu-accounts.ts';
 import type { FaultWindows } from './fault-windows.ts';
 import { behindNs, injectorLimitOf, injectorStallsIn, isAtLimit } from './injector-load.ts';
+import { faultStallsIn, LateFaults } from './late-faults.ts';
 import { MIN_STALL_MS, type Stall, Stalls, stallsIn } from './stalls.ts';
 import type { UptimesByMember } from './uptimes.ts';
 
@@ -20,6 +21,7 @@ export interface HostLoad {
   /** Without what the members caused. */
   readonly cpuWait: CpuWait | undefined;
   readonly injectorLimit: InjectorLimit | undefined;
+  readonly lateFaults: string | undefined;
 }
 
 type Interval = Pick<TrafficLine, 'since' | 'time' | 'lateMs' | 'programLateMs'> & Pick<LatenessLine, 'member'>;
@@ -27,6 +29,7 @@ type Interval = Pick<TrafficLine, 'since' | 'time' | 'lateMs' | 'programLateMs'>
 export class HostHealth {
   /** Also the stalls that the members caused. */
   readonly allStalls = new Stalls();
+  readonly #lateFaults = new LateFaults();
   readonly #cpu = new CpuAccounts();
   /** The CPU time that explains a wait is sampled after it, so the waits are attributed on demand. */
   readonly #intervals: Interval[] = [];
@@ -68,6 +71,14 @@ export class HostHealth {
     this.#stalls = undefined;
   }
 
+  applied(line: AppliedLine): void {
+    this.#lateFaults.add(line);
+    for (const stall of faultStallsIn(line)) {
+      this.allStalls.add(stall);
+      this.#stalls = undefined;
+    }
+  }
+
   /** Returns how long the injector was behind in an interval: for any reason, and at its limit. */
   injectorBehind(from: number, until: number): { readonly total: number; readonly atLimit: number } {
     const lines = this.#injectorLines;
@@ -98,11 +109,12 @@ export class HostHealth {
       contention: isOwn ? { cores, usedCores, wait } : undefined,
       cpuWait,
       injectorLimit: injectorLimitOf(this.#injectorLines.filter(isAtLimit)),
+      lateFaults: this.#lateFaults.text,
     };
   }
 
   #excusedPartOf(stall: Stall): Stall[] {
-    if (stall.isStop || stall.injector || stall.stepMs !== undefined) return [stall];
+    if (stall.isStop || stall.injector || stall.lateFault || stall.stepMs !== undefined) return [stall];
     // A protocol's process has subtracted its own CPU time already.
     const lostMs = this.#cpu.excusedMs({ ...stall, threadOf: this.#hasDriver ? stall.who : undefined });
     return lostMs < MIN_STALL_MS ? [] : [{ ...stall, lostMs }];

@@ -15,6 +15,8 @@ export interface Stall {
   readonly isStop?: true;
   /** Set if the members sent more than the injector could carry: what became of their packets. */
   readonly injector?: 'late' | 'dropped';
+  /** Set if a fault started or ended late. It says which, and how late. */
+  readonly lateFault?: string;
 }
 
 /** Returns for how long a stall has an effect after its end. */

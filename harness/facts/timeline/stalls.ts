@@ -14,6 +14,7 @@ import { formatDuration, listed, names, seconds } from '../../util/format.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import { BlockingLog } from './blocking.ts';
 import { type Intervals, mergeIntervals } from './intervals.ts';
+import { FAULT_INJECTOR } from './late-faults.ts';
 import { type Aftermath, type Stall, StallIndex } from './stall-index.ts';
 
 export type { Stall };
@@ -75,7 +76,9 @@ export class Stalls {
     if (stall.who === DRIVER && this.#all.during(stall.from + 1, stall.until - 1).some(isRepeat)) return;
     this.#all.add(stall);
     if (isLong(stall)) this.#long.add(stall);
-    if (stall.lostMs > 0) entryOf(this.#bySource, `${stall.who} ${stall.isStop}`, () => new StallIndex()).add(stall);
+    if (stall.lostMs <= 0) return;
+    const source = entryOf(this.#bySource, `${stall.who} ${stall.isStop}`, () => new StallIndex());
+    for (const part of stall.lateFault === undefined ? [stall] : uncoveredParts(stall, source)) source.add(part);
   }
 
   flatMap(replace: (stall: Stall) => readonly Stall[]): Stalls {
@@ -200,19 +203,29 @@ export class Stalls {
   }
 }
 
+/** Several faults can be late at once, but that time is lost only once. The stalls in `known` must be disjoint. */
+function uncoveredParts(stall: Stall, known: StallIndex): Stall[] {
+  const covered = known.during(stall.from, stall.until);
+  return [stall.from, ...covered.map(({ until }) => until)].flatMap((from, index) => {
+    const until = covered[index]?.from ?? stall.until;
+    return from < until ? { ...stall, from, until, lostMs: (until - from) / NS_PER_MS } : [];
+  });
+}
+
 function describe(stalls: readonly Stall[]): string | undefined {
   const sizeOf = ({ lostMs, stepMs = 0 }: Stall): number => Math.max(lostMs, Math.abs(stepMs));
   const [worst] = stalls.toSorted((a, b) => sizeOf(b) - sizeOf(a));
   if (worst === undefined) return undefined;
   const { from, until, lostMs, stepMs } = worst;
   if (worst.injector) return `${INJECTOR_LIMIT} between ${seconds(from)} and ${seconds(until)}`;
+  if (worst.lateFault) return `${OVERLOADED}: ${worst.lateFault}`;
   if (stepMs !== undefined) {
     const direction = stepMs > 0 ? 'forward' : 'back';
     return `the machine's wall clock jumped ${direction} by ${formatDuration(Math.abs(stepMs))} at about ${seconds(from)}`;
   }
   const isSame = (one: Stall): boolean => one.from < until && one.until > from && 2 * one.lostMs >= lostMs;
   const who = new Set(stalls.filter(isSame).map((one) => one.who));
-  const own = [CONTROLLER, DRIVER].filter((name) => who.delete(name));
+  const own = [CONTROLLER, DRIVER, FAULT_INJECTOR].filter((name) => who.delete(name));
   const all = listed([...own, ...(who.size === 0 ? [] : [names([...who].sort())])]);
   const others = stalls.every(isSame) ? '' : ', among other stalls';
   return `${OVERLOADED} or paused: ${all} stalled for ${formatDuration(lostMs)} between ${seconds(from)} and ${seconds(until)}${others}`;

@@ -42,7 +42,7 @@ export class UplinkLog {
   }
 
   /** Call for every line that can change the host's stalls, too. */
-  line(line: TrafficLine | { readonly type: 'lateness' | 'injector' | 'usage' }): void {
+  line(line: TrafficLine | { readonly type: 'lateness' | 'injector' | 'applied' | 'usage' }): void {
     this.#combined = undefined;
     const wait = line.type === 'traffic' ? uplinkWaitIn(line, this.#rates.get(line.member)) : undefined;
     if (wait !== undefined) this.#waits.add(wait);

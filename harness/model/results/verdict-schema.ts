@@ -183,6 +183,7 @@ export function createVerdictSchema(z: typeof Zod) {
     overrun: z.string().optional(),
     isOverloaded: z.literal(true).optional(),
     contention: z.object({ cores: z.number(), usedCores: z.number(), wait: z.number() }).optional(),
+    lateFaults: z.string().optional(),
     injectorLimit: z
       .object({
         packets: count,

@@ -11,6 +11,7 @@ import { hasExactTimes, plannedAbsences } from '../../../harness/model/claims/co
 import { linksOf, targetsOf, withLinks } from '../../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
 import { coreIsolatedSince, outlastsHeal } from '../../../harness/model/plans/liveness-core.ts';
+import { FAULT_MARGIN_MS } from '../../../harness/model/recorded/applied-faults.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { PlannedEffect } from '../../../impl/protocol.ts';
 import { isFounding } from '../../../nemesis/discovery.ts';
@@ -31,7 +32,7 @@ export { type Intervals, mergeIntervals };
 export function timingMarginMs(context: Parameters<typeof hasExactTimes>[0]): number {
   if (hasExactTimes(context)) return 0;
   // A search of a simulated system reads views less often, and sees each change that much later.
-  return 200 + (context.cluster === 'sim' ? (context.plan.viewEveryMs ?? 0) : 0);
+  return FAULT_MARGIN_MS + (context.cluster === 'sim' ? (context.plan.viewEveryMs ?? 0) : 0);
 }
 
 function affectsOnly(fault: PlannedFault, member: string): boolean {
