@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { YOUNG_GENERATION_MB } from '../../harness/gates/runner/threads.ts';
 import { median } from '../../harness/util/statistics.ts';
 import { SUITE } from '../../impl/suite.ts';
+import { faultLatenessMs } from './fault-lateness.ts';
 import { costOfRun, cpuRatio, growth, latencyRatio, sentPerAnswered } from './load.ts';
 import {
   checkLongRun,
@@ -174,6 +175,13 @@ export const BENCHMARKS: readonly PerfBenchmark[] = [
     wanted: 5,
     what: '25 programs with 100 broadcasts a second and a delay of 100 ms: upper bound of the median latency that the router adds',
     measure: (isTiny) => routerDelay(isTiny ? 3 : 25, isTiny ? 2000 : 15_000),
+  },
+  {
+    name: 'load-faults',
+    unit: 'ms',
+    wanted: 50,
+    what: '5 members in network namespaces, 5 changes of network faults a second for 60 s; p99 of how late they act',
+    measure: faultLatenessMs,
   },
   {
     name: 'load-latency',
