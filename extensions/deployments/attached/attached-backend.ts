@@ -89,6 +89,7 @@ export class AttachedBackend implements Backend {
     this.faults = new KernelFaults({
       addresses,
       capabilities,
+      hasSteps: plan.steps !== undefined,
       queueCommand: QUEUE_COMMAND,
       leaseMs: LEASE_MS,
       seed: plan.seed,

@@ -94,6 +94,7 @@ export const kubernetesSystemBackend = (kubectl: Kubectl, { image, hearsayImage 
         network,
         seed,
         expected,
+        hasSteps: plan.steps !== undefined,
         queueCommand: QUEUE_COMMAND,
       });
       faults = kernel;
