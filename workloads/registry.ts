@@ -25,7 +25,7 @@ import { createLinearizabilityChecker } from './checkers/data/linearizability.ts
 import { createRegisterChecker } from './checkers/data/register.ts';
 import { createFaultEffectChecker } from './checkers/injection/fault-effect.ts';
 import { createPreloadChecker } from './checkers/injection/preload.ts';
-import { createStepsChecker } from './checkers/injection/steps.ts';
+import { createStepsChecker, recoveryBounds } from './checkers/injection/steps.ts';
 import { createLogChecker } from './checkers/maelstrom/log.ts';
 import { createNodesChecker } from './checkers/maelstrom/nodes.ts';
 import { createTransactionsChecker } from './checkers/maelstrom/transactions.ts';
@@ -115,7 +115,7 @@ export const checkers: readonly RegisteredChecker[] = [
   checker(createResponsivenessChecker, ['responsiveness']),
   checker(createReturnToIdleChecker, ['return-to-idle']),
   checker(createPreloadChecker, ['preload']),
-  checker(createStepsChecker, ['steps']),
+  checker(createStepsChecker, ['steps'], { recoveryBounds }),
   checker(createFaultEffectChecker, ['fault-effect']),
 ];
 

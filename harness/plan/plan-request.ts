@@ -1,11 +1,11 @@
 /** What a plan is built from. */
 
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import type { TargetSpec } from '../../nemesis/targets.ts';
-import type { NemesisContext, RequestedNemesis } from '../model/nemesis.ts';
+import type { NemesisContext } from '../model/nemesis.ts';
 import type { Scenario } from '../model/plans/scenario.ts';
 import type { Stratum } from './fault-shift.ts';
 import type { Region, RegionLatencies } from './regions.ts';
+import type { RequestedFault } from './requested-fault.ts';
 import type { RequestedStep } from './steps/requested-steps.ts';
 import type { RequestedUplink } from './uplinks.ts';
 import type { SecondFault, Varied } from './variants.ts';
@@ -23,13 +23,7 @@ export interface SettingOverride {
   readonly isSampled?: true;
 }
 
-export interface RequestedFault {
-  readonly nemesis: RequestedNemesis;
-  /** The result of the nemesis' `parse` or `sample`. */
-  readonly argument: unknown;
-  /** Targets these members, or their links to the others. By default the nemesis chooses. */
-  readonly at?: TargetSpec | undefined;
-}
+export type { RequestedFault };
 
 export interface PlanRequest {
   readonly seed: string;

@@ -5,7 +5,6 @@ import { uncheckedName } from '../../impl/properties/catalogue.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
 import { MAX_DATAGRAM_BYTES } from '../../impl/wire/frame.ts';
 import { byzantineOn } from '../../nemesis/registry.ts';
-import { withStep } from '../../workloads/checkers/injection/steps.ts';
 import { type CheckContext, type Checker, type LineKind, lineKindOf, type NamedChecker } from '../facts/checker.ts';
 import { clientsOf } from '../facts/clients.ts';
 import { byzantineOutcome } from '../facts/copies.ts';
@@ -18,6 +17,7 @@ import { withStalledCounts } from '../facts/metrics/stalled-counts.ts';
 import { multicastLossOf } from '../facts/multicast.ts';
 import { loadOf } from '../facts/saturation.ts';
 import { uplinkCaveats } from '../facts/uplink-caveats.ts';
+import { withStep } from '../facts/violation-step.ts';
 import { discountStalls } from '../facts/violations.ts';
 import {
   checkedChannels,

@@ -2,7 +2,7 @@
 import type { TargetSpec } from '../../../nemesis/targets.ts';
 import { UserError } from '../../model/errors.ts';
 import type { WaitStep } from '../../model/plans/steps.ts';
-import type { RequestedFault } from '../plan-request.ts';
+import type { RequestedFault } from '../requested-fault.ts';
 
 export type Range = readonly [minMs: number, maxMs: number];
 

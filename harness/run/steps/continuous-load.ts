@@ -1,13 +1,11 @@
 /** The load of a run with steps, whose length no plan knows: one period of operations after another. */
 
-import { withKeyPerMember } from '../../../workloads/register.ts';
-import { workloads } from '../../../workloads/registry.ts';
 import { fieldsOf } from '../../facts/data-fields.ts';
 import type { Declarations } from '../../model/claims/channel-claims.ts';
-import { declarationOf } from '../../model/claims/declarations.ts';
 import type { PlannedOperation, PlannedWorkload } from '../../model/plan.ts';
 import { LOAD_PERIOD_MS } from '../../model/plans/steps.ts';
 import { MAX_VALUES_PER_OPERATION } from '../../model/workload.ts';
+import { moreOperations } from '../../plan/steps/more-operations.ts';
 import { split } from '../../util/rng.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import type { ClientPool, UnplannedOperation } from '../clients.ts';
@@ -97,9 +95,9 @@ export class ContinuousLoad {
 
   #generate(load: PlannedWorkload, names: readonly string[], timeMs: number): UnplannedOperation[] {
     const { name: workload, channel, ratePerSecond } = load;
-    const { seed, channels } = this.#run.plan;
+    const { plan } = this.#run;
     const members = names.map((name) => ({ name, startAtMs: 0 }));
-    const random = split(seed, 'load', String(this.serial));
+    const random = split(plan.seed, 'load', String(this.serial));
     const context = {
       members,
       channel,
@@ -109,11 +107,8 @@ export class ContinuousLoad {
       firstSerial: this.serial,
       lastInstance: this.#lastInstance,
     };
-    const drawn = workloads.get(workload)?.plan(context) ?? [];
-    this.serial += MAX_VALUES_PER_OPERATION * drawn.length;
-    const planned = channels.find(({ name }) => name === channel);
-    const { hasKeyPerMember } = (planned && declarationOf(planned, this.#protocols.values())) ?? {};
-    const operations = workload === 'register' && hasKeyPerMember ? withKeyPerMember(drawn, context) : drawn;
-    return operations.map((one) => ({ ...one, workload, channel }));
+    const operations = moreOperations(plan, this.#protocols, workload, context);
+    this.serial += MAX_VALUES_PER_OPERATION * operations.length;
+    return operations;
   }
 }

@@ -1,9 +1,3 @@
-/**
- * Waits for a recovery between faults. It decides no verdict: it gives up only after a bound has passed, and the run
- * then goes to its final checks, whose bounds count from the last fault.
- */
-import { boundOf, MIN_PROBED_MS } from '../../../workloads/checkers/availability/final-probes.ts';
-import { convergenceBoundMs, declaredClaim } from '../../../workloads/checkers/common/claims.ts';
 import type { CheckContext } from '../../facts/checker.ts';
 import { Polls, pollStatusOf } from '../../facts/polls.ts';
 import type { PlannedOperation } from '../../model/plan.ts';
@@ -53,7 +47,10 @@ export class RecoveryCheck {
   constructor(parts: CheckParts) {
     this.#parts = parts;
     this.#channels = parts.run.quiescence.context.channels
-      .filter((channel) => channel.converges && declaredClaim(channel, 'convergence') !== undefined)
+      .filter(
+        ({ converges, claims }) =>
+          converges && claims.some((one) => one.property === 'convergence' && one.strength !== 'none'),
+      )
       // An interactive run cannot pause its load, which keeps the data apart.
       .filter(({ role }) => parts.run.plan.steps !== undefined || role === 'membership')
       .map(({ name }) => name);
@@ -138,19 +135,23 @@ export class RecoveryCheck {
     });
   }
 
-  /** More faults can lengthen a bound, so one that has passed is computed again. */
-  #isOverdue(name: string, waitedMs: number): boolean {
-    const hasPassed = (context: CheckContext): boolean =>
-      context.channels.some(
-        (one) =>
-          one.name === name &&
-          waitedMs > (convergenceBoundMs(context, one) ?? context.plan.closing.deadlineMs) + MARGIN_MS,
-      );
-    this.#context ??= this.#parts.contextSoFar();
-    if (!hasPassed(this.#context)) return false;
-    this.#context = this.#parts.contextSoFar();
-    if (hasPassed(this.#context)) this.overdueAfterMs = waitedMs;
+  #isOverdue(channel: string, waitedMs: number): boolean {
+    if (this.#hasPassed('convergenceMs', waitedMs, channel)) this.overdueAfterMs = waitedMs;
     return this.overdueAfterMs > 0;
+  }
+
+  /** More faults can lengthen a bound, so one that has passed is computed again. */
+  #hasPassed(bound: 'convergenceMs' | 'serviceMs', waitedMs: number, channel?: string): boolean {
+    const { run, contextSoFar } = this.#parts;
+    const isPast = (context: CheckContext): boolean =>
+      context.channels
+        .filter(({ name }) => name === (channel ?? name))
+        .map((one) => run.quiescence.recoveryBounds?.(context, one)[bound] ?? context.plan.closing.deadlineMs)
+        .every((boundMs) => waitedMs > boundMs + MARGIN_MS);
+    this.#context ??= contextSoFar();
+    if (!isPast(this.#context)) return false;
+    this.#context = contextSoFar();
+    return isPast(this.#context);
   }
 
   /** Sends each kind of request through each member, until as many serve it as before the first fault. */
@@ -197,10 +198,11 @@ export class RecoveryCheck {
   }
 
   *#awaitService(whyPending: () => Missing): Coroutine<Missing> {
-    const { run, contextSoFar } = this.#parts;
-    if ((yield* waitFor(run, MIN_PROBED_MS, whyPending)) === undefined) return undefined;
-    const context = contextSoFar();
-    const boundMs = Math.max(MIN_PROBED_MS, ...context.channels.map((channel) => boundOf(context, channel)));
-    return yield* waitFor(run, boundMs - MIN_PROBED_MS + MARGIN_MS, whyPending);
+    const { run } = this.#parts;
+    const since = run.now();
+    for (;;) {
+      const missing = yield* waitFor(run, RETRY_MS, whyPending);
+      if (missing === undefined || this.#hasPassed('serviceMs', elapsedMs(run, since))) return missing;
+    }
   }
 }

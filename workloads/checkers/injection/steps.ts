@@ -2,13 +2,15 @@
  * Checks that all steps ran. If one was not completed, the rest of the scenario was not tested: `unknown`. Only a wait
  * that the user made an assertion is a violation here; the other checkers judge a recovery that a `check` gave up on.
  */
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { fieldsOf } from '../../../harness/facts/data-fields.ts';
+
+import type { CheckContext, Checker, RecoveryBounds } from '../../../harness/facts/checker.ts';
 import { groupByForm } from '../../../harness/facts/violations.ts';
 import { describeStep, WARM_UP } from '../../../harness/model/plans/steps.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatNumber, plural, sentence } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import { boundOf, MIN_PROBED_MS } from '../availability/final-probes.ts';
+import { convergenceBoundMs } from '../common/claims.ts';
 
 export const createStepsChecker = (context: CheckContext): Checker => ({
   end: () => (context.plan.steps === undefined ? [] : [checkSteps(context)]),
@@ -48,12 +50,7 @@ function checkSteps({ facts: { steps }, timeline }: CheckContext): PropertyResul
   return { ...result, ...violation, verdict: 'invalid', reason, isLate: true };
 }
 
-/** Adds to a violation the step in which its witness ends. */
-export function withStep({ facts: { steps }, timeline }: CheckContext, result: PropertyResult): PropertyResult {
-  if (result.verdict !== 'invalid' || result.name === 'steps' || steps.begun.length === 0) return result;
-  const times = (result.witness?.lines ?? []).map((line) => Number(fieldsOf(line).time)).filter(Number.isFinite);
-  const time = times.length === 0 ? Infinity : Math.max(...times);
-  const found = time < (timeline.healedAt ?? Infinity) ? steps.at(time) : steps.stoppedAt;
-  if (found === undefined && times.length === 0) return result;
-  return { ...result, reason: `${result.reason}; ${found ? `in ${describeStep(found.step)}` : 'after the last step'}` };
-}
+export const recoveryBounds: RecoveryBounds = (context, channel) => ({
+  convergenceMs: convergenceBoundMs(context, channel) ?? context.plan.closing.deadlineMs,
+  serviceMs: Math.max(MIN_PROBED_MS, boundOf(context, channel)),
+});
