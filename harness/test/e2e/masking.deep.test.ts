@@ -15,6 +15,6 @@ const NAMES = [
 it.each([...MUTANTS, ...LATE_MUTANTS].filter(({ name }) => NAMES.includes(name)))(
   'no mild fault masks $name',
   async (bug) => {
-    expect((await maskingOf(bug, '1'))?.masked).toEqual([]);
+    expect((await maskingOf(bug, '1'))?.byMildFaults()).toEqual([]);
   },
 );

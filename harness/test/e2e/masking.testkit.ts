@@ -1,10 +1,16 @@
 /**
- * Test support: measures whether a mild second fault hides a seeded bug that one fault exposes. Runs have their default
- * windows.
+ * Test support: measures whether a second fault hides a seeded bug that one fault exposes. It is either mild and has
+ * its default window, or severe and comes after every bound has expired.
  */
+
+import { protocols } from '../../../impl/registry.ts';
+import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { linksBetween } from '../../../nemesis/targets.ts';
 import { planFromOptions } from '../../app/options/plan-from-options.ts';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
+import type { Plan } from '../../model/plan.ts';
 import { combineVerdicts, type PropertyResult } from '../../model/verdict.ts';
+import { withDeadline } from '../../plan/make-plan.ts';
 import { mutantProtocol } from './mutant-protocol.testkit.ts';
 import type { Mutant } from './mutants.testkit.ts';
 import { type FaultFlags, requestOf, runOnSim } from './scenario.testkit.ts';
@@ -28,37 +34,73 @@ export const MILD_FAULTS: readonly FaultFlags[] = [
   { 'timer-drift': '1.01' },
 ];
 
+const LATER_FAULT_MS = 3000;
+
+type LaterFault = (members: string[], base: Pick<PlannedFault, 'id' | 'atMs' | 'untilMs'>) => PlannedFault;
+
+export const LATER_FAULTS: Readonly<Record<string, LaterFault>> = {
+  'restart of one': (members, base) => ({ ...base, type: 'kill', targets: members.slice(-1), restart: 'with-state' }),
+  'restart of all': (targets, base) => ({ ...base, type: 'kill', targets, restart: 'with-state' }),
+  'restart of all without state': (targets, base) => ({ ...base, type: 'kill', targets, restart: 'without-state' }),
+  partition: (members, base) => ({
+    ...base,
+    type: 'partition',
+    shape: 'halves',
+    cuts: linksBetween(members.slice(0, members.length >> 1), members.slice(members.length >> 1)),
+  }),
+};
+
+/** Adds a fault at the plan's deadline, which is later than any bound. */
+export function withLaterFault(plan: Plan, later: LaterFault): Plan {
+  const extendMs = Math.max(0, ...plan.faults.map((fault) => fault.extendMs ?? 0));
+  const atMs = plan.closing.healAtMs + extendMs + plan.closing.deadlineMs;
+  const untilMs = atMs + LATER_FAULT_MS;
+  const members = plan.members.map(({ name }) => name);
+  const faults = [...plan.faults, later(members, { id: 'later-1', atMs, untilMs })];
+  return withDeadline({ ...plan, faults, closing: { ...plan.closing, healAtMs: untilMs } }, [...protocols.values()]);
+}
+
+export const flagsText = (flags: FaultFlags): string =>
+  Object.entries(flags)
+    .map(([name, value]) => `--${name}${value === true ? '' : ` ${value}`}`)
+    .join(' ');
+
+/** A run with a second fault that is not invalid, and its results for what the first fault alone violates. */
+interface MaskedRun {
+  readonly second: string;
+  readonly results: readonly PropertyResult[];
+}
+
 export interface Masking {
   /** The fault that exposes the bug. */
   readonly first: FaultFlags;
-  /**
-   * The runs with a second fault that are not invalid, with their results for the properties that the first fault alone
-   * violates.
-   */
-  readonly masked: readonly { readonly second: FaultFlags; readonly results: readonly PropertyResult[] }[];
+  byMildFaults(): MaskedRun[];
+  byLaterFaults(): MaskedRun[];
 }
 
 /** Resolves to undefined if no single fault exposes the bug with this seed. */
 export async function maskingOf(bug: Mutant, seed: string): Promise<Masking | undefined> {
   const swap = { [bug.of]: await mutantProtocol(bug.name) };
-  const run = (flags: FaultFlags): readonly PropertyResult[] => {
-    const plan = planFromOptions(protocolSubject(), {
-      protocol: [bug.of],
-      seed,
-      faults: requestOf(seed, flags).faults,
-    });
-    return runOnSim(plan, { swap }).properties;
-  };
+  const planWith = (flags: FaultFlags): Plan =>
+    planFromOptions(protocolSubject(), { protocol: [bug.of], seed, faults: requestOf(seed, flags).faults });
   for (const first of FIRST_FAULTS) {
-    const violated = run(first).flatMap(({ name, verdict }) => (verdict === 'invalid' ? name : []));
+    const plan = planWith(first);
+    const violated = runOnSim(plan, { swap }).properties.flatMap(({ name, verdict }) =>
+      verdict === 'invalid' ? name : [],
+    );
     if (violated.length === 0) continue;
-    const masked = MILD_FAULTS.flatMap((second) => {
-      const all = run({ ...first, ...second });
+    const masked = (second: string, both: Plan): MaskedRun[] => {
+      const all = runOnSim(both, { swap }).properties;
       return combineVerdicts(all) === 'invalid'
         ? []
-        : { second, results: all.filter(({ name }) => violated.includes(name)) };
-    });
-    return { first, masked };
+        : [{ second, results: all.filter(({ name }) => violated.includes(name)) }];
+    };
+    return {
+      first,
+      byMildFaults: () => MILD_FAULTS.flatMap((mild) => masked(flagsText(mild), planWith({ ...first, ...mild }))),
+      byLaterFaults: () =>
+        Object.entries(LATER_FAULTS).flatMap(([name, later]) => masked(`a later ${name}`, withLaterFault(plan, later))),
+    };
   }
   return undefined;
 }
