@@ -18,7 +18,8 @@ export interface MissedWrite {
   readonly firstMiss: ReadBackLine;
   /** When the last read that missed it began, in ns. */
   readonly lastMissAt: number;
-  readonly arrival: ReadBackLine;
+  /** Undefined if it never arrived. */
+  readonly arrival?: ReadBackLine;
 }
 
 export class ReadBacks {
@@ -42,6 +43,21 @@ export class ReadBacks {
     if (found && previous?.found === false && after > previous.time)
       this.missed.push({ op, member, firstMiss: previous, lastMissAt: after, arrival: line });
     lines.set(index, line);
+  }
+
+  /** Returns the elements that a member's set never had. A read that looked for a later element missed them too. */
+  missingElements(): MissedWrite[] {
+    const lines = [...this.#lines].flatMap(([op, all]) =>
+      this.#operations.workload(op) === 'g-set' ? [...all.values()] : [],
+    );
+    const readAt = new Map<string, number>();
+    for (const { member, operation } of lines)
+      readAt.set(member, Math.max(readAt.get(member) ?? 0, this.#operations.invokedAt.get(operation)));
+    return lines.flatMap((firstMiss) => {
+      const { operation: op, member, found, time } = firstMiss;
+      const lastMissAt = readAt.get(member) ?? 0;
+      return found || lastMissAt <= time ? [] : { op, member, firstMiss, lastMissAt };
+    });
   }
 
   /** Returns the read at each member that found the write. */

@@ -90,7 +90,8 @@ export async function maskingOf(bug: Mutant, seed: string): Promise<Masking | un
     );
     if (violated.length === 0) continue;
     const masked = (second: string, both: Plan): MaskedRun[] => {
-      const all = runOnSim(both, { swap }).properties;
+      // A recorded run also polls the views before the heal.
+      const all = runOnSim(both, { swap, traffic: false, record: () => {} }).properties;
       return combineVerdicts(all) === 'invalid'
         ? []
         : [{ second, results: all.filter(({ name }) => violated.includes(name)) }];

@@ -39,7 +39,7 @@ export function checkEarlierOutages(context: CheckContext, channel: CheckedChann
   const boundMs = Math.max(MIN_PROBED_MS, boundOf(context, channel));
   const claimed = claimOf(context, channel, PROPERTY) ?? claimOf(context, channel, 'convergence');
   const exemptions = claimed?.exemptions ?? new Exemptions(failedJoinExemptions(context));
-  const intervals = recoveryIntervals(context, boundMs, exemptions);
+  const intervals = recoveryIntervals(context, () => boundMs, exemptions);
   if (intervals.length === 0) return undefined;
   const isDecided = atEnd?.verdict === 'valid' || atEnd?.verdict === 'invalid';
   const judgedAtEnd = (final: readonly ProbedMember[]): string[] =>

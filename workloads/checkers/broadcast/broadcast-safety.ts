@@ -19,6 +19,7 @@ import { FAIL } from '../../../harness/facts/operations.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
 import { UNKNOWN_ORIGIN } from '../../../harness/model/claims/broadcast-claims.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import type { ObserveLine } from '../../../harness/model/history.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, names, plural } from '../../../harness/util/format.ts';
 import type { Form } from '../../../impl/properties/catalogue.ts';
@@ -28,17 +29,23 @@ import { claimOf, conclude, declaredClaim, unplannedLosses, whyIncomplete, whyNo
 import { NO_EXEMPTIONS } from '../common/exemptions.ts';
 import { disturbances, downtimes, firstGapStart, mergeIntervals } from '../common/fault-free-intervals.ts';
 import { withError } from '../common/rejections.ts';
+import { OverdueDeliveries, type OverdueDelivery } from './overdue-deliveries.ts';
 
 export function createBroadcastSafetyChecker(context: CheckContext): Checker {
   const channels = context.channels.filter(
     (channel) => channel.role === 'reliable-broadcast' || channel.hasAdapterDeliveries,
   );
+  const checkers = channels.flatMap((channel) => {
+    const log = context.facts.broadcasts.get(channel.name);
+    return log === undefined ? [] : new SafetyChecker(context, channel, log);
+  });
   return {
-    end: () =>
-      channels.flatMap((channel) => {
-        const log = context.facts.broadcasts.get(channel.name);
-        return log === undefined ? [] : new SafetyChecker(context, channel, log).check();
-      }),
+    // A real system's deliveries are polled, so the last ones before a crash may be missing.
+    lineKinds: channels.some(({ hasAdapterDeliveries }) => !hasAdapterDeliveries) ? ['broadcast', 'deliver'] : [],
+    line(line) {
+      if (line.type === 'observe') for (const checker of checkers) checker.observe(line);
+    },
+    end: () => checkers.flatMap((checker) => checker.check()),
   };
 }
 
@@ -73,6 +80,7 @@ class SafetyChecker {
   readonly #violatedInstances = new Map<BroadcastProperty, Set<number>>();
   /** Whether each member is correct, by roster index. */
   readonly #correct: readonly boolean[];
+  readonly #overdue: OverdueDeliveries;
 
   constructor(context: CheckContext, channel: CheckedChannel, log: BroadcastLog) {
     const { byzantine, livesLost: lostState } = context.conditions;
@@ -81,6 +89,15 @@ class SafetyChecker {
     this.#channel = channel;
     this.log = log;
     this.#correct = this.log.roster.map((name) => !faulty.has(name));
+    this.#overdue = new OverdueDeliveries(context, channel);
+  }
+
+  observe(line: ObserveLine): void {
+    if (line.channel !== this.#channel.name || this.#context.timeline.healedAt !== undefined) return;
+    if (line.kind === 'broadcast')
+      this.#overdue.add(this.log.instance(line.member, line.life, line.sequence), line, false);
+    else if (line.kind === 'deliver')
+      this.#overdue.add(this.log.instance(line.origin, line.originLife, line.sequence), line, true);
   }
 
   #isCorrect(member: string): boolean {
@@ -93,14 +110,14 @@ class SafetyChecker {
     summary: () => string,
     lines: () => readonly (Data | undefined)[],
     at: number,
-    stall?: string,
+    { stall, time: missedAt = this.#context.timeline.lastTime }: Partial<OverdueDelivery> = {},
   ): void {
     this.#counts[property]++;
     this.#violatedInstances.set(property, (this.#violatedInstances.get(property) ?? new Set()).add(instance));
     // A missing delivery could have come until the end, and any member's votes may have caused a wrong one.
     const isLiveness = property === 'validity' || property === 'totality';
     if (!isLiveness) this.#unsafe.add(FORMS[property], summary, lines, at);
-    const time = isLiveness ? this.#context.timeline.lastTime : at;
+    const time = isLiveness ? missedAt : at;
     this.#violations.addAt(FORMS[property], { members: this.log.roster, time, stall }, summary, lines, at);
   }
 
@@ -143,6 +160,7 @@ class SafetyChecker {
     ]);
     const clock = new BoundClock([], () => Infinity, disturbed);
     const obliging = requiresByzantineBroadcasts(context, this.#channel) ? conditions.byzantine : [];
+    const overdue = this.#overdue.find(claimed.exemptions);
     let pending = 0;
     let checked = 0;
     for (let instance = 0; instance < log.instances; instance++) {
@@ -150,13 +168,19 @@ class SafetyChecker {
       const slot = log.instanceOp.get(instance);
       const delivered = log.firstValue.get(instance) >= 0;
       const isOriginCorrect = this.#isCorrect(origin);
-      if ((isOriginCorrect || origin === UNKNOWN_ORIGIN) && delivered) this.#checkIntegrity(instance, slot);
+      const wasOriginCorrect =
+        plan.checksRecoveries && !conditions.byzantine.includes(origin) && log.originLife.get(instance) === 1;
+      if ((isOriginCorrect || wasOriginCorrect || origin === UNKNOWN_ORIGIN) && delivered)
+        this.#checkIntegrity(instance, slot);
       const accepted = (isOriginCorrect || obliging.includes(origin)) && slot >= 0 && log.opOutcome.get(slot) !== FAIL;
       // The log of a real system also has the deliveries of members that lose their state, which oblige nobody.
       const obliges =
         delivered && this.#correct.some((isCorrect, i) => isCorrect && log.everDelivered.has(instance, i));
-      if (!accepted && !obliges) continue;
+      const miss = overdue.get(instance);
+      if (!accepted && !obliges && miss === undefined) continue;
       checked++;
+      if (miss !== undefined) this.#addOverdue(instance, miss);
+      if (miss !== undefined && miss.stall === undefined) continue;
       const undelivered = log
         .notDeliveredBy(instance, required)
         .filter((member) => !(this.#channel.hasAdapterDeliveries && log.member(member) === origin));
@@ -172,12 +196,12 @@ class SafetyChecker {
       const lines = () => [slot < 0 ? undefined : log.invokeLine(slot), log.firstLine(instance)];
       if (accepted && !lost.includes(origin)) {
         const summary = () => `Validity: ${log.name(instance)} never reached ${memberNames}.`;
-        this.#addViolation('validity', instance, summary, lines, start, stall);
+        this.#addViolation('validity', instance, summary, lines, start, { stall });
       }
       if (obliges) {
         const first = log.member(log.firstMember.get(instance));
         const summary = () => `Totality: ${first} delivered ${log.name(instance)}, and ${memberNames} never did.`;
-        this.#addViolation('totality', instance, summary, lines, start, stall);
+        this.#addViolation('totality', instance, summary, lines, start, { stall });
       }
     }
     this.#checkConflicts();
@@ -206,6 +230,14 @@ class SafetyChecker {
       },
     );
     return safety.violations > 0 || violations + pending === 0 ? [safety] : [safety, result];
+  }
+
+  #addOverdue(instance: number, miss: OverdueDelivery): void {
+    const { members, time, dueLine } = miss;
+    const isAccepted = dueLine.kind === 'broadcast';
+    const summary = () =>
+      `${isAccepted ? 'Validity' : 'Totality'}: ${this.log.name(instance)} had not reached ${names(members)} by ${formatTimestamp(time)}, although no fault was active for the whole bound.`;
+    this.#addViolation(isAccepted ? 'validity' : 'totality', instance, summary, () => [dueLine as Data], time, miss);
   }
 
   #checkIntegrity(instance: number, slot: number): void {

@@ -21,6 +21,7 @@ import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { claimOf, conclude, faultFreeSince, unplannedLosses, whyIncomplete, whyNotPlanned } from '../common/claims.ts';
+import { OverdueDeliveries } from './overdue-deliveries.ts';
 
 type DecideLine = Extract<ObserveLine, { kind: 'decide' }>;
 type ProposeLine = Extract<ObserveLine, { kind: 'propose' }>;
@@ -80,12 +81,14 @@ class ConsensusChecker {
   readonly #counts: Record<ConsensusProperty, number> = { agreement: 0, validity: 0, irrevocability: 0 };
   /** The instances that violated each safety sub-property. */
   readonly #violatedInstances = new Map<ConsensusProperty, Set<number>>();
+  readonly #overdue: OverdueDeliveries;
   #decisions = 0;
 
   constructor(context: CheckContext, channel: CheckedChannel) {
     const lost = new Set(context.conditions.livesLost);
     this.#context = context;
     this.#channel = channel;
+    this.#overdue = new OverdueDeliveries(context, channel);
     this.#byzantineMembers = byzantineOn(context.plan.faults, channel.name);
     const roster = context.plan.members.map(({ name }) => name);
     this.#correct = new Set(roster.filter((name) => !lost.has(name) && !this.#byzantineMembers.has(name)));
@@ -110,6 +113,7 @@ class ConsensusChecker {
 
   /** Records that a member accepted a proposal or decided. If it is correct, all correct members must now decide. */
   markDue(line: ProposeLine | DecideLine): void {
+    this.#overdue.add(line.instance, line, line.kind === 'decide');
     if (!this.#correct.has(line.member)) return;
     const log = this.#instance(line.instance);
     if (line.time >= log.dueSince) return;
@@ -208,9 +212,17 @@ class ConsensusChecker {
     const violations = new Violations();
     let checked = 0;
     let pending = 0;
+    const overdue = this.#overdue.find(claimed.exemptions);
     for (const [number, { dueSince, dueLine, deciders }] of this.#instances) {
+      const miss = overdue.get(number);
+      if (miss !== undefined || dueLine !== undefined) checked++;
+      if (miss !== undefined) {
+        const summary = () =>
+          `Termination: ${names(miss.members)} had not decided instance ${number} by ${formatTimestamp(miss.time)}, although no fault was active for the whole bound.`;
+        violations.addAt(miss.isPartial ? 'partly-decided' : 'undecided', miss, summary, () => [miss.dueLine as Data]);
+        if (miss.stall === undefined) continue;
+      }
       if (dueLine === undefined) continue;
-      checked++;
       const undecided = required.filter((name) => !deciders.has(name));
       if (undecided.length === 0) continue;
       if (endAt - Math.max(faultFreeFrom, dueSince) < boundNs) {

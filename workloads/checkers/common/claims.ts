@@ -349,16 +349,14 @@ export function whyNeverStarted({ plan, timeline }: CheckContext): string | unde
   return missing.length === 0 ? undefined : `${names(missing)} never started`;
 }
 
-/**
- * Returns a protocol's convergence bound in ms, or undefined if it has none. A protocol that gets its peers from
- * membership can converge only after membership has, so the two bounds are added.
- */
+/** A protocol that gets its peers from membership can converge only after membership has, so their bounds add up. */
+export function convergingInTurn({ channels }: CheckContext, channel: CheckedChannel): CheckedChannel[] {
+  const needsPeers = channel.role === 'map' || channel.role === 'dissemination';
+  return [channel, ...channels.filter(({ role }) => needsPeers && role === 'membership')];
+}
+
+/** Returns a protocol's convergence bound in ms, or undefined if it has none. */
 export function convergenceBoundMs(context: CheckContext, channel: CheckedChannel): number | undefined {
-  let bound = channel.bounds.convergenceMs;
-  if (channel.role !== 'map' && channel.role !== 'dissemination') return bound;
-  for (const other of context.channels) {
-    if (other.role !== 'membership' || bound === undefined) continue;
-    bound = other.bounds.convergenceMs === undefined ? undefined : bound + other.bounds.convergenceMs;
-  }
-  return bound;
+  const bounds = convergingInTurn(context, channel).map(({ bounds }) => bounds.convergenceMs);
+  return bounds.reduce((sum, ms) => (sum === undefined || ms === undefined ? undefined : sum + ms));
 }

@@ -1,5 +1,5 @@
 /**
- * The intervals before the heal in which a cluster must recover: from the end of one fault to the start of the next.
+ * The intervals before the heal in which a cluster must recover: from its start or one fault until the next fault.
  * The final checks do not see them, and a later fault, such as a restart, may repair what was wrong in them.
  */
 
@@ -7,6 +7,7 @@ import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { type Intervals, mergeIntervals } from '../../../harness/facts/timeline/intervals.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { drainMs } from '../../../nemesis/registry.ts';
+import type { BoundBefore } from './earlier-bounds.ts';
 import type { Exemptions } from './exemptions.ts';
 import { timingMarginMs } from './fault-free-intervals.ts';
 
@@ -14,15 +15,16 @@ import { timingMarginMs } from './fault-free-intervals.ts';
  * Returns those that outlast the bound, in ns. In them no fault is active, no member is exempt, and none starts, stops
  * or waits for its restart.
  */
-export function recoveryIntervals(context: CheckContext, boundMs: number, exemptions: Exemptions): Intervals {
+export function recoveryIntervals(context: CheckContext, boundBefore: BoundBefore, exemptions: Exemptions): Intervals {
   const { plan, timeline, conditions } = context;
   const { healedAt } = timeline;
-  if (plan.checksRecoveries !== true || healedAt === undefined) return [];
+  if (plan.checksRecoveries !== true || healedAt === undefined || timeline.faults.length === 0) return [];
   const drainsNs = new Map(plan.faults.map((fault) => [fault.id, drainMs(fault) * NS_PER_MS]));
   const firstFaultAt = timeline.faults.reduce((first, { from }) => Math.min(first, from), healedAt);
   const marginNs = Math.max(conditions.schedulingMs, timingMarginMs(context)) * NS_PER_MS;
   const disturbed: Intervals = [
-    [0, firstFaultAt],
+    // Bounds do not allow for the spread of preloaded keys.
+    [0, plan.preload === undefined ? 0 : firstFaultAt],
     ...timeline.faults.map(({ id, from, until }) => [from, until + (drainsNs.get(id) ?? 0)] as const),
     ...plan.members.flatMap(({ name, startAtMs }) => absencesOf(context, name, startAtMs * NS_PER_MS)),
     ...plan.members.flatMap(({ name }) => maintenanceOf(context, name)),
@@ -32,7 +34,7 @@ export function recoveryIntervals(context: CheckContext, boundMs: number, exempt
   const merged = mergeIntervals(disturbed.map(([from, until]) => [from, until + marginNs]));
   return merged
     .map(([, from], index) => [from, merged[index + 1]?.[0] ?? 0] as const)
-    .filter(([from, until]) => until - from > boundMs * NS_PER_MS);
+    .filter(([from, until]) => until - from > boundBefore(from) * NS_PER_MS);
 }
 
 /** A member that never returns disturbs the others only until it has exited. */

@@ -14,7 +14,6 @@ import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { explainedBy } from '../../../harness/facts/violations.ts';
 import { canonicalJson } from '../../../harness/model/canonical-json.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import type { FormResult, PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import { isMutation } from '../../../harness/model/workload.ts';
 import { formatDuration, names, seconds, sentence } from '../../../harness/util/format.ts';
@@ -33,33 +32,34 @@ import {
   whyIncomplete,
 } from '../common/claims.ts';
 import type { Exemptions } from '../common/exemptions.ts';
-import { KeyHistory, OPERATION_LINES } from '../data/key-history.ts';
 import { type Divergence, Divergences } from './divergences.ts';
 import { type ExpectedView, expectedViewOf, firstViewError, formsOfFinalViews, type ViewError } from './final-views.ts';
-import { withLateRecoveries } from './late-recoveries.ts';
+import type { LagFinder } from './lag.ts';
+import { lagFindersOf, withLateRecoveries } from './late-recoveries.ts';
 import { unequalWitness } from './view-difference.ts';
 
 export function createConvergenceChecker(context: CheckContext): Checker {
   const channels = context.channels.filter((channel) => channel.converges);
-  const { plan } = context;
-  const [system] = plan.checksRecoveries && plan.systemData?.isCompared && plan.faults.length > 0 ? channels : [];
-  const keys = system && new KeyHistory(system.name, copiedMembers(plan));
+  const finders = new Map(channels.map((channel) => [channel, lagFindersOf(context, channel)]));
+  const all = [...finders.values()].flat();
   return {
-    lineKinds: keys ? OPERATION_LINES : [],
-    line: (line) => keys?.line(line),
-    end: () => channels.flatMap((channel) => checkConvergence(context, channel, keys)),
+    lineKinds: [...new Set(all.flatMap(({ lineKinds }) => lineKinds))],
+    line(line) {
+      for (const finder of all) finder.line(line);
+    },
+    end: () => [...finders].flatMap(([channel, own]) => checkConvergence(context, channel, own)),
   };
 }
 
 function checkConvergence(
   context: CheckContext,
   channel: CheckedChannel,
-  keys: KeyHistory | undefined,
+  finders: readonly LagFinder[],
 ): readonly PropertyResult[] {
   const claimed = claimOf(context, channel, 'convergence');
   if (claimed === undefined) return [];
   return concludeInModel(context, claimed, (exemptions) =>
-    withLateRecoveries(context, channel, exemptions, keys, compareViews(context, channel, exemptions)),
+    withLateRecoveries(context, channel, exemptions, finders, compareViews(context, channel, exemptions)),
   );
 }
 

@@ -1,4 +1,6 @@
+import type { LineKind } from '../../../harness/facts/checker.ts';
 import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
+import type { HistoryLine } from '../../../harness/model/history.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
 
@@ -9,6 +11,14 @@ export interface Lag {
   readonly isData: boolean;
   /** What was wrong, and the history lines that show it. */
   describe(): readonly [what: string, lines: readonly Data[]];
+}
+
+/** Collects one kind of evidence of lags. */
+export interface LagFinder {
+  readonly lineKinds: readonly LineKind[];
+  line(line: HistoryLine): void;
+  /** Returns the lags in fault-free intervals that have this bound, and possibly shorter ones. */
+  within(intervals: Intervals, boundNs: number): Lag[];
 }
 
 /** Returns the parts of the intervals that lie in [from, until]. */

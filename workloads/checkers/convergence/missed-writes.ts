@@ -26,13 +26,13 @@ export function missedWrites(
   if (readBacks === undefined) return [];
   const byzantine = byzantineOn(plan.faults, name);
   const spread = new WriteSpread(context, readBacks, byzantine, boundNs);
-  return readBacks.missed.flatMap((missed) => {
+  return [...readBacks.missed, ...readBacks.missingElements()].flatMap((missed) => {
     const { member, op, firstMiss, lastMissAt, arrival } = missed;
     if (facts.operations.outcome.get(op) !== OK || byzantine.has(member)) return [];
     const acknowledgedAt = facts.operations.endedAt.get(op);
     const describe: Lag['describe'] = () => [
       `${member} lacked a write that was acknowledged at ${seconds(acknowledgedAt)}, and that another member had`,
-      [firstMiss, arrival] as Data[],
+      [firstMiss, arrival ?? []].flat() as Data[],
     ];
     return partsWithin(intervals, Math.max(acknowledgedAt, firstMiss.time), lastMissAt).flatMap(([start, end]) => {
       if (end - start <= boundNs || !timeline.upThroughout(member, start, end - 1)) return [];
@@ -74,7 +74,7 @@ class WriteSpread {
     const writes = this.#writes.get(operations.key.get(op)) ?? [];
     const countUntil = (time: number): number =>
       countBefore(writes.length, (index) => operations.invokedAt.get(writes[index] ?? 0) <= time);
-    const wasOverwritten = countUntil(arrival.time) > countUntil(operations.invokedAt.get(op));
+    const wasOverwritten = countUntil(arrival?.time ?? Infinity) > countUntil(operations.invokedAt.get(op));
     const isDelete = operations.kinds[operations.kind.get(op)]?.f === 'delete';
     // If the write itself arrived in the end, it had not lost. A member that restarts empty only seems to get a delete.
     if (operations.workload(op) !== 'register' || !(wasOverwritten || isDelete))
@@ -89,7 +89,7 @@ class WriteSpread {
 
   #heldSince(op: number, until: number): number {
     const { timeline } = this.#context;
-    const keptIt = ({ member, life, time }: MissedWrite['arrival']): boolean =>
+    const keptIt = ({ member, life, time }: MissedWrite['firstMiss']): boolean =>
       time < until && !this.#byzantine.has(member) && (timeline.lifeEndedAt(member, life) ?? Infinity) >= until;
     return Math.min(
       ...this.#readBacks

@@ -18,6 +18,7 @@ import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { type BoundClock, type ClockOf, clocksOf, wideningOf } from '../common/bound-clock.ts';
 import { claimOf, concludeInModel, type Findings, type ResolvedClaim } from '../common/claims.ts';
+import { type BoundBefore, boundBefore } from '../common/earlier-bounds.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import { observedImpairments } from '../common/mild-faults.ts';
 import { CheckTally, correctionOf, describeLateCorrection, pairsAtEnd, type SubjectFilter } from './corrections.ts';
@@ -156,9 +157,10 @@ export class CorrectionChecker {
     if (refutationMs === undefined) return;
     const widening = wideningOf(this.context.conditions, this.channel, this.#property, 'refutationMs');
     const clockOf = clocksOf(observedImpairments(this.context), widening, this.exemptions);
+    const before = boundBefore(this.context, [this.channel], 'refutationMs');
     for (const { log, first, end } of this.views.suspicionPeriods()) {
       if (this.isChecked(log))
-        this.#checkSuspicion(log, first, end?.time, clockOf(log.observer, log.subject), refutationMs, rules);
+        this.#checkSuspicion(log, first, end?.time, clockOf(log.observer, log.subject), before, rules);
     }
     // Without any status observation, the members' views are unknown.
     if (this.statuses > 0) this.#checkKnown(clockOf, Math.max(refutationMs, convergenceMs), rules);
@@ -169,10 +171,10 @@ export class CorrectionChecker {
     suspicion: ViewEntry,
     retractedAt: number | undefined,
     clock: BoundClock,
-    boundMs: number,
+    before: BoundBefore,
     { isUnresolved }: CorrectionRules,
   ): void {
-    const correction = correctionOf(this.context.timeline, log, suspicion, retractedAt, clock, boundMs);
+    const correction = correctionOf(this.context.timeline, log, suspicion, retractedAt, clock, before);
     if (correction.type === 'accurate') return;
     const isExempt = this.exemptions.covers([log.observer, log.subject], retractedAt ?? this.context.timeline.lastTime);
     if (isExempt && correction.type !== 'late') return;

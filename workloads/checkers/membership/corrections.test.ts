@@ -64,12 +64,16 @@ describe('if n1 marks n2 dead, with a bound of 2 s', () => {
     ],
   ])('%s', (_, atMs, retractedMs, expected, build) => {
     const { timeline } = build().finish(11_000).replay();
-    expect(correctionOf(timeline, LOG, dead(atMs), retractedMs && retractedMs * MS, clock, 2000)).toEqual(expected);
+    expect(correctionOf(timeline, LOG, dead(atMs), retractedMs && retractedMs * MS, clock, () => 2000)).toEqual(
+      expected,
+    );
   });
 
   it('a mark from before its first boot is ignored', () => {
     const { timeline } = cluster().finish().replay();
-    expect(correctionOf(timeline, { ...LOG, uptimeIndex: -1 }, dead(3000), undefined, clock, 2000)).toEqual(accurate);
+    expect(correctionOf(timeline, { ...LOG, uptimeIndex: -1 }, dead(3000), undefined, clock, () => 2000)).toEqual(
+      accurate,
+    );
   });
 });
 

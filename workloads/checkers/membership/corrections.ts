@@ -9,6 +9,7 @@ import type { ViewEntry, ViewLog } from '../../../harness/facts/views.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
 import { formatTimestamp } from '../../../harness/util/format.ts';
 import type { BoundClock, BoundWindow } from '../common/bound-clock.ts';
+import { type BoundBefore, boundUntilDeadline } from '../common/earlier-bounds.ts';
 
 /** Counts the checked cases and the violations of one sub-property. */
 export class CheckTally extends Violations {
@@ -39,7 +40,7 @@ export function correctionOf(
   entry: ViewEntry,
   retractedAt: number | undefined,
   clock: BoundClock,
-  boundMs: number,
+  before: BoundBefore,
 ): Correction {
   const observerUptime = timeline.uptimes.get(observer)?.[index];
   if (observerUptime === undefined) return { type: 'accurate' };
@@ -52,6 +53,7 @@ export function correctionOf(
     // began.
     if (uptime.life !== entry.life || subjectEnd <= from || (retractedAt ?? from) < from) continue;
     wasLive = true;
+    const boundMs = boundUntilDeadline(before, (ms) => clock.windowFrom(from, ms).deadline);
     const { start, deadline } = clock.windowFrom(from, boundMs);
     if (deadline > Math.min(subjectEnd, observerEnd)) continue;
     if (retractedAt !== undefined && retractedAt <= deadline) break;

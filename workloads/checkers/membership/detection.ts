@@ -22,6 +22,7 @@ import type { Form } from '../../../impl/properties/catalogue.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { type BoundClock, type BoundWindow, clocksOf, type Widening, wideningOf } from '../common/bound-clock.ts';
 import { claimOf, concludeInModel, type Findings, whyIncomplete } from '../common/claims.ts';
+import { boundBefore, boundUntilDeadline } from '../common/earlier-bounds.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import { timingMarginMs } from '../common/fault-free-intervals.ts';
 import { observedImpairments, withoutWallClocks } from '../common/mild-faults.ts';
@@ -82,6 +83,8 @@ function checkDetection(context: CheckContext, channel: CheckedChannel, input: D
   const byzantineMembers = byzantineOn(context.plan.faults, channel.name);
   const crashes = views.crashes().filter((crash) => !byzantineMembers.has(crash.member));
   const widening = wideningOf(context.conditions, channel, 'detection', 'detectionMs');
+  const before = boundBefore(context, [channel], 'detectionMs');
+  let missedBoundMs: number | undefined;
   let checked = 0;
   let unchecked = 0;
   let violations = 0;
@@ -102,7 +105,9 @@ function checkDetection(context: CheckContext, channel: CheckedChannel, input: D
       if (uptime === undefined) continue;
       const entries = views.of(observer, crash.member, index)?.entries ?? [];
       const entryAtCrash = entryAt(entries, crash.at);
-      const { start, deadline } = clockOf(observer).windowFrom(crash.at, boundMs);
+      const clock = clockOf(observer);
+      const dueMs = boundUntilDeadline(before, (ms) => clock.windowFrom(crash.at, ms).deadline);
+      const { start, deadline } = clock.windowFrom(crash.at, dueMs);
       if (start === Infinity || entryAtCrash === undefined || !views.covers(entryAtCrash, crash)) {
         unchecked++;
         continue;
@@ -122,7 +127,8 @@ function checkDetection(context: CheckContext, channel: CheckedChannel, input: D
       else if (isDue) {
         required.push(observer);
         const pendingUntil = Math.min(detectedAt ?? Infinity, until, crash.until);
-        const stall = clockOf(observer).explainMiss(timeline.delays, crash.at, pendingUntil, boundMs);
+        const stall = clock.explainMiss(timeline.delays, crash.at, pendingUntil, dueMs);
+        missedBoundMs ??= dueMs;
         misses.push({ observer, detectedAt, entries, start, deadline, stall });
       } else notDue.undetected++;
     }
@@ -163,7 +169,7 @@ function checkDetection(context: CheckContext, channel: CheckedChannel, input: D
     whyNoDetectionRequired(context, channel, views.reportsLives) ??
     whyRestartedTooSoon(context.cluster, crashes, boundMs);
   const unobserved = 'no observer ran fault-free for the length of the detection bound';
-  const boundText = formatDuration(boundMs);
+  const boundText = formatDuration(missedBoundMs ?? boundMs);
   const slowestText = slowestMs === 0 ? '' : `; max ${formatDuration(slowestMs)}`;
   const excusedText = excused === 0 ? '' : `; ${excused} only because other faults restarted the bound`;
   return {

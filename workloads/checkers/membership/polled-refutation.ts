@@ -175,7 +175,7 @@ class PolledChecker implements Checker {
       const clock = entryOf(clocks, bound, () => this.#clocksOf(bound, exemptions))(log.observer, log.subject);
       // A change shows only in the next read of the view.
       const boundMs = (this.#channel.bounds[bound] ?? 0) + (plan.viewEveryMs ?? VIEW_EVERY_MS);
-      const correction = correctionOf(timeline, log, first, end?.time, clock, boundMs);
+      const correction = correctionOf(timeline, log, first, end?.time, clock, () => boundMs);
       if (correction.type === 'accurate') continue;
       if (correction.type !== 'late' && exemptions.covers([log.observer, log.subject], until)) continue;
       if (correction.type === 'pending') {

@@ -1,0 +1,81 @@
+/**
+ * Finds the broadcasts or decisions that were overdue when a fault began. The final check misses them if that fault
+ * repairs them, or makes their members faulty. A member is correct here until it loses its state. Times are in ns.
+ */
+
+import type { CheckContext } from '../../../harness/facts/checker.ts';
+import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import type { ObserveLine } from '../../../harness/model/history.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import { entryOf } from '../../../impl/primitives/entries.ts';
+import { type BoundBefore, boundBefore } from '../common/earlier-bounds.ts';
+import type { Exemptions } from '../common/exemptions.ts';
+import { recoveryIntervals } from '../common/recovery-intervals.ts';
+
+interface Progress {
+  /** The lines by which members accepted or delivered it. Each obliges all others while its member is correct. */
+  readonly lines: ObserveLine[];
+  readonly deliveredAt: Map<string, number>;
+}
+
+export interface OverdueDelivery {
+  readonly dueLine: ObserveLine;
+  /** Those that lacked it at `time`, the last moment of a fault-free interval. */
+  readonly members: readonly string[];
+  readonly time: number;
+  readonly isPartial: boolean;
+  readonly stall: string | undefined;
+}
+
+export class OverdueDeliveries {
+  readonly #context: CheckContext;
+  readonly #boundBefore: BoundBefore;
+  readonly #honest: ReadonlySet<string>;
+  /** By instance. It is null once all members have delivered it in time. */
+  readonly #instances = new Map<number, Progress | null>();
+
+  constructor(context: CheckContext, channel: CheckedChannel) {
+    const { plan, conditions } = context;
+    this.#context = context;
+    this.#boundBefore = boundBefore(context, [channel], 'deliveryMs');
+    const members = plan.checksRecoveries && plan.faults.length > 0 ? plan.members : [];
+    this.#honest = new Set(members.map(({ name }) => name).filter((name) => !conditions.byzantine.includes(name)));
+  }
+
+  add(instance: number, line: ObserveLine, isDelivery: boolean): void {
+    if (line.life > 1 || !this.#honest.has(line.member) || this.#instances.get(instance) === null) return;
+    const create = (): Progress => ({ lines: [], deliveredAt: new Map() });
+    const { lines, deliveredAt } = entryOf(this.#instances, instance, create) as Progress;
+    lines.push(line);
+    if (isDelivery && !deliveredAt.has(line.member)) deliveredAt.set(line.member, line.time);
+    if (deliveredAt.size < this.#honest.size) return;
+    if (line.time - (lines[0]?.time ?? 0) <= this.#boundBefore(0) * NS_PER_MS) this.#instances.set(instance, null);
+  }
+
+  /** Returns the first miss of each instance. */
+  find(exemptions: Exemptions): Map<number, OverdueDelivery> {
+    const { timeline } = this.#context;
+    const found = new Map<number, OverdueDelivery>();
+    const waiting = [...this.#instances].flatMap(([instance, one]) => (one ? { instance, ...one } : [])).reverse();
+    let open: typeof waiting = [];
+    for (const [from, until] of recoveryIntervals(this.#context, this.#boundBefore, exemptions)) {
+      if (until === timeline.healedAt) break;
+      const [time, boundMs] = [until - 1, this.#boundBefore(from)];
+      const dueBy = time - boundMs * NS_PER_MS;
+      const correct = [...this.#honest].filter(
+        (name) => timeline.ranThroughout(name, from, from) && (timeline.lifeEndedAt(name, 1) ?? Infinity) > time,
+      );
+      while ((waiting.at(-1)?.lines[0]?.time ?? Infinity) < dueBy) open.push(...waiting.splice(-1));
+      open = open.filter(({ instance, lines, deliveredAt }) => {
+        const members = correct.filter((name) => (deliveredAt.get(name) ?? Infinity) > time);
+        if (members.length === 0) return false;
+        const dueLine = lines.find((line) => line.time < dueBy && correct.includes(line.member));
+        if (dueLine === undefined) return true;
+        const stall = timeline.delays.explainDelay(Math.max(from, dueLine.time), time, boundMs);
+        found.set(instance, { dueLine, members, time, isPartial: members.length < correct.length, stall });
+        return stall !== undefined;
+      });
+    }
+    return found;
+  }
+}
