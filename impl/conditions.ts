@@ -103,6 +103,11 @@ export interface Conditions {
   readonly behaviours?: ReadonlyMap<string, readonly string[]>;
   /** Members that permanently lose their state: killed and never restarted, restarted without state, or left. */
   readonly livesLost: readonly string[];
+  /**
+   * For an interval of a real system's run: the subset of `livesLost` that has yet to rejoin and serve writes again.
+   * Defaults to all of them.
+   */
+  readonly unrecovered?: readonly string[] | undefined;
   /** The subset of `livesLost` that may stay down until the end. Defaults to all of them. */
   readonly stayDown?: readonly string[] | undefined;
   /**

@@ -34,11 +34,11 @@ function gapsOf({ properties }: RunVerdict, { faults }: Plan): string[] {
   const held = new Set(
     properties.flatMap(({ verdict, channel, name }) => (verdict === 'valid' ? `${channel}/${name}` : [])),
   );
-  return properties.flatMap(({ verdict, channel, name, reason, isOpen, beyondClaims }) => {
+  return properties.flatMap(({ verdict, channel, name, reason, isOpen, exemptions }) => {
     // The entries were counted, and the system has no retention time to check them against.
     if (name === 'ghosts' && verdict === 'not-applicable' && reason.includes('does not remove them by itself'))
       return [];
-    const isGap = verdict !== 'not-applicable' || isOpen === true || (tested.has(name) && isExempt({ beyondClaims }));
+    const isGap = verdict !== 'not-applicable' || isOpen === true || (tested.has(name) && isExempt({ exemptions }));
     return isGap && !held.has(`${channel}/${name}`) ? `${channel ?? 'harness'}/${name} is ${verdict}: ${reason}` : [];
   });
 }

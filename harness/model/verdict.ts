@@ -4,6 +4,7 @@ import type { PropertyName } from '../../impl/properties/catalogue.ts';
 import type { Data } from '../../impl/protocol.ts';
 import type { InjectorLimit } from './recorded/injector.ts';
 import type { Contention, CpuWait } from './recorded/overload.ts';
+import type { ExemptionRecord } from './results/exemption.ts';
 import type { Expectation } from './results/expectation.ts';
 import type { Bounds, Measurements } from './results/measurements.ts';
 
@@ -50,6 +51,8 @@ export interface PropertyResult {
   readonly isLate?: true | undefined;
   /** Why the plan is outside the protocol's fault model. Violations are then reported, but are not defects. */
   readonly beyondClaims?: string | undefined;
+  /** Where the claim did not apply. Undefined if it applied everywhere, and in older verdicts. */
+  readonly exemptions?: readonly ExemptionRecord[] | undefined;
   /** The fraction of the run in which the property was guaranteed and checked. Defaults to 1. */
   readonly judgedShare?: number | undefined;
   readonly witness?: Witness | undefined;
@@ -386,6 +389,10 @@ export interface RunVerdict extends Measurements {
    * Protocols or systems that guarantee nothing, and that were checked against hearsay's defaults. Undefined if none.
    */
   readonly unpromised?: readonly string[] | undefined;
+  /** The exemptions that belong to no result, such as that of a claim with the strength `none`. */
+  readonly exemptions?:
+    | readonly (ExemptionRecord & { property: PropertyName; channel?: string | undefined })[]
+    | undefined;
   /**
    * What limits the meaning of all results of the subjects, such as keys of `--config` that were not applied. Undefined
    * if nothing does.

@@ -15,6 +15,7 @@ import { MetricRecorder, withAmounts } from '../facts/metrics/recorder.ts';
 import { resourceCaveats } from '../facts/metrics/resources.ts';
 import { withStalledCounts } from '../facts/metrics/stalled-counts.ts';
 import { multicastLossOf } from '../facts/multicast.ts';
+import { optOutsOf } from '../facts/opt-outs.ts';
 import { loadOf } from '../facts/saturation.ts';
 import { uplinkCaveats } from '../facts/uplink-caveats.ts';
 import { withStep } from '../facts/violation-step.ts';
@@ -188,6 +189,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...(facts.copies && { byzantine: byzantineOutcome(facts.copies, context, properties) }),
         ...(members === undefined ? {} : { members }),
         ...(withoutGuarantees.length === 0 ? {} : { unpromised: withoutGuarantees }),
+        ...optOutsOf(context),
         ...(caveats.length === 0 ? {} : { caveats }),
         ...(facts.hosts?.congestionControl && { congestionControl: facts.hosts.congestionControl }),
         ...(multicast?.cause && { multicastCause: multicast.cause }),

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { upgradeResult } from '../../harness/model/results/verdict-display.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
 import { outOfModelOf } from './out-of-scope.ts';
 
@@ -13,7 +14,8 @@ const property = (reason: string, beyondClaims?: string, violations = 0): Proper
 const BYZANTINE_REASON = 'outside the Byzantine fault model (2 Byzantine members on swim)';
 
 test('separates the out-of-model reason from the finding, without repeating either', () => {
-  expect(outOfModelOf(property(`${BYZANTINE_REASON}: views differed`, BYZANTINE_REASON))).toEqual({
+  const exemptions = [{ cause: 'byzantine', why: BYZANTINE_REASON, fromMs: 0 }] as const;
+  expect(outOfModelOf({ ...property(`${BYZANTINE_REASON}: views differed`, BYZANTINE_REASON), exemptions })).toEqual({
     why: BYZANTINE_REASON,
     found: 'views differed',
   });
@@ -31,11 +33,11 @@ test('separates the out-of-model reason from the finding, without repeating eith
 
 test('understands the reasons that earlier releases stored', () => {
   const byzantine = 'beyond the claimed tolerance (2 Byzantine members on swim)';
-  expect(outOfModelOf(property(`${byzantine}: views differed`, byzantine))).toEqual({
+  expect(outOfModelOf(upgradeResult(property(`${byzantine}: views differed`, byzantine)))).toEqual({
     why: BYZANTINE_REASON,
     found: 'views differed',
   });
-  expect(outOfModelOf(property('beyond the claims (drift): views differed', 'drift'))).toEqual({
+  expect(outOfModelOf(upgradeResult(property('beyond the claims (drift): views differed', 'drift')))).toEqual({
     why: 'outside the fault model (drift)',
     found: 'views differed',
   });

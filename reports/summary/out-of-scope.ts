@@ -3,7 +3,7 @@
  * repeats.
  */
 
-import { outOfModelText, withCurrentPrefix } from '../../harness/model/results/verdict-display.ts';
+import { outOfModelText } from '../../harness/model/results/verdict-display.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
 
 export interface OutOfModelFinding {
@@ -16,12 +16,12 @@ export interface OutOfModelFinding {
 /** Returns why a property is outside the fault model and what was found, or undefined if it is within the model. */
 export function outOfModelOf({
   reason,
+  exemptions,
   beyondClaims: outOfModelReason,
 }: PropertyResult): OutOfModelFinding | undefined {
   if (outOfModelReason === undefined) return undefined;
-  const why = outOfModelText(outOfModelReason);
+  const why = outOfModelText(outOfModelReason, exemptions);
   // Strip the out-of-model prefix if the checker's reason repeats it.
   const head = `${why}: `;
-  const text = withCurrentPrefix(reason);
-  return { why, found: text.startsWith(head) ? text.slice(head.length) : text };
+  return { why, found: reason.replace(head, '') };
 }

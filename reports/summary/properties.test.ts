@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { NOT_GUARANTEED } from '../../harness/model/results/verdict-display.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
 import { badge } from '../sections/properties.ts';
 import { propertyCounts, propertyGroups, propertyRows } from './properties.ts';
@@ -28,15 +27,16 @@ it.each<[Partial<PropertyResult>, boolean]>([
 });
 
 it.each([
-  [`${NOT_GUARANTEED} (the adapter does not claim this)`, 'lost-writes (not guaranteed)'],
-  ['a majority of the members may lose their state at once', 'lost-writes'],
-])('tells a property that is never guaranteed from one outside its fault model: %s', (beyondClaims, shown) => {
+  ['unclaimed', 'lost-writes (not guaranteed)'],
+  ['state-loss', 'lost-writes'],
+] as const)('tells a property that is never guaranteed from one outside its fault model: %s', (cause, shown) => {
   const property = {
     name: 'lost-writes' as const,
     reason: 'no write was lost',
     judged: 9,
     violations: 0,
-    beyondClaims,
+    beyondClaims: 'why',
+    exemptions: [{ cause, why: 'why', fromMs: 0 }],
   };
   const rows = propertyRows({
     verdict: 'valid',

@@ -3,6 +3,7 @@
 import type { EnvironmentLine, FaultLine, HistoryLine, PhaseLine } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { executedPlan } from '../../../harness/model/plans/executed-plan.ts';
+import { upgradeResult } from '../../../harness/model/results/verdict-display.ts';
 import type { RunVerdict } from '../../../harness/model/verdict.ts';
 import { plural } from '../../../harness/util/format.ts';
 import { type PlannedFault, strengthOf } from '../../../nemesis/registry.ts';
@@ -73,7 +74,7 @@ export function recordingOf({ lines, plan: planned, verdict }: StoredPlayback): 
     latencyMs: 1,
     faults: faultIntervalsOf(timed, faults, members, loadMs),
     description: descriptionText(lines, members, planned === undefined),
-    analysis: verdict,
+    analysis: verdict && { ...verdict, properties: verdict.properties.map(upgradeResult) },
   };
 }
 

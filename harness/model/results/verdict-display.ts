@@ -32,8 +32,8 @@ export const excusedViolations = (properties: readonly PropertyResult[]): number
   );
 
 /** Whether the subject guarantees the property in this configuration, but the run left its fault model. */
-export const isExempt = ({ beyondClaims }: Pick<PropertyResult, 'beyondClaims'>): boolean =>
-  beyondClaims !== undefined && !beyondClaims.startsWith(NOT_GUARANTEED);
+export const isExempt = ({ exemptions = [] }: Pick<PropertyResult, 'exemptions'>): boolean =>
+  exemptions.length > 0 && exemptions.every(({ cause }) => cause !== 'unclaimed');
 
 /** Whether a valid property was exempt for most of the run. It is then shown as not checked. */
 export const isMostlyExempt = ({ verdict, judgedShare = 1 }: PropertyResult): boolean =>
@@ -148,25 +148,29 @@ export function verdictDisplay(
   return { word: 'valid', tone: isClean ? 'valid' : 'doubt' };
 }
 
-/**
- * Prefix of the out-of-model reason (`beyondClaims`) in stored verdicts whose plan has more, or worse, Byzantine
- * members than the protocol tolerates.
- */
+/** Begins the reason of an exemption with the cause `byzantine`. */
 export const TOLERANCE_EXCEEDED = 'outside the Byzantine fault model';
 
-/** Prefix of the reason (`beyondClaims`) if a claim does not apply even without faults. */
+/** Begins the reason of an exemption with the cause `unclaimed`. */
 export const NOT_GUARANTEED = 'not guaranteed in this configuration';
 
 const OUT_OF_MODEL = 'outside the fault model';
 
-/** Replaces the out-of-model prefixes that earlier releases stored in a verdict's reasons. */
-export const withCurrentPrefix = (reason: string): string =>
-  reason.replace(/^beyond the claimed tolerance/, TOLERANCE_EXCEEDED).replace(/^beyond the claims/, OUT_OF_MODEL);
+/** Expands the reason why a plan is outside the fault model to a phrase that stands alone. */
+export function outOfModelText(reason: string, [first]: PropertyResult['exemptions'] = []): string {
+  return first?.cause === 'byzantine' || first?.cause === 'unclaimed' ? reason : `${OUT_OF_MODEL} (${reason})`;
+}
 
-/** Expands the stored reason why a plan is outside the fault model to a phrase that stands alone. */
-export function outOfModelText(stored: string): string {
-  const reason = withCurrentPrefix(stored);
-  return reason.startsWith(TOLERANCE_EXCEEDED) || reason.startsWith(NOT_GUARANTEED)
-    ? reason
-    : `${OUT_OF_MODEL} (${reason})`;
+/** Upgrades a stored result of an earlier release, which has its exemptions only as text, and so no intervals. */
+export function upgradeResult(stored: PropertyResult): PropertyResult {
+  if (stored.beyondClaims === undefined || stored.exemptions !== undefined) return stored;
+  const reworded = (text: string): string =>
+    text.replace(/^beyond the claimed tolerance/, TOLERANCE_EXCEEDED).replace(/^beyond the claims/, OUT_OF_MODEL);
+  const why = reworded(stored.beyondClaims);
+  const cause = why.startsWith(TOLERANCE_EXCEEDED)
+    ? 'byzantine'
+    : why.startsWith(NOT_GUARANTEED)
+      ? 'unclaimed'
+      : 'faults';
+  return { ...stored, reason: reworded(stored.reason), beyondClaims: why, exemptions: [{ cause, why, fromMs: 0 }] };
 }

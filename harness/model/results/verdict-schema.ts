@@ -1,6 +1,7 @@
 /** The zod schema of the verdict in `--json` and report.json. Used to generate the JSON schema, and in tests. */
 import type * as Zod from 'zod';
 import { VERDICT_FORMAT, VERDICT_VERSION } from '../verdict.ts';
+import { EXEMPTION_CAUSES } from './exemption.ts';
 
 /** Creates the verdict schema, which rejects unknown keys. The keys are released and are explained in verdict.ts. */
 export function createVerdictSchema(z: typeof Zod) {
@@ -8,6 +9,14 @@ export function createVerdictSchema(z: typeof Zod) {
   const count = z.int().min(0);
 
   const witness = z.strictObject({ summary: z.string(), lines: z.array(data).max(10), stall: z.string().optional() });
+  const exemption = z.strictObject({
+    cause: z.enum(EXEMPTION_CAUSES),
+    why: z.string(),
+    members: z.array(z.string()).optional(),
+    key: z.string().optional(),
+    fromMs: z.number().min(0),
+    untilMs: z.number().optional(),
+  });
   const property = z.strictObject({
     name: z.string(),
     channel: z.string().optional(),
@@ -18,6 +27,7 @@ export function createVerdictSchema(z: typeof Zod) {
     isLate: z.literal(true).optional(),
     isOpen: z.literal(true).optional(),
     beyondClaims: z.string().optional(),
+    exemptions: z.array(exemption).optional(),
     isPromised: z.literal(true).optional(),
     judgedShare: z.number().min(0).max(1).optional(),
     witness: witness.optional(),
@@ -213,6 +223,7 @@ export function createVerdictSchema(z: typeof Zod) {
     members: members.optional(),
     byzantine: z.strictObject({ tolerated: count, processes: z.array(processOutcome) }).optional(),
     unpromised: z.array(z.string()).optional(),
+    exemptions: z.array(exemption.extend({ property: z.string(), channel: z.string().optional() })).optional(),
     caveats: z.array(z.string()).optional(),
     configReadBack: z
       .object({ members: z.int(), equal: z.int(), unreported: z.array(z.string()), differences: z.array(z.string()) })

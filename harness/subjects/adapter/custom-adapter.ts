@@ -33,9 +33,12 @@ const SOURCE = `${DEFAULT_CLAIM_SOURCE}: the adapter declares no claims`;
  * Returns why acknowledged writes may be lost: a system that replicates to all members needs a majority to keep its
  * state.
  */
-function whyMajorityMayLoseState(_: unknown, { n, livesLost }: Conditions): string | undefined {
-  return livesLost.length > (n - 1) >> 1
-    ? `${livesLost.length} of ${n} members may lose their state, but a majority must keep it`
+function whyMajorityMayLoseState(
+  _: unknown,
+  { n, livesLost, unrecovered = livesLost }: Conditions,
+): string | undefined {
+  return unrecovered.length > (n - 1) >> 1
+    ? `${unrecovered.length} of ${n} members may lose their state, but a majority must keep it`
     : undefined;
 }
 

@@ -264,7 +264,7 @@ describe('conclusions', () => {
     ['cut short', { ...findings(5, 0), missing: 'cut short' }],
     ['violated', { ...findings(5, 2), missing: 'cut short' }],
   ])('outside the fault model still report: %s', (text, found) => {
-    expect(conclude(claimedWith(wholeRun('why')), found)).toMatchObject({
+    expect(conclude(claimedWith(wholeRun('faults', 'why')), found)).toMatchObject({
       verdict: 'not-applicable',
       reason: `outside the fault model (why): ${text}`,
       beyondClaims: 'why',
@@ -272,11 +272,11 @@ describe('conclusions', () => {
   });
 
   it.each([
-    ['no quorum', true],
-    ['not guaranteed in this configuration (too small)', undefined],
-  ])('with unchecked cases and the exemption "%s" are open: %s', (why, isOpen) => {
+    ['faults', true],
+    ['unclaimed', undefined],
+  ] as const)('with unchecked cases and the exemption "%s" are open: %s', (cause, isOpen) => {
     const skipped = { ...NOTHING_CHECKED, inapplicable: 'too late', hasUncheckedCases: true };
-    expect(conclude(claimedWith(wholeRun(why)), skipped).isOpen).toBe(isOpen);
+    expect(conclude(claimedWith(wholeRun(cause, 'why')), skipped).isOpen).toBe(isOpen);
   });
 
   /** The run lasts 20 s. */
@@ -319,7 +319,7 @@ describe('conclusions', () => {
 
   it('state no scope if nothing or everything is exempt', () => {
     expect(inModel([], findings(9, 0), findings(4, 0))).toEqual([conclude(claimedWith(), findings(9, 0))]);
-    expect(inModel([wholeRun('why')], findings(9, 0), findings(4, 0))).toMatchObject([
+    expect(inModel([wholeRun('faults', 'why')], findings(9, 0), findings(4, 0))).toMatchObject([
       { verdict: 'not-applicable', judged: 9 },
     ]);
   });

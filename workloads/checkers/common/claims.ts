@@ -16,13 +16,13 @@ import {
 import type { FormResult, PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatDuration, names } from '../../../harness/util/format.ts';
 import { definitionOf, type PropertyName } from '../../../impl/properties/catalogue.ts';
-import type { Claim, Data, Exemption } from '../../../impl/protocol.ts';
+import type { Claim, Data } from '../../../impl/protocol.ts';
 import { isCopyFault } from '../../../nemesis/copies.ts';
 import { addedBy, byzantineBehaviourOf, drainMs, isPermanent } from '../../../nemesis/registry.ts';
 import { failedJoinExemptions, strandedExemptions, topologyExemptions } from './disconnected-members.ts';
 import { excuseOf, excuses } from './excess-copies.ts';
 import { exemptIntervals, whyNotGuaranteed } from './exempt-intervals.ts';
-import { Exemptions, isWholeRun, NO_EXEMPTIONS, wholeRun } from './exemptions.ts';
+import { type AppliedExemption, Exemptions, isWholeRun, NO_EXEMPTIONS, wholeRun } from './exemptions.ts';
 import { coveredLength } from './fault-free-intervals.ts';
 import { observedExemptions } from './run-evidence.ts';
 import { usesMembership, whyToleranceExceeded } from './tolerance.ts';
@@ -35,7 +35,7 @@ export interface ResolvedClaim {
   readonly rate: number;
   readonly exemptions: Exemptions;
   /** One more exemption, which applies only if the claim is violated. Otherwise the claim held, and is valid. */
-  readonly excuse?: Exemption | undefined;
+  readonly excuse?: AppliedExemption | undefined;
 }
 
 /** Returns the claim by which a protocol guarantees a property, if it has one. */
@@ -67,7 +67,11 @@ export function unconditionalClaim(property: PropertyName, { name }: CheckedChan
 }
 
 /** Returns where the plan or the history leaves the claim's fault model. */
-export function exemptionsOf(context: CheckContext, channel: CheckedChannel, claim: Claim): readonly Exemption[] {
+export function exemptionsOf(
+  context: CheckContext,
+  channel: CheckedChannel,
+  claim: Claim,
+): readonly AppliedExemption[] {
   const planned = plannedExemptions(context, channel, claim);
   return planned.some(isWholeRun) ? planned : [...exemptionsByEvidence(context, channel, claim), ...planned];
 }
@@ -76,7 +80,7 @@ export function exemptionsOf(context: CheckContext, channel: CheckedChannel, cla
  * Peers may list a process that does not respond to hearsay as alive or as dead, and its own view is unknown. It
  * violates `responsiveness` instead. One that never responded is not up, so only its entries need an exemption.
  */
-function silenceExemptions({ plan, timeline }: CheckContext, property: PropertyName): Exemption[] {
+function silenceExemptions({ plan, timeline }: CheckContext, property: PropertyName): AppliedExemption[] {
   return [...timeline.silences]
     .filter(([member]) => !copiedMembers(plan).has(member))
     .filter(([, { wasUp }]) => (wasUp ? definitionOf(property).checks === 'views' : property === 'ghosts'))
@@ -90,18 +94,22 @@ export function isGuaranteedAtEnd(context: CheckContext, channel: CheckedChannel
 }
 
 /** Returns the exemptions that follow from the plan's faults and settings. */
-function plannedExemptions(context: CheckContext, channel: CheckedChannel, claim: Claim): readonly Exemption[] {
+function plannedExemptions(context: CheckContext, channel: CheckedChannel, claim: Claim): readonly AppliedExemption[] {
   const tolerance = whyToleranceExceeded(context, channel, claim.property);
-  if (tolerance !== undefined) return [wholeRun(`${TOLERANCE_EXCEEDED} (${tolerance})`)];
+  if (tolerance !== undefined) return [wholeRun('byzantine', `${TOLERANCE_EXCEEDED} (${tolerance})`)];
   const unpromised = whyNotGuaranteed(context, channel, claim);
-  if (unpromised !== undefined) return [wholeRun(`${NOT_GUARANTEED} (${unpromised})`)];
+  if (unpromised !== undefined) return [wholeRun('unclaimed', `${NOT_GUARANTEED} (${unpromised})`)];
   const own = exemptIntervals(context, channel, claim);
   if (!definitionOf(claim.property).needsConnectivity) return own;
   return [...inherited(context, channel, exemptIntervals), ...topologyExemptions(context, channel), ...own];
 }
 
 /** Returns the exemptions that only the history reveals. */
-function exemptionsByEvidence(context: CheckContext, channel: CheckedChannel, claim: Claim): readonly Exemption[] {
+function exemptionsByEvidence(
+  context: CheckContext,
+  channel: CheckedChannel,
+  claim: Claim,
+): readonly AppliedExemption[] {
   const own = observedExemptions(context, channel, claim);
   if (claim.property === 'final-availability') return [...failedJoinExemptions(context), ...own];
   if (!definitionOf(claim.property).needsConnectivity) return own;
@@ -120,7 +128,11 @@ function membershipOf({ channels }: CheckContext, channel: CheckedChannel): Chec
 }
 
 /** Returns the exemptions from convergence of the membership protocol that supplies this protocol's peers. */
-function inherited(context: CheckContext, channel: CheckedChannel, find: typeof observedExemptions): Exemption[] {
+function inherited(
+  context: CheckContext,
+  channel: CheckedChannel,
+  find: typeof observedExemptions,
+): AppliedExemption[] {
   const membership = membershipOf(context, channel);
   const claim = membership && declaredClaim(membership, 'convergence');
   if (membership === undefined || claim === undefined) return [];
@@ -186,8 +198,9 @@ export function conclude(claimed: ResolvedClaim, findings: Findings): PropertyRe
       (each) => each.stall,
     );
     const found = { ...findings, forms, violations: inModel.length, witness: inModel[0]?.witness, invalidReason };
-    return conclude({ ...claimed, exemptions: NO_EXEMPTIONS }, found);
+    return { ...conclude({ ...claimed, exemptions: NO_EXEMPTIONS }, found), exemptions: claimed.exemptions.records() };
   }
+  const exemptions = claimed.exemptions.records();
   const result = (verdict: PropertyResult['verdict'], reason: string): PropertyResult => ({
     name: claimed.property,
     channel: claimed.channel,
@@ -196,7 +209,7 @@ export function conclude(claimed: ResolvedClaim, findings: Findings): PropertyRe
     judged: checked,
     violations,
     ...(verdict === 'invalid' && findings.isLate === true ? { isLate: true as const } : {}),
-    ...(outOfModelReason === undefined ? {} : { beyondClaims: outOfModelReason }),
+    ...(outOfModelReason === undefined ? {} : { beyondClaims: outOfModelReason, exemptions }),
     ...(witness === undefined ? {} : { witness }),
     ...(details === undefined ? {} : { details }),
   });
@@ -208,7 +221,7 @@ export function conclude(claimed: ResolvedClaim, findings: Findings): PropertyRe
   }
   if (outOfModelReason !== undefined) {
     const found = violations > 0 ? findings.invalidReason : (findings.missing ?? findings.validReason);
-    return result('not-applicable', `${outOfModelText(outOfModelReason)}: ${found}`);
+    return result('not-applicable', `${outOfModelText(outOfModelReason, exemptions)}: ${found}`);
   }
   if (violations > 0) {
     const { isLate, stall, missing } = findings;
@@ -245,6 +258,7 @@ export function concludeInModel(
   const inModel = {
     ...conclude({ ...claimed, exemptions: NO_EXEMPTIONS }, { ...found, ...reasons }),
     judgedShare: fraction,
+    exemptions: exemptions.records(),
   };
   return found.violations > 0 || all.violations === 0 ? [inModel] : [inModel, conclude(claimed, all)];
 }

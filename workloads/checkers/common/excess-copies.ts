@@ -15,6 +15,7 @@ import type { Exemption } from '../../../impl/protocol.ts';
 import { isCopyFault } from '../../../nemesis/copies.ts';
 import { effectOf } from '../../../nemesis/registry.ts';
 import { activeWindows } from './exempt-intervals.ts';
+import type { AppliedExemption } from './exemptions.ts';
 import type { Impairment } from './fault-free-intervals.ts';
 
 /** Returns when the Byzantine faults that had an effect were active, unless the system tolerates their members. */
@@ -43,11 +44,11 @@ export function excessImpairments(context: CheckContext): (Impairment & { readon
 }
 
 /** Returns the exemption that a claim gets if it turns out to be violated. */
-export function excuseOf(context: CheckContext, { property, isStrict }: FallbackClaim): Exemption | undefined {
+export function excuseOf(context: CheckContext, { property, isStrict }: FallbackClaim): AppliedExemption | undefined {
   const { harm, bounds } = definitionOf(property);
   const isExcusable = harm !== undefined && bounds === undefined;
   const [first] = isExcusable && isStrict !== true ? excessImpairments(context) : [];
-  return first && { why: first.why, fromMs: first.from / NS_PER_MS };
+  return first && { cause: 'byzantine', why: first.why, fromMs: first.from / NS_PER_MS };
 }
 
 /** Whether the Byzantine members excuse this form, as far as its first witness tells. */

@@ -12,11 +12,15 @@ import { conditionsWithin } from '../../../harness/model/claims/conditions.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
 import { observedEffect } from '../../../harness/model/recorded/effects.ts';
+import { Sweep } from '../../../harness/util/sweep.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { definitionOf } from '../../../impl/properties/catalogue.ts';
-import type { Absence, Claim, Conditions, Exemption } from '../../../impl/protocol.ts';
+import type { Absence, Claim, Conditions } from '../../../impl/protocol.ts';
 import { drainMs, endsProcesses, isPermanent, losesState, type PlannedFault } from '../../../nemesis/registry.ts';
+import type { AppliedExemption } from './exemptions.ts';
 import { timingMarginMs } from './fault-free-intervals.ts';
+import { StateRecoveries } from './state-recoveries.ts';
 
 /** When a fault was active, ms. */
 export interface ActiveWindow {
@@ -50,7 +54,7 @@ export function whyNotGuaranteed(
  * Returns the intervals in which the claim's `beyond` gives a reason. Faults that have not begun use their planned
  * times.
  */
-export function exemptIntervals(context: CheckContext, channel: CheckedChannel, claim: Claim): Exemption[] {
+export function exemptIntervals(context: CheckContext, channel: CheckedChannel, claim: Claim): AppliedExemption[] {
   const whyOutside = (under: Conditions) => claim.beyond?.(channel.plan.settings, withObservedEffects(under, context));
   const why = whyOutside(context.conditions);
   if (why === undefined) return [];
@@ -59,36 +63,68 @@ export function exemptIntervals(context: CheckContext, channel: CheckedChannel, 
   const roleChanges = context.facts.roleChanges.get(channel.name);
   const { plan, conditions } = context;
   const windows = activeWindows(context);
-  const times = [...new Set([Number.NEGATIVE_INFINITY, ...windows.flatMap(({ from, until }) => [from, until])])]
-    .filter((time) => time < Number.POSITIVE_INFINITY)
-    .sort((a, b) => a - b);
-  const exempt: Exemption[] = [];
+  const conditionsUnder = (subset: readonly ActiveWindow[]): Conditions => {
+    const faults = subset.map((window) => ({ ...window.fault, atMs: window.from, untilMs: window.until }));
+    const within = conditionsWithin(conditions, { ...plan, faults });
+    return roleChanges === undefined
+      ? within
+      : { ...within, absences: withRoles(within.absences ?? [], plan, roleChanges) };
+  };
+  const losses = stateLosses(context, channel, windows);
+  const edges = [...windows, ...(losses ?? [])].flatMap(({ from, until }) => [from, until]);
+  const times = [...new Set([-Infinity, ...edges])].filter((time) => time < Infinity).sort((a, b) => a - b);
+  const whyBy = (time = Infinity) => whyOutside(conditionsUnder(windows.filter(({ from }) => from <= time)));
+  // More faults never bring a plan back into the fault model.
+  const firstOutside = recovers ? Infinity : countBefore(times.length, (index) => whyBy(times[index]) === undefined);
+  const [faults, lost] = [new Sweep(windows), losses && new Sweep(losses)];
+  let { livesLost, stayDown } = conditionsUnder([]);
+  const exempt: AppliedExemption[] = [];
   for (const [index, from] of times.entries()) {
-    const started = windows.filter((window) => window.from <= from);
-    const conditionsUnder = (subset: readonly ActiveWindow[]): Conditions => {
-      const faults = subset.map((window) => ({ ...window.fault, atMs: window.from, untilMs: window.until }));
-      const within = conditionsWithin(conditions, { ...plan, faults });
-      return roleChanges === undefined
-        ? within
-        : { ...within, absences: withRoles(within.absences ?? [], plan, roleChanges) };
-    };
+    const until = times[index + 1] ?? Infinity;
     // State loss persists after the fault has ended.
-    const { livesLost: lostState, stayDown } = conditionsUnder(started.filter(({ fault }) => losesState(fault)));
-    const active = started.filter((window) => from < window.until);
-    const until = times[index + 1] ?? Number.POSITIVE_INFINITY;
+    for (const window of faults.advance(from).filter(({ fault }) => losesState(fault))) {
+      const more = conditionsUnder([window]);
+      [livesLost, stayDown] = [union(livesLost, more.livesLost), union(stayDown, more.stayDown)];
+    }
+    lost?.advance(from);
     const current: Conditions = {
-      ...conditionsUnder(active),
-      livesLost: lostState,
+      ...conditionsUnder(faults.active),
+      livesLost,
       stayDown,
-      ...(active.length < started.length ? { isLater: true } : {}),
+      ...(lost && {
+        unrecovered: union(
+          stayDown,
+          lost.active.map(({ member }) => member),
+        ),
+      }),
+      ...(faults.hasAnyEnded ? { isLater: true } : {}),
       newRoles: roleChanges?.within(from * NS_PER_MS, (until + recoveryMs(channel)) * NS_PER_MS),
     };
-    const whyNow = whyOutside(current) ?? (recovers ? undefined : whyOutside(conditionsUnder(started)));
+    const whyNow = whyOutside(current) ?? (index < firstOutside ? undefined : whyBy(from));
     if (whyNow === undefined) continue;
-    if (!recovers || claim.staysBeyond === true) return [{ why: whyNow, fromMs: from }];
-    exempt.push({ why: whyNow, fromMs: from, untilMs: until });
+    if (!recovers || claim.staysBeyond === true) return [{ cause: 'faults', why: whyNow, fromMs: from }];
+    const cause = lost && whyOutside({ ...current, unrecovered: [] }) === undefined ? 'state-loss' : 'faults';
+    exempt.push({ cause, why: whyNow, fromMs: from, untilMs: until });
   }
-  return recovers ? exempt : [{ why, fromMs: times[1] ?? Number.NEGATIVE_INFINITY }];
+  return recovers ? exempt : [{ cause: 'faults', why, fromMs: times[1] ?? -Infinity }];
+}
+
+const union = (a: readonly string[] = [], b: readonly string[] = []): string[] => [...new Set([...a, ...b])].sort();
+
+/** Returns when members had lost their state and not yet recovered, ms. Undefined if the run cannot show that. */
+function stateLosses(context: CheckContext, channel: CheckedChannel, windows: readonly ActiveWindow[]) {
+  const { plan, conditions } = context;
+  if (!plan.checksRecoveries || plan.systemData === undefined || conditions.livesLost.length === 0) return undefined;
+  const recoveries = new StateRecoveries(context, channel, recoveryMs(channel));
+  const marginMs = timingMarginMs(context);
+  return windows
+    .filter(({ fault }) => losesState(fault))
+    .flatMap(({ fault, from }) =>
+      targetsOf(fault).map((member) => {
+        const until = recoveries.recoveredAt(member, (from + marginMs) * NS_PER_MS) / NS_PER_MS;
+        return { member, from, until };
+      }),
+    );
 }
 
 /**
@@ -108,11 +144,16 @@ function withRoles(absences: readonly Absence[], { members }: PlanWithoutOps, ro
 /** Returns when each of the plan's faults was active. Faults that have not begun use their planned times. */
 export function activeWindows({ plan, timeline, cluster }: CheckContext): readonly ActiveWindow[] {
   const marginMs = timingMarginMs({ plan, cluster });
-  return plan.faults.map((fault) => activeWindowOf(fault, timeline, marginMs));
+  const recorded = new Map(timeline.faults.toReversed().map((window) => [window.id, window]));
+  return plan.faults.map((fault) => activeWindowOf(fault, recorded.get(fault.id), timeline, marginMs));
 }
 
-function activeWindowOf(fault: PlannedFault, timeline: Timeline, marginMs: number): ActiveWindow {
-  const window = timeline.faults.find(({ id }) => id === fault.id);
+function activeWindowOf(
+  fault: PlannedFault,
+  window: Timeline['faults'][number] | undefined,
+  timeline: Timeline,
+  marginMs: number,
+): ActiveWindow {
   const from = window === undefined ? fault.atMs : window.from / NS_PER_MS;
   if (isPermanent(fault)) return { fault, from: from - marginMs, until: Number.POSITIVE_INFINITY };
   const end = window === undefined ? fault.untilMs : window.until / NS_PER_MS;
@@ -129,7 +170,7 @@ function activeWindowOf(fault: PlannedFault, timeline: Timeline, marginMs: numbe
 function restartedAt(timeline: Timeline, fault: PlannedFault, since: number): number {
   const restarts = targetsOf(fault).map((name) => {
     const uptimes = timeline.actualUptimes.get(name) ?? [];
-    const killedIndex = uptimes.findLastIndex((uptime) => uptime.from <= since);
+    const killedIndex = countBefore(uptimes.length, (index) => (uptimes[index]?.from ?? 0) <= since) - 1;
     return uptimes[killedIndex + 1]?.from ?? (uptimes[killedIndex]?.endedBy === 'crash' ? Infinity : since);
   });
   return Math.max(...restarts);

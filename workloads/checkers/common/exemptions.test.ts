@@ -145,11 +145,11 @@ describe('a list of exemptions', () => {
   it('cites scopes, and at most three reasons', () => {
     const open = new Exemptions([ONE, { why: 'a', fromMs: 5000 }]);
     expect(open.describe()).toBe('a; exempt: n1 from 1.0 s to 2.0 s and all members from 5.0 s on');
-    const cite = (reasons: string) => new Exemptions([...reasons].map(wholeRun)).describe();
+    const cite = (reasons: string) => new Exemptions([...reasons].map((why) => wholeRun('event', why))).describe();
     expect([cite('abc'), cite('abcd')]).toEqual(['a; b; c', 'a; b; c; 1 more']);
   });
 
   it.each([{ members: ['n1'] }, { fromMs: 0 }, { untilMs: 1 }])('does not take %j for the whole run', (scope) => {
-    expect(isWholeRun({ ...wholeRun('a'), ...scope })).toBe(false);
+    expect(isWholeRun({ ...wholeRun('event', 'a'), ...scope })).toBe(false);
   });
 });

@@ -1,10 +1,16 @@
 /** The members and intervals of a run to which a claim does not apply. */
 
-import { type Intervals, mergeIntervals } from '../../../harness/facts/timeline/intervals.ts';
+import { type Intervals, mergeIntervals, overlaps } from '../../../harness/facts/timeline/intervals.ts';
+import type { ExemptionCause, ExemptionRecord } from '../../../harness/model/results/exemption.ts';
 import { names, seconds } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { entryOf, groupBy } from '../../../impl/primitives/entries.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
+
+export interface AppliedExemption extends Exemption {
+  /** Defaults to `event`. */
+  readonly cause?: ExemptionCause;
+}
 
 /** How many reasons a result cites, and how many intervals for each. */
 const MAX_CITED = 3;
@@ -15,13 +21,13 @@ const intervalsOf = (list: readonly Exemption[]): Intervals =>
   );
 
 export class Exemptions {
-  readonly list: readonly Exemption[];
+  readonly list: readonly AppliedExemption[];
   /** When any member is exempt, ns. This is for data that all members share. */
   readonly ofAny: Intervals;
   readonly #named: ReadonlySet<string>;
   readonly #intervals = new Map<string, Intervals>();
 
-  constructor(list: readonly Exemption[] = []) {
+  constructor(list: readonly AppliedExemption[] = []) {
     this.list = list.filter(({ members, fromMs, untilMs = Infinity }) => members?.length !== 0 && fromMs < untilMs);
     this.ofAny = intervalsOf(this.list);
     this.#named = new Set(this.list.flatMap(({ members = [] }) => members));
@@ -42,12 +48,30 @@ export class Exemptions {
   /** Whether one of the members is exempt at some time in [from, until], ns. */
   covers(members: readonly string[], from: number, until = from): boolean {
     if (this.list.length === 0) return false;
-    return this.of(...members).some(([start, end]) => start <= until && from < end);
+    return overlaps(this.of(...members), from, until);
   }
 
   /** Returns when the last exemption of these members ended, ns; 0 if they have none. */
   endFor(members: Iterable<string>): number {
     return this.of(...members).at(-1)?.[1] ?? 0;
+  }
+
+  /** Returns them for a result, with adjoining intervals of the same kind merged. */
+  records(): ExemptionRecord[] {
+    const alike = groupBy(this.list, ({ cause, why, members, writes }) =>
+      JSON.stringify([cause, why, members, writes?.key]),
+    );
+    return [...alike.values()].flatMap((list) => {
+      const { cause = 'event', why, members, writes } = list[0] as AppliedExemption;
+      return intervalsOf(list).map(([from, until]) => ({
+        cause,
+        why,
+        ...(members && { members }),
+        ...(writes?.key !== undefined && { key: writes.key }),
+        fromMs: Math.max(0, from) / NS_PER_MS,
+        ...(until < Infinity && { untilMs: until / NS_PER_MS }),
+      }));
+    });
   }
 
   /** Cites the reasons, each with its members and intervals. Undefined if nothing is exempt. */
@@ -62,14 +86,19 @@ export class Exemptions {
 
 export const NO_EXEMPTIONS = new Exemptions();
 
-export const wholeRun = (why: string): Exemption => ({ why, fromMs: Number.NEGATIVE_INFINITY });
+export const wholeRun = (cause: ExemptionCause, why: string): AppliedExemption => ({
+  cause,
+  why,
+  fromMs: Number.NEGATIVE_INFINITY,
+});
 
 export const isWholeRun = ({ members, fromMs, untilMs = Infinity }: Exemption): boolean =>
   members === undefined && fromMs === -Infinity && untilMs === Infinity;
 
-/** Returns one phrase for each interval in which some members are exempt. */
+/** Returns one phrase for each interval in which some members are exempt. Those that are not cited are empty. */
 function describeScopes(list: readonly Exemption[]): string[] {
-  return intervalsOf(list).map(([from, until]) => {
+  return intervalsOf(list).map(([from, until], index) => {
+    if (index >= MAX_CITED) return '';
     const within = list.filter(
       ({ fromMs, untilMs = Infinity }) => fromMs * NS_PER_MS < until && untilMs * NS_PER_MS > from,
     );

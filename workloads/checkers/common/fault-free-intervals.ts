@@ -13,6 +13,7 @@ import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
 import { coreIsolatedSince, outlastsHeal } from '../../../harness/model/plans/liveness-core.ts';
 import { FAULT_MARGIN_MS } from '../../../harness/model/recorded/applied-faults.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { PlannedEffect } from '../../../impl/protocol.ts';
 import { isFounding } from '../../../nemesis/discovery.ts';
 import {
@@ -145,6 +146,10 @@ export function unplannedDowntimes(plan: PlanWithoutOps, timeline: Timeline): In
     }),
   );
 }
+
+/** Returns the index of the first interval that ends after the time, or their number if none does. */
+export const firstEndingAfter = (intervals: Intervals, time: number): number =>
+  countBefore(intervals.length, (index) => (intervals[index]?.[1] ?? 0) <= time);
 
 /** Returns the total length of the intervals within [0, end]. */
 export function coveredLength(intervals: Intervals, end: number): number {

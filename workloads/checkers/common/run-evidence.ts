@@ -22,15 +22,20 @@ import type {
 import { effectOf } from '../../../nemesis/registry.ts';
 import { acquaintedGroups } from './disconnected-members.ts';
 import { activeWindows, withObservedEffects } from './exempt-intervals.ts';
+import type { AppliedExemption } from './exemptions.ts';
 
 /** Returns a claim's `exemptions`. Call it after the last line. */
-export function observedExemptions(context: CheckContext, channel: CheckedChannel, claim: Claim): readonly Exemption[] {
+export function observedExemptions(
+  context: CheckContext,
+  channel: CheckedChannel,
+  claim: Claim,
+): readonly AppliedExemption[] {
   if (claim.exemptions === undefined) return [];
   const conditions = withObservedEffects(context.conditions, context);
   const found = claim.exemptions(channel.plan.settings, conditions, evidenceOf(context, channel));
   const roster = new Set(context.plan.members.map(({ name }) => name));
   const wrong = Array.isArray(found) ? found.filter((one) => !isExemption(one, roster)) : [found];
-  if (wrong.length === 0) return found.map((one) => ({ ...one, why: mask(one.why) }));
+  if (wrong.length === 0) return found.map((one) => ({ ...one, cause: 'event', why: mask(one.why) }));
   throw new Error(
     `the claim ${claim.property} returned a malformed exemption (given: ${truncate(`${JSON.stringify(wrong[0])}`)}); ` +
       'return a list of { why, fromMs, untilMs?, members?, writes? }, with members of the plan',
@@ -48,6 +53,7 @@ function isExemption(given: Partial<Exemption> | undefined, roster: ReadonlySet<
 function evidenceOf(context: CheckContext, channel: CheckedChannel): RunEvidence {
   const { timeline, facts } = context;
   const views = facts.views.get(channel.name) ?? [...facts.views.values()][0];
+  const begun = new Set(timeline.faults.map(({ id }) => id));
   return {
     endMs: timeline.lastTime / NS_PER_MS,
     finalAtMs: (timeline.finalAt ?? timeline.lastTime) / NS_PER_MS,
@@ -65,7 +71,7 @@ function evidenceOf(context: CheckContext, channel: CheckedChannel): RunEvidence
     groups: () => acquaintedGroups(timeline, views),
     faults: () =>
       activeWindows(context)
-        .filter(({ fault }) => timeline.faults.some(({ id }) => id === fault.id))
+        .filter(({ fault }) => begun.has(fault.id))
         .map(({ fault, from, until }) => ({
           ...observedEffect(effectOf(fault), facts.effects),
           atMs: from,

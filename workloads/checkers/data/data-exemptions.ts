@@ -8,15 +8,17 @@ import { recoveryMs } from '../common/exempt-intervals.ts';
 import { Exemptions } from '../common/exemptions.ts';
 
 /**
- * Extends each exemption by the channel's recovery bound, unless it names its writes. Results then cite all that was
- * not checked.
+ * Extends each exemption by the channel's recovery bound, unless it names its writes or ended with an observed
+ * recovery. Results then cite all that was not checked.
  */
 export function withRecovery(claimed: ResolvedClaim, channel: CheckedChannel): ResolvedClaim {
-  const extended = claimed.exemptions.list.map((one) =>
-    one.writes !== undefined || one.untilMs === undefined
+  const extended = claimed.exemptions.list.map((one) => {
+    // The final reads say nothing about the time before a loss of state.
+    if (one.cause === 'state-loss') return claimed.property === 'lost-writes' ? { ...one, fromMs: 0 } : one;
+    return one.writes !== undefined || one.untilMs === undefined
       ? one
-      : { ...one, untilMs: one.untilMs + recoveryMs(channel) },
-  );
+      : { ...one, untilMs: one.untilMs + recoveryMs(channel) };
+  });
   return { ...claimed, exemptions: new Exemptions(extended) };
 }
 

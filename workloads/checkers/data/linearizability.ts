@@ -16,6 +16,8 @@ import { addTo } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { claimOf, concludeInModel, declaredClaim, type Findings, operationsPlanned } from '../common/claims.ts';
+import { Exemptions } from '../common/exemptions.ts';
+import { firstEndingAfter, type Intervals } from '../common/fault-free-intervals.ts';
 import { sentNoMessages } from '../injection/fault-effect.ts';
 import { withRecovery } from './data-exemptions.ts';
 import { findOrderViolation, findOtherForms, formOfViolation, type OrderViolation } from './key-linearizability.ts';
@@ -103,9 +105,11 @@ class LinearizabilityChecker {
     const planned = operationsPlanned(this.#context, this.#channel.name);
     // The protocol may serve a workload without keys.
     if (claimed === undefined || !['read', 'write', 'delete'].some((f) => planned.has(f))) return [];
-    return concludeInModel(this.#context, withRecovery(claimed, this.#channel), ({ ofAny: exemptions }) => {
-      return this.#findViolations(clocks, ({ f, start, end }) => {
-        const isExempt = exemptions.some(([from, until]) => start < until && from < end);
+    return concludeInModel(this.#context, withRecovery(claimed, this.#channel), ({ list, ofAny }) => {
+      const losses = new Exemptions(list.filter(({ cause }) => cause === 'state-loss')).ofAny;
+      const ofLostKeys = new Set([...this.#byKey.values()].flatMap((all) => readsAfterLoss(all, losses)));
+      return this.#findViolations(clocks, ({ id, f, start, end }) => {
+        const isExempt = (ofAny[firstEndingAfter(ofAny, start)]?.[0] ?? Infinity) < end || ofLostKeys.has(id);
         return f !== 'read' || !isExempt;
       });
     });
@@ -193,6 +197,18 @@ class LinearizabilityChecker {
     const faults = kinds.filter((kind) => !irrelevant.some(({ type }) => type === kind));
     return faults.length === 0 ? '' : ` Active faults: ${faults.join(', ')}.`;
   }
+}
+
+/** Returns the IDs of a key's reads between a loss of state and the next update. They may find any older value. */
+function readsAfterLoss(operations: readonly RegisterOperation[], losses: Intervals): number[] {
+  /** By the number of earlier losses. */
+  const updatedAt = new Map([[0, -Infinity]]);
+  return operations.flatMap(({ id, f, start, end }) => {
+    const earlier = firstEndingAfter(losses, start);
+    const since = updatedAt.get(earlier) ?? Infinity;
+    if (f !== 'read') updatedAt.set(earlier, Math.min(since, end));
+    return f === 'read' && start <= since ? id : [];
+  });
 }
 
 /** Counts the reads that began after some update had been acknowledged. */
