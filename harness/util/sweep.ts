@@ -8,12 +8,12 @@ export class Sweep<Item extends { readonly from: number; readonly until: number 
 
   constructor(items: readonly Item[]) {
     this.#indexes = new Map(items.map((item, index) => [item, index]));
-    this.#waiting = items.toSorted((a, b) => b.from - a.from);
+    this.#waiting = items.toSorted((a, b) => a.from - b.from).reverse();
   }
 
   /** Returns the intervals that began since the last call, even if they have ended. */
   advance(time: number): Item[] {
-    const begun = this.#waiting.splice(this.#waiting.findLastIndex(({ from }) => from > time) + 1);
+    const begun = this.#waiting.splice(this.#waiting.findLastIndex(({ from }) => from > time) + 1).reverse();
     this.active = [...this.active, ...begun]
       .filter(({ until }) => until > time)
       .sort((a, b) => (this.#indexes.get(a) ?? 0) - (this.#indexes.get(b) ?? 0));

@@ -6,6 +6,7 @@
 import type { Absence, Conditions, PlannedLoad } from '../../../impl/protocol.ts';
 import { isFounding } from '../../../nemesis/discovery.ts';
 import { byzantineBehaviourOf, effectOf, processEndOf, processOf } from '../../../nemesis/registry.ts';
+import { Sweep } from '../../util/sweep.ts';
 import { linksOf, targetsOf } from '../fault.ts';
 import type { Plan, PlannedOperation, PlanWithoutOps } from '../plan.ts';
 import { addedMembers } from '../plans/added-members.ts';
@@ -105,7 +106,10 @@ function faultConditions(plan: PlanWithoutOps) {
     away: concurrentAbsences(absences),
     absences,
     kinds: [...kinds].sort(),
-    longestLinkFaultMs: Math.max(0, ...linkFaults.map(({ atMs, untilMs }) => Math.min(untilMs, healAtMs) - atMs)),
+    longestLinkFaultMs: linkFaults.reduce(
+      (max, { atMs, untilMs }) => Math.max(max, Math.min(untilMs, healAtMs) - atMs),
+      0,
+    ),
     effects,
     timerDrift: effects.reduce((max, { timerDrift = 0 }) => Math.max(max, timerDrift), 0),
     wallErrorMs: effects.reduce((sum, { wallErrorMs = 0 }) => sum + wallErrorMs, 0),
@@ -154,12 +158,17 @@ function absencesOf({ members, faults }: Pick<Plan, 'members' | 'faults'>): Abse
  */
 export function concurrentAbsences(absences: readonly Absence[], rejoinMs = 0): number[][] {
   const moments = [...new Set(absences.map(({ atMs }) => atMs))].sort((a, b) => a - b);
+  const sweep = new Sweep(
+    absences.map((absence) => ({ absence, from: absence.atMs, until: absence.untilMs + rejoinMs })),
+  );
   return moments.map((now) => {
-    const hasWaited = rejoinMs > 0 && absences.every(({ atMs, isGated }) => atMs !== now || isGated === true);
-    const active = absences.filter(({ atMs, untilMs, restarts, isGraceful }) => {
-      const mayBeRejoining = restarts && !(hasWaited && isGraceful === true);
-      return atMs <= now && now < untilMs + (mayBeRejoining ? rejoinMs : 0);
-    });
+    const hasWaited = sweep.advance(now).every(({ absence }) => absence.isGated === true);
+    const active = sweep.active
+      .map(({ absence }) => absence)
+      .filter(({ untilMs, restarts, isGraceful }) => {
+        const mayBeRejoining = restarts && !(hasWaited && isGraceful === true);
+        return now < untilMs + (mayBeRejoining ? rejoinMs : 0);
+      });
     return [...new Set(active.flatMap(({ places: memberIndexes }) => memberIndexes))].sort((a, b) => a - b);
   });
 }

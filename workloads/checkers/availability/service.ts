@@ -17,9 +17,16 @@ import { formatDuration, formatTimestamp, plural } from '../../../harness/util/f
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { combinedLossRate } from '../../../impl/primitives/effects.ts';
 import { addTo } from '../../../impl/primitives/entries.ts';
+import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { claimOf, concludeInModel, type Findings, operationsPlanned, whyIncomplete } from '../common/claims.ts';
 import type { Exemptions } from '../common/exemptions.ts';
-import { type Intervals, mergeIntervals, timingMarginMs, unplannedDowntimes } from '../common/fault-free-intervals.ts';
+import {
+  firstEndingAfter,
+  type Intervals,
+  mergeIntervals,
+  timingMarginMs,
+  unplannedDowntimes,
+} from '../common/fault-free-intervals.ts';
 import { formByTime } from '../common/forms.ts';
 import {
   falsePositiveScaleMs,
@@ -114,6 +121,14 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
       stallOf(op),
     );
   };
+  // Retransmissions outlast the loss.
+  const losses = faults
+    .filter(({ effect }) => effect.lossRate !== undefined)
+    .map(({ from, until, effect }) => ({
+      effect,
+      interval: [from, until + backInServiceMsAt(until) * NS_PER_MS] as const,
+    }));
+  const anyLoss = mergeIntervals(losses.map(({ interval }) => interval));
   const stalled = timeline.stalls.long;
   let checked = 0;
   const underLoss = { writes: 0, expectedFailures: 0, failed: [] as number[] };
@@ -133,21 +148,21 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
       exemptions.covers(members, at - backInServiceMsAt(at) * NS_PER_MS, until);
     if (exemptions.list.length > 0 && isExempt(operations.memberOf(op)) && !isExempt()) continue;
     const overlaps = ([from, end]: Intervals[number]): boolean => from < until && at < end;
+    const touches = (all: Intervals): boolean => (all[firstEndingAfter(all, at)]?.[0] ?? Infinity) < until;
     const isStalled = stalled.some(overlaps);
-    if (!recovering.some(overlaps)) afterBound.push(impact === 'ok' || !isStalled);
+    if (!touches(recovering)) afterBound.push(impact === 'ok' || !isStalled);
     if (isStalled) continue;
-    if (recovering.some(overlaps)) {
-      if (!events.some(overlaps))
+    if (touches(recovering)) {
+      if (!touches(events))
         addTo(
           withinBound,
-          outageStarts.findLastIndex(([from]) => from <= at),
+          countBefore(outageStarts.length, (index) => (outageStarts[index]?.[0] ?? 0) <= at) - 1,
           impact === 'ok',
         );
       continue;
     }
     checked++;
-    // Retransmissions outlast the loss.
-    const recent = faults.filter(({ from, until: end }) => overlaps([from, end + backInServiceMsAt(end) * NS_PER_MS]));
+    const recent = touches(anyLoss) ? losses.filter(({ interval }) => overlaps(interval)) : [];
     const lossRate = combinedLossRate(recent.map(({ effect }) => effect));
     if (lossRate > 0) {
       underLoss.writes++;

@@ -6,6 +6,7 @@ import type { BroadcastLog } from '../../../harness/facts/broadcasts.ts';
 import type { CheckContext, MaybeResult } from '../../../harness/facts/checker.ts';
 import { reconnectMs, recoveredAt } from '../../../harness/facts/final-broadcasts.ts';
 import { FAIL } from '../../../harness/facts/operations.ts';
+import { mergeIntervals, overlaps } from '../../../harness/facts/timeline/intervals.ts';
 import type { Stalls } from '../../../harness/facts/timeline/stalls.ts';
 import { channelOf } from '../../../harness/facts/traffic.ts';
 import { explainedBy } from '../../../harness/facts/violations.ts';
@@ -281,10 +282,11 @@ function takeSample(
     needed.length < log.roster.length
       ? peers?.completeAmong(needed, from, until)
       : peers?.completeThroughout(from, until);
+  const merged = mergeIntervals(disturbed);
   const isDisturbed = (sentAt: number, until: number): boolean => {
     const from = Math.min(sentAt, Math.max(settledAt, sentAt - recoveryNs));
     return (
-      disturbed.some(([on, off]) => on <= until && off > from) ||
+      overlaps(merged, from, until) ||
       !needed.every((member) => timeline.reachableThroughout(member, member, from, until)) ||
       arePeers(from, until) === false
     );

@@ -10,10 +10,11 @@ import { MIN_HOPS } from '../../../harness/model/claims/network-bounds.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { attemptsNeeded, combinedDelayMs, combinedLossRate } from '../../../impl/primitives/effects.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
+import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import type { Bounds, Conditions, FaultEffect } from '../../../impl/protocol.ts';
 import type { Exemptions } from './exemptions.ts';
-import { type Impairment, type Intervals, mergeIntervals } from './fault-free-intervals.ts';
+import { firstEndingAfter, type Impairment, type Intervals, mergeIntervals } from './fault-free-intervals.ts';
 import { isMild, spansOf } from './mild-faults.ts';
 
 /** The messages of an indirect probe, all of which must arrive. */
@@ -58,9 +59,17 @@ export interface BoundWindow {
   readonly deadline: number;
 }
 
+interface WidenedSpan {
+  readonly from: number;
+  readonly until: number;
+  readonly factor: number;
+}
+
 export class BoundClock {
   readonly #restarts: Intervals;
-  readonly #widened: readonly { readonly from: number; readonly until: number; readonly factor: number }[];
+  readonly #widened: readonly WidenedSpan[];
+  /** By bound and index of a restart: where the next whole window starts. Thousands of restarts may precede it. */
+  readonly #starts = new Map<number, Map<number, number>>();
 
   /** The bound also restarts after each interval (ns) of `restarts`. */
   constructor(impairments: readonly Impairment[], widening: Widening, restarts: Intervals = []) {
@@ -72,12 +81,17 @@ export class BoundClock {
 
   /** Returns the first window from `from` (ns) on in which the whole bound passes. */
   windowFrom(from: number, boundMs: number): BoundWindow {
+    const known = entryOf(this.#starts, boundMs, () => new Map());
+    const passed: number[] = [];
     let start = from;
-    for (const { 0: restartFrom, 1: restartUntil } of this.#restarts) {
-      if (restartUntil <= start) continue;
+    for (let index = firstEndingAfter(this.#restarts, from); index < this.#restarts.length; index++) {
+      const { 0: restartFrom, 1: restartUntil } = this.#restarts[index] as Intervals[number];
       if (start + boundMs * NS_PER_MS <= restartFrom && this.#expiry(start, boundMs) <= restartFrom) break;
-      start = restartUntil;
+      start = known.get(index) ?? restartUntil;
+      if (known.has(index)) break;
+      passed.push(index);
     }
+    for (const index of passed) known.set(index, start);
     return { start, deadline: this.#expiry(start, boundMs) };
   }
 
@@ -96,8 +110,13 @@ export class BoundClock {
 
   #expiry(start: number, boundMs: number): number {
     let deadline = start + boundMs * NS_PER_MS;
-    for (const { from, until, factor } of this.#widened) {
-      if (until <= start) continue;
+    const spans = this.#widened;
+    for (
+      let index = countBefore(spans.length, (at) => (spans[at]?.until ?? 0) <= start);
+      index < spans.length;
+      index++
+    ) {
+      const { from, until, factor } = spans[index] as WidenedSpan;
       if (from >= deadline) break;
       const entered = Math.max(from, start);
       const spentNs = Math.min(until - entered, (deadline - entered) * factor);

@@ -4,7 +4,7 @@
  */
 
 import { isEmptyExtent } from '../../../harness/facts/timeline/fault-extents.ts';
-import { type Intervals, mergeIntervals } from '../../../harness/facts/timeline/intervals.ts';
+import { type Intervals, mergeIntervals, overlaps } from '../../../harness/facts/timeline/intervals.ts';
 import { endOf } from '../../../harness/facts/timeline/uptimes.ts';
 import type { Timeline } from '../../../harness/facts/timeline.ts';
 import { hasExactTimes, plannedAbsences } from '../../../harness/model/claims/conditions.ts';
@@ -133,14 +133,15 @@ export function downtimes(timeline: Timeline, members: ReadonlySet<string>): Int
  * intervals.
  */
 export function unplannedDowntimes(plan: PlanWithoutOps, timeline: Timeline): Intervals {
-  const planned = plannedAbsences(plan).map((indexes) => new Set(indexes.map((index) => plan.members[index]?.name)));
+  const distinct = new Map(plannedAbsences(plan).map((indexes) => [indexes.join(), indexes]));
+  const planned = [...distinct.values()].map((indexes) => new Set(indexes.map((index) => plan.members[index]?.name)));
   const down = plan.members.map(({ name }) => [name, downtimes(timeline, new Set([name]))] as const);
   const times = [...new Set(down.flatMap(([, intervals]) => intervals.flat()))].sort((a, b) => a - b);
   return mergeIntervals(
     times.flatMap((from, i) => {
       const until = times[i + 1];
       if (until === undefined) return [];
-      const downNow = down.filter(([, intervals]) => intervals.some(([start, end]) => start <= from && from < end));
+      const downNow = down.filter(([, intervals]) => overlaps(intervals, from, from));
       const isPlanned = downNow.length < 2 || planned.some((set) => downNow.every(([name]) => set.has(name)));
       return isPlanned ? [] : [[from, until] as const];
     }),
@@ -162,8 +163,8 @@ export function coveredLength(intervals: Intervals, end: number): number {
  */
 export function firstGapStart(intervals: Intervals, from: number, until: number, length: number): number | undefined {
   let start = from;
-  for (const { 0: gapEnd, 1: nextStart } of intervals) {
-    if (nextStart <= start) continue;
+  for (let index = firstEndingAfter(intervals, from); index < intervals.length; index++) {
+    const { 0: gapEnd, 1: nextStart } = intervals[index] as Intervals[number];
     if (start + length <= gapEnd) break;
     start = nextStart;
   }

@@ -4,6 +4,7 @@
  */
 
 import type { CheckContext } from '../../../harness/facts/checker.ts';
+import { overlaps } from '../../../harness/facts/timeline/intervals.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { MAX_TOLERATED_LOSS } from '../../../harness/model/claims/conditions.ts';
 import { observedEffect } from '../../../harness/model/recorded/effects.ts';
@@ -115,6 +116,5 @@ export function connectivityOf(
   const severe = severeIntervals(withoutWallClocks(observedImpairments(context)), boundMs, MAX_UNCLAIMED_LOSS);
   return (a, b, from, until) =>
     timeline.reachableThroughout(a, b, from, until) ||
-    ([a, b].every((member) => timeline.ranThroughout(member, from, until)) &&
-      !severe.some(([start, end]) => start <= until && end > from));
+    ([a, b].every((member) => timeline.ranThroughout(member, from, until)) && !overlaps(severe, from, until));
 }

@@ -6,7 +6,9 @@
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { conditionsWithin } from '../../../harness/model/claims/conditions.ts';
+import { Sweep } from '../../../harness/util/sweep.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Bounds } from '../../../impl/protocol.ts';
 import { kindOf } from '../../../nemesis/registry.ts';
 import { activeWindows } from './exempt-intervals.ts';
@@ -32,8 +34,11 @@ export class FaultEpisodes {
       ({ fault, until }) => until < Infinity && kindOf(fault).clock?.wallErrorMs === undefined,
     );
     const spans = boundsUnder === undefined ? [] : mergeIntervals(transient.map(({ from, until }) => [from, until]));
+    const sweep = new Sweep(windows);
     this.#episodes = spans.map(([from, until], index) => {
-      const active = windows.filter((window) => window.from < until && window.until > from);
+      const active = [...sweep.active, ...sweep.advance(until)].filter(
+        (window) => window.from < until && window.until > from,
+      );
       const faults = active.map((window) => ({ ...window.fault, atMs: window.from, untilMs: window.until }));
       const episodeConditions = {
         ...conditionsWithin(conditions, { ...plan, faults }),
@@ -47,7 +52,8 @@ export class FaultEpisodes {
    * Returns the bounds of the latest episode that began by `time` (ns), or the whole plan's bounds if there is none.
    */
   boundsAt(time: number): Bounds {
-    return this.#episodes.findLast(({ from }) => from <= time)?.bounds ?? this.#planBounds;
+    const begun = countBefore(this.#episodes.length, (index) => (this.#episodes[index]?.from ?? 0) <= time);
+    return this.#episodes[begun - 1]?.bounds ?? this.#planBounds;
   }
 
   /**

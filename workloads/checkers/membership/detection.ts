@@ -18,6 +18,7 @@ import type { ObserveLine } from '../../../harness/model/history.ts';
 import type { FormResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, plural, seconds } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Form } from '../../../impl/properties/catalogue.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { type BoundClock, type BoundWindow, clocksOf, type Widening, wideningOf } from '../common/bound-clock.ts';
@@ -92,8 +93,9 @@ function checkDetection(context: CheckContext, channel: CheckedChannel, input: D
   let excused = 0;
   let witness: Witness | undefined;
   const forms: FormResult[] = [];
+  const clocks = new Map<string, (observer: string) => BoundClock>();
   for (const crash of crashes) {
-    const clockOf = observerClocks(context, crash, widening, exemptions);
+    const clockOf = entryOf(clocks, crash.member, () => observerClocks(context, crash, widening, exemptions));
     const required: string[] = [];
     const misses: DetectionMiss[] = [];
     /** Observers whose deadline came after the restart. */
@@ -165,9 +167,10 @@ function checkDetection(context: CheckContext, channel: CheckedChannel, input: D
   // A detector that detects nothing must not pass just because its configured bound is longer than a long outage.
   const isLong = longestMs >= plan.closing.healAtMs * LONG_OUTAGE_FRACTION;
   const detectedNothing = noneChecked && detected.length === 0 && undetected.length > 0 && isLong;
-  const notRequiredReason =
-    whyNoDetectionRequired(context, channel, views.reportsLives) ??
-    whyRestartedTooSoon(context.cluster, crashes, boundMs);
+  const notRequiredReason = noneChecked
+    ? (whyNoDetectionRequired(context, channel, views.reportsLives) ??
+      whyRestartedTooSoon(context.cluster, crashes, boundMs))
+    : undefined;
   const unobserved = 'no observer ran fault-free for the length of the detection bound';
   const boundText = formatDuration(missedBoundMs ?? boundMs);
   const slowestText = slowestMs === 0 ? '' : `; max ${formatDuration(slowestMs)}`;
@@ -207,7 +210,7 @@ function formOf({ detectedAt = Infinity, entries, start }: DetectionMiss, crash:
  */
 function observerClocks(
   context: CheckContext,
-  crash: Crash,
+  crash: Pick<Crash, 'member'>,
   widening: Widening,
   exemptions: Exemptions,
 ): (observer: string) => BoundClock {
@@ -219,7 +222,7 @@ function observerClocks(
   const ofPaused = clocksOf(all, widening, exemptions);
   if (pauses.length === 0) return (observer) => ofPaused(observer, crash.member);
   const resumptions = all.map((one) =>
-    pauses.includes(one) ? { ...one, from: one.until - 2 * timingMarginMs(context) * NS_PER_MS - 1 } : one,
+    one.effect.process === 'pause' ? { ...one, from: one.until - 2 * timingMarginMs(context) * NS_PER_MS - 1 } : one,
   );
   const ofOthers = clocksOf(resumptions, widening, exemptions);
   return (observer) => (paused.has(observer) ? ofPaused : ofOthers)(observer, crash.member);

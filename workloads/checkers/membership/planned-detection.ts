@@ -8,6 +8,7 @@ import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
 import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
 import { formatDuration } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import { entryOf } from '../../../impl/primitives/entries.ts';
 import { isDiscovery } from '../../../nemesis/discovery.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import {
@@ -37,9 +38,13 @@ export function detectionDueMs(
   fault: PlannedFault,
   target?: string,
 ): number {
+  return dueTimesOf(context, channel, target)(fault);
+}
+
+function dueTimesOf(context: PlanContext, channel: CheckedChannel, target?: string): (fault: PlannedFault) => number {
   const others = withoutWallClocks(plannedImpairments(context.plan, timingMarginMs(context), target));
   const clock = new BoundClock(others, wideningOf(context.conditions, channel, 'detection', 'detectionMs'));
-  return clock.windowFrom(fault.atMs * NS_PER_MS, neededMs(context, channel)).deadline / NS_PER_MS;
+  return ({ atMs }) => clock.windowFrom(atMs * NS_PER_MS, neededMs(context, channel)).deadline / NS_PER_MS;
 }
 
 const neededMs = (context: PlanContext, { bounds }: CheckedChannel): number =>
@@ -55,6 +60,7 @@ export function whyNoDetectionRequired(
   const { healAtMs, deadlineMs } = plan.closing;
   const { detectionMs: boundMs = 0 } = channel.bounds;
   const byzantineMembers = byzantineOn(plan.faults, channel.name);
+  const dueTimes = new Map<string, (fault: PlannedFault) => number>();
   let [isPlanned, isLong, isDue] = [false, false, false];
   for (const fault of plan.faults.filter(needsDetection)) {
     const isLasting = reportsLives ? losesState(fault) : isPermanent(fault) && isGraceful(fault);
@@ -64,7 +70,7 @@ export function whyNoDetectionRequired(
       isPlanned = true;
       if (untilMs - fault.atMs < neededMs(context, channel)) continue;
       isLong = true;
-      const dueMs = detectionDueMs(context, channel, fault, target);
+      const dueMs = entryOf(dueTimes, target, () => dueTimesOf(context, channel, target))(fault);
       if (dueMs > untilMs) continue;
       isDue = true;
       const times = { knownMs: fault.atMs - boundMs, downMs: fault.atMs, dueMs };
