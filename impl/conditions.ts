@@ -253,6 +253,8 @@ export interface RunEvidence {
  * - The times at which no member is exempt: linearizability, log, estimate, and a system's lost-writes and stale-reads.
  * - Violations outside the exemption, although the property cannot pass: survival, needless-failover,
  *   join-before-serving, membership-legality, broadcast-safety, total-order, and a map's version-order and stale-reads.
+ * - Violations before the first exemption: delivery, consensus-safety, and a system's phantom-values.
+ * - Deadlines that were missed between faults and outside the exemption: consensus-termination.
  * - Nothing: all others.
  */
 export interface Exemption {

@@ -211,13 +211,13 @@ test.each<[Partial<PropertyResult>, true | undefined]>([
   [{ name: 'assertions' }, undefined],
   [{ judged: 0 }, undefined],
   [{ violations: 2 }, undefined],
-  [{ beyondClaims: undefined }, undefined],
+  [{ exemptions: undefined }, undefined],
 ])('a property that a fault tests, and that the run is exempt from, with %j is open: %s', (change, isOpen) => {
   const exempt: PropertyResult = {
     ...fine,
     name: 'convergence',
     verdict: 'not-applicable',
-    beyondClaims: 'no quorum',
+    exemptions: [{ cause: 'faults', why: 'no quorum', fromMs: 0 }],
     ...change,
   };
   const faults = [{ id: 'p', type: 'pause', atMs: 1, untilMs: 2, targets: ['n1'] }] as const;

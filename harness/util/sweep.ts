@@ -14,10 +14,12 @@ export class Sweep<Item extends { readonly from: number; readonly until: number 
   /** Returns the intervals that began since the last call, even if they have ended. */
   advance(time: number): Item[] {
     const begun = this.#waiting.splice(this.#waiting.findLastIndex(({ from }) => from > time) + 1).reverse();
-    this.active = [...this.active, ...begun]
-      .filter(({ until }) => until > time)
-      .sort((a, b) => (this.#indexes.get(a) ?? 0) - (this.#indexes.get(b) ?? 0));
+    this.active = this.inOrder([...this.active, ...begun].filter(({ until }) => until > time));
     return begun;
+  }
+
+  inOrder(items: readonly Item[]): Item[] {
+    return items.toSorted((a, b) => (this.#indexes.get(a) ?? 0) - (this.#indexes.get(b) ?? 0));
   }
 
   get hasAnyEnded(): boolean {

@@ -36,7 +36,7 @@ export function propertyRows(run: Pick<RunVerdict, 'verdict' | 'properties' | 'm
     const status = isPartlyChecked ? 'allowed' : propertyStatus(property);
     const isGap = (isUntested || isOpen || isMostlyExempt(property)) && !isNoted(name);
     const isNotable = status === 'unchecked' ? isGap : status !== 'valid';
-    const isUnclaimed = property.exemptions !== undefined && !isExempt(property);
+    const isUnclaimed = property.beyondClaims !== undefined && !isExempt(property);
     const reason = reasonOf(property);
     return { name, protocol: channel, status, reason, witness, isNotable, isUnclaimed, isPartlyChecked };
   });

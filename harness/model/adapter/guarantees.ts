@@ -3,8 +3,8 @@ import type { Declared } from './core.ts';
 /** What the system guarantees, and so what a run checks. */
 export interface GuaranteesCapability<Settings> extends Declared<Settings, 'claims' | 'converges' | 'retentionMs'> {
   /**
-   * Claims that each key is linearizable, and that no acknowledged write is lost while a majority of members keeps its
-   * state. Omit it if the adapter declares `claims`.
+   * Claims that each key is linearizable, and that no acknowledged write is lost while a majority of members keeps or
+   * has recovered its state. Omit it if the adapter declares `claims`.
    */
   readonly isLinearizable?: true | undefined;
   /**

@@ -218,7 +218,8 @@ class SafetyChecker {
     };
     const result = conclude(claimed, findings);
     const staysSafe = declaredClaim(this.#channel, claimed.property)?.staysSafe?.(conditions) === true;
-    if (result.beyondClaims === undefined || !staysSafe || log.deliveries === 0) return [result];
+    const hasEvidence = log.deliveries > 0 && checked + this.#unsafe.count > 0;
+    if (result.beyondClaims === undefined || !staysSafe || !hasEvidence) return [result];
     const safety = conclude(
       { ...claimed, exemptions: NO_EXEMPTIONS },
       {
@@ -229,7 +230,9 @@ class SafetyChecker {
         invalidReason: findings.invalidReason,
       },
     );
-    return safety.violations > 0 || violations + pending === 0 ? [safety] : [safety, result];
+    return safety.violations > 0 || violations + pending === 0
+      ? [{ ...safety, exemptions: result.exemptions }]
+      : [safety, result];
   }
 
   #addOverdue(instance: number, miss: OverdueDelivery): void {

@@ -20,7 +20,15 @@ import { formatTimestamp, memberInLife, names, plural, truncate } from '../../..
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
-import { claimOf, conclude, faultFreeSince, unplannedLosses, whyIncomplete, whyNotPlanned } from '../common/claims.ts';
+import {
+  beforeExemptions,
+  claimOf,
+  conclude,
+  faultFreeSince,
+  unplannedLosses,
+  whyIncomplete,
+  whyNotPlanned,
+} from '../common/claims.ts';
 import { OverdueDeliveries } from './overdue-deliveries.ts';
 
 type DecideLine = Extract<ObserveLine, { kind: 'decide' }>;
@@ -163,10 +171,16 @@ class ConsensusChecker {
     this.#addViolation('agreement', number, summary, [first[1], line]);
   }
 
-  #addViolation(property: ConsensusProperty, instance: number, summary: () => string, lines: HistoryLine[]): void {
+  #addViolation(
+    property: ConsensusProperty,
+    instance: number,
+    summary: () => string,
+    lines: (DecideLine | CompletionLine)[],
+  ): void {
     this.#counts[property]++;
     this.#violatedInstances.set(property, (this.#violatedInstances.get(property) ?? new Set()).add(instance));
-    this.#violations.add(property, summary, () => lines.map((line) => ({ ...line }) as Data));
+    const location = { members: lines.map(({ member }) => member), time: Math.max(...lines.map(({ time }) => time)) };
+    this.#violations.addAt(property, location, summary, () => lines.map((line) => ({ ...line }) as Data));
   }
 
   check(): PropertyResult[] {
@@ -192,6 +206,7 @@ class ConsensusChecker {
     return conclude(claimed, {
       checked,
       ...this.#violations.findings,
+      located: beforeExemptions(this.#context, claimed, this.#violations.located),
       inapplicable: whyNotPlanned('proposals', this.#context, this.#channel.name),
       missing: checked === 0 ? 'no instance was decided' : undefined,
       validReason: `${plural(checked, 'instance')} decided with the same value everywhere, in ${plural(this.#decisions, 'decision')}`,

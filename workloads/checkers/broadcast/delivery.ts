@@ -24,7 +24,7 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import { formatTimestamp, memberInLife, plural } from '../../../harness/util/format.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
-import { claimOf, conclude, whyNotPlanned } from '../common/claims.ts';
+import { beforeExemptions, claimOf, conclude, whyNotPlanned } from '../common/claims.ts';
 import { withError } from '../common/rejections.ts';
 import { checkCoverage } from './coverage.ts';
 
@@ -72,8 +72,9 @@ function checkDelivery(context: CheckContext, channel: CheckedChannel, log: Broa
   const byzantineMembers = byzantineOn(context.plan.faults, channel.name);
   const violations = new Violations();
   for (const { instance, line } of log.repeated) {
-    violations.add(
+    violations.addAt(
       'duplicate',
+      { members: [line.member], time: line.time },
       () => `${nameOf(line)} delivered ${log.name(instance)} twice, again at ${formatTimestamp(line.time)}.`,
       () => [log.firstLine(instance), line as Data],
     );
@@ -81,8 +82,9 @@ function checkDelivery(context: CheckContext, channel: CheckedChannel, log: Broa
   for (const { instance, line } of log.differing) {
     if (byzantineMembers.has(line.origin)) continue;
     const first = log.values.text(log.firstValue.get(instance));
-    violations.add(
+    violations.addAt(
       'altered',
+      { members: [line.member], time: line.time },
       () => `${nameOf(line)} delivered ${log.name(instance)} as ${JSON.stringify(line.value)}, others as ${first}.`,
       () => [log.firstLine(instance), line as Data],
     );
@@ -94,8 +96,9 @@ function checkDelivery(context: CheckContext, channel: CheckedChannel, log: Broa
     const report = (why: string): void => {
       const member = log.member(log.firstMember.get(instance));
       const at = formatTimestamp(log.firstAt.get(instance));
-      violations.add(
+      violations.addAt(
         'unwritten',
+        { members: [member], time: log.firstAt.get(instance) },
         () => `${member} delivered ${log.name(instance)} as ${log.values.text(value)} at ${at}${why}.`,
         () => [slot < 0 ? undefined : log.invokeLine(slot), log.firstLine(instance)],
       );
@@ -122,6 +125,7 @@ function checkDelivery(context: CheckContext, channel: CheckedChannel, log: Broa
   return conclude(claimed, {
     checked: log.deliveries,
     ...violations.findings,
+    located: beforeExemptions(context, claimed, violations.located),
     inapplicable: whyNotPlanned('broadcasts', context, channel.name),
     missing: missingDeliveries(context, channel, log),
     validReason: `every broadcast was delivered unchanged and at most once (${plural(log.deliveries, 'delivery', 'deliveries')})`,

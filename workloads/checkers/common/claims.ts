@@ -263,6 +263,15 @@ export function concludeInModel(
   return found.violations > 0 || all.violations === 0 ? [inModel] : [inModel, conclude(claimed, all)];
 }
 
+/** Returns the violations that no exemption can have caused, because they came first. */
+export function beforeExemptions(
+  { plan }: CheckContext,
+  { exemptions }: ResolvedClaim,
+  located: readonly LocatedViolation[],
+): LocatedViolation[] {
+  return plan.checksRecoveries ? located.filter(({ time }) => time < (exemptions.ofAny[0]?.[0] ?? Infinity)) : [];
+}
+
 /** Returns the operation types (`f`) that the plan has for a protocol. */
 export function operationsPlanned(context: CheckContext, channel: string): ReadonlySet<string> {
   return context.planned.get(channel) ?? new Set();

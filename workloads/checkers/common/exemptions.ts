@@ -9,7 +9,7 @@ import type { Exemption } from '../../../impl/protocol.ts';
 
 export interface AppliedExemption extends Exemption {
   /** Defaults to `event`. */
-  readonly cause?: ExemptionCause;
+  readonly cause?: ExemptionCause | undefined;
 }
 
 /** How many reasons a result cites, and how many intervals for each. */

@@ -5,6 +5,7 @@ import type { Plan } from '../../../harness/model/plan.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { createFinalAvailabilityChecker } from '../availability/final-availability.ts';
+import { createDeliveryChecker } from '../broadcast/delivery.ts';
 import { createConvergenceChecker } from '../convergence/convergence.ts';
 import { loss, outcomeOf, pause, Scenario } from './scenario.testkit.ts';
 
@@ -168,6 +169,18 @@ describe('a missing write', () => {
     expect(outcomeOf(convergence(lagging(lagging(twoFaults(), 3000, 15_100, set), 15_000, 15_100, set)))).toBe('late');
   });
 
+  it.each([
+    [6000, 'valid'],
+    [15_000, 'late'],
+  ])('that never reaches a set, which was last read at %i ms, is %s', (readMs, outcome) => {
+    const run = lagging(twoFaults(), readMs, readMs + 100, { workload: 'g-set' });
+    const operation = run.invoke(3000, 'n2', 'g-set', 'db', 'add', 1);
+    run.complete(3001, operation, 'ok');
+    for (const member of MEMBERS)
+      run.observe(3002, member, 'db', { kind: 'read-back', operation, found: member !== 'n1' });
+    expect(outcomeOf(convergence(run))).toBe(outcome);
+  });
+
   it('is no divergence if no member had it, or if the adapter opts out', () => {
     expect(outcomeOf(convergence(lagging(twoFaults(), 3000, 24_500, { isHeld: false })))).toBe('valid');
     expect(
@@ -230,4 +243,14 @@ describe('failed requests', () => {
     );
     expect(outcomeOf(availability(run))).toBe('valid');
   });
+});
+
+it.each([
+  [4000, 'invalid'],
+  [7000, 'not-applicable'],
+])('with an exemption from 5 to 6 s, an invented delivery at %i ms is %s', (atMs, verdict) => {
+  const claims = [claim('delivery', { exemptions: () => [{ why: 'restart', fromMs: 5000, untilMs: 6000 }] })];
+  const run = new Scenario({ channels: [{ name: 'p', role: 'dissemination', claims }] }, { checksRecoveries: true });
+  run.observe(atMs, 'n1', 'p', { kind: 'deliver', origin: 'n2', originLife: 1, sequence: 1, value: 'x' });
+  expect(run.finish().check(createDeliveryChecker)[0]?.verdict).toBe(verdict);
 });

@@ -35,7 +35,7 @@ export function observedExemptions(
   const found = claim.exemptions(channel.plan.settings, conditions, evidenceOf(context, channel));
   const roster = new Set(context.plan.members.map(({ name }) => name));
   const wrong = Array.isArray(found) ? found.filter((one) => !isExemption(one, roster)) : [found];
-  if (wrong.length === 0) return found.map((one) => ({ ...one, cause: 'event', why: mask(one.why) }));
+  if (wrong.length === 0) return found.map((one) => ({ ...one, cause: undefined, why: mask(one.why) }));
   throw new Error(
     `the claim ${claim.property} returned a malformed exemption (given: ${truncate(`${JSON.stringify(wrong[0])}`)}); ` +
       'return a list of { why, fromMs, untilMs?, members?, writes? }, with members of the plan',

@@ -36,9 +36,9 @@ export class FaultEpisodes {
     const spans = boundsUnder === undefined ? [] : mergeIntervals(transient.map(({ from, until }) => [from, until]));
     const sweep = new Sweep(windows);
     this.#episodes = spans.map(([from, until], index) => {
-      const active = [...sweep.active, ...sweep.advance(until)].filter(
-        (window) => window.from < until && window.until > from,
-      );
+      const active = sweep
+        .inOrder([...sweep.active, ...sweep.advance(until)])
+        .filter((window) => window.from < until && window.until > from);
       const faults = active.map((window) => ({ ...window.fault, atMs: window.from, untilMs: window.until }));
       const episodeConditions = {
         ...conditionsWithin(conditions, { ...plan, faults }),

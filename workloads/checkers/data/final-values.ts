@@ -27,6 +27,7 @@ import { groupBy } from '../../../impl/primitives/entries.ts';
 import type { Data, Words } from '../../../impl/protocol.ts';
 import type { Findings } from '../common/claims.ts';
 import {
+  beforeExemptions,
   claimOf,
   conclude,
   concludeInModel,
@@ -284,8 +285,9 @@ class FinalValuesChecker {
     ];
     for (const observation of observed) {
       if (observation.value === null || written.has(`${observation.key} ${observation.value}`)) continue;
-      phantoms.add(
+      phantoms.addAt(
         sent.has(`${observation.key} ${observation.value}`) ? 'failed-write' : 'unwritten',
+        { members: [observation.source.member], time: observation.source.time },
         () =>
           `${observation.key} contained ${truncate(String(observation.value))} at ${formatTimestamp(observation.source.time)}, but no client wrote it.`,
         () => [lineOf(observation)],
@@ -294,6 +296,7 @@ class FinalValuesChecker {
     const result = conclude(claimed, {
       checked: observed.length,
       ...phantoms.findings,
+      located: beforeExemptions(context, claimed, phantoms.located),
       inapplicable: whyNotPlanned('writes', context, this.#channel.name),
       missing: observed.length === 0 ? 'no key was read' : undefined,
       validReason: `every value in ${plural(observed.length, 'read')} was written`,
