@@ -6,7 +6,7 @@
 import { protocols } from '../../../impl/registry.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { linksBetween } from '../../../nemesis/targets.ts';
-import { planFromOptions } from '../../app/options/plan-from-options.ts';
+import { planFromOptions, withFinalBroadcasts } from '../../app/options/plan-from-options.ts';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
 import type { Plan } from '../../model/plan.ts';
 import { combineVerdicts, type PropertyResult } from '../../model/verdict.ts';
@@ -82,7 +82,10 @@ export interface Masking {
 export async function maskingOf(bug: Mutant, seed: string): Promise<Masking | undefined> {
   const swap = { [bug.of]: await mutantProtocol(bug.name) };
   const planWith = (flags: FaultFlags): Plan =>
-    planFromOptions(protocolSubject(), { protocol: [bug.of], seed, faults: requestOf(seed, flags).faults });
+    withFinalBroadcasts(
+      planFromOptions(protocolSubject(), { protocol: [bug.of], seed, faults: requestOf(seed, flags).faults }),
+      [...protocols.values()],
+    );
   for (const first of FIRST_FAULTS) {
     const plan = planWith(first);
     const violated = runOnSim(plan, { swap }).properties.flatMap(({ name, verdict }) =>

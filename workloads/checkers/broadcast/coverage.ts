@@ -19,6 +19,7 @@ import { hitsColdStart } from '../../../nemesis/discovery.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import type { Findings, ResolvedClaim } from '../common/claims.ts';
 import { claimOf, conclude, whyIncomplete, whyNeverStarted, whyNotPlanned } from '../common/claims.ts';
+import { boundBefore, boundUntilDeadline } from '../common/earlier-bounds.ts';
 import { excessImpairments } from '../common/excess-copies.ts';
 import { NO_EXEMPTIONS } from '../common/exemptions.ts';
 import type { Intervals } from '../common/fault-free-intervals.ts';
@@ -270,6 +271,10 @@ function takeSample(
   const byzantineMembers = byzantineOn(context.plan.faults, channel.name);
   const receivers = log.roster.map((_, i) => i).filter((i) => !byzantineMembers.has(log.member(i)));
   const windowNs = (channel.bounds.deliveryMs ?? context.plan.closing.deadlineMs) * 1e6;
+  const boundAt = boundBefore(context, [channel], 'deliveryMs');
+  // A fault that begins after a broadcast's bound does not lengthen it.
+  const windowFrom = (sentAt: number): number =>
+    Math.min(windowNs, boundUntilDeadline(boundAt, (ms) => sentAt + ms * 1e6) * 1e6);
   const isFinal = log === context.facts.finalBroadcasts?.logs.get(channel.name);
   const endAt = (isFinal ? timeline.finalProbesAt : timeline.finalAt) ?? timeline.lastTime;
   // The recovery that precedes the final broadcasts is in `disturbed`.
@@ -320,7 +325,7 @@ function takeSample(
     const required = receivers.filter((i) => !(channel.hasAdapterDeliveries && log.member(i) === log.origin[instance]));
     const missedBy = required.filter((member) => !log.everDelivered.has(instance, member));
     // The run waits out the bound of a final broadcast only while a delivery is missing.
-    const until = isFinal && missedBy.length === 0 ? log.lastAt.get(instance) : from + windowNs;
+    const until = isFinal && missedBy.length === 0 ? log.lastAt.get(instance) : from + windowFrom(from);
     if (isDisturbed(from, Math.min(until, endAt)) || isStalled(from)) {
       sample.disturbed++;
       for (const member of required) {
