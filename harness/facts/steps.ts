@@ -3,6 +3,7 @@ import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { StepLine } from '../model/history.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
 import { type SingleStep, singleSteps, stepKey, WARM_UP } from '../model/plans/steps.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 
 export interface StepRun {
   readonly step: SingleStep;
@@ -10,6 +11,13 @@ export interface StepRun {
   /** Undefined if the steps ended while it ran. */
   end?: StepLine;
 }
+
+/** Of a check that passed, this is the recovery time. */
+export const durationMs = ({ from, end }: StepRun): number =>
+  end?.recoveryMs ?? ((end?.time ?? from) - from) / NS_PER_MS;
+
+export const slowestOf = (runs: readonly StepRun[]): StepRun | undefined =>
+  runs[0] && runs.reduce((slowest, run) => (durationMs(run) > durationMs(slowest) ? run : slowest));
 
 const isUsersCheck = ({ type, step }: SingleStep): boolean => type === 'check' && step !== WARM_UP;
 
@@ -42,6 +50,10 @@ export class StepLog {
 
   get checks(): StepRun[] {
     return this.begun.filter(({ step }) => isUsersCheck(step));
+  }
+
+  get slowestCheck(): StepRun | undefined {
+    return slowestOf(this.checks);
   }
 
   /** Returns the last step that had begun by then. */

@@ -7,6 +7,7 @@ import type { Contention, CpuWait } from './recorded/overload.ts';
 import type { ExemptionRecord } from './results/exemption.ts';
 import type { Expectation } from './results/expectation.ts';
 import type { Bounds, Measurements } from './results/measurements.ts';
+import type { StepTotals } from './results/step-totals.ts';
 
 export const VERDICT_FORMAT = 'hearsay-verdict';
 export const VERDICT_VERSION = 1;
@@ -383,6 +384,8 @@ export interface RunVerdict extends Measurements {
   /** Undefined if the system does not report availability. */
   readonly serving?: Serving | undefined;
   readonly members?: MembershipAnomalies | undefined;
+  /** Undefined unless the plan has steps. */
+  readonly steps?: StepTotals | undefined;
   /** Undefined unless a real system had Byzantine members. */
   readonly byzantine?: ByzantineOutcome | undefined;
   /**

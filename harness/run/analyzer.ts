@@ -17,6 +17,7 @@ import { withStalledCounts } from '../facts/metrics/stalled-counts.ts';
 import { multicastLossOf } from '../facts/multicast.ts';
 import { optOutsOf } from '../facts/opt-outs.ts';
 import { loadOf } from '../facts/saturation.ts';
+import { stepTotalsOf } from '../facts/step-totals.ts';
 import { uplinkCaveats } from '../facts/uplink-caveats.ts';
 import { withStep } from '../facts/violation-step.ts';
 import { discountStalls } from '../facts/violations.ts';
@@ -188,6 +189,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...(serving === undefined ? {} : { serving }),
         ...(facts.copies && { byzantine: byzantineOutcome(facts.copies, context, properties) }),
         ...(members === undefined ? {} : { members }),
+        ...(plan.steps && { steps: stepTotalsOf(context, properties) }),
         ...(withoutGuarantees.length === 0 ? {} : { unpromised: withoutGuarantees }),
         ...optOutsOf(context),
         ...(caveats.length === 0 ? {} : { caveats }),

@@ -8,6 +8,7 @@ import { describeMessageSize } from '../../harness/model/plans/message-size.ts';
 import { isShaped } from '../../harness/model/plans/network.ts';
 import { describeRoleTargets } from '../../harness/model/plans/role-targets.ts';
 import { describeUpgrade } from '../../harness/model/plans/upgrade.ts';
+import { storedEffects } from '../../harness/model/results/stored-effects.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { formatDuration, formatNumber, percent, plural } from '../../harness/util/format.ts';
 import { nameList } from '../../harness/util/member-names.ts';
@@ -21,7 +22,8 @@ export function setupOf(plan: PlanWithoutOps, verdict: RunVerdict, version: stri
   const names = plan.channels.map(({ name }) =>
     name === MAELSTROM_PROTOCOL ? 'program' : actualSystemName(name, verdict.product),
   );
-  const conditions = [plural(plan.members.length, 'member'), verdict.cluster, formatDuration(plan.closing.healAtMs)];
+  const loadMs = verdict.steps?.loadMs ?? plan.closing.healAtMs;
+  const conditions = [plural(plan.members.length, 'member'), verdict.cluster, formatDuration(loadMs)];
   const size = describeMessageSize(plan);
   if (size !== undefined) conditions.push(`${size} messages`);
   conditions.push(...networkHeading(describeNetwork(plan)));
@@ -38,27 +40,8 @@ export function setupFacts({ subject, version, conditions }: Setup): (string | u
   return [version?.startsWith(`${subject} `) ? undefined : subject, version, ...conditions];
 }
 
-/**
- * A row of the `fault-effect` checker's details. `met` counts what the fault saw, `hit` what it affected; `found` has a
- * role's holders.
- */
-interface StoredEffect {
-  readonly fault: string;
-  readonly what: string;
-  readonly met: number;
-  readonly hit: number;
-  readonly found?: string;
-  readonly isSkipped?: boolean;
-  readonly peak?: string;
-  readonly connections?: string;
-  /** The actual window, if the run decided it. */
-  readonly atMs?: number;
-  readonly untilMs?: number;
-}
-
 export function faultRows({ faults }: PlanWithoutOps, { properties }: Pick<RunVerdict, 'properties'>): FaultRow[] {
-  const stored = properties.find(({ name }) => name === 'fault-effect')?.details?.effects ?? [];
-  const effects = new Map((stored as unknown as readonly StoredEffect[]).map((effect) => [effect.fault, effect]));
+  const effects = storedEffects(properties);
   return faults.map((fault) => {
     const effect = effects.get(fault.id);
     return {

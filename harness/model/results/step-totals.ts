@@ -1,0 +1,55 @@
+/** What the steps of a scenario did, in a size that does not depend on the number of repetitions. */
+import { groupBy } from '../../../impl/primitives/entries.ts';
+import type { StepLabel } from '../plans/steps.ts';
+
+type Counts = Readonly<Record<string, number>>;
+
+const SUMS = ['planned', 'begun', 'completed', 'timeouts', 'withoutEffect', 'totalMs'] as const;
+const COUNTS = ['victims', 'seen', 'affected'] as const;
+
+/**
+ * One step as it was written, over its repetitions. `victims` counts by member, `seen` and `affected` by a unit such as
+ * `messages`. The times are those of the completed repetitions.
+ */
+export interface StepTotal
+  extends Omit<StepLabel, 'repetition'>,
+    Readonly<Record<(typeof SUMS)[number], number> & Record<(typeof COUNTS)[number], Counts>> {
+  readonly maxMs: number;
+}
+
+export interface StepTotals {
+  /** How long the load lasted. */
+  readonly loadMs: number;
+  /** In the written order, without the warm-up. */
+  readonly totals: readonly StepTotal[];
+  /** The step that ended the others early, and why. */
+  readonly stop?: (StepLabel & { readonly reason: string }) | undefined;
+}
+
+const inNumericOrder = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true });
+
+export function countsOf(entries: readonly (readonly [string, number])[]): Counts {
+  const sums = new Map<string, number>();
+  for (const [key, count] of entries) sums.set(key, (sums.get(key) ?? 0) + count);
+  return Object.fromEntries([...sums].sort(([a], [b]) => inNumericOrder(a, b)));
+}
+
+/** Adds up the repetitions of each step, or its totals in several runs. */
+export function sumByStep(totals: readonly StepTotal[]): StepTotal[] {
+  const sumOf = (all: readonly StepTotal[]): StepTotal => ({
+    ...(all[0] as StepTotal),
+    ...Object.fromEntries(SUMS.map((key) => [key, all.reduce((sum, one) => sum + one[key], 0)])),
+    ...Object.fromEntries(COUNTS.map((key) => [key, countsOf(all.flatMap((one) => Object.entries(one[key])))])),
+    maxMs: all.reduce((ms, { maxMs }) => Math.max(ms, maxMs), 0),
+  });
+  return [...groupBy(totals, ({ step }) => step).values()].map(sumOf).sort((a, b) => inNumericOrder(a.step, b.step));
+}
+
+export function areIntactSteps(steps: StepTotals | undefined): boolean {
+  const isIntact = (one: StepTotal): boolean =>
+    [one?.step, one?.text].every((text) => typeof text === 'string') &&
+    [one.maxMs, ...SUMS.map((key) => one[key])].every(Number.isFinite) &&
+    COUNTS.every((key) => one[key] && Object.values(one[key]).every(Number.isFinite));
+  if (steps === undefined) return true;
+  return Array.isArray(steps?.totals) && steps.totals.every(isIntact) && Array.isArray(steps.stop?.repetition ?? []);
+}
