@@ -6,6 +6,7 @@ import type { DetectorQuality } from '../../harness/facts/membership/detector-qu
 import { endOf, isRunning } from '../../harness/facts/timeline/uptimes.ts';
 import type { Timeline } from '../../harness/facts/timeline.ts';
 import type { ViewEntry, ViewHistory } from '../../harness/facts/views.ts';
+import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { MemberStatus } from '../../impl/protocol.ts';
 import { type DeadInterval, type DetectionSummary, summarizeDetections } from '../summary/false-positives.ts';
 import { TimeGrid } from './time-grid.ts';
@@ -47,10 +48,14 @@ export class MembershipChartData {
   readonly summary: DetectionSummary;
   readonly counts: readonly StatusCount[];
 
-  constructor({ source: { views, timeline }, recoveries }: DetectorQuality) {
+  /** The strips cover only the given time. */
+  constructor({ source: { views, timeline }, recoveries }: DetectorQuality, { startS = 0, endS = Infinity } = {}) {
     this.names = [...timeline.uptimes.keys()];
     const segments: ViewSegment[] = [];
-    if (this.names.length <= MAX_STRIP_MEMBERS) forEachSegment(views, timeline, (segment) => segments.push(segment));
+    if (this.names.length <= MAX_STRIP_MEMBERS)
+      forEachSegment(views, timeline, (segment) => {
+        if (segment.until >= startS * 1e9 && segment.from <= endS * 1e9) segments.push(segment);
+      });
     this.segments = segments.slice(0, MAX_SEGMENTS);
     this.omittedSegments = segments.length - this.segments.length;
     this.deadIntervals = views.suspicionPeriods().flatMap(({ log: { observer, subject, uptimeIndex }, dead, end }) => {
@@ -103,7 +108,9 @@ function countsOf(views: ViewHistory, timeline: Timeline): StatusCount[] {
   };
   forEachSegment(views, timeline, ({ subject, status, from, until }) => {
     count(false, status, from, until, 1);
-    for (const uptime of timeline.uptimes.get(subject) ?? []) {
+    const uptimes = timeline.uptimes.get(subject) ?? [];
+    const begunBy = (time: number): number => countBefore(uptimes.length, (at) => (uptimes[at]?.from ?? 0) <= time);
+    for (const uptime of uptimes.slice(Math.max(0, begunBy(from) - 1), begunBy(until))) {
       const [start, end] = [Math.max(from, uptime.from), Math.min(until, endOf(uptime))];
       count(true, status, start, end, 1);
       count(false, status, start, end, -1);

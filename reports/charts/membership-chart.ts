@@ -33,7 +33,7 @@ export function viewStripChart(frame: RunFrame, membership: MembershipChartData,
     const until = round(Math.min(frame.endS, segment.until / 1e9));
     const description = `${segment.observer} marked ${segment.subject} ${segment.status}, ${from.toFixed(1)} to ${until.toFixed(1)} s`;
     return {
-      t: from,
+      t: Math.max(frame.startS ?? 0, from),
       u: Math.max(until, from + 0.01),
       y: round(top + (lanePx - stripPx) / 2),
       z: round(top + (lanePx + stripPx) / 2),

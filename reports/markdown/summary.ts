@@ -3,11 +3,11 @@ import { capitalize, plural, sentence } from '../../harness/util/format.ts';
 import { markdownCodeBlock } from '../../harness/util/markdown.ts';
 import { firstScreen } from '../summary/findings.ts';
 import { propertyHighlights } from '../summary/highlights.ts';
-import type { Finding, RunSummary, RunsSummary, SloRow } from '../summary/model.ts';
+import type { Finding, RunSummary, RunsSummary, SloRow, StepsSummary } from '../summary/model.ts';
 import { sloMark } from '../summary/slos.ts';
 import * as tables from '../summary/tables.ts';
 import { emojiOf, printable } from '../terminal/layout.ts';
-import { code, documentOf, folded, list, table, text } from './layout.ts';
+import { code, documentOf, folded, joinBlocks, list, table, text } from './layout.ts';
 
 type AnySummary = RunSummary | RunsSummary;
 
@@ -20,9 +20,10 @@ export function runMarkdown(summary: RunSummary): string {
   const faultTypes = [...new Set(faults.map(({ type }) => type))].join(', ') || 'no faults';
   const held = `${counts.valid} of ${plural(counts.applicable, 'property holds', 'properties hold')}`;
   return documentOf(summary.result, [
-    setupLine(summary, [faultTypes, held]),
+    setupLine(summary, summary.steps ? [held] : [faultTypes, held]),
     propertyLine(summary),
     findingList(summary.findings),
+    stepsBlock(summary.steps),
     sloTable(summary.slos),
     ...closingBlocks(summary, 'Latency'),
   ]);
@@ -42,6 +43,7 @@ export function runsMarkdown(summary: RunsSummary, comparison = ''): string {
   return documentOf(summary.result, [
     setupLine(summary, [`${verdicts.valid} of ${plural(runs.length, 'run')} valid`]),
     findingList(summary.findings),
+    stepsBlock(summary.steps),
     sloTable(summary.slos),
     comparison,
     ...closingBlocks(summary, `Latency, ${plural(pooledRuns, 'run')} pooled`),
@@ -76,6 +78,12 @@ function findingItem({ status, text: title, evidence, effects, runs }: Finding):
     ...others.flat(),
     ...(runs.length > MAX_RUNS ? [`and ${plural(runs.length - MAX_RUNS, 'more run')}`] : []),
   ].join('\n  - ');
+}
+
+export function stepsBlock(steps: StepsSummary | undefined): string {
+  if (steps === undefined) return '';
+  const rows = steps.table.rows.map((row) => ({ ...row, details: row.details?.map(text) ?? [] }));
+  return joinBlocks([table({ ...steps.table, rows }, text), ...steps.stops.map(reasonText)]);
 }
 
 export function sloTable(slos: readonly SloRow[]): string {

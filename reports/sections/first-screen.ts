@@ -36,7 +36,10 @@ export function runHeader(model: ReportModel): Markup {
 function faultCounts({ faults }: RunSummary): string {
   const counts = new Map<string, number>();
   for (const { type } of faults) counts.set(type, (counts.get(type) ?? 0) + 1);
-  return [...counts].map(([type, count]) => (count === 1 ? type : `${count} × ${type}`)).join(', ') || 'no faults';
+  return (
+    [...counts].map(([type, count]) => (count === 1 ? type : `${formatNumber(count)} × ${type}`)).join(', ') ||
+    'no faults'
+  );
 }
 
 export function runOverview(model: ReportModel, charts: ChartRegistry): Markup {
@@ -48,7 +51,7 @@ export function runOverview(model: ReportModel, charts: ChartRegistry): Markup {
     charts,
     protocolsOf(model),
   );
-  const [slos, checked] = [sloPanel(summary.slos), [propertiesPanel(summary), faultsPanel(summary)]];
+  const [slos, checked] = [sloPanel(summary.slos), [propertiesPanel(summary), !summary.steps && faultsPanel(summary)]];
   // The side column holds the SLOs if there are any, and has no room for more.
   const hasSlos = summary.slos.length > 0;
   return html`<div class="overview"><div>${recoveryPanel(summary)}${bandwidthPanel(model, charts)}${latency}${hasSlos && html`<div class="halves">${checked}</div>`}</div><div class="side">${!hasSlos && checked}${slos}</div></div>`;

@@ -10,7 +10,7 @@ export function replaySection(model: ReportModel): Markup {
 
 /** Shrinking always uses the simulator, even for runs on other backends. */
 function shrinkHint({ verdict, plan, shrinkCommand }: ReportModel): Markup | undefined {
-  if (verdict.verdict !== 'invalid' || shrinkCommand === undefined) return undefined;
+  if (verdict.verdict !== 'invalid' || shrinkCommand === undefined || plan.steps) return undefined;
   const onSim = verdict.cluster === 'sim' ? '' : ', if it also fails in the simulator';
   return html`<p class="note">Shrink the ${plural(plan.faults.length, 'fault')} and ${plural(plan.operations.length, 'operation')} to a minimal failing plan${onSim}:</p>
 <pre><code>${shrinkCommand}</code></pre>`;

@@ -63,7 +63,7 @@ function peersByProcess({ faults }: PlanWithoutOps, correct: readonly string[]):
 }
 
 /** Names the copies that took more than half of their fault, or of a partition during it, to respond. */
-function lateStarts({ faults }: PlanWithoutOps, processes: ByzantineOutcome['processes']): string[] {
+function lateStarts({ faults, steps }: PlanWithoutOps, processes: ByzantineOutcome['processes']): string[] {
   const fault = faults.find(runsCopies);
   if (fault === undefined) return [];
   const windows = [...faults.filter(isPartitionFault).filter(({ untilMs }) => untilMs > fault.atMs), fault];
@@ -72,7 +72,7 @@ function lateStarts({ faults }: PlanWithoutOps, processes: ByzantineOutcome['pro
     if (upAtMs === undefined) return exit === undefined ? `${name} never responded; see members/${name}.log.` : [];
     const missed = windows.find(({ atMs, untilMs }) => upAtMs > (Math.max(atMs, fault.atMs) + untilMs) / 2);
     if (missed === undefined) return [];
-    return `${name} first responded at ${seconds(upAtMs * NS_PER_MS)}, and so missed most of ${missed.id}; try a longer --time.`;
+    return `${name} first responded at ${seconds(upAtMs * NS_PER_MS)}, and so missed most of ${missed.id}; try a longer ${steps ? 'fault' : '--time'}.`;
   });
 }
 

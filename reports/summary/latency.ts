@@ -7,6 +7,7 @@ import { readStatistic, readValue } from './values.ts';
 
 /** The metrics of the first screen, in its order. */
 const PRIMARY = [
+  'recovery_ms',
   'convergence_ms',
   'merge_ms',
   'detection_ms',

@@ -182,8 +182,17 @@ export interface Result {
   readonly line: string;
 }
 
+export interface StepsSummary {
+  /** A row for each step as it was written. */
+  readonly table: Table;
+  /** Sentences that say where the steps ended early, and why. */
+  readonly stops: readonly string[];
+}
+
 interface CommonSummary {
   readonly setup: Setup;
+  /** If the scenario has steps, they are shown in place of its faults. */
+  readonly steps?: StepsSummary | undefined;
   readonly latency: readonly LatencyRow[];
   readonly bandwidth: readonly BandwidthRow[];
   /** `CPU 0.02 cores, memory 78 MB (+2 MB/s), open files 23`. Undefined if nothing was measured. */

@@ -7,6 +7,7 @@ import { latencyLabel, metricOf } from './latency.ts';
 import type { FirstScreen, Highlight, LatencyRow, Value } from './model.ts';
 
 const MEANINGS: Readonly<Record<string, string>> = {
+  recovery_ms: 'from the start of a check until members agreed and served',
   convergence_ms: 'from the end of a fault or of the load until members agreed',
   merge_ms: 'from the end of a partition until its suspicions were cleared',
   detection_ms: 'from a crash until another member marked it dead',

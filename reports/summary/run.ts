@@ -17,6 +17,7 @@ import { resourcesText } from './resources.ts';
 import { runResult } from './result.ts';
 import { faultRows, setupOf } from './setup.ts';
 import { sloRows } from './slos.ts';
+import { stepsSummary } from './steps.ts';
 
 export interface RunContext {
   /** What limits the meaning of the metrics. */
@@ -41,6 +42,7 @@ export function summarizeRun(plan: PlanWithoutOps, verdict: RunVerdict, context:
       notes: [...notesOf(verdict, plan, true), ...caveat],
     },
     setup: { ...setupOf(plan, verdict, context.version), build },
+    ...(verdict.steps && { steps: stepsSummary([verdict.steps]) }),
     faults: faultRows(plan, verdict),
     ...(verdict.byzantine && { byzantine: byzantineSummary(plan, verdict.byzantine) }),
     properties,

@@ -28,6 +28,7 @@ import { amountsText, notes, outagesText } from './notes.ts';
 import { resourcesText } from './resources.ts';
 import { type Detail, excusedPhrase, fitResult, inBrackets, sloPhrases, withWarning, wordOf } from './result.ts';
 import { sloRowOverRuns, worstBounds } from './slos.ts';
+import { stepsSummary } from './steps.ts';
 import { readValue } from './values.ts';
 
 export interface RunsContext {
@@ -83,6 +84,7 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
       version: subject.version,
       build: summary.build && describeBuild(summary.build),
     },
+    steps: stepsSummary(summary.runs.map(({ steps }) => steps)),
     runs,
     verdicts,
     discardedRuns: countDiscarded(summary, context),
@@ -103,10 +105,10 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
 const countDiscarded = ({ discarded = [] }: Summary, { comparison }: RunsContext): number =>
   discarded.length + (comparison?.discardedBefore ?? 0);
 
-/** Splits `7 members, 20 s, sim; partition; loss 10 %` into its parts. */
+/** Splits `7 members, 20 s, sim; partition; loss 10 %` into its parts. Steps have a table of their own. */
 function conditionsOf({ ran, conditions }: Summary): string[] {
   const [cluster = '', ...faults] = ran.split('; ');
-  return [...cluster.split(', '), ...networkHeading(conditions), ...faults];
+  return [...cluster.split(', '), ...networkHeading(conditions), ...(conditions?.steps === undefined ? faults : [])];
 }
 
 /** Formats the range of a value over the runs: `1.15-1.57 s`, or `1.15 s to > 12 s` if it is censored in a run. */

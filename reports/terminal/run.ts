@@ -13,6 +13,7 @@ import {
   resourceLines,
   setupLines,
   sloLines,
+  stepLines,
 } from './sections.ts';
 
 /** The report lists all faults. */
@@ -39,7 +40,7 @@ export function runText(summary: RunSummary, terminal: Terminal, remarks: readon
       ];
   return joinSections([
     setupLines(terminal.isVerbose ? setup : { ...setup, build: first.build }, terminal),
-    faultLines(summary.faults, terminal),
+    summary.steps ? stepLines(summary.steps, terminal) : faultLines(summary.faults, terminal),
     byzantineLines(summary, terminal),
     propertyLines(first.properties, terminal),
     ...measurements,

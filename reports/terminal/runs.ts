@@ -11,6 +11,7 @@ import {
   resourceLines,
   setupLines,
   sloLines,
+  stepLines,
 } from './sections.ts';
 
 const BANDWIDTH_LEGEND =
@@ -21,6 +22,7 @@ export function runsText(summary: RunsSummary, terminal: Terminal, remarks: read
   return joinSections([
     setupLines(summary.setup, terminal),
     verdictLines(summary, terminal),
+    stepLines(summary.steps, terminal),
     latencyLines(`Latency, ${plural(summary.pooledRuns, 'run')} pooled`, summary.latency, terminal),
     bandwidthLines(summary.bandwidth, BANDWIDTH_LEGEND, terminal),
     resourceLines(summary.resources, terminal),
@@ -36,6 +38,7 @@ export function runsText(summary: RunsSummary, terminal: Terminal, remarks: read
 export function gateText(summary: RunsSummary, terminal: Terminal): string {
   return joinSections([
     verdictLines(summary, terminal),
+    stepLines(summary.steps, terminal),
     noteLines(summary.notes, terminal),
     summary.slos.length === 0 ? [] : sloLines(summary.slos, terminal),
     ...findingSections(summary.findings, terminal),

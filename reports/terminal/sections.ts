@@ -1,7 +1,17 @@
 /** The sections that one run and several runs share. */
 import { plural, sentence } from '../../harness/util/format.ts';
 import { firstScreen } from '../summary/findings.ts';
-import type { BandwidthRow, Finding, LatencyRow, NextStep, Note, Result, Setup, SloRow } from '../summary/model.ts';
+import type {
+  BandwidthRow,
+  Finding,
+  LatencyRow,
+  NextStep,
+  Note,
+  Result,
+  Setup,
+  SloRow,
+  StepsSummary,
+} from '../summary/model.ts';
 import { sloMark } from '../summary/slos.ts';
 import * as tables from '../summary/tables.ts';
 import { markOf, paintMark, printable, type Terminal, table, tableLines, wrap, wrapCommand } from './layout.ts';
@@ -13,6 +23,13 @@ export function setupLines({ subject, conditions, version, build }: Setup, termi
     ...(version === undefined ? [] : wrap('tested: ', version, terminal)),
     ...(build === undefined ? [] : wrap('build: ', build, terminal)),
   ];
+}
+
+export function stepLines(steps: StepsSummary | undefined, terminal: Terminal, scenario?: string): string[] {
+  if (steps === undefined) return [];
+  const title = scenario === undefined ? steps.table.title : `${steps.table.title} in ${scenario}`;
+  const stops = steps.stops.flatMap((text) => wrap('  ', text, terminal, 4));
+  return [...tableLines({ ...steps.table, title }, terminal), ...stops];
 }
 
 export function latencyLines(heading: string, all: readonly LatencyRow[], terminal: Terminal): string[] {

@@ -17,6 +17,7 @@ import {
   latencyLines,
   noteLines,
   sloLines,
+  stepLines,
 } from '../../../reports/terminal/sections.ts';
 import { suiteJson, suiteMarkdown } from '../../gates/suite/output/suite-files.ts';
 import {
@@ -48,6 +49,9 @@ export function showSuite(suite: SuiteResult, flags: ShowFlags, io: CliIo, shown
           ? wrap(`  ${markOf('allowed')} `, WARNING_LEGEND, terminal)
           : []),
       ],
+      ...rows
+        .filter(({ word }) => word !== 'valid' || rows.length === 1 || terminal.isVerbose)
+        .map(({ name, series }) => stepLines(series?.model.steps, terminal, name)),
       uncheckedLines(rows, terminal),
       suiteNoteLines(notesOf(summary), terminal),
       ...(terminal.isVerbose ? rows.map((row) => detailLines(row, terminal)) : []),

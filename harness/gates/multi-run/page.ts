@@ -11,6 +11,7 @@ import {
   resultHeader,
   sloPanel,
 } from '../../../reports/sections/overview.ts';
+import { stepsSection } from '../../../reports/sections/steps.ts';
 import { bandwidthTable, latencyTable } from '../../../reports/sections/summary-tables.ts';
 import { comparedBuildLines } from '../../../reports/summary/build.ts';
 import { highlightsOf, runsHighlight } from '../../../reports/summary/highlights.ts';
@@ -55,6 +56,7 @@ export function runsPage(input: RunsPage, draw: ChartRenderer): string {
   ];
   const links = [
     ...(comparison === undefined ? [] : [['comparison', 'Comparison'] as const]),
+    ...(model.steps === undefined ? [] : [['steps', 'Steps'] as const]),
     ['slos', 'SLOs'],
     ['latency', 'Latency'],
     ['bandwidth', 'Bandwidth'],
@@ -69,7 +71,7 @@ export function runsPage(input: RunsPage, draw: ChartRenderer): string {
   );
   const body = html`${navigation(links)}${header}
 <main>${comparison && comparisonSection({ comparison, before: baseline, after: summary, change }, regressionCharts(charted))}
-${overview(model, summary, charts)}${metricsSection(charted)}
+${stepsSection(model.steps)}${overview(model, summary, charts)}${metricsSection(charted)}
 <div id="details"><details class="fold" id="runs"${runs.length <= 20 && ' open'}><summary>Runs</summary>${runsTable(input)}</details>
 ${model.latency.length > 0 && html`<details class="fold"><summary>Latency in detail</summary>${latencyTable(model.latency)}</details>`}
 <details class="fold" id="all-figures"><summary>All metrics</summary>${allMetricsTable(summary, baseline)}</details></div>

@@ -67,7 +67,8 @@ export function seriesMarkdown({ runs: { mode, whyNotCompared = '' }, model, com
 
 export function outcomeOf({ runs, model, compared }: SeriesSummary): Outcome {
   const { name, mode, summary, baseline, acceptsRegressions } = runs;
-  const [, , backend] = model.setup.conditions;
+  // A scenario with steps has no length.
+  const backend = model.setup.conditions[summary.conditions?.steps === undefined ? 2 : 1];
   return {
     name: name ?? (mode === undefined ? 'all runs' : 'comparison'),
     subject: model.setup.subject,

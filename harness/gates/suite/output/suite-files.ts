@@ -2,7 +2,7 @@
 import { loadCharts } from '../../../../reports/chart.ts';
 import { suiteJunit } from '../../../../reports/junit.ts';
 import { documentOf, folded, list, table, text } from '../../../../reports/markdown/layout.ts';
-import { findingList, sloTable } from '../../../../reports/markdown/summary.ts';
+import { findingList, sloTable, stepsBlock } from '../../../../reports/markdown/summary.ts';
 import { suiteMetrics } from '../../../../reports/open-metrics.ts';
 import { MAX_FINDINGS } from '../../../../reports/summary/findings.ts';
 import { withHighestPeaks } from '../../../../reports/summary/runs.ts';
@@ -95,7 +95,11 @@ export function suiteMarkdown(summary: SuiteSummary): string {
       : list(notes),
     ...rows.map(({ name, series }) =>
       series
-        ? folded(name, [sloTable(series.model.slos), series.compared ? markdownChanges(series.compared) : ''])
+        ? folded(name, [
+            stepsBlock(series.model.steps),
+            sloTable(series.model.slos),
+            series.compared ? markdownChanges(series.compared) : '',
+          ])
         : '',
     ),
   ]);

@@ -4,6 +4,7 @@ import { ChartRegistry } from '../../../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../../../reports/document.ts';
 import { html, htmlTable, type Markup } from '../../../../reports/html.ts';
 import { brief, findingsAndNotes, navigation, resultHeader } from '../../../../reports/sections/overview.ts';
+import { stepsTable } from '../../../../reports/sections/steps.ts';
 import { bandwidthTable, latencyTable, mark, sloTable } from '../../../../reports/sections/summary-tables.ts';
 import { setupFacts } from '../../../../reports/summary/setup.ts';
 import { plural } from '../../../util/format.ts';
@@ -56,7 +57,7 @@ function scenarioSection(row: ScenarioRow): Markup {
   const model = series?.model;
   const details =
     model &&
-    html`<p class="note">${setupFacts(model.setup).filter(Boolean).join(' · ')}</p>${model.slos.length > 0 && sloTable(model.slos)}
+    html`<p class="note">${setupFacts(model.setup).filter(Boolean).join(' · ')}</p>${model.steps && stepsTable(model.steps)}${model.slos.length > 0 && sloTable(model.slos)}
 <details class="fold"${model.slos.length === 0 && ' open'}><summary>Latency and bandwidth, ${pooledText(model)}</summary>${latencyTable(model.latency.filter(({ isPrimary }) => isPrimary))}${bandwidthTable(model.bandwidth.filter(({ isPrimary }) => isPrimary))}</details>`;
   const comparison =
     series?.compared &&
