@@ -4,6 +4,7 @@
  */
 
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
+import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { InvokeLine, MessageCount, StreamCount, TrafficLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
 import { regionByMember } from '../model/plans/network.ts';
@@ -19,6 +20,8 @@ import { channelOf, type TrafficTotal } from './traffic.ts';
 const LONG_LINE_SECONDS = 1.5;
 /** Lines are classified in batches, because finding the end of bootstrap takes a pass over all views. */
 const BATCH_LINES = 10_000;
+/** Steps begin with a check that the cluster has formed, so that pass is made only once. */
+const BATCH_LINES_WITH_STEPS = 500;
 
 /** What is counted. Lists of amounts are in this order. */
 export const BYTE_COUNTS = ['bytes', 'wire_bytes', 'received_bytes', 'received_wire_bytes'] as const;
@@ -150,6 +153,7 @@ export class BandwidthLog {
   readonly #pollsAddTraffic: boolean;
   #bootstrapEnd: number | undefined;
   readonly #pending: TrafficLine[] = [];
+  readonly #batchLines: number;
   /** Reused for each line. */
   readonly #total = new Amounts();
   readonly #byChannel: ReadonlyMap<string, Amounts>;
@@ -160,8 +164,9 @@ export class BandwidthLog {
     timeline: Timeline,
     channels: readonly string[],
     findBootstrapEnd: () => number | undefined,
-    plan?: Pick<Plan, 'closing' | 'systemData' | 'network' | 'faults'>,
+    plan?: Pick<Plan, 'closing' | 'systemData' | 'network' | 'faults' | 'steps'>,
   ) {
+    this.#batchLines = plan?.steps === undefined ? BATCH_LINES : BATCH_LINES_WITH_STEPS;
     this.#regionOf = plan && regionByReceiver(plan);
     this.#loadEnd = (plan?.closing.loadEndMs ?? Number.POSITIVE_INFINITY) * 1e6;
     this.#pollsAddTraffic = plan?.systemData?.isCompared === true && plan.systemData.hasLocalReads !== true;
@@ -176,7 +181,7 @@ export class BandwidthLog {
   }
 
   add(line: TrafficLine): void {
-    if (this.#pending.push(line) >= BATCH_LINES) this.flush();
+    if (this.#pending.push(line) >= this.#batchLines) this.flush();
   }
 
   /** Classifies the lines added so far. Call this before reading the results. */
@@ -203,8 +208,8 @@ export class BandwidthLog {
       const scopes = [''];
       let isSteady = since >= bootstrapEnd;
       for (const { scope, windows } of faults) {
-        const window = windows.find(({ 0: from, 1: until }) => from < time && until > since);
-        if (window === undefined) continue;
+        const window = windows[countBefore(windows.length, (at) => (windows[at]?.[1] ?? 0) <= since)];
+        if (window === undefined || window[0] >= time) continue;
         isSteady = false;
         if (window[0] <= since && window[1] >= time) scopes.push(scope);
       }

@@ -64,7 +64,7 @@ export class OperationColumn {
 }
 
 /** Copies a string. A V8 substring keeps its whole parent alive, such as a chunk of the history; a copy does not. */
-function copyOf(text: string): string {
+export function copyOf(text: string): string {
   return ` ${text}`.slice(1);
 }
 

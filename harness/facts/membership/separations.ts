@@ -2,6 +2,7 @@
  * When two members could not hear each other, so that even a perfect failure detector would suspect one of them. Times
  * are in ns.
  */
+import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { isFullPartition, isPartitionFault, lossRateOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { type LinkBlock, linkMatcher, linksOf } from '../../model/fault.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
@@ -28,13 +29,30 @@ const NONE: readonly Separation[] = [];
 export const blocksLinks = (fault: PlannedFault): boolean =>
   isPartitionFault(fault) || lossRateOf(fault) > MAX_CONNECTED_LOSS;
 
+/** Narrows a list that is roughly in time order to the items that may overlap an interval. */
+type Candidates<Item> = (from: number, until: number) => readonly Item[];
+
+/** A shorter list is faster to scan than to search. */
+const MIN_SEARCHED = 16;
+
+function candidatesOf<Item>(items: readonly Item[], windowOf: (item: Item) => Separation): Candidates<Item> {
+  if (items.length < MIN_SEARCHED) return () => items;
+  const [latestEnds, earliestStarts]: [number[], number[]] = [[], []];
+  for (const item of items) latestEnds.push(Math.max(latestEnds.at(-1) ?? 0, windowOf(item).until));
+  for (const item of items.toReversed())
+    earliestStarts.push(Math.min(earliestStarts.at(-1) ?? Infinity, windowOf(item).from));
+  earliestStarts.reverse();
+  const countUpTo = (times: number[], time: number) => countBefore(times.length, (at) => (times[at] ?? 0) <= time);
+  return (from, until) => items.slice(countUpTo(latestEnds, from), countUpTo(earliestStarts, until));
+}
+
 export class Separations {
   /** Those of all traffic. Members need not detect a partition of one transport, but it explains their suspicions. */
   readonly partitions: readonly { window: FaultWindow; cuts: readonly LinkBlock[] }[];
-  readonly #linkFaults: readonly { window: FaultWindow; blocks: (from: string, to: string) => boolean }[];
+  readonly #linkFaults: Candidates<{ window: FaultWindow; blocks: (from: string, to: string) => boolean }>;
   /** The IDs of the faults that let one transport pass. */
   readonly #partial: ReadonlySet<string>;
-  readonly #absences = new Map<string, readonly Separation[]>();
+  readonly #absences = new Map<string, Candidates<Separation>>();
   readonly #groups = new Map<string, string>();
 
   constructor({ faults }: PlanWithoutOps, timeline: Timeline) {
@@ -45,16 +63,21 @@ export class Separations {
     });
     this.#partial = new Set(faults.flatMap(({ id, transport }) => (transport === undefined ? [] : id)));
     const linksByFault = new Map(faults.filter(blocksLinks).map((fault) => [fault.id, linksOf(fault)]));
-    this.#linkFaults = timeline.faults.flatMap((window) => {
+    const linkFaults = timeline.faults.flatMap((window) => {
       const links = linksByFault.get(window.id);
       return links === undefined ? [] : [{ window, blocks: linkMatcher(links) }];
     });
+    this.#linkFaults = candidatesOf(linkFaults, ({ window }) => window);
     for (const [member, uptimes] of timeline.uptimes) {
       const absences = uptimes.flatMap(({ from, pauses }, index) => {
         const previous = uptimes[index - 1];
         return previous === undefined ? pauses : [{ from: previous.until, until: from }, ...pauses];
       });
-      if (absences.length > 0) this.#absences.set(member, absences);
+      if (absences.length > 0)
+        this.#absences.set(
+          member,
+          candidatesOf(absences, (absence) => absence),
+        );
     }
     const blocks = [...linksByFault.values()].flatMap((links) => (links === 'all' ? [] : (links ?? [])));
     for (const [index, { from }] of blocks.entries()) {
@@ -70,15 +93,15 @@ export class Separations {
     return this.#groups.get(sender) ?? '';
   }
 
-  /** Returns a member's pauses, and the downtime before each of its restarts. */
-  absencesOf(member: string): readonly Separation[] {
-    return this.#absences.get(member) ?? NONE;
+  /** Returns a member's pauses, and the downtime before each of its restarts: at least those in [from, until]. */
+  absencesOf(member: string, from = -Infinity, until = Infinity): readonly Separation[] {
+    return this.#absences.get(member)?.(from, until) ?? NONE;
   }
 
   /** Returns the faults that blocked the link in either direction at some time in [from, until]. */
   onLink(a: string, b: string, from: number, until: number): Separation[] {
     let found: Separation[] | undefined;
-    for (const { window, blocks } of this.#linkFaults) {
+    for (const { window, blocks } of this.#linkFaults(from, until)) {
       if (!overlaps(window, from, until) || !(blocks(a, b) || blocks(b, a))) continue;
       // Most pairs have one, and the first `push` would reserve 17 slots.
       if (found === undefined) found = [window];
@@ -91,14 +114,14 @@ export class Separations {
   between(a: string, b: string, from: number, until: number): Separation[] {
     const found = this.onLink(a, b, from, until);
     if (this.#absences.size === 0) return found;
-    for (const absence of this.absencesOf(a)) if (overlaps(absence, from, until)) found.push(absence);
-    for (const absence of this.absencesOf(b)) if (overlaps(absence, from, until)) found.push(absence);
+    for (const absence of this.absencesOf(a, from, until)) if (overlaps(absence, from, until)) found.push(absence);
+    for (const absence of this.absencesOf(b, from, until)) if (overlaps(absence, from, until)) found.push(absence);
     return found;
   }
 
   /** Whether a message from `sender` could reach `receiver` at that time. */
   isLinkOpen(sender: string, receiver: string, time: number): boolean {
-    for (const { window, blocks } of this.#linkFaults) {
+    for (const { window, blocks } of this.#linkFaults(time, time)) {
       if (overlaps(window, time, time) && blocks(sender, receiver) && !this.#partial.has(window.id)) return false;
     }
     return true;
