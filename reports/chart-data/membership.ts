@@ -48,13 +48,14 @@ export class MembershipChartData {
   readonly summary: DetectionSummary;
   readonly counts: readonly StatusCount[];
 
-  /** The strips cover only the given time. */
+  /** The strips and the sentences cover only the given time. */
   constructor({ source: { views, timeline }, recoveries }: DetectorQuality, { startS = 0, endS = Infinity } = {}) {
     this.names = [...timeline.uptimes.keys()];
+    const isShown = ({ from, until }: ViewSegment | DeadInterval) => until >= startS * 1e9 && from <= endS * 1e9;
     const segments: ViewSegment[] = [];
     if (this.names.length <= MAX_STRIP_MEMBERS)
       forEachSegment(views, timeline, (segment) => {
-        if (segment.until >= startS * 1e9 && segment.from <= endS * 1e9) segments.push(segment);
+        if (isShown(segment)) segments.push(segment);
       });
     this.segments = segments.slice(0, MAX_SEGMENTS);
     this.omittedSegments = segments.length - this.segments.length;
@@ -65,7 +66,7 @@ export class MembershipChartData {
       const until = end?.time ?? Math.max(dead.time, endOf(observerUptime));
       return [{ observer, subject, from: dead.time, until, running }];
     });
-    this.summary = summarizeDetections(this.names, this.deadIntervals, recoveries);
+    this.summary = summarizeDetections(this.names, this.deadIntervals, recoveries, isShown);
     // A pre-formed cluster does not log its initial "alive" entries (there would be n² of them), so that count is
     // omitted.
     const counts = countsOf(views, timeline);

@@ -38,16 +38,17 @@ export function summarizeDetections(
   names: readonly string[],
   intervals: readonly DeadInterval[],
   recoveries: readonly PartitionRecovery[],
+  isDescribed: (interval: DeadInterval) => boolean = () => true,
 ): DetectionSummary {
   const falsePositives = intervals.filter((interval) => interval.running).sort((a, b) => a.from - b.from);
   const uncorrected = falsePositives.filter((interval) => interval.until === Number.POSITIVE_INFINITY).length;
-  const episodes = episodesOf(falsePositives);
+  const episodes = episodesOf(falsePositives.filter(isDescribed));
   const sentences: string[] = [];
   for (const episode of episodes.slice(0, MAX_EPISODES)) sentences.push(...describeEpisode(episode, names, recoveries));
   if (episodes.length > MAX_EPISODES)
     sentences.push(`${plural(episodes.length - MAX_EPISODES, 'more such episode')} not shown.`);
-  if (falsePositives.length === 0) sentences.push('No running member was marked dead.');
-  const crashes = intervals.filter((interval) => !interval.running);
+  if (episodes.length === 0) sentences.push('No running member was marked dead.');
+  const crashes = intervals.filter((interval) => !interval.running && isDescribed(interval));
   for (const subject of new Set(crashes.map((interval) => interval.subject))) {
     const detections = crashes.filter((interval) => interval.subject === subject);
     const first = detections.reduce((a, b) => Math.min(a, b.from), Number.POSITIVE_INFINITY);

@@ -1,3 +1,4 @@
+import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { isPartitionFault } from '../../../nemesis/registry.ts';
 import { elapsed } from '../metrics/sink.ts';
 import type { FaultWindow } from '../timeline/fault-windows.ts';
@@ -134,10 +135,14 @@ class RecoveryLog {
     );
   }
 
-  add({ period: { log }, until, outcome, causes }: Mark): void {
+  add({ period: { log, first }, until, outcome, causes }: Mark): void {
+    // A check that passed has seen the end of a recovery. Later suspicions belong to the next fault.
+    const { recoveredAt = [] } = this.#source;
+    const checkedAt =
+      recoveredAt[countBefore(recoveredAt.length, (at) => (recoveredAt[at] ?? 0) <= first.time) - 1] ?? 0;
     for (const cause of causes) {
       const recovery = this.#byPartition.get(cause);
-      if (recovery === undefined || until < cause.until) continue;
+      if (recovery === undefined || until < cause.until || cause.until < checkedAt) continue;
       // No protocol can recover while another fault separates the two.
       const { lengths } = this.#source.separations.connected(log.observer, log.subject, cause.until, until);
       const connectedNs = lengths.reduce((sum, ns) => sum + ns, 0);
