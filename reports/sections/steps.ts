@@ -7,8 +7,7 @@ import type { ReportModel } from '../report-model.ts';
 import type { StepsSummary } from '../summary/model.ts';
 import { brief } from './overview.ts';
 
-const LEGEND =
-  'Mean and max: how long a fault was active, a wait took, or the cluster needed to recover at a check, without timeouts.';
+const LEGEND = 'Mean and max: the length of a fault, a wait or a recovery, without timeouts.';
 
 export function stepsTable({ table, stops }: StepsSummary): Markup {
   const rows = table.rows.map(({ title, cells, details }) => ({

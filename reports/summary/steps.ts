@@ -12,8 +12,8 @@ const MAX_STOPS = 3;
 export function stepsSummary(runs: readonly (StepTotals | undefined)[]): StepsSummary | undefined {
   if (runs.every((run) => run === undefined)) return undefined;
   const stops = runs.flatMap((run, index) => {
-    const who = runs.length === 1 ? 'the steps' : `run ${index + 1}`;
-    return run?.stop ? sentence(`${who} stopped in ${describeStep(run.stop)}: ${run.stop.reason}`) : [];
+    const who = runs.length === 1 ? '' : `run ${index + 1} `;
+    return run?.stop ? sentence(`${who}stopped in ${describeStep(run.stop)}: ${run.stop.reason}`) : [];
   });
   const more = stops.splice(MAX_STOPS).length;
   return {

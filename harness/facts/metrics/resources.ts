@@ -4,6 +4,7 @@
  */
 
 import { addTo, groupBy } from '../../../impl/primitives/entries.ts';
+import { lengthHint } from '../../model/plans/steps.ts';
 import { names } from '../../util/format.ts';
 import { NS_PER_SECOND } from '../../util/time-units.ts';
 import type { BandwidthLog } from '../bandwidth.ts';
@@ -42,7 +43,7 @@ export function measureResources(sink: MetricSink, context: CheckContext): void 
     if (processes.length === 0) continue;
     const points = processes.flatMap((process) => process.points);
     setByScope(sink, context, phases, held.level.name, points, (all) => highest(all.map(({ high }) => high)));
-    measureGrowth(sink, context.timeline, held, processes, phases.loadEnd);
+    measureGrowth(sink, context, held, processes, phases.loadEnd);
     measureRetention(sink, context.timeline, held, processes);
   }
 }
@@ -139,7 +140,7 @@ function whileRunning({ member, life, boot, points }: UsageSeries, timeline: Tim
 
 function measureGrowth(
   sink: MetricSink,
-  timeline: Timeline,
+  { timeline, plan }: CheckContext,
   { growth: { name } }: HeldResource,
   processes: readonly UsageSeries[],
   loadEnd: number,
@@ -150,7 +151,7 @@ function measureGrowth(
     .filter((points) => points.length >= MIN_SAMPLES && durationOf(points) >= MIN_GROWTH_SECONDS * NS_PER_SECOND)
     .map(steadyRate);
   if (rates.length > 0) sink.set(name, highest(rates));
-  else sink.notDue(name, `no process was sampled for ${MIN_GROWTH_SECONDS} s of the load; increase --time`);
+  else sink.notDue(name, `no process was sampled for ${MIN_GROWTH_SECONDS} s of the load; ${lengthHint(plan)}`);
 }
 
 function measureRetention(

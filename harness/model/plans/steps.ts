@@ -91,6 +91,10 @@ export const stepsByFault = (steps: readonly PlannedStep[] | undefined): Map<str
 export const waitsForLogs = (steps: readonly PlannedStep[] | undefined): boolean =>
   singleSteps(steps).some((step) => step.type === 'wait' && step.until === 'log');
 
+/** Says how to get a longer run. */
+export const lengthHint = ({ steps }: { readonly steps?: unknown }): string =>
+  steps === undefined ? 'increase --time' : 'add a sleep to the steps';
+
 /** Such as `step 1.5 (check) of repetition 7`. */
 export function describeStep({ step, text, repetition }: StepLabel): string {
   if (step === WARM_UP) return 'the warm-up';

@@ -12,6 +12,7 @@ import { channelOf } from '../../../harness/facts/traffic.ts';
 import { explainedBy } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { withoutCopied } from '../../../harness/model/plans/copied-members.ts';
+import { lengthHint } from '../../../harness/model/plans/steps.ts';
 import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, names, percent, plural } from '../../../harness/util/format.ts';
 import type { Data } from '../../../impl/protocol.ts';
@@ -151,7 +152,7 @@ function testSample(
       : `${plural(checked, 'broadcast')} without severe faults`;
   const residueText = `${percent(residue)} of deliveries missing in ${broadcasts}`;
   // Concurrent broadcasts are not independent, so they reduce the effective sample size.
-  const tooFewText = `${broadcasts} is too small a sample: increase --time, or inject fewer faults`;
+  const tooFewText = `${broadcasts} is too small a sample: ${lengthHint(context.plan)}, or inject fewer faults`;
   const noneCheckedText = `faults affected ${plural(sample.disturbed, 'broadcast')} (${percent(disturbedResidue)} of their deliveries missing), and ${sample.unfinished} came too late to check`;
   const isNoneCheckable = checked === 0 && sample.accepted > 0 && missingData === undefined;
   const inconclusive = !isViolated && pValue < INCONCLUSIVE_P ? `${residueText}; ${claim}. ${tooFewText}` : undefined;

@@ -63,7 +63,7 @@ export function createFaultEffectChecker(context: CheckContext): Checker {
         connections: facts.hosts?.connections,
       };
       const counted = checkEffects(plan.faults, evidence, timeline, sentNoMessages(facts));
-      const effects = withIdleTcpFaults(counted, plan.faults, facts.effects);
+      const effects = withIdleTcpFaults(counted, plan.faults, facts.effects, hasSteps);
       const bypass = whySeedsWereBypassed(context);
       const result: PropertyResult =
         bypass === undefined ? effects : { ...effects, verdict: 'unknown', reason: bypass };
