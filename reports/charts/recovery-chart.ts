@@ -24,7 +24,8 @@ export function recoveryChart(checks: readonly StepRun[]): RecoveryChart | undef
   const series = [...groupBy(ended, ({ step }) => step.step)];
   if (series.length === ended.length) return undefined;
   const checksPerDot = Math.ceil(ended.length / MAX_DOTS);
-  const isNested = ended.some(({ step }) => (step.repetition?.length ?? 0) > 1);
+  const repetitions = ended.map(({ step: { repetition = [] } }) => (repetition.length === 1 ? repetition[0] : 0) ?? 0);
+  const isOneLoop = repetitions.every((number, at) => number >= (repetitions[at - 1] ?? 1));
   const isUnfinished = ({ end }: StepRun): boolean => end?.recoveryMs === undefined;
   const legend = series.map(([step], at) => ({ colour: COLOURS[at % COLOURS.length] ?? '', text: `step ${step}` }));
   const values = series.flatMap(([, runs], index) =>
@@ -33,7 +34,7 @@ export function recoveryChart(checks: readonly StepRun[]): RecoveryChart | undef
       const group = runs.slice(at, at + checksPerDot);
       const run = group.find(isUnfinished) ?? slowestOf(group) ?? first;
       return {
-        x: isNested ? at + group.indexOf(run) + 1 : (run.step.repetition?.[0] ?? 1),
+        x: isOneLoop ? (run.step.repetition?.[0] ?? 1) : ended.indexOf(run) + 1,
         y: round(durationMs(run) / 1000),
         d: sanitize(`${describeStep(run.step)}: ${isUnfinished(run) ? '> ' : ''}${formatDuration(durationMs(run))}`),
         ...(isUnfinished(run) ? { colour: PALETTE.fail, size: 110 } : { colour: legend[index]?.colour, size: 22 }),
@@ -46,7 +47,7 @@ export function recoveryChart(checks: readonly StepRun[]): RecoveryChart | undef
   };
   const encoding = {
     x: axisOf('x', {
-      title: isNested ? 'repetition, counted across all loops' : 'repetition',
+      title: isOneLoop ? 'repetition' : 'checks, in order',
       grid: false,
       tickMinStep: 1,
       tickCount: 10,

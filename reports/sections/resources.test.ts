@@ -6,7 +6,7 @@ import { ChartRegistry } from '../chart-registry.ts';
 import type { ReportModel } from '../report-model.ts';
 import { stubRenderer } from '../stub-renderer.testkit.ts';
 import { factsOf } from '../synthetic-run.testkit.ts';
-import { resourcesSection } from './resources.ts';
+import { peaksByMember, resourcesSection } from './resources.ts';
 
 function sectionOf(lines: readonly HistoryLine[]) {
   const facts = factsOf(plan, [], lines);
@@ -28,4 +28,11 @@ it('charts the resources that changed, with a line for each process', () => {
 
 it('is left out if nothing was sampled', () => {
   expect(sectionOf(sampledLines(3, () => undefined))).toEqual({ section: undefined, charts: [] });
+});
+
+it('draws a thousand restarts as one line that keeps the peak', () => {
+  const processes = Array.from({ length: 1000 }, (_, t) => ({ member: 'n1', points: [{ t, y: t === 777 ? 9 : 1 }] }));
+  const lines = peaksByMember(processes, 1000);
+  expect(lines.map(({ points }) => points.length)).toEqual([200]);
+  expect(lines[0]?.points).toContainEqual({ t: 777, y: 9 });
 });

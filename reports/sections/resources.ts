@@ -2,6 +2,8 @@
 import { CPU, HELD_RESOURCES } from '../../harness/facts/metrics/declarations/resources.ts';
 import type { UsageSeries } from '../../harness/facts/usage.ts';
 import { capitalize } from '../../harness/util/format.ts';
+import { groupBy } from '../../impl/primitives/entries.ts';
+import { TimeGrid } from '../chart-data/time-grid.ts';
 import type { ChartRegistry } from '../chart-registry.ts';
 import { background, round, timeAxis } from '../charts/frame.ts';
 import { html, type Markup, shorten } from '../html.ts';
@@ -28,6 +30,18 @@ const levelLine = ({ member, points }: UsageSeries): ProcessLine => ({
   points: points.map(({ time, high }) => ({ t: time / 1e9, y: high })),
 });
 
+const MAX_BINS = 240;
+
+/** Joins the processes of each member, and keeps the highest value in each bin. */
+export function peaksByMember(processes: readonly ProcessLine[], endS: number): ProcessLine[] {
+  const grid = new TimeGrid(endS * 1e9, MAX_BINS);
+  return [...groupBy(processes, ({ member }) => member)].map(([member, own]) => {
+    const all = own.flatMap(({ points }) => points).filter(({ t }) => t <= endS);
+    const bins = [...groupBy(all, ({ t }) => grid.bin(t * 1e9)).values()];
+    return { member, points: bins.map((points) => points.reduce((a, b) => (b.y > a.y ? b : a))) };
+  });
+}
+
 export function resourcesSection(model: ReportModel, charts: ChartRegistry): Markup | undefined {
   const { usage } = model.facts;
   const text = resourcesText(model.verdict);
@@ -47,7 +61,8 @@ function figure(
   { name, title, unit }: typeof CPU,
   processes: readonly ProcessLine[],
 ): Markup | undefined {
-  const all = processes.flatMap(({ member, points }, process) =>
+  const drawn = model.excerpt ? peaksByMember(processes, model.frame.endS) : processes;
+  const all = drawn.flatMap(({ member, points }, process) =>
     points.filter(({ t }) => t <= model.frame.endS).map((point) => ({ ...point, member, process })),
   );
   if (all.every(({ y }) => y === all[0]?.y)) return undefined;
@@ -83,5 +98,5 @@ function figure(
   const label = `${capitalize(title)} of ${byPeak.length > MAX_MEMBERS ? `the ${MAX_MEMBERS} members with the highest peaks` : 'each member'} over time`;
   const chart = { id: name.replaceAll('_', '-'), label, heightPx: 120, layers: [...background(model.frame), lines] };
   const legend = members.map((member, index) => ({ colour: seriesColour(index), text: shorten(member, 60), line: [] }));
-  return html`<h3>${capitalize(title)}</h3>${charts.figure(chart, [...legend, ...faultLegend(model)], `${label}.`)}`;
+  return html`<h3>${capitalize(title)}</h3>${charts.figure(chart, [...legend, ...faultLegend(model)], `${label}${model.excerpt ? ': its peaks, across restarts' : ''}.`)}`;
 }

@@ -50,7 +50,7 @@ describe('a run that fails after many repetitions', () => {
     expect(Buffer.byteLength(page)).toBeLessThan(600_000);
     for (const text of ['id="recoveries"', 'around the violation', 'step 1.1, repetition 160', 'operations sent'])
       expect(page.includes(text), text).toBe(true);
-    expect(page.match(/partition-80\b|Shrink the|operations planned|--time/)?.[0]).toBeUndefined();
+    expect(page.match(/partition-80\b|id="space-time"|Shrink the|operations planned|--time/)?.[0]).toBeUndefined();
   });
 
   test('does not count the next repetition as recovery from a partition', () => {
