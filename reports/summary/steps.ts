@@ -1,6 +1,6 @@
 /** The table of a scenario's steps, for one run or several, in every format. */
 import { describeStep, type StepLabel } from '../../harness/model/plans/steps.ts';
-import { type StepTotal, type StepTotals, sumByStep } from '../../harness/model/results/step-totals.ts';
+import { inNumericOrder, type StepTotal, type StepTotals, sumByStep } from '../../harness/model/results/step-totals.ts';
 import { formatDuration, formatNumber, names, plural, sentence } from '../../harness/util/format.ts';
 import type { TableRow } from '../table.ts';
 import type { StepsSummary } from './model.ts';
@@ -29,9 +29,9 @@ export function stepsSummary(runs: readonly (StepTotals | undefined)[]): StepsSu
 function rowOf(total: StepTotal): TableRow {
   const { step, text, planned, begun, completed, timeouts, withoutEffect, seen } = total;
   const times = [total.totalMs / completed, total.maxMs].map((ms) => (completed === 0 ? '-' : formatDuration(ms)));
-  const victims = Object.entries(total.victims).map(([name, count]) =>
-    count === 1 ? name : `${name} ×${formatNumber(count)}`,
-  );
+  const victims = Object.entries(total.victims)
+    .sort(([a], [b]) => inNumericOrder(a, b))
+    .map(([name, count]) => (count === 1 ? name : `${name} ×${formatNumber(count)}`));
   const effects = Object.entries(total.affected).map(
     ([unit, count]) => `${formatNumber(count)} of ${formatNumber(seen[unit] ?? 0)} ${unit} affected`,
   );

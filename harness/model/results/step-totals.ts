@@ -1,5 +1,4 @@
 /** What the steps of a scenario did, in a size that does not depend on the number of repetitions. */
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import type { StepLabel } from '../plans/steps.ts';
 
 type Counts = Readonly<Record<string, number>>;
@@ -26,23 +25,28 @@ export interface StepTotals {
   readonly stop?: (StepLabel & { readonly reason: string }) | undefined;
 }
 
-const inNumericOrder = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true });
+export const inNumericOrder = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true });
 
 export function countsOf(entries: readonly (readonly [string, number])[]): Counts {
   const sums = new Map<string, number>();
   for (const [key, count] of entries) sums.set(key, (sums.get(key) ?? 0) + count);
-  return Object.fromEntries([...sums].sort(([a], [b]) => inNumericOrder(a, b)));
+  return Object.fromEntries(sums);
 }
 
 /** Adds up the repetitions of each step, or its totals in several runs. */
 export function sumByStep(totals: readonly StepTotal[]): StepTotal[] {
-  const sumOf = (all: readonly StepTotal[]): StepTotal => ({
-    ...(all[0] as StepTotal),
-    ...Object.fromEntries(SUMS.map((key) => [key, all.reduce((sum, one) => sum + one[key], 0)])),
-    ...Object.fromEntries(COUNTS.map((key) => [key, countsOf(all.flatMap((one) => Object.entries(one[key])))])),
-    maxMs: all.reduce((ms, { maxMs }) => Math.max(ms, maxMs), 0),
+  const add = (a: StepTotal, b: StepTotal): StepTotal => ({
+    ...a,
+    ...Object.fromEntries(SUMS.map((key) => [key, a[key] + b[key]])),
+    ...Object.fromEntries(COUNTS.map((key) => [key, countsOf([a, b].flatMap((one) => Object.entries(one[key])))])),
+    maxMs: Math.max(a.maxMs, b.maxMs),
   });
-  return [...groupBy(totals, ({ step }) => step).values()].map(sumOf).sort((a, b) => inNumericOrder(a.step, b.step));
+  const sums = new Map<string, StepTotal>();
+  for (const one of totals) {
+    const earlier = sums.get(one.step);
+    sums.set(one.step, earlier ? add(earlier, one) : one);
+  }
+  return [...sums.values()].sort((a, b) => inNumericOrder(a.step, b.step));
 }
 
 export function areIntactSteps(steps: StepTotals | undefined): boolean {
