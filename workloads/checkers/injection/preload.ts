@@ -23,7 +23,7 @@ export function createPreloadChecker({ plan, timeline }: CheckContext): Checker 
     // A real system is filled before the run's clock starts, and reports it afterwards.
     const isSystem = plan.channels.some(({ name, system }) => name === channel && system === true);
     if (isSystem || timeline.faults.every(({ from }) => from >= time)) return undefined;
-    return `${channel} was filled only at ${formatTimestamp(time)}, after the first fault began; increase --time`;
+    return `${channel} was filled only at ${formatTimestamp(time)}, after the first fault began; ${plan.steps ? 'begin the steps with a sleep' : 'increase --time'}`;
   };
   return {
     lineKinds: ['preload'],

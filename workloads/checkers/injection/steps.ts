@@ -7,7 +7,7 @@ import type { CheckContext, Checker, RecoveryBounds } from '../../../harness/fac
 import { groupByForm } from '../../../harness/facts/violations.ts';
 import { describeStep, WARM_UP } from '../../../harness/model/plans/steps.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatDuration, formatNumber, plural, sentence } from '../../../harness/util/format.ts';
+import { formatDuration, formatNumber, plural, seconds } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { boundOf, MIN_PROBED_MS } from '../availability/final-probes.ts';
 import { convergenceBoundMs } from '../common/claims.ts';
@@ -43,7 +43,10 @@ function checkSteps({ facts: { steps }, timeline }: CheckContext): PropertyResul
   const forms = groupByForm(
     [end],
     () => 'timeout',
-    ({ type, time, event }) => ({ summary: sentence(what), lines: [{ type, time, step: step.step, event }] }),
+    ({ type, time, event }) => ({
+      summary: `The wait lasted from ${seconds(from)} to ${seconds(time)}.`,
+      lines: [{ type, time, step: step.step, event }],
+    }),
     () => timeline.delays.explainDelay(from, end.time, step.withinMs ?? tookMs),
   );
   const violation = { judged: ended.length + 1, violations: 1, forms, witness: forms[0]?.witness };
