@@ -121,11 +121,7 @@ function recountDeliveries(run: Run, tally: Tally): void {
   tally.count('missed_while_down', down, ({ time }) => time === Infinity);
   const deliveries = run
     .observed('deliver')
-    .filter(
-      ({ member, channel, life }) =>
-        !isExcepted(run, channel, member) ||
-        (life === 1 && !run.channels.some(({ name }) => run.isByzantine(member, name))),
-    )
+    .filter(({ member, channel }) => !isExcepted(run, channel, member))
     .map(({ channel, member, life, origin, originLife, sequence }) =>
       [channel, member, life, origin, originLife, sequence].join(' '),
     );

@@ -57,7 +57,7 @@ function deliveryAmounts(context: CheckContext, channel: string, log: BroadcastL
     missedWhileDown += broadcast.down?.missed ?? 0;
     sentWhileDown += broadcast.down?.receivers ?? 0;
   }
-  const duplicates = ['duplicate_deliveries', log.repeated.length, log.deliveries] as const;
+  const duplicates = ['duplicate_deliveries', log.ofCorrect.duplicates, log.ofCorrect.deliveries] as const;
   const apart = sentWhileDown > 0 ? [['missed_while_down', missedWhileDown, sentWhileDown] as const] : [];
   return log.roster.length < 2 ? [duplicates] : [['missed_deliveries', missed, due], ...apart, duplicates];
 }
