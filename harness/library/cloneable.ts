@@ -1,6 +1,7 @@
 /** Converts values that cross between the caller's thread and the worker thread. */
 
 import { fileURLToPath } from 'node:url';
+import { deserialize, serialize } from 'node:v8';
 import { UserError } from '../model/errors.ts';
 
 /**
@@ -20,7 +21,7 @@ export function cloneable<T>(value: T, depth = 2): T {
 /** For steps, which nest to any depth. The parser refuses cycles. */
 export function cloneableSteps<T>(steps: T): T {
   try {
-    return structuredClone(steps);
+    return steps === undefined ? steps : deserialize(serialize(steps));
   } catch {
     throw new UserError('steps must be plain data, with little nesting', undefined, 'remove any function from them');
   }

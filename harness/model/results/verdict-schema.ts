@@ -17,6 +17,23 @@ export function createVerdictSchema(z: typeof Zod) {
     fromMs: z.number().min(0),
     untilMs: z.number().optional(),
   });
+  const label = { step: z.string(), text: z.string() };
+  const counts = z.record(z.string(), z.number());
+  const stepTotal = z.strictObject({
+    ...label,
+    planned: count,
+    begun: count,
+    completed: count,
+    timeouts: count,
+    withoutEffect: count,
+    totalMs: z.number(),
+    maxMs: z.number(),
+    victims: counts,
+    seen: counts,
+    affected: counts,
+  });
+  const stop = z.strictObject({ ...label, repetition: z.array(count).optional(), reason: z.string() });
+  const steps = z.strictObject({ loadMs: z.number(), totals: z.array(stepTotal), stop: stop.optional() });
   const property = z.strictObject({
     name: z.string(),
     channel: z.string().optional(),
@@ -193,6 +210,7 @@ export function createVerdictSchema(z: typeof Zod) {
     overrun: z.string().optional(),
     isOverloaded: z.literal(true).optional(),
     contention: z.object({ cores: z.number(), usedCores: z.number(), wait: z.number() }).optional(),
+    steps: steps.optional(),
     lateFaults: z.string().optional(),
     injectorLimit: z
       .object({

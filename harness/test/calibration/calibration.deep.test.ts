@@ -16,10 +16,10 @@ function uncalibrated(calibrations: readonly Calibration[], metrics = METRICS): 
 
 it('every metric has a calibration, also on real clusters', () => {
   // Only real systems have unreadable keys, and the simulator has no send delay; see system/. Resources are calibrated
-  // in ../load/.
+  // in ../load/. recovery_ms needs steps; see system/ and ../steps/recovery.test.ts.
   const simulated = METRICS.filter(({ resource }) => resource === undefined);
   const real = CALIBRATIONS.filter(({ isAlsoReal }) => isAlsoReal);
-  expect(uncalibrated(real, simulated)).toEqual(['unreadable_keys', 'send_delay_ms']);
+  expect(uncalibrated(real, simulated)).toEqual(['unreadable_keys', 'recovery_ms', 'send_delay_ms']);
 });
 
 it('every time has a calibration in which the event never completes', async () => {
@@ -31,5 +31,5 @@ it('every time has a calibration in which the event never completes', async () =
     censored.push({ ...calibration, truths: Object.fromEntries(truths) });
   }
   const times = METRICS.filter(({ name, unit }) => unit === 'ms' && name !== 'send_delay_ms');
-  expect(uncalibrated(censored, times)).toEqual([]);
+  expect(uncalibrated(censored, times)).toEqual(['recovery_ms']);
 });
