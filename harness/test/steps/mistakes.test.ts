@@ -1,6 +1,7 @@
+import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
-import { parseSuite } from '../../gates/suite/file/read-suite.ts';
+import { parseSuite, readSuite } from '../../gates/suite/file/read-suite.ts';
 import { readOptions } from '../../library/read-options.ts';
 import { parsePlan } from '../../plan/read-plan.ts';
 import { planOfSteps } from './steps.testkit.ts';
@@ -76,4 +77,9 @@ it('refuses a plan file whose steps and faults do not match', async () => {
   const read = (change: object) => parsePlan(JSON.stringify({ ...plan('kill'), ...change }), 'plan.json', PLAN_CATALOG);
   await expect(read({ faults: [] })).rejects.toThrow('unknown fault');
   await expect(read({ steps: [] })).rejects.toThrow('never inject');
+});
+
+it('reads the incidents of the examples', () => {
+  const { scenarios } = readSuite(fileURLToPath(new URL('../../../examples/incidents.yaml', import.meta.url)));
+  expect(scenarios.filter(({ options }) => readOptions(options).steps !== undefined)).toHaveLength(7);
 });
