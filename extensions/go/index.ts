@@ -10,12 +10,14 @@ export const contributions: readonly Contribution[] = [
   PROGRAM_PROTOCOLS.providedBy(async () => (await import('./libraries/custom-library.ts')).customLibrary),
   GO_SERVICES.providedBy(async () => {
     const { buildNameOf, otherSource } = await import('./services/build/other-source.ts');
+    const { pairSimulated, simulatedSystem } = await import('./subject/simulated-system.ts');
     return {
       requirement: (await import('./services/build/go-requirement.ts')).goRequirement,
       withBuilds: (await import('./subject/go-builds.ts')).withGoBuilds,
       otherBuild: (...args) => buildNameOf(otherSource(...args)),
       identify: (await import('./subject/service-part.ts')).identifyService,
-      simulate: (await import('./subject/simulated-system.ts')).simulatedSystem,
+      simulate: simulatedSystem,
+      pair: pairSimulated,
     };
   }),
   GO_SCAFFOLD.providedBy(async () => {

@@ -10,10 +10,12 @@ export const contributions: readonly Contribution[] = [
   SYSTEMS.providedBy(async () => {
     const { checkSystemName, loadSystem } = await import('./registry.ts');
     const { managedSystem, resolveSystem } = await import('./subject/real-system.ts');
+    const { pairSystems } = await import('./subject/pair-systems.ts');
     return {
       checkName: checkSystemName,
       load: loadSystem,
       resolve: resolveSystem,
+      pair: pairSystems,
       subjectOf: (system) => managedSystem(system, system.name, ['--system', system.name]),
     };
   }),

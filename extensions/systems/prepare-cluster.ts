@@ -1,11 +1,14 @@
 /** Calls an adapter's `prepareCluster` for the clusters of a plan. What it returns is only ever kept in memory. */
+
 import { withTimeout } from '../../harness/clusters/common/timeout.ts';
 import { Scratch } from '../../harness/host/scratch.ts';
+import type { Version } from '../../harness/model/nemesis.ts';
 import type { Plan } from '../../harness/model/plan.ts';
 import { addedMembers } from '../../harness/model/plans/added-members.ts';
 import { foreignNamesOf } from '../../harness/model/plans/foreign-members.ts';
 import { regionByMember } from '../../harness/model/plans/network.ts';
-import type { NewCluster } from '../../harness/model/system.ts';
+import { newVersionPlan } from '../../harness/model/plans/upgrade.ts';
+import type { AnySystem, NewCluster } from '../../harness/model/system.ts';
 import type { SystemWith } from '../../harness/model/systems/system-capabilities.ts';
 import { addSecrets } from '../../harness/util/mask.ts';
 import { adapterProblemOf, toUserError } from './adapter-errors.ts';
@@ -15,14 +18,30 @@ const TIMED_OUT = Symbol('timed out');
 
 export interface Prepared {
   readonly own?: unknown;
+  /** Of the new adapter of an upgrade. */
+  readonly next?: unknown;
   /** By foreign member, each of which is a cluster of its own. */
   readonly foreign?: ReadonlyMap<string, unknown>;
 }
 
 type Preparing = SystemWith<'preparation'> & Pick<NewCluster, 'program'>;
 
-/** Rejects with a UserError. */
-export async function prepareClusters(system: Preparing, plan: Plan): Promise<Prepared> {
+const isRecord = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/** A cluster keeps its keys and certificates through an upgrade, so the new adapter only adds fields. */
+export function preparedFor({ own, next }: Prepared, version: Version | undefined): unknown {
+  if (version !== 'new') return own;
+  return isRecord(own) && isRecord(next) ? { ...next, ...own } : (own ?? next);
+}
+
+/** `next` is the new adapter of an upgrade. Rejects with a UserError. */
+export async function prepareClusters(system: Preparing, plan: Plan, next?: AnySystem): Promise<Prepared> {
+  const prepared = await prepareVersion(system, plan);
+  return next ? { ...prepared, next: (await prepareVersion(next, newVersionPlan(plan, next))).own } : prepared;
+}
+
+async function prepareVersion(system: Preparing, plan: Plan): Promise<Prepared> {
   if (system.prepareCluster === undefined) return {};
   const { settings, config } = plan.channels.find(({ protocol }) => protocol === system.name) ?? {};
   const shared = { settings, config: config?.lines, program: system.program };

@@ -27,6 +27,8 @@ export interface Systems {
   resolve(name: string, flags?: SystemFlags): Promise<SystemSubject>;
   /** For a plan that names a built-in system. */
   subjectOf(system: AnySystem): SystemSubject;
+  /** Returns the subject of an upgrade from `old` to `next`. */
+  pair(old: SystemSubject, next: SystemSubject): SystemSubject;
 }
 
 export const SYSTEMS = new ExtensionPoint<Systems>('support for real systems', PRELOADED);
@@ -52,6 +54,8 @@ export interface GoServices {
   identify(source: GoSource): Promise<BuildPart & { readonly path: string | undefined }>;
   /** Returns the simulated counterpart of a system whose members are real processes. */
   simulate(real: SystemSubject, spec: string, builds?: OtherBuilds): SystemSubject;
+  /** Returns the simulated counterpart of `real`, which is an upgrade between these two simulated systems. */
+  pair(real: SystemSubject, old: SystemSubject, next: SystemSubject): SystemSubject;
 }
 
 export const GO_SERVICES = new ExtensionPoint<GoServices>('support for Go services', PRELOADED);

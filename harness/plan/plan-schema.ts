@@ -90,6 +90,7 @@ export function createPlanSchema(z: typeof Zod) {
         settings: z.record(z.string(), data),
         config: config.optional(),
         needsBuild: z.literal(true).optional(),
+        hasOwnSettings: z.literal(true).optional(),
       })
       .optional(),
   });

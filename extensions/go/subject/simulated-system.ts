@@ -1,4 +1,5 @@
-import { basename } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { basename, isAbsolute } from 'node:path';
 import { adapterInputs, commandInputs } from '../../../harness/app/subjects/identity/build-inputs.ts';
 import { sameBuildError } from '../../../harness/app/subjects/new-build.ts';
 import { settingsText } from '../../../harness/app/subjects/settings-text.ts';
@@ -21,13 +22,27 @@ export function simulatedSystem(
   spec: string,
   { binary, upgradeTo }: OtherBuilds = {},
 ): SystemSubject {
-  const { only: system } = real;
   const declared = declaredSource(real, spec);
   const go = binary === undefined ? declared : otherSource(declared, binary, '--binary', ANY_PROGRAM);
   const newGo = upgradeTo === undefined ? undefined : otherSource(go, upgradeTo, '--upgrade-to', ANY_PROGRAM);
   const names = { binary: binary && buildNameOf(go), upgradeTo: newGo && buildNameOf(newGo) };
   if (names.upgradeTo === buildNameOf(go)) throw sameBuildError(names.upgradeTo);
-  const builds: SystemBuilds = { spec, go, newGo };
+  return withSources(real, { spec, go, newGo }, names);
+}
+
+/** The simulator loads one adapter, so this throws a UserError if the two differ. */
+export function pairSimulated(real: SystemSubject, old: SystemSubject, next: SystemSubject): SystemSubject {
+  const [from, to] = [old.builds, next.builds];
+  invariant(from !== undefined && to !== undefined, 'a simulated system has a Go source');
+  const textOf = (spec: string): string => (isAbsolute(spec) ? readFileSync(spec, 'utf8') : spec);
+  if (textOf(from.spec) !== textOf(to.spec))
+    throw new UserError('the simulator cannot upgrade to another adapter', to.spec, 'use --cluster netns or docker');
+  return withSources({ ...real, flags: old.flags }, { ...from, newGo: to.go }, { upgradeTo: buildNameOf(to.go) });
+}
+
+function withSources(real: SystemSubject, builds: SystemBuilds, names: OtherBuilds): SystemSubject {
+  const { only: system } = real;
+  const { spec, go, newGo } = builds;
   const version = versionOf(system, builds);
   /** Loading a large program takes seconds, so runs share it. */
   let open: ReturnType<typeof openerOf> | undefined;

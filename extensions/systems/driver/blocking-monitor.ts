@@ -23,6 +23,7 @@ export class BlockingMonitor {
 
   /** Returns the adapter with its calls timed, and those of its clients. */
   watch<Adapter extends object>(adapter: Adapter): Adapter {
+    if (this.#isWatching) return this.#withTimedCalls(adapter);
     this.#isWatching = true;
     process.on('SIGCONT', () => (this.#wasStopped = true));
     // After its first `await`, a call of the adapter is known only by what it blocks in.

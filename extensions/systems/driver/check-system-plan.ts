@@ -8,16 +8,22 @@ import { conditionsOf } from '../../../harness/model/claims/conditions.ts';
 import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
 import type { Plan, PlannedConfig } from '../../../harness/model/plan.ts';
 import { nonMemberNamesOf } from '../../../harness/model/plans/non-members.ts';
+import type { Upgradable } from '../../../harness/model/plans/upgrade.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
 import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import { checkKeys } from '../../../harness/subjects/unknown-keys.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 
 /** Throws a UserError. `where` is undefined for real processes. */
-export function checkSystemPlan(plan: Plan, system: SystemWith<'core' | 'configImport'>, where?: 'sim'): void {
+export function checkSystemPlan(
+  plan: Plan,
+  system: Upgradable<SystemWith<'core' | 'configImport'>>,
+  where?: 'sim',
+): void {
   checkPreload(plan);
   const channel = plan.channels.find(({ protocol }) => protocol === system.name);
-  for (const config of [channel?.config, channel?.upgrade?.config]) checkConfig(config, system);
+  checkConfig(channel?.config, system);
+  checkConfig(channel?.upgrade?.config, system.newVersion ?? system);
   if (channel === undefined) return;
   checkKeys(system.name, 'bounds()', system.bounds(channel.settings, conditionsOf(plan, where ?? 'local')), 'warn');
 }

@@ -1,9 +1,11 @@
 /** Starts the servers of an adapter's `dependsOn`. They have no client, and report only that they are ready. */
+
 import { join } from 'node:path';
 import type { Backend, DependencyPackage } from '../../../harness/clusters/common/backend.ts';
 import type { Launch, MemberEvents, MemberHandle } from '../../../harness/clusters/common/deployment.ts';
 import { errorLineOfLog } from '../../../harness/clusters/common/member-process.ts';
 import { DependencyError } from '../../../harness/model/errors.ts';
+import type { Plan } from '../../../harness/model/plan.ts';
 import type { Dependency, Member } from '../../../harness/model/system.ts';
 import { installationOf, type SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
@@ -71,4 +73,10 @@ export class DependencyLauncher {
       },
     };
   }
+}
+
+/** A dependency is not upgraded, but it may be from the new adapter, and read settings that only that one has. */
+export function dependencySettings({ channels }: Plan, { name }: { readonly name: string }): unknown {
+  const channel = channels.find(({ protocol }) => protocol === name);
+  return channel && { ...channel.upgrade?.settings, ...channel.settings };
 }

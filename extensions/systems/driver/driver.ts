@@ -7,12 +7,14 @@
  * - `attached`: like `remote`, for an existing cluster. `anyway`: like `attached`, but the members need not agree at
  *   the start.
  * - `reusable`: later runs will reuse the cluster. `reused`: this is such a later run.
+ *
+ * `--new SYSTEM` is the adapter for the members that run the new version of an upgrade.
  */
 
 import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import { format } from 'node:util';
+import { format, parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { V8_FLAGS } from '../../../harness/cli/v8-flags.ts';
 import type { ProxyCommand, SettingsReport } from '../../../harness/clusters/common/backend.ts';
@@ -97,10 +99,12 @@ for (const level of ['log', 'info', 'debug', 'warn', 'error'] as const) {
 // Covers console.dir, which then goes through the replacement above.
 sendConsoleToStderr();
 
-const [, , systemArg = '', mode] = process.argv;
+const { positionals, values } = parseArgs({ allowPositionals: true, options: { new: { type: 'string' } } });
+const [systemArg = '', mode] = positionals;
 const isRemoteAdapter = statSync(systemArg, { throwIfNoEntry: false })?.isSocket() === true;
 const system = isRemoteAdapter ? await connectRemoteAdapter(systemArg) : await loadSystem(systemArg);
-const isCustomAdapter = !systems.has(system.name);
+const newSystem = values.new === undefined ? undefined : await loadSystem(values.new);
+const isCustomAdapter = [system, newSystem ?? system].some(({ name }) => !systems.has(name));
 const isAttached = mode === 'attached' || mode === 'anyway';
 const hasFormed = isAttached || mode === 'reused';
 /** Whether other runs or users have data in the cluster too. */
@@ -108,6 +112,7 @@ const isShared = hasFormed || mode === 'reusable';
 const runId = randomUUID().slice(0, 8);
 const driver = new RunDriver({
   system: isRemoteAdapter || systems.has(systemArg) ? system : blocking.watch(system),
+  newSystem: newSystem && blocking.watch(newSystem),
   isCustomAdapter,
   send,
   watchSaturation: watchEventLoop,
@@ -237,7 +242,7 @@ process.stdin.on('data', (chunk: string) => {
     else if ('dataDirectoriesOf' in command) void reportDataDirectories(command.dataDirectoriesOf);
     else if ('awaitDependency' in command)
       void awaitDependency(
-        system.dependsOn?.[command.awaitDependency.name] as Dependency,
+        { ...newSystem?.dependsOn, ...system.dependsOn }[command.awaitDependency.name] as Dependency,
         command.awaitDependency,
         send,
       );

@@ -11,7 +11,9 @@ import { hasProgram } from '../../../harness/clusters/requirements.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
 import type { OpenCluster } from '../../../harness/model/cluster.ts';
 import { StartError, UnavailableError } from '../../../harness/model/errors.ts';
+import type { Version } from '../../../harness/model/nemesis.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { declarationAt, newVersionPlan, type Upgradable } from '../../../harness/model/plans/upgrade.ts';
 import type { Access, AnySystem, Member } from '../../../harness/model/system.ts';
 import { sampleMember, samplePreparation } from '../../../harness/model/systems/sample-member.ts';
 import { installationOf, startupOf } from '../../../harness/model/systems/system-capabilities.ts';
@@ -19,9 +21,9 @@ import { isDiscovery } from '../../../nemesis/discovery.ts';
 import { localShell, type RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { operatorStepOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
 import { commandOf } from '../member-command.ts';
-import { type Prepared, prepareClusters } from '../prepare-cluster.ts';
+import { type Prepared, prepareClusters, preparedFor } from '../prepare-cluster.ts';
 import { checkDependencies, checkSystemPlan, startFailure } from './check-system-plan.ts';
-import { dependencyPackagesOf } from './dependency-launcher.ts';
+import { dependencyPackagesOf, dependencySettings } from './dependency-launcher.ts';
 import { SystemLauncher } from './system-programs.ts';
 import { formTimeoutMs } from './timeouts.ts';
 
@@ -42,23 +44,35 @@ export interface SystemOptions extends Pick<ClusterFlags, 'onPrepared'> {
  * support.
  */
 export function createOpenSystem(
-  system: AnySystem,
+  system: Upgradable<AnySystem>,
   systemArg: string,
   openBackend: OpenBackend = netnsBackend(),
   { hasImages = false, attached, newBuild, onPrepared }: SystemOptions = {},
 ): OpenCluster {
-  const packageOf = (plan: Plan, { own: prepared }: Prepared): SystemPackage => {
-    const complete = (sample: Member): Member => ({
+  const next = system.newVersion;
+  const newSpec = newBuild?.systemSpec === systemArg ? undefined : newBuild?.systemSpec;
+  const packageOf = (plan: Plan, prepared: Prepared): SystemPackage => {
+    const complete = (sample: Member, version: Version): Member => ({
       ...sample,
       ...samplePreparation(system, sample.address),
-      prepared,
+      prepared: preparedFor(prepared, version),
     });
+    const packageAt = (version: Version): SystemPackage => ({
+      ...installationOf(declarationAt(system, version)),
+      command: (sample) => commandOf(declarationAt(system, version), complete(sample, version)),
+    });
+    const sample = complete(sampleMember(plan, system.name), 'new');
     return {
-      ...installationOf(system),
-      newBuild,
-      command: (sample) => commandOf(system, complete(sample)),
+      ...packageAt('old'),
+      upgrade: newBuild && {
+        system: { ...packageAt('new'), ...(newBuild.program && { program: newBuild.program }) },
+        image: newBuild.image,
+        plan: next === undefined ? plan : newVersionPlan(plan, next),
+      },
       dependencies:
-        attached === undefined ? dependencyPackagesOf(system, complete(sampleMember(plan, system.name))) : [],
+        attached === undefined
+          ? dependencyPackagesOf(system, { ...sample, settings: dependencySettings(plan, system) })
+          : [],
     };
   };
   const openWith = (systemPackage: SystemPackage, prepared: Prepared) =>
@@ -69,7 +83,7 @@ export function createOpenSystem(
       system: systemPackage,
       async createLauncher(backend, { plan, directory }) {
         checkInjectable(plan.faults, backend);
-        const driver = (await backend.startDriver?.(systemArg)) ?? startLocalDriver(systemArg);
+        const driver = (await backend.startDriver?.(systemArg, newSpec)) ?? startLocalDriver(systemArg);
         const stateDirectory = backend.stateDirectory ?? directory;
         const launcher = new SystemLauncher({
           plan,
@@ -87,11 +101,13 @@ export function createOpenSystem(
     });
   return async (options) => {
     checkSystemPlan(options.plan, system);
-    if (!hasImages && attached === undefined && !hasProgram(process.env, system.program)) {
-      throw new UnavailableError(`the program ${system.program} is not installed`, undefined, system.install);
+    for (const { program, install } of hasImages || attached !== undefined ? [] : [system, next ?? system]) {
+      if (!hasProgram(process.env, program))
+        throw new UnavailableError(`the program ${program} is not installed`, undefined, install);
     }
     if (attached === undefined) checkDependencies(options.plan, system, hasImages);
-    const prepared = attached === undefined ? await prepareClusters(system, options.plan) : {};
+    const prepared =
+      attached === undefined ? await prepareClusters(system, options.plan, newSpec ? next : undefined) : {};
     onPrepared?.(prepared.own);
     try {
       return await openWith(packageOf(options.plan, prepared), prepared)(options);

@@ -11,13 +11,15 @@ export interface StepTargets {
   /** Returns the member's latest boot, or undefined if it has never started. */
   memberOf(name: string): Member | undefined;
   isUp(name: string): boolean;
+  /** Returns the adapter of the member's version, whose steps take precedence. */
+  adapterOf?(name: string): Pick<AnySystem, 'operatorSteps'>;
   /** Returns a member that has yet to be added. */
   futureMember?(name: string): Member | undefined;
 }
 
 export function createStepRunner(
   { operatorSteps = {} }: Pick<AnySystem, 'operatorSteps'>,
-  { memberOf, isUp, futureMember }: StepTargets,
+  { memberOf, isUp, adapterOf, futureMember }: StepTargets,
   onResult: (result: StepResult) => void,
 ): StepScheduler {
   const attempt = async (fault: OperatorFault, name: string, isRepeat: boolean): Promise<StepOutcome> => {
@@ -28,7 +30,10 @@ export function createStepRunner(
     while (isWaiting()) await delay(POLL_EVERY_MS, undefined, { ref: false });
     const member = memberOf(name) ?? (step.timing === 'before-add' ? futureMember?.(name) : undefined);
     if (member === undefined) return { refused: `${name} has not started yet` };
-    return attemptStep(step, member, { abortAfter: fault.abortAfter, isRepeat });
+    return attemptStep(adapterOf?.(name).operatorSteps?.[fault.step] ?? step, member, {
+      abortAfter: fault.abortAfter,
+      isRepeat,
+    });
   };
   return new StepScheduler((fault, name, isRepeat, done) => void attempt(fault, name, isRepeat).then(done), onResult);
 }

@@ -41,6 +41,8 @@ export interface DriverCommand {
   readonly absent?: Member['others'] | undefined;
   /** With `member`: the process is the twin or clone of this name, which only serves clients. */
   readonly copy?: string | undefined;
+  /** With `member`: the process runs the new version of an upgrade. */
+  readonly isNewVersion?: boolean | undefined;
   readonly life?: number | undefined;
   readonly viewEveryMs?: number | undefined;
   readonly data?: DataPlan | undefined;
@@ -67,6 +69,8 @@ export type DriverReport =
 
 export interface RunDriverOptions {
   readonly system: AnySystem;
+  /** The adapter of an upgrade's new version, if it has its own. */
+  readonly newSystem?: AnySystem | undefined;
   readonly isCustomAdapter: boolean;
   send(report: DriverReport | PreloadResponse): void;
   /**
@@ -106,6 +110,8 @@ export class RunDriver {
   hasMoved = false;
   readonly #options: RunDriverOptions;
   readonly #system: AnySystem;
+  /** The adapter of each member's latest process. */
+  readonly #adapters = new Map<string, AnySystem | undefined>();
   readonly #keyPrefix: string;
   readonly #probeKeys: ProbeKeys;
   readonly #written: WrittenData;
@@ -153,10 +159,11 @@ export class RunDriver {
     const { members } = this.lists;
     const running = (): string[] => [...this.proxies.values()].flatMap(({ member, isUp }) => (isUp ? member : []));
     this.#operators = createStepRunner(
-      system,
+      { operatorSteps: { ...options.newSystem?.operatorSteps, ...system.operatorSteps } },
       {
         memberOf: (name) => members.get(name),
         isUp: (name) => running().includes(name),
+        adapterOf: (name) => this.#adapterOf(name),
         futureMember: (name) => this.lists.future(name),
       },
       // Any member may have gone down during the step.
@@ -200,7 +207,7 @@ export class RunDriver {
     if (existing?.isAttached === false) return { clientFailures: [] };
     for (const deliveries of this.#deliveries.values()) deliveries.ignore(PROBE_VALUE);
     const members = this.#initialMembers.slice(0, MAX_CHECKED_MEMBERS);
-    const clients = new Map(members.map((member) => [member.name, this.#system.connect(member)]));
+    const clients = new Map(members.map((member) => [member.name, this.#adapterOf(member.name).connect(member)]));
     const keys = { keyPrefix: this.#keyPrefix, probeKeys: this.#probeKeys };
     const failures = await checkClients(clients, {
       mayWrite,
@@ -216,7 +223,7 @@ export class RunDriver {
 
   async preload({ preload, writeOnce: planned }: StoredKeyCounts): Promise<void> {
     const members = this.#initialMembers.slice(0, planned > 0 ? MAX_CHECKED_MEMBERS : 1);
-    const clients = members.map((member) => this.#system.connect(member));
+    const clients = members.map((member) => this.#adapterOf(member.name).connect(member));
     // A client of an adapter in another process has its methods only after its first response.
     await Promise.all(clients.map((client) => client.view().catch(() => undefined)));
     if (preload > 0) this.#preloaded = await preloadKeys(clients[0] as AnyClient, preload);
@@ -240,7 +247,7 @@ export class RunDriver {
     const removals = this.#initialMembers.map(async (member, index) => {
       const keys = written.filter((key) => (this.#system.hasKeyPerMember ? key === member.name : index === 0));
       if (keys.length === 0) return;
-      const client = this.#system.connect(member);
+      const client = this.#adapterOf(member.name).connect(member);
       await Promise.all(
         keys.map((key) => client.operate?.('delete', { key: this.#keyPrefix + key }).catch(() => undefined)),
       );
@@ -256,6 +263,10 @@ export class RunDriver {
     const { what } = adapterProblemOf('connection', error);
     const hint = "handle this error in the adapter, for example with client.on('error', () => {})";
     this.#options.send({ boot, adapterProblem: { what, hint } });
+  }
+
+  #adapterOf(member: string): AnySystem {
+    return this.#adapters.get(member) ?? this.#system;
   }
 
   /** Notes the start of a process that is no copy, and returns the member for `connect`. */
@@ -274,6 +285,7 @@ export class RunDriver {
     const name = copy ?? member.name;
     const { foreign } = this.lists;
     this.#unready.add(boot);
+    this.#adapters.set(name, command.isNewVersion ? this.#options.newSystem : undefined);
     const lastHolder = memberByAlias(address) ?? member.name;
     if (lastHolder !== member.name) this.#options.onAddressReused?.(address);
     const connected = this.#tryConnect(
@@ -299,7 +311,7 @@ export class RunDriver {
       watchSaturation: this.#options.watchSaturation,
       report: (report) => send({ boot, report }),
       onAdapterProblem,
-      api: new ApiCaller(this.#system.api, member, this.lists.members),
+      api: new ApiCaller(this.#adapterOf(member.name).api, member, this.lists.members),
       deliveries: this.#deliveries.get(name),
       onView: () => {
         this.#reportProgress(boot);
@@ -326,7 +338,7 @@ export class RunDriver {
   #tryConnect(boot: string, member: Member): AnyClient | undefined {
     const { send } = this.#options;
     try {
-      const client = this.#system.connect(member);
+      const client = this.#adapterOf(member.name).connect(member);
       if (typeof client?.view === 'function') return client;
       const what = "the adapter's connect() must return an object with a view() method";
       send({
@@ -348,7 +360,7 @@ export class RunDriver {
 
   async #reportConfig(proxy: MemberProxy | undefined): Promise<void> {
     const member = this.lists.members.get(proxy?.member ?? '');
-    if (member !== undefined) proxy?.reportConfig(await compareConfig(this.#system, member));
+    if (member !== undefined) proxy?.reportConfig(await compareConfig(this.#adapterOf(member.name), member));
   }
 
   async #reportSilence(boot: string): Promise<void> {
@@ -489,9 +501,9 @@ export class RunDriver {
   async #joinIfNew(proxy: MemberProxy | undefined): Promise<void> {
     const member = this.lists.members.get(proxy?.member ?? '');
     if (proxy === undefined || member === undefined || !this.#pendingJoins.has(member.name)) return;
-    proxy.isJoining = this.#system.join !== undefined;
+    proxy.isJoining = this.#adapterOf(member.name).join !== undefined;
     try {
-      await this.#system.join?.(member);
+      await this.#adapterOf(member.name).join?.(member);
       if ([...this.proxies.values()].includes(proxy)) this.#pendingJoins.delete(member.name);
     } catch (error) {
       await proxy.reportRefusal('join', error);

@@ -14,7 +14,7 @@ import { addedMembers } from '../../../harness/model/plans/added-members.ts';
 import { isShaped, regionByMember } from '../../../harness/model/plans/network.ts';
 import { type NonMember, nonMembersOf } from '../../../harness/model/plans/non-members.ts';
 import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
-import { channelAt } from '../../../harness/model/plans/upgrade.ts';
+import { channelAt, declarationAt, ownSettings, type Upgradable } from '../../../harness/model/plans/upgrade.ts';
 import { formatExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import type { Access, AnySystem, Member, MemberCommand } from '../../../harness/model/system.ts';
 import { dependencyNamesOf, type SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
@@ -24,12 +24,14 @@ import type { AddedMember } from '../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { commandOf } from '../member-command.ts';
-import type { Prepared } from '../prepare-cluster.ts';
+import { type Prepared, preparedFor } from '../prepare-cluster.ts';
 import type { DriverCommand } from './run-driver.ts';
 import { SystemSeeds } from './system-seeds.ts';
 
 const MAX_LINE_LENGTH = 200;
 
+type Adapter = SystemWith<'core' | 'preparation' | 'formation' | 'administration' | 'guarantees'> &
+  Pick<AnySystem, 'settings'>;
 type Addresses = Pick<Backend, 'addressOf' | 'replace'>;
 
 export interface MemberStart {
@@ -48,7 +50,7 @@ export class SystemMembers {
   readonly seeds: SystemSeeds;
   readonly #plan: Plan;
   readonly #isReal: boolean;
-  readonly #system: SystemWith<'core' | 'preparation' | 'formation' | 'administration' | 'guarantees'>;
+  readonly #system: Upgradable<Adapter>;
   readonly #addresses: Addresses;
   readonly #access: Access | undefined;
   readonly #prepared: Prepared;
@@ -63,7 +65,7 @@ export class SystemMembers {
 
   constructor(
     plan: Plan,
-    system: SystemWith<'core' | 'preparation' | 'formation' | 'administration' | 'guarantees'>,
+    system: Upgradable<Adapter>,
     addresses: Addresses,
     access?: Access,
     prepared: Prepared = {},
@@ -120,6 +122,7 @@ export class SystemMembers {
         ...(this.#regions.has(other) && { region: this.#regions.get(other) }),
       })),
       life,
+      ...(this.#versions.get(member.name) === 'new' && { isNewVersion: true }),
       viewEveryMs: this.#plan.viewEveryMs,
       data: this.#plan.systemData && { ...this.#plan.systemData, healAtMs: this.#plan.closing.healAtMs },
       ...(this.#plan.workloads.some((load) => BROADCAST_WORKLOADS.includes(load.name)) && { hasBroadcasts: true }),
@@ -132,19 +135,25 @@ export class SystemMembers {
   }
 
   #commandOf(healthy: Member): Pick<MemberStart, 'command' | 'seedFault'> {
-    const system = this.#system;
+    const system = this.#adapterOf(healthy.name);
     if (healthy.isForeign === true) return { command: commandOf(system, { ...healthy, seeds: [] }) };
-    const { member, fault } = this.seeds.atStart(healthy);
+    const { member, fault } = this.seeds.atStart(healthy, system);
     const command = commandOf(system, member);
     if (fault === undefined) return { command };
     const unaffected = commandOf(system, { ...healthy, seeds: healthy.others.slice(0, SEEDS) });
     return { command, seedFault: { id: fault, isAffected: JSON.stringify(command) !== JSON.stringify(unaffected) } };
   }
 
+  #adapterOf(member: string): Adapter {
+    return declarationAt(this.#system, this.#versions.get(member));
+  }
+
   /** Returns the system's channel with the settings and the configuration of the member's version. */
   #channelOf(member: string): PlannedChannel | undefined {
     const channel = this.#plan.channels.find(({ protocol }) => protocol === this.#system.name);
-    return channel && channelAt(channel, this.#versions.get(member) ?? 'old');
+    const own = channel && channelAt(channel, this.#versions.get(member) ?? 'old');
+    const adapter = this.#adapterOf(member);
+    return own && adapter !== this.#system ? { ...own, settings: ownSettings(adapter, own.settings) } : own;
   }
 
   /** Builds the adapter's `Member`, with the current addresses of the members that exist. */
@@ -159,7 +168,7 @@ export class SystemMembers {
     const servers = access === undefined ? dependencyNamesOf(this.#system) : [];
     const shared = {
       config: config?.lines,
-      prepared: this.#prepared.own,
+      prepared: preparedFor(this.#prepared, servers.includes(name) ? 'new' : this.#versions.get(name)),
       ...(servers.length > 0 && {
         dependencies: Object.fromEntries(servers.map((each) => [each, this.#addresses.addressOf(each).host])),
       }),

@@ -15,6 +15,7 @@ import type { ProcessState } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { Discovery } from '../../../harness/model/plans/seeds.ts';
 import { hasStoredKeys, plannedStoredKeys } from '../../../harness/model/plans/stored-keys.ts';
+import { declarationAt, type Upgradable } from '../../../harness/model/plans/upgrade.ts';
 import { formatExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import { describePorts } from '../../../harness/model/results/harm.ts';
 import type { Access, AnySystem } from '../../../harness/model/system.ts';
@@ -26,7 +27,7 @@ import type { Prepared } from '../prepare-cluster.ts';
 import { systems } from '../registry.ts';
 import type { DependencyReport } from './await-dependency.ts';
 import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts';
-import { DependencyLauncher } from './dependency-launcher.ts';
+import { DependencyLauncher, dependencySettings } from './dependency-launcher.ts';
 import { accessHintOf } from './describe-error.ts';
 import type { StopResponse } from './driver.ts';
 import { onReport } from './driver-lines.ts';
@@ -52,7 +53,7 @@ const LAST_REPORTS: ReadonlySet<MemberReport['type']> = new Set(['sent', 'unsent
 
 interface SystemLauncherContext {
   readonly plan: Plan;
-  readonly system: AnySystem;
+  readonly system: Upgradable<AnySystem>;
   readonly backend: Backend;
   /** Holds the members' logs and state. */
   readonly directory: string;
@@ -138,13 +139,22 @@ export class SystemLauncher implements Launcher {
   launch(launch: Launch, events: MemberEvents): MemberHandle {
     // A later exit of the driver is reported to the running members.
     if (this.#driverError !== undefined && this.#latestEvents.size === 0) throw this.#driverError;
-    const { system, backend, directory } = this.#context;
+    const { backend, directory } = this.#context;
     const { member: name, life, boot } = launch;
-    const [, dependency] = Object.entries(system.dependsOn ?? {}).find(([key]) => key === name) ?? [];
+    const [, dependency] = Object.entries(this.#context.system.dependsOn ?? {}).find(([key]) => key === name) ?? [];
     if (dependency !== undefined)
-      return this.#dependencies.launch(launch, dependency, this.#members.memberOf(name, false), events);
-    const newBuild = launch.version === 'new' ? this.#context.newBuild : undefined;
+      return this.#dependencies.launch(
+        launch,
+        dependency,
+        {
+          ...this.#members.memberOf(name, false),
+          settings: dependencySettings(this.#context.plan, this.#context.system),
+        },
+        events,
+      );
     const { member, command, seedFault, registration } = this.#members.launch(launch);
+    const system = declarationAt(this.#context.system, launch.version);
+    const newBuild = launch.version === 'new' ? this.#context.newBuild : undefined;
     const log = join(directory, 'members', `${name}.log`);
     // A restarted member appends to the same log.
     const offset = existsSync(log) ? statSync(log).size : 0;
@@ -186,7 +196,7 @@ export class SystemLauncher implements Launcher {
     if (seedFault !== undefined) this.#countLookup(name, seedFault.id, seedFault.isAffected);
     this.#publishSeeds();
     const state = join(directory, 'state', name);
-    const systemLaunch = { member, command, directory: state, newBuild, restores: launch.options?.restores };
+    const systemLaunch = { member, command, directory: state, restores: launch.options?.restores };
     const program = newBuild?.program ?? system.program;
     const started = backend.start({ ...launch, program, log, system: systemLaunch }, wrappedEvents);
     const cpuWait = new RunQueueMonitor(started.pid);

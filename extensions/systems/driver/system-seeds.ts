@@ -19,7 +19,7 @@ const PREDECESSORS: Seeds = [{ name: 'gone', address: '198.19.255.254' }];
 
 export class SystemSeeds {
   discovery: Discovery = HEALTHY_DISCOVERY;
-  /** Members resolve a name in this run. */
+  /** Members whose adapter takes a name get one in this run. */
   readonly #isByName: boolean;
   readonly #names: readonly string[];
   readonly #system: SeededSystem;
@@ -34,7 +34,7 @@ export class SystemSeeds {
     addressOf: (member: string) => string,
     isAlwaysByName = false,
   ) {
-    this.#isByName = system.discovery === 'name' && (isAlwaysByName || faults.some(isDiscovery));
+    this.#isByName = isAlwaysByName || faults.some(isDiscovery);
     this.#names = members.map(({ name }) => name);
     this.#system = system;
     this.#addressOf = addressOf;
@@ -48,13 +48,13 @@ export class SystemSeeds {
    * Returns the member as the adapter's `command` gets it and, unless its lookups will show that, the fault that
    * changed it.
    */
-  atStart(member: Member): { readonly member: Member; readonly fault?: string } {
+  atStart(member: Member, { discovery } = this.#system): { readonly member: Member; readonly fault?: string } {
     const fault = discoveryFaultOn(this.discovery, member.name);
     const seeds = fault === undefined ? member.others.slice(0, SEEDS) : this.#seedsOf(member.name);
-    if (this.#isByName && fault?.mode !== 'founder')
+    if (discovery === 'name' && this.#isByName && fault?.mode !== 'founder')
       return { member: { ...member, seeds, seedName: seedNameOf(member.name) } };
     if (fault === undefined) return { member: { ...member, seeds } };
-    const others = this.#system.discovery === undefined ? seeds : member.others;
+    const others = discovery === undefined ? seeds : member.others;
     return { member: { ...member, seeds, others }, fault: fault.id };
   }
 

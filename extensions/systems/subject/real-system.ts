@@ -16,11 +16,11 @@ import {
 } from '../../../harness/app/subjects/identity/build-inputs.ts';
 import { resolveNewBuild } from '../../../harness/app/subjects/new-build.ts';
 import { settingsText } from '../../../harness/app/subjects/settings-text.ts';
-import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
+import type { ImageLocation, SystemSubject } from '../../../harness/app/subjects/subject.ts';
 import type { SystemFlags } from '../../../harness/app/subjects/subject-flags.ts';
 import { runsKind } from '../../../harness/clusters/capabilities.ts';
 import type { NewBuild } from '../../../harness/clusters/common/backend.ts';
-import { type ImageResolver, pinnedImages } from '../../../harness/clusters/docker/image/image-ids.ts';
+import { pinnedImages } from '../../../harness/clusters/docker/image/image-ids.ts';
 import { findProgram } from '../../../harness/clusters/requirements.ts';
 import { type Environment, environmentFor } from '../../../harness/host/environment.ts';
 import { type FallbackClaim, MAX_RETENTION_MS, retentionOf } from '../../../harness/model/claims/channel-claims.ts';
@@ -115,13 +115,6 @@ const inProcess = (subject: SystemSubject): SystemSubject => ({
 
 const DEFAULT_MEMBERS = 6;
 
-interface ImageLocation {
-  readonly image: string;
-  /** Docker engine address, as in DOCKER_HOST. */
-  readonly host: string | undefined;
-  readonly idOf: ImageResolver;
-}
-
 export const imagesOf = (image: string, newBuild: NewBuild | undefined): string[] =>
   [image, newBuild?.image ?? []].flat();
 
@@ -144,6 +137,7 @@ export function managedSystem(
   const subject: SystemSubject = {
     kind,
     only: system,
+    origin: { spec: systemSpec, location },
     choices: registry.catalog,
     registry,
     clusters: clustersFor(kind, defaultCluster),
@@ -181,7 +175,7 @@ export function managedSystem(
       const { loadBackend } = clusterOf(cluster);
       if (loadBackend === undefined) throw new RangeError(`no real system runs on ${cluster}`);
       // Its keys and its dependencies end with the run.
-      const reusable = needsPreparation(system) ? undefined : flags.reusable;
+      const reusable = needsPreparation(system) || newBuild?.systemSpec ? undefined : flags.reusable;
       const backend = await loadBackend({ ...flags, reusable, image, idOf: location?.idOf });
       return createOpenSystem(system, systemSpec, backend, {
         hasImages: runsKind(cluster, 'image'),
@@ -203,12 +197,16 @@ async function versionsOf(system: Installation, location: ImageLocation | undefi
   const { program = system.program, image = '' } = newBuild;
   if (location !== undefined) return [old, await imageVersion(system, { ...location, image })].join(UPGRADE_ARROW);
   const next = await localVersion({ ...system, program });
-  // Prefer the shortest names that tell the two apart.
+  return describeVersions(old, next) ?? [old ?? system.program, program].join(UPGRADE_ARROW);
+}
+
+/** Joins the shortest names that tell two versions apart. Returns undefined if none do. */
+export function describeVersions(old: string | undefined, next: string | undefined): string | undefined {
   const names = [
     [versionOf(old), versionOf(next)],
     [old, next],
   ].find(([a, b]) => a && b && a !== b);
-  return (names ?? [old ?? system.program, program]).join(UPGRADE_ARROW);
+  return names?.join(UPGRADE_ARROW);
 }
 
 /** Queries the version of the locally installed program. An image that hearsay builds contains the same program. */

@@ -1,8 +1,11 @@
 /** `--upgrade-to` and `--against`: tells settings, a configuration file and a build apart by their form. */
+
 import { existsSync, readdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { findProgram } from '../../clusters/requirements.ts';
 import { UserError } from '../../model/errors.ts';
+import type { PlannedConfig } from '../../model/plan.ts';
+import type { Profile, SettingOverride } from '../../plan/plan-request.ts';
 import { isDirectory } from '../execution/files.ts';
 
 export interface UpgradeRequest {
@@ -12,6 +15,17 @@ export interface UpgradeRequest {
   readonly config?: string | undefined;
   /** A binary, an image or a protocol's module, as it was given. */
   readonly build?: string | undefined;
+  /** Set if the new version is a side of its own, which then replaces the fields above. */
+  readonly own?: OwnSettings | undefined;
+  /** Plans need not start the new version. */
+  readonly isOptional?: boolean | undefined;
+}
+
+export interface OwnSettings {
+  readonly profile: Profile;
+  readonly set: readonly SettingOverride[];
+  readonly oldSet: readonly SettingOverride[];
+  readonly config: PlannedConfig | undefined;
 }
 
 const SETTING = /^((?:(?:textbook\/)?[a-z][a-z0-9-]*\.)?[A-Za-z][A-Za-z0-9]*)=(.*)$/is;

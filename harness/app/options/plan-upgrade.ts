@@ -17,6 +17,7 @@ import { withDeadline } from '../../plan/make-plan.ts';
 import type { Profile } from '../../plan/plan-request.ts';
 import { findName } from '../../util/find-name.ts';
 import type { Subject } from '../subjects/subject.ts';
+import { ownUpgradeOf } from './own-settings.ts';
 import type { UpgradeRequest } from './parse-upgrade.ts';
 import { readSystemConfig, type SystemConfig } from './system-config.ts';
 
@@ -31,7 +32,7 @@ interface Target {
 export function withUpgrade(plan: Plan, subject: Subject, profile: Profile = 'default'): Plan {
   const { upgrade: request, only } = subject;
   if (request === undefined) return plan;
-  if (!startsNewVersion(plan)) {
+  if (!startsNewVersion(plan) && request.isOptional !== true) {
     const hint = 'add --rollout, or give a fault of the plan "version": "new"';
     throw new UserError(`${FLAG} has no effect without a rollout`, undefined, hint);
   }
@@ -41,13 +42,15 @@ export function withUpgrade(plan: Plan, subject: Subject, profile: Profile = 'de
   const channels = targets.map((target) => {
     const own = overrides.filter(({ channel }) => channel === target.channel).map(({ key, value }) => [key, value]);
     const hasBuild = request.build !== undefined && (only !== undefined || target.protocol.newVersion !== undefined);
-    const upgrade = upgradeOf(target, { config, hasBuild, profile, overrides: Object.fromEntries(own) });
+    const upgrade = request.own
+      ? ownUpgradeOf(target.channel, target.protocol, request.own, profile)
+      : upgradeOf(target, { config, hasBuild, profile, overrides: Object.fromEntries(own) });
     const { upgrade: _, ...plain } = target.channel;
     const channel = changesAnything(upgrade) ? { ...plain, upgrade } : plain;
     checkUpgrade(channel, target.protocol, initialSize(plan), FLAG);
     return channel;
   });
-  if (channels.every((channel) => !('upgrade' in channel))) {
+  if (request.own === undefined && channels.every((channel) => !('upgrade' in channel))) {
     const given = [request.config ?? [], request.settings.map(({ name, text }) => `${name}=${text}`)].flat().join(',');
     const hint = 'give values that differ from those at the start, or leave it out';
     throw new UserError(`${FLAG} changes nothing`, given || request.build, hint);
@@ -110,7 +113,13 @@ function upgradeOf({ channel, protocol }: Target, { config, overrides, hasBuild,
   const changesMembers = hasBuild || Object.keys(settings).length > 0;
   const keepsConfig = hasOtherLines || (changesMembers && configCaveats({ config: planned }).length > 0);
   const needsBuild = hasBuild || channel.upgrade?.needsBuild === true;
-  return { settings, ...(keepsConfig && { config: planned }), ...(needsBuild && { needsBuild }) };
+  const hasOwnSettings = protocol.newVersion && channel.upgrade?.hasOwnSettings;
+  return {
+    settings,
+    ...(keepsConfig && { config: planned }),
+    ...(needsBuild && { needsBuild }),
+    ...(hasOwnSettings && { hasOwnSettings }),
+  };
 }
 
 const changesAnything = ({ settings, config, needsBuild }: PlannedUpgrade): boolean =>
@@ -118,7 +127,7 @@ const changesAnything = ({ settings, config, needsBuild }: PlannedUpgrade): bool
 
 /** Throws a UserError if the plan starts a new version that would be the same as the old one, or lacks its build. */
 export function checkUpgradeTarget(plan: Plan, { upgrade: request }: Subject): void {
-  if (!startsNewVersion(plan) || request?.build !== undefined) return;
+  if (!startsNewVersion(plan) || (request?.build ?? request?.own) !== undefined) return;
   if (plan.channels.some(({ upgrade }) => upgrade?.needsBuild === true)) {
     const hint = `add ${FLAG} with the new binary, image or module`;
     throw new UserError('the plan upgrades to another build, which plans do not name', undefined, hint);

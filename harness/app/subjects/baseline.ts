@@ -19,15 +19,13 @@ import type { RunRequest } from '../options/run-request.ts';
 import { customProtocolsIn, type ProtocolSet } from '../protocol-registry.ts';
 import { chooseSubject, subjectOf } from './choose-subject.ts';
 import { inCheckout, isCheckout, type Side } from './other-checkout.ts';
+import type { Baseline } from './side.ts';
 import type { Subject, SystemSubject } from './subject.ts';
 import type { SubjectFlags } from './subject-flags.ts';
 
 const FLAG = '--against';
 
-export interface Baseline {
-  readonly subject: Subject;
-  readonly request: RunRequest;
-}
+export type { Baseline };
 
 /** `request` and `protocols` are those of the new side. Rejects with a UserError. */
 export async function resolveBaseline(

@@ -59,13 +59,17 @@ export async function withNewModule(protocols: ProtocolSet, given: string): Prom
     throw new UserError(`--upgrade-to defines ${next.name}, which is no custom protocol of this run`, given, hint);
   }
   if (resolve(oldFile) === file) throw sameBuildError(given);
+  const byName = new Map(protocols.byName).set(next.name, withNewVersion(old, next, given));
+  return createProtocolSet(byName, { ...protocols.sources, newFiles: files.with(index, file) });
+}
+
+/** Throws a UserError if the two cannot share a channel. */
+export function withNewVersion(old: AnyProtocol, next: AnyProtocol, given?: string): Upgradable<AnyProtocol> {
   if (isProgramProtocol(old) !== isProgramProtocol(next) || old.role !== next.role) {
     const hint = 'both versions need the same role, and both or neither a program';
     throw new UserError(`the new version of ${next.name} is another kind of protocol`, given, hint);
   }
-  const upgradable: Upgradable<AnyProtocol> = { ...old, newVersion: next };
-  const byName = new Map(protocols.byName).set(next.name, upgradable);
-  return createProtocolSet(byName, { ...protocols.sources, newFiles: files.with(index, file) });
+  return { ...old, newVersion: next };
 }
 
 export const needsGoError = (flag: string, given: string | undefined): UserError =>

@@ -30,16 +30,12 @@ export async function prepareSystemImages(
     throw new UserError('too many members for a real system in Docker', String(plan.members.length), hint);
   }
   const { system } = request;
-  const { newBuild } = system;
-  const upgrade = newBuild && {
-    system: { ...system, program: newBuild.program ?? system.program },
-    image: newBuild.image,
-  };
+  const { upgrade } = system;
   const images = new Map<RunHost, SystemImages>();
   for (const host of hosts) {
-    const ensure = async (each: SystemImageRequest): Promise<SystemImage> => {
+    const ensure = async (each: SystemImageRequest, ownPlan = plan): Promise<SystemImage> => {
       const id = each.image && (await idOf({ name: each.image, host: host.host }));
-      return ensureSystemImage(host.engine, { ...each, id }, { plan, run });
+      return ensureSystemImage(host.engine, { ...each, id }, { plan: ownPlan, run });
     };
     const old = await ensure(request);
     const dependencies = new Map<string, SystemImage>();
@@ -48,7 +44,7 @@ export async function prepareSystemImages(
         each.name,
         await ensure({ system: each, image: each.image, option: `dependsOn.${each.name}.image` }),
       );
-    images.set(host, { dependencies, old, new: upgrade === undefined ? old : await ensure(upgrade) });
+    images.set(host, { dependencies, old, new: upgrade === undefined ? old : await ensure(upgrade, upgrade.plan) });
   }
   return images;
 }

@@ -46,8 +46,17 @@ function weakerClaim(
     ...((claim.exemptions ?? other.exemptions) && { exemptions }),
     ...((claim.rate ?? other.rate) && { rate }),
     ...(claim.staysSafe && { staysSafe: (under) => [claim, other].every(({ staysSafe }) => staysSafe?.(under)) }),
+    ...(other.except && { except: eitherException(other.except, claim.except) }),
     ...(other.staysBeyond && { staysBeyond: true }),
   };
+}
+
+type Exception = NonNullable<Claim['except']>;
+
+function eitherException(next: Exception, old = next): Exception {
+  if (old.said.source === next.said.source) return old;
+  const why = [...new Set([old.why, next.why])].join(', or ');
+  return { said: new RegExp(`${old.said.source}|${next.said.source}`, next.said.flags), why };
 }
 
 function weakerTolerance(tolerance: Tolerance<unknown>, { protocol, settings: newSettings }: NewSide) {

@@ -28,7 +28,7 @@ export function channelAt({ upgrade, ...channel }: PlannedChannel, version: Vers
   return { ...channel, settings: { ...channel.settings, ...upgrade.settings }, ...(config && { config }) };
 }
 
-/** A protocol, with the module that `--upgrade-to` named as its new version. */
+/** A protocol or an adapter, with the module that is its new version. */
 export type Upgradable<Known> = Known & { readonly newVersion?: Known | undefined };
 
 /** The settings that only a protocol's new version has are not in the plan, and get their defaults. */
@@ -36,6 +36,26 @@ export const withDefaults = ({ settings: spec }: AnyDeclaration, settings: Plann
   ...settingsOf<Record<string, Data>>(spec, 'default'),
   ...settings,
 });
+
+/** Like `withDefaults`, but without the settings that only the other version has. */
+export function ownSettings(
+  { settings: spec }: Pick<AnyDeclaration, 'settings'>,
+  settings: PlannedChannel['settings'],
+): PlannedChannel['settings'] {
+  const defaults = Object.entries(settingsOf<Record<string, Data>>(spec, 'default'));
+  return Object.fromEntries(defaults.map(([key, value]) => [key, settings[key] ?? value]));
+}
+
+export const declarationAt = <Known>(known: Upgradable<Known>, version: Version | undefined): Known =>
+  (version === 'new' ? known.newVersion : undefined) ?? known;
+
+/** Returns a real system's plan as if all members started with `next`, its new adapter. */
+export function newVersionPlan(plan: Plan, next: Pick<AnyDeclaration, 'name' | 'settings'>): Plan {
+  const channels = plan.channels
+    .map((channel) => channelAt(channel, 'new'))
+    .map((channel) => ({ ...channel, protocol: next.name, settings: ownSettings(next, channel.settings) }));
+  return { ...plan, channels };
+}
 
 export interface Side<Known> {
   readonly protocol: Known;
