@@ -60,7 +60,7 @@ export function withUpgrade(plan: Plan, subject: Subject, profile: Profile = 'de
 
 const knownTo = ({ choices, registry }: Subject) => [...choices.protocols, ...registry.catalog.protocols];
 
-export function targetsOf({ channels }: Plan, subject: Subject): Target[] {
+export function targetsOf({ channels }: Pick<Plan, 'channels'>, subject: Subject): Target[] {
   return channels.flatMap((channel) => {
     const protocol = declarationOf(channel, knownTo(subject));
     return protocol === undefined ? [] : [{ channel, protocol }];

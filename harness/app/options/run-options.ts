@@ -141,7 +141,7 @@ export const OPTION_GROUPS = {
     upgradeTo: repeated(
       '<what>',
       append,
-      'what --rollout changes: a binary, image, configuration file, protocol module or NAME=VALUE; repeatable',
+      'what --rollout changes: a checkout, binary, image, module, configuration file or NAME=VALUE; repeatable',
       ['subject'],
     ),
     grace: parsed('<duration>', parsers.parseGrace, 'from SIGTERM to SIGKILL (default: 30s)', ['planning']),

@@ -1,4 +1,5 @@
 /** Resolves the binary, image or module that `--upgrade-to` names. */
+
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
@@ -9,6 +10,7 @@ import { UserError } from '../../model/errors.ts';
 import type { Upgradable } from '../../model/plans/upgrade.ts';
 import { withProtocolFiles } from '../load-custom-protocols.ts';
 import { isModule } from '../options/parse-options.ts';
+import { splitParts } from '../options/parse-upgrade.ts';
 import { createProtocolSet, customProtocolsIn, type ProtocolSet } from '../protocol-registry.ts';
 
 export const sameBuildError = (given: string): UserError =>
@@ -74,3 +76,14 @@ export function withNewVersion(old: AnyProtocol, next: AnyProtocol, given?: stri
 
 export const needsGoError = (flag: string, given: string | undefined): UserError =>
   new UserError(`${flag} needs --system or a Go protocol`, given, 'add --system NAME or --protocol memberlist');
+
+/** Rethrows `error`, or a more helpful one if the part of `--upgrade-to` that it refuses is a git revision. */
+export async function explainRevision(error: unknown, upgradeTo: readonly string[]): Promise<never> {
+  const refused = splitParts(upgradeTo).find((part) => error instanceof UserError && error.message.includes(part));
+  if (!refused || existsSync(refused)) throw error;
+  const { commitOf, repositoryOf } = await import('../revisions/git.ts');
+  const repository = await repositoryOf('.', '.').catch(() => undefined);
+  if ((await commitOf(refused, repository).catch(() => undefined)) === undefined) throw error;
+  const hint = 'use hearsay test --against, or pass a directory from git worktree add';
+  throw new UserError('--upgrade-to takes no git revision', refused, hint);
+}

@@ -11,6 +11,8 @@ import type { RunRequest } from '../options/run-request.ts';
 import { builtinSystems } from './builtin-systems.ts';
 import { COMMAND_WORD } from './identity/build-inputs.ts';
 
+export type SideFlag = '--against' | '--upgrade-to';
+
 /** What one side of a comparison runs. */
 export interface Side {
   readonly request: RunRequest;
@@ -29,12 +31,12 @@ export function isCheckout(directory: string, side: Side): boolean {
 }
 
 /** Throws a UserError if the checkout lacks a path: the new side's file in its place would hide a change. */
-export function inCheckout(directory: string, side: Side): Side {
+export function inCheckout(directory: string, side: Side, flag: SideFlag): Side {
   return mapRelativePaths(side, (path) => {
     const moved = resolve(directory, path);
     if (existsSync(moved)) return moved;
     const hint = 'build it there, or give the command an absolute path for a file that both sides share';
-    throw new UserError(`the checkout of --against has no ${path}`, directory, hint);
+    throw new UserError(`the checkout of ${flag} has no ${path}`, directory, hint);
   });
 }
 

@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { loadProtocolFiles } from '../../../../harness/app/load-custom-protocols.ts';
 import { isModule } from '../../../../harness/app/options/parse-options.ts';
 import { customProtocolsIn, type ProtocolSet } from '../../../../harness/app/protocol-registry.ts';
-import { replaceModules } from '../../../../harness/app/subjects/baseline.ts';
+import { replaceModules } from '../../../../harness/app/subjects/other-side.ts';
 import { goProtocolsAmong } from '../../../../harness/clusters/sim/program-environment.ts';
 import { prepareLibraries } from '../../../../harness/gates/runner/threads.ts';
 import { invariant, UserError } from '../../../../harness/model/errors.ts';

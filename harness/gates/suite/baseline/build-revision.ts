@@ -1,12 +1,14 @@
 /** Builds another revision, or a copy of the working tree, and loads its side of each scenario. */
 
-import { parseUpgrade } from '../../../app/options/parse-upgrade.ts';
+import { isModule } from '../../../app/options/parse-options.ts';
+import { parseUpgrade, splitParts } from '../../../app/options/parse-upgrade.ts';
 import { tagImage } from '../../../app/revisions/image-tags.ts';
 import { separateCacheMounts } from '../../../app/revisions/isolation/cache-mounts.ts';
 import { keepLinkedOutput } from '../../../app/revisions/isolation/keep-links.ts';
 import { oldBuildVariables } from '../../../app/revisions/old-environment.ts';
 import type { Exposure, PendingRebuild } from '../../../app/revisions/pending-rebuild.ts';
 import type { Sources } from '../../../app/revisions/sources.ts';
+import { isDir } from '../../../app/subjects/other-side.ts';
 import type { Image } from '../../../clusters/docker/image/image-ids.ts';
 import { UserError } from '../../../model/errors.ts';
 import type { Scenario, Suite } from '../suite.ts';
@@ -125,7 +127,8 @@ async function loadSides(suite: Suite, built: BuiltCheckout): Promise<Map<string
 export function imagesOf(scenarios: readonly Scenario[]): Image[] {
   const images = scenarios.flatMap(({ options: { image, upgradeTo, cluster, dockerHost } }) => {
     if (image === undefined || cluster === 'kubernetes') return [];
-    const newImage = upgradeTo && parseUpgrade([upgradeTo].flat().map(String)).build;
+    const parts = splitParts([upgradeTo ?? []].flat().map(String)).filter((part) => !isModule(part) && !isDir(part));
+    const newImage = parts.length > 0 && parseUpgrade(parts).build;
     return [image, newImage || []].flat().map((name) => ({ name, host: [dockerHost].flat()[0] }));
   });
   return [...new Map(images.map((image) => [image.name, image])).values()];

@@ -1,6 +1,6 @@
 import { samplePlan } from '../../../app/options/plan-from-options.ts';
 import { type LocatedBuild, locateBuild } from '../../../app/subjects/build-identity.ts';
-import { chooseSubject } from '../../../app/subjects/choose-subject.ts';
+import { subjectOfRequest } from '../../../app/subjects/request-subject.ts';
 import type { Environment } from '../../../host/environment.ts';
 import { resolveOptions } from '../../../library/resolve-options.ts';
 import type { GateSide } from '../../multi-run/gate.ts';
@@ -18,7 +18,10 @@ export const filesOf = ({ parts }: LocatedBuild): string[] => parts.flatMap(({ f
 /** Loads a scenario's subject, and finds the files and images that it runs. Rejects with a UserError. */
 export async function locateSide(options: Scenario['options'], variables?: Environment): Promise<LocatedSide> {
   const { subject: given, request, protocols } = await resolveOptions(options);
-  const subject = variables === undefined ? given : await chooseSubject({ ...request.subject, variables }, protocols);
+  const subject =
+    variables === undefined
+      ? given
+      : await subjectOfRequest({ ...request, subject: { ...request.subject, variables } }, protocols);
   // An adapter's command may depend on the seed.
   const plan = await samplePlan(subject, { ...request.planning, ...(options.plan === undefined && { seed: '1' }) });
   const locateAgain = (): Promise<LocatedBuild> => locateBuild(subject, plan);

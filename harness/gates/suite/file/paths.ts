@@ -27,7 +27,7 @@ export function withResolvedPaths(options: Options, dir: string): Options {
   const isBuild = (text: string): boolean => isFile(text) || /^[^@]*\/[^@]*$/.test(text);
   const hasImage = options.image !== undefined;
   const upgrade = (text: string): string => {
-    const isPath = /\.(conf|json|ya?ml)(#.*)?$/.test(text) || (hasImage ? isExplicit(text) : isBuild(text));
+    const isPath = /\.(conf|json|ya?ml|[cm]js)(#.*)?$/.test(text) || (hasImage ? isExplicit(text) : isBuild(text));
     return isPath && !isSetting(text) ? path(text) : text;
   };
   const command = (text: string): string => {
