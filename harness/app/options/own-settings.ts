@@ -21,12 +21,12 @@ const NO_CONFIG: PlannedConfig = { file: 'no file', settings: {}, lines: [] };
 
 /** Rejects with a UserError. */
 export async function ownSettingsOf(old: Configured, next: Configured): Promise<OwnSettings> {
-  const { set = [], config, profile = next.subject.defaults.profile } = next.request.planning;
-  const { set: oldSet = [], config: oldConfig } = old.request.planning;
+  const { set = [], config, profile } = next.request.planning;
+  const { set: oldSet = [], config: oldConfig, profile: oldProfile } = old.request.planning;
   // A renamed adapter runs under its old name.
   const nameOf = (name: string): string => (name === next.subject.only?.name && old.subject.only?.name) || name;
   return {
-    profile,
+    profile: profile === oldProfile ? undefined : (profile ?? next.subject.defaults.profile),
     oldSet,
     set: set.map((override) => ({ ...override, protocol: nameOf(override.protocol) })),
     config: (await loadSystemConfig(config, next.subject))?.planned ?? (oldConfig ? NO_CONFIG : undefined),
@@ -48,7 +48,10 @@ export function ownUpgradeOf(
   if (unknown !== undefined)
     throw unknownName('the new version has no such setting', unknown, Object.keys(spec), 'remove it from --set');
   const oldDefaults = settingsOf<Record<string, Data>>(protocol.settings, oldProfile);
-  const defaults = settingsOf<Record<string, Data>>((protocol.newVersion ?? protocol).settings, own.profile);
+  const defaults = settingsOf<Record<string, Data>>(
+    (protocol.newVersion ?? protocol).settings,
+    own.profile ?? oldProfile,
+  );
   const config = own.config ?? channel.upgrade?.config ?? channel.config;
 
   const valueFor = (key: string, setting: Setting<unknown>): unknown => {

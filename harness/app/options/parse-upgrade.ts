@@ -22,7 +22,8 @@ export interface UpgradeRequest {
 }
 
 export interface OwnSettings {
-  readonly profile: Profile;
+  /** Undefined if it is the old side's. */
+  readonly profile: Profile | undefined;
   readonly set: readonly SettingOverride[];
   readonly oldSet: readonly SettingOverride[];
   readonly config: PlannedConfig | undefined;

@@ -79,7 +79,7 @@ export const needsGoError = (flag: string, given: string | undefined): UserError
 
 /** Rethrows `error`, or a more helpful one if the part of `--upgrade-to` that it refuses is a git revision. */
 export async function explainRevision(error: unknown, upgradeTo: readonly string[]): Promise<never> {
-  const refused = splitParts(upgradeTo).find((part) => error instanceof UserError && error.message.includes(part));
+  const refused = splitParts(upgradeTo).find((part) => error instanceof UserError && error.given === part);
   if (!refused || existsSync(refused)) throw error;
   const { commitOf, repositoryOf } = await import('../revisions/git.ts');
   const repository = await repositoryOf('.', '.').catch(() => undefined);

@@ -1,13 +1,17 @@
 /** A stored plan has a mask in place of each secret setting. It can be checked so, but not run. */
+
 import type { Setting } from '../../../impl/protocol.ts';
 import { addSecrets, isMasked, keepReadable, maskSetting } from '../../util/mask.ts';
 import type { Declarations } from '../claims/channel-claims.ts';
 import { declarationOf } from '../claims/declarations.ts';
 import { UserError } from '../errors.ts';
 import type { Plan, PlannedChannel } from '../plan.ts';
+import { declarationAt } from './upgrade.ts';
 
-const settingOf = (all: Declarations, channel: PlannedChannel, key: string): Setting<unknown> | undefined =>
-  declarationOf(channel, all.values())?.settings[key];
+function settingOf(all: Declarations, channel: PlannedChannel, key: string): Setting<unknown> | undefined {
+  const declaration = declarationOf(channel, all.values());
+  return declaration && (declaration.settings[key] ?? declarationAt(declaration, 'new').settings[key]);
+}
 
 /** Only free text can be secret: numbers, switches and choices are not. */
 export function addSecretSetting(key: string, setting: Setting<unknown> | undefined, value: unknown): void {
