@@ -21,8 +21,9 @@ inputs:
     default: ''
   baseline:
     description: >-
-      The git revision to compare with; empty for none. `auto` is the base of a pull request or of a merge queue's entry, and otherwise
-      the previous commit. It needs `fetch-depth: 2` in actions/checkout, or 0 with a pull request's head or a queue that rebases.
+      The git revision to compare with; empty for none. `auto` is the base of a pull request or of a merge queue's entry, for a tag
+      the previous release, and otherwise the previous commit. It needs `fetch-depth: 2` in actions/checkout, or 0 with a tag,
+      a pull request's head or a queue that rebases.
     default: auto
   allow-regression:
     description: With `true`, a regression or a missing baseline is reported but passes. A violated property or a missed SLO still fails.

@@ -1,11 +1,17 @@
 # Fails a pull request that violates a property, misses an SLO, or regresses against its base. Copy this file to .github/workflows/.
 # It is written for Serf's repository. The label allow-regression accepts a regression without new runs.
+# A tag is compared with the previous release. To accept a regression, run the workflow on it by hand.
 # hearsay's action.yml describes every input.
 name: release gate
 on:
   pull_request:
     types: [opened, reopened, synchronize, labeled, unlabeled]
   merge_group:
+  push:
+    tags: ["v[0-9]+.[0-9]*"]
+  workflow_dispatch:
+    inputs:
+      allow-regression: { description: Accept regressions, type: boolean }
 permissions: { contents: read, pull-requests: read }
 # A new commit cancels the runs of the previous one. A new label waits for them.
 concurrency:
@@ -39,4 +45,4 @@ jobs:
           # Your thresholds; start from hearsay's slo.yaml, or leave this out.
           slo: slo.yaml
           sudo: true
-          allow-regression: ${{ contains(github.event.pull_request.labels.*.name, 'allow-regression') || steps.queue.outputs.allow == 'true' }}
+          allow-regression: ${{ contains(github.event.pull_request.labels.*.name, 'allow-regression') || steps.queue.outputs.allow == 'true' || inputs.allow-regression == true }}

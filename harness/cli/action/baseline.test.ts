@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { commit, enterProject, git } from '../../app/subjects/project.testkit.ts';
 import { baselineCommit } from './baseline.ts';
 
@@ -30,4 +30,20 @@ test('the default baseline is the base of what is checked out', async () => {
   process.chdir('shallow');
   expect(await baselineAt(head, request(base, 1))).toBe(first);
   for (const event of [request(base), queue]) await expect(baselineAt(head, event)).rejects.toThrow('fetch-depth: 0');
+});
+
+test("a tag's default baseline is the previous release, or else the previous commit", async () => {
+  const root = enterProject({});
+  const [released, parent] = [commit(root), commit(root), commit(root)];
+  git(root, 'tag', 'v1.0.0', released);
+  const warn = vi.fn();
+  const baselineOf = (ref: string, BASELINE = 'auto') => baselineCommit({ BASELINE, GITHUB_REF: `refs/${ref}` }, warn);
+  expect(await baselineOf('tags/v1.1.0')).toBe(released);
+  expect(await baselineOf('tags/v1.1.0', 'HEAD^1')).toBe(parent);
+  for (const ref of ['tags/v0.1.0', 'tags/nightly', 'heads/v1.1.0']) expect(await baselineOf(ref)).toBe(parent);
+
+  git(root, 'clone', '--depth', '2', `file://${root}`, 'shallow');
+  process.chdir('shallow');
+  expect(await baselineOf('tags/v1.1.0')).toBe(parent);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('fetch-depth: 0')]]);
 });

@@ -1,6 +1,7 @@
 /** Resolves the input `baseline` to a commit. */
 import { readFileSync } from 'node:fs';
 import { commitOf, type Repository, repositoryOf, tryGit } from '../../app/revisions/git.ts';
+import { previousRelease } from '../../app/revisions/previous-release.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Environment } from './inputs.ts';
 
@@ -20,11 +21,28 @@ async function baseOfEvent({ GITHUB_EVENT_PATH: path, GITHUB_SHA }: Environment,
   return (await tryGit(repository, 'merge-base', 'HEAD', base)).stdout || `the merge base with ${request.base.ref}`;
 }
 
-export async function baselineCommit(environment: Environment): Promise<string | undefined> {
+type Warn = (text: string) => void;
+
+/** A shallow checkout is enough for every other push, so it does not fail that of a tag. */
+async function baseOfTag({ GITHUB_REF = '' }: Environment, repository: Repository, warn?: Warn) {
+  const tag = /^refs\/tags\/(.+)/.exec(GITHUB_REF)?.[1];
+  try {
+    return tag && (await previousRelease(tag, repository))?.commit;
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    warn?.(`the baseline is the previous commit, because ${error.message}`);
+    return undefined;
+  }
+}
+
+export async function baselineCommit(environment: Environment, warn?: Warn): Promise<string | undefined> {
   const { BASELINE: given } = environment;
   if (!given) return undefined;
   const repository = await repositoryOf('.');
-  const revision = given === 'auto' && repository !== undefined ? await baseOfEvent(environment, repository) : given;
+  const revision =
+    given === 'auto' && repository !== undefined
+      ? ((await baseOfTag(environment, repository, warn)) ?? (await baseOfEvent(environment, repository)))
+      : given;
   const commit = await commitOf(revision, repository);
   if (commit !== undefined) return commit;
   throw new UserError('the baseline is not in the checkout', revision, 'set fetch-depth: 0 in actions/checkout');

@@ -61,7 +61,7 @@ async function runJob(job: Job, environment: Environment, log: (line: string) =>
       job.out,
       'give each use of the action its own input name',
     );
-  const commit = await baselineCommit(environment);
+  const commit = await baselineCommit(environment, printWarning);
   await job.installPackages();
   if (runsSuite(environment)) {
     const code = await job.runSuite(suiteArgs({ ...environment, BASELINE: commit }));

@@ -21,6 +21,7 @@ import { type CliIo, checkOneFormat, type Finish } from '../common/io.ts';
 import { runFlag } from '../common/run-flags.ts';
 import { showSuite } from '../common/show-suite.ts';
 import { suiteProgress } from '../common/suite-progress.ts';
+import { printPreviousRelease } from './print-previous-release.ts';
 
 const HELP: CommandHelp = {
   description: `Build the project and run the scenarios of ${SUITE_FILE} concurrently, with one report and one exit code. hearsay init writes the file.`,
@@ -57,6 +58,11 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
     .option('--out <dir>', 'a new directory for the results, or that of an interrupted test', textFlag('--out'))
     .option('--list', "print the scenarios' names, and run nothing")
     .option(
+      '--previous-release <tag>',
+      'print the commit of the release before this tag, for --against, and run nothing',
+      textFlag('--previous-release'),
+    )
+    .option(
       '--combine <dir>',
       'run nothing, and combine the results of tests with the same flags in dir',
       textFlag('--combine'),
@@ -64,7 +70,17 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
     .option(...runFlag('verbose'))
     .option(...runFlag('markdown'))
     .option(...runFlag('json'))
-    .action(async (names, flags) => {
+    .action(async (names, flags, command) => {
+      if (flags.previousRelease !== undefined) {
+        const given = Object.keys(flags).filter((key) => key !== 'file' && command.getOptionValueSource(key) === 'cli');
+        if (names.length > 0 || given.length > 1)
+          throw new UserError(
+            '--previous-release runs no test',
+            undefined,
+            'use it alone, and give its output to --against',
+          );
+        return printPreviousRelease(flags.previousRelease, await readSuite(flags.file), io);
+      }
       checkOneFormat(flags);
       const idle = (flags.maxRuns && '--max-runs') ?? (flags.allowRegression && '--allow-regression');
       if (idle && flags.against === undefined)

@@ -37,6 +37,7 @@ export interface Trigger {
   readonly ref?: string;
   readonly base_ref?: string;
   readonly event?: object;
+  readonly inputs?: object;
 }
 
 export interface Machine {
@@ -92,7 +93,12 @@ export class WorkflowRun {
     const finished: Record<string, JobRun> = {};
     for (const [id, job] of Object.entries(this.#workflow.jobs)) {
       const needs = Object.fromEntries([job.needs ?? []].flat().map((name) => [name, finished[name]]));
-      const context = { github: this.#github, needs, cancelled: () => Object.values(fates).includes('cancelled') };
+      const context = {
+        github: this.#github,
+        inputs: this.#github.inputs ?? {},
+        needs,
+        cancelled: () => Object.values(fates).includes('cancelled'),
+      };
       finished[id] = { result: 'skipped' };
       const isGreen = Object.values(needs).every((each) => each?.result === 'success');
       if (fates[id] === 'skipped' || !holds(job, isGreen, context)) continue;
@@ -143,7 +149,7 @@ export class WorkflowRun {
     if (action.startsWith('actions/setup-')) return 'true';
     if (action.startsWith('actions/checkout@')) {
       const commit = ref || this.#github.sha;
-      const extent = depth === '0' ? "'+refs/heads/*:refs/remotes/origin/*'" : `--depth ${depth}`;
+      const extent = depth === '0' ? "--tags '+refs/heads/*:refs/remotes/origin/*'" : `--depth ${depth}`;
       return `git init -q; git remote add origin 'file://${this.#machine.origin}'
         git fetch -q origin ${commit} ${extent}; git checkout -q ${commit}`;
     }

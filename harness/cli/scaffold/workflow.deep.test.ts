@@ -8,6 +8,7 @@ import { commit, enterProject, git, protocolWithFanout, writeFiles } from '../..
 import { hasProgram } from '../../clusters/requirements.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
+import { EXIT } from '../../model/verdict.ts';
 import { callCli } from '../call-cli.testkit.ts';
 import { chartlessCli } from '../chartless-cli.testkit.ts';
 import { type Trigger, WorkflowRun } from './runner.testkit.ts';
@@ -181,6 +182,45 @@ test('a merge queue that rebases compares with its base, and follows the label',
   expect((await queued(8)).exitCode).toBe(3);
   expect(await queued(7)).toMatchObject({ result: 'success', summary: expect.stringContaining('accepted') });
   expect((await queued(404)).result).toBe('failure');
+});
+
+test('a tag is compared with the previous release, and its name stays text', async () => {
+  const { start, fork, head } = await openPullRequest(HARMFUL);
+  const prefix = '$(false)`false`";\'/v';
+  git('.', 'tag', '--message', 'Release', `${prefix}1.9.0`, fork);
+  git('.', 'tag', `${prefix}2.0.0-rc1`, `${head}^`);
+  git('.', 'tag', `${prefix}2.0.0`, head);
+  const run = start({ event_name: 'push', sha: head, ref: `refs/tags/${prefix}2.0.0` });
+  expect((await run.attempt()).exitCode).toBe(3);
+  expect(run.jobs.get('plan')?.outputs).toMatchObject({ commit: head, base: fork });
+});
+
+test('a manual run accepts the regression of a tag, and the first release is not compared', SLOW, async () => {
+  const { start, fork, base, head } = await openPullRequest(HARMFUL);
+  const manual = { event_name: 'workflow_dispatch', inputs: { 'allow-regression': true } };
+  for (const [tag, sha, expected] of [
+    ['v1.0.0', fork, ''],
+    ['v1.0.1', base, fork],
+    ['v2.0.0', head, base],
+  ] as const) {
+    git('.', 'tag', tag, sha);
+    const run = start({ ...manual, sha, ref: `refs/tags/${tag}` });
+    expect([(await run.attempt()).result, run.jobs.get('plan')?.outputs?.base]).toEqual(['success', expected]);
+  }
+});
+
+test('a tag fails the check if the checkout was made shallow', SLOW, async () => {
+  const { start, push, text } = await openPullRequest({});
+  const run = start({ ...push, ref: 'refs/tags/v1.0.0' }, text.replace('fetch-depth: 0', 'fetch-depth: 1'));
+  expect((await run.attempt()).result).toBe('failure');
+  expect(run.jobs.get('plan')?.log).toContain('shallow');
+});
+
+test('--previous-release cannot pass for a test', async () => {
+  commit(enterProject({ 'hearsay.yaml': SUITE }));
+  expect(await callCli('test', '--previous-release', 'v1.0.0')).toMatchObject({ code: 0, stdout: '' });
+  for (const extra of ['steady', '--against=HEAD', '--json'])
+    expect((await callCli('test', '--previous-release', 'v1.0.0', extra)).code).toBe(EXIT.usage);
 });
 
 test("a checkout of the pull request's head is compared with the merge base", SLOW, async () => {

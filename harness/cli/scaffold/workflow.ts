@@ -118,6 +118,7 @@ export async function workflowFor(subject: Subject, options: Options, build: str
           ALLOW: ${planned('allow')}`;
   const text = `# Runs each scenario of hearsay.yaml in a job of its own. Make the last job, ${name}, the required check.
 # A pull request is also compared with its base, and the label allow-regression accepts a regression.
+# A tag with a version is compared with the previous release. To accept a regression, run the workflow on it by hand.
 name: ${name}
 on:
   pull_request:
@@ -125,7 +126,12 @@ on:
   merge_group:
   push:
     branches: [${branches}]
+    tags: ["**[0-9].[0-9]*"]
   workflow_dispatch:
+    inputs:
+      allow-regression:
+        description: For a tag, accept regressions since the previous release
+        type: boolean
 permissions:
   contents: read
 concurrency:
@@ -152,7 +158,7 @@ jobs:
         id: plan
         env:
           BASE: ${expression('github.event.merge_group.base_sha')}
-          ALLOW: ${expression("contains(github.event.pull_request.labels.*.name, 'allow-regression') || ''")}
+          ALLOW: ${expression("contains(github.event.pull_request.labels.*.name, 'allow-regression') || inputs['allow-regression'] || ''")}
           GH_TOKEN: ${expression('github.token')}
         run: |
           if [ -n "$GITHUB_BASE_REF" ]; then
@@ -161,9 +167,11 @@ jobs:
             # A merge queue's event has no labels, but its branch is named after the pull request.
             ALLOW=$(gh api "repos/$GITHUB_REPOSITORY/pulls/\${BASH_REMATCH[1]}" \\
               --jq '.labels[].name | select(ascii_downcase == "allow-regression")')
+          elif [[ $GITHUB_REF == refs/tags/* ]]; then
+            BASE=$(${hearsay} --previous-release "$GITHUB_REF")
           fi
           scenarios=$(${hearsay} --list --json)
-          printf '%s\\n' "scenarios=$scenarios" "commit=$(git rev-parse HEAD)" "base=$BASE" "allow=$ALLOW" >> "$GITHUB_OUTPUT"
+          printf '%s\\n' "scenarios=$scenarios" "commit=$(git rev-parse HEAD)" "base=$BASE" "allow=\${BASE:+$ALLOW}" >> "$GITHUB_OUTPUT"
 
   scenario:
     needs: plan

@@ -1,0 +1,17 @@
+/** `hearsay test --previous-release`: prints what a CI job gives to `--against` for a tag. */
+import { dirname } from 'node:path';
+import { repositoryOf } from '../../app/revisions/git.ts';
+import { previousRelease } from '../../app/revisions/previous-release.ts';
+import type { Suite } from '../../gates/suite/suite.ts';
+import { UserError } from '../../model/errors.ts';
+import type { CliIo } from '../common/io.ts';
+
+/** Only the hash goes to stdout: it is safe in any script, and a tag could move between jobs. */
+export async function printPreviousRelease(tag: string, { path }: Suite, io: CliIo): Promise<void> {
+  const repository = await repositoryOf(dirname(path), path);
+  if (repository === undefined)
+    throw new UserError(`git finds no repository for ${path}`, tag, 'use --previous-release in a clone with its tags');
+  const release = await previousRelease(tag.replace(/^refs\/tags\//, ''), repository);
+  io.stderr.write(`previous release: ${release?.tag ?? 'none'}\n`);
+  if (release !== undefined) io.stdout.write(`${release.commit}\n`);
+}
