@@ -14,6 +14,8 @@ export const PALETTE = {
   left: '#999999',
   up: '#b9d9ea',
   paused: '#7a7a7a',
+  old: '#999999',
+  new: '#0072b2',
   theory: '#000000',
 } as const;
 

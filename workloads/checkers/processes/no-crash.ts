@@ -9,7 +9,6 @@ import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import { explainedBy, Violations } from '../../../harness/facts/violations.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { HistoryLine, MemberLine } from '../../../harness/model/history.ts';
-import { versionSetBy } from '../../../harness/model/plans/upgrade.ts';
 import { describeExitReason, foregroundHint, parseExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, plural } from '../../../harness/util/format.ts';
@@ -57,8 +56,7 @@ export function createNoCrashChecker(context: CheckContext): Checker {
     return formByMember(context, member, time);
   };
   const describeStart = ({ member, time }: MemberLine): string => {
-    const earlier = plan.faults.filter((fault) => fault.atMs * 1e6 <= time && targetsOf(fault).includes(member));
-    const version = earlier.flatMap((fault) => versionSetBy(fault) ?? []).at(-1);
+    const version = timeline.versions.assignedAt(member, time);
     if (version === undefined) return 'crashed';
     const which = version === 'new' ? 'the new version' : 'the old version after the rollback';
     return up.has(member) ? `crashed with ${which}` : `could not start ${which}`;
