@@ -23,6 +23,7 @@ import { createTotalOrderChecker } from './checkers/broadcast/total-order.ts';
 import { createConvergenceChecker } from './checkers/convergence/convergence.ts';
 import { createLinearizabilityChecker } from './checkers/data/linearizability.ts';
 import { createRegisterChecker } from './checkers/data/register.ts';
+import { createCheckpointsChecker } from './checkers/injection/checkpoints.ts';
 import { createFaultEffectChecker } from './checkers/injection/fault-effect.ts';
 import { createPreloadChecker } from './checkers/injection/preload.ts';
 import { createStepsChecker, recoveryBounds } from './checkers/injection/steps.ts';
@@ -116,6 +117,7 @@ export const checkers: readonly RegisteredChecker[] = [
   checker(createReturnToIdleChecker, ['return-to-idle']),
   checker(createPreloadChecker, ['preload']),
   checker(createStepsChecker, ['steps'], { recoveryBounds }),
+  checker(createCheckpointsChecker, ['checkpoints']),
   checker(createFaultEffectChecker, ['fault-effect']),
 ];
 

@@ -1,13 +1,17 @@
 /** The steps that a run began, in order, with their outcomes. Times are in ns. */
+
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { StepLine } from '../model/history.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
-import { type SingleStep, singleSteps, stepKey, WARM_UP } from '../model/plans/steps.ts';
+import { phaseOf, type SingleStep, singleSteps, stepKey, WARM_UP } from '../model/plans/steps.ts';
+import type { Phase } from '../model/plans/upgrade-phases.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 
 export interface StepRun {
   readonly step: SingleStep;
   readonly from: number;
+  /** Undefined before the first upgrade. */
+  readonly phase?: Phase | undefined;
   /** Undefined if the steps ended while it ran. */
   end?: StepLine;
 }
@@ -25,7 +29,7 @@ export class StepLog {
   readonly planned: readonly SingleStep[];
   readonly begun: StepRun[] = [];
   /** The step that ended the others early. */
-  stoppedAt: Required<StepRun> | undefined;
+  stoppedAt: (StepRun & { readonly end: StepLine }) | undefined;
   readonly #byKey: ReadonlyMap<string, SingleStep>;
 
   constructor({ steps }: Pick<PlanWithoutOps, 'steps'>) {
@@ -36,7 +40,8 @@ export class StepLog {
   add(line: StepLine): void {
     const step = this.#byKey.get(stepKey(line.kind, line));
     if (step === undefined) return;
-    if (line.event === 'start') return void this.begun.push({ step, from: line.time });
+    if (line.event === 'start')
+      return void this.begun.push({ step, from: line.time, phase: phaseOf(step) ?? this.begun.at(-1)?.phase });
     const begun = this.begun.findLast((one) => one.step === step);
     if (begun === undefined) return;
     begun.end = line;

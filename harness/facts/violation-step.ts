@@ -1,14 +1,26 @@
 import { describeStep } from '../model/plans/steps.ts';
-import type { PropertyResult } from '../model/verdict.ts';
+import type { PropertyResult, Witness } from '../model/verdict.ts';
 import type { CheckContext } from './checker.ts';
 import { fieldsOf } from './data-fields.ts';
+import type { StepRun } from './steps.ts';
 
-/** Adds to a violation the step in which its witness ends. */
-export function withStep({ facts: { steps }, timeline }: CheckContext, result: PropertyResult): PropertyResult {
-  if (result.verdict !== 'invalid' || result.name === 'steps' || steps.begun.length === 0) return result;
-  const times = (result.witness?.lines ?? []).map((line) => Number(fieldsOf(line).time)).filter(Number.isFinite);
-  const time = times.length === 0 ? Infinity : Math.max(...times);
-  const found = time < (timeline.healedAt ?? Infinity) ? steps.at(time) : steps.stoppedAt;
-  if (found === undefined && times.length === 0) return result;
+/** Returns the step in which a witness ends, or else the one that ended the steps early. */
+export function stepOfWitness({ facts: { steps }, timeline }: CheckContext, witness?: Witness): StepRun | undefined {
+  const time = endOf(witness);
+  return time < (timeline.healedAt ?? Infinity) ? steps.at(time) : steps.stoppedAt;
+}
+
+function endOf(witness: Witness | undefined): number {
+  const times = (witness?.lines ?? []).map((line) => Number(fieldsOf(line).time)).filter(Number.isFinite);
+  return times.length === 0 ? Infinity : Math.max(...times);
+}
+
+export const isAboutSteps = ({ name }: PropertyResult): boolean => name === 'steps' || name === 'checkpoints';
+
+/** Adds its step to a violation. */
+export function withStep(context: CheckContext, result: PropertyResult): PropertyResult {
+  if (result.verdict !== 'invalid' || isAboutSteps(result) || context.facts.steps.begun.length === 0) return result;
+  const found = stepOfWitness(context, result.witness);
+  if (found === undefined && endOf(result.witness) === Infinity) return result;
   return { ...result, reason: `${result.reason}; ${found ? `in ${describeStep(found.step)}` : 'after the last step'}` };
 }

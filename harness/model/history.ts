@@ -11,6 +11,7 @@ import type { Data, Observation } from '../../impl/protocol.ts';
 import type { LinkBlock } from './fault.ts';
 import type { Resources } from './plans/idle.ts';
 import type { SingleStep, StepLabel } from './plans/steps.ts';
+import type { CheckpointResult } from './recorded/checkpoint.ts';
 import type { FaultedConnection } from './recorded/connections.ts';
 import type { EffectCounts } from './recorded/effects.ts';
 import type { InjectorCounts } from './recorded/injector.ts';
@@ -110,6 +111,7 @@ export interface StepLine extends Omit<StepLabel, 'text'> {
   readonly reason?: string | undefined;
   /** On the `end` of a check: how long after its start the cluster was first seen recovered. */
   readonly recoveryMs?: number | undefined;
+  readonly checkpoint?: CheckpointResult | undefined;
 }
 
 /**

@@ -32,7 +32,7 @@ export type UnplannedOperation = Omit<PlannedOperation, 'id'> & { readonly id?: 
 interface Request {
   readonly operation: PlannedOperation;
   readonly onRejected?: (() => void) | undefined;
-  readonly onEnd?: ((isServed: boolean) => void) | undefined;
+  readonly onEnd?: ((outcome: Outcome) => void) | undefined;
   /** The member's twin or clone, if the request goes there. */
   readonly copy?: string | undefined;
 }
@@ -290,6 +290,6 @@ export class ClientPool {
     }
     // As in Jepsen, a process is retired after an `info`.
     if (outcome.type !== 'info') addTo(this.#idle, member, process);
-    pending.onEnd?.(outcome.type === 'ok' || (outcome.type === 'fail' && outcome.nothingToDo === true));
+    pending.onEnd?.(outcome);
   }
 }

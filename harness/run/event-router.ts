@@ -126,7 +126,7 @@ export class EventRouter implements ClusterEvents {
     const line = observedLine(time, member, life, channel, observation);
     run.quiescence.observe(line);
     this.#faults.observe(member, channel, observation);
-    this.#steps?.watch.observe(member, observation);
+    this.#steps?.observe(member, observation);
     this.#load.observe(line, observation);
     run.record(line);
     this.#readiness.observe(member, channel, observation, time);

@@ -39,8 +39,12 @@ export class Load {
     this.#protocols = protocols;
   }
 
-  get clients(): Pick<ClientPool, 'sent' | 'unsent' | 'memberDown' | 'isFull'> | undefined {
+  get clients(): Pick<ClientPool, 'send' | 'sent' | 'unsent' | 'memberDown' | 'isFull'> | undefined {
     return this.#clients;
+  }
+
+  get admin(): Pick<AdminOperations, 'send'> | undefined {
+    return this.#admin;
   }
 
   get operationsDone(): number {

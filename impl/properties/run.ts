@@ -88,6 +88,23 @@ export const RUN = {
     adapterNeeds: [],
     isOccasional: true,
   },
+  checkpoints: {
+    doc: 'at each checkpoint, every member had all earlier values, and got new ones from every other member',
+    violated: 'a checkpoint failed',
+    forms: {
+      'lost-writes': 'a member no longer had an earlier write',
+      'lost-broadcasts': 'a restarted member did not list or replay an earlier broadcast',
+      unreplicated: 'a new write did not reach a member',
+      undelivered: 'a new broadcast did not reach a member',
+      divergence: 'members differed in their views or data',
+      views: 'a member did not list another as alive',
+      refused: 'members did not serve requests',
+      'not-ready': 'a member did not become ready',
+      'not-started': 'a member did not respond after its start',
+    },
+    adapterNeeds: [],
+    isOccasional: true,
+  },
   'fault-effect': {
     doc: 'every planned fault had a measured effect',
     held: 'faults took effect',

@@ -135,6 +135,11 @@ export class MemberData {
     return value;
   }
 
+  async hasNumber(number: Data): Promise<boolean> {
+    const numbers = await this.#numbers().catch(() => undefined);
+    return Array.isArray(numbers) && numbers.includes(number);
+  }
+
   async #value(key: string): Promise<Data | undefined> {
     const outcome = await this.#options.operate('read', { key });
     return outcome.type === 'ok' ? (outcome.value as Fields).value : undefined;

@@ -10,6 +10,7 @@ import { excerpt } from '../../../harness/model/errors.ts';
 import type { TrafficLine } from '../../../harness/model/history.ts';
 import { VIEW_EVERY_MS } from '../../../harness/model/plan.ts';
 import type { StepResult } from '../../../harness/model/plans/operator-steps.ts';
+import { HAS_BROADCAST, HAS_NUMBER } from '../../../harness/model/recorded/checkpoint.ts';
 import type { AnyClient, MemberObservation, MemberView, ViewResult } from '../../../harness/model/system.ts';
 import { CALL_API, DESCRIBE_API } from '../../../harness/model/systems/api.ts';
 import { OBSERVATION_DETAILS, observationOf } from '../../../harness/subjects/adapter/observation.ts';
@@ -439,9 +440,14 @@ export class MemberProxy {
   }
 
   async #operate({ id, f, value }: Extract<ControllerCommand, { type: 'operation' }>): Promise<void> {
-    const { report, deliveries, api } = this.#options;
+    const { report, deliveries, api, keyPrefix } = this.#options;
     if (f === CALL_API || f === DESCRIBE_API)
       return api?.handle(f, value, (observation) => this.#observe(this.#now(), observation));
+    if (f === HAS_BROADCAST || f === HAS_NUMBER) {
+      const has =
+        f === HAS_NUMBER ? await this.#data.hasNumber(value) : deliveries?.hasDelivered(`${keyPrefix}${value}`);
+      return report({ type: 'reply', time: this.#now(), id, outcome: { type: 'ok', value: has === true } });
+    }
     const outcome = await (f === 'broadcast' && deliveries !== undefined
       ? deliveries.publish(id, value, (payload) => runOperation(this.#options, f, payload))
       : this.#data.operate(id, f, value));

@@ -1,4 +1,5 @@
 /** Prints the result of a suite: scenarios against results, and then only what needs attention. */
+
 import { join } from 'node:path';
 import { MAX_FINDINGS } from '../../../reports/summary/findings.ts';
 import type { Note } from '../../../reports/summary/model.ts';
@@ -8,6 +9,7 @@ import {
   paintMark,
   type Terminal,
   table,
+  tableLines,
   wrap,
   wrapCommand,
 } from '../../../reports/terminal/layout.ts';
@@ -27,6 +29,7 @@ import {
   summarizeSuite,
   WARNING_LEGEND,
 } from '../../gates/suite/output/suite-summary.ts';
+import { isDue, phaseTable } from '../../gates/suite/output/upgrade-summary.ts';
 import type { SuiteResult } from '../../gates/suite/suite.ts';
 import { FILES } from '../../run/store/store.ts';
 import { plural } from '../../util/format.ts';
@@ -52,6 +55,9 @@ export function showSuite(suite: SuiteResult, flags: ShowFlags, io: CliIo, shown
       ...rows
         .filter(({ word }) => word !== 'valid' || rows.length === 1 || terminal.isVerbose)
         .map(({ name, series }) => stepLines(series?.model.steps, terminal, name)),
+      ...rows.map(({ name, upgrade }) =>
+        upgrade && isDue(upgrade) ? tableLines(phaseTable(name, upgrade), terminal) : [],
+      ),
       uncheckedLines(rows, terminal),
       suiteNoteLines(notesOf(summary), terminal),
       ...(terminal.isVerbose ? rows.map((row) => detailLines(row, terminal)) : []),

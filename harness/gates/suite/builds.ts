@@ -22,6 +22,8 @@ import type { Scenario, Suite, SuiteResult } from './suite.ts';
 
 export interface Builds extends Pick<SuiteResult, 'revision' | 'against' | 'notCompared' | 'untestedChanges'> {
   baselineOf?(scenario: Scenario): GateFlags['against'];
+  /** The old side's abbreviated commit, or the value of `--against` if that is no revision. */
+  readonly oldName?: string | undefined;
   /** While there is a checkout to remove, Ctrl-C does not end the process. */
   throwIfInterrupted?(): void;
   readonly signal?: AbortSignal;
@@ -69,12 +71,18 @@ export async function withBuilds<T>(
       if (old instanceof UserError) throw asUnknown(old);
       interrupt.end();
       return await pinned(() =>
-        use({ revision, against, ...(against !== undefined && { baselineOf: () => [against] }) }),
+        use({ revision, against, oldName: against, ...(against !== undefined && { baselineOf: () => [against] }) }),
       );
     }
     return await pinned(async () => {
       const builds = await compareBuilds(suite, old, other.label, options).finally(throwIfInterrupted);
-      return use({ ...builds, revision, throwIfInterrupted, signal: interrupt.signal });
+      return use({
+        ...builds,
+        revision,
+        oldName: other.commit.slice(0, 12),
+        throwIfInterrupted,
+        signal: interrupt.signal,
+      });
     });
   } finally {
     for (const name of await cleanup.run()) log(`warning: could not remove ${name}`);

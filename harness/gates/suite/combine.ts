@@ -1,4 +1,5 @@
 /** Combines the results of tests that each ran some of a file's scenarios, as the jobs of a CI matrix do. */
+
 import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import * as z from 'zod';
@@ -17,8 +18,9 @@ import { gateDirectories } from '../multi-run/gate.ts';
 import { readSummary, storedSeries } from '../multi-run/read-summary.ts';
 import { summarizeSeries } from '../multi-run/series-summary.ts';
 import { readSuiteText } from './file/find-file.ts';
-import { exitCodeOfScenarios, hasDueSlo, type Outcome, type SuiteOptions } from './run-suite.ts';
-import type { Suite, SuiteInputs, SuiteResult } from './suite.ts';
+import { exitCodeOfScenarios, hasDueSlo, type SuiteOptions } from './run-suite.ts';
+import type { Outcome, Suite, SuiteInputs, SuiteResult } from './suite.ts';
+import { exitCodeOfUpgrade, UPGRADE_RESULT } from './upgrade/result.ts';
 
 type Flags = Pick<SuiteOptions, 'runs' | 'maxRuns' | 'seed' | 'allowRegression'> & Pick<SuiteResult, 'against'>;
 
@@ -44,7 +46,15 @@ const PART = z.object({
   notCompared: optionalText,
   untestedChanges: z.array(z.string()).optional(),
   inputs: z.record(z.string(), z.unknown()),
-  scenarios: z.array(z.object({ name: z.string(), exitCode: z.int(), reason: z.string(), report: optionalText })),
+  scenarios: z.array(
+    z.object({
+      name: z.string(),
+      exitCode: z.int(),
+      reason: z.string(),
+      report: optionalText,
+      upgrade: UPGRADE_RESULT.optional(),
+    }),
+  ),
 });
 type Part = z.infer<typeof PART> & { readonly dir: string };
 
@@ -77,12 +87,13 @@ function collect(name: string, parts: readonly Part[], inputs: SuiteInputs, out:
     part.scenarios.flatMap((each) => (each.name === name ? { ...each, part } : [])),
   );
   if (stored === undefined) return unknown(name, 'no result; see the log of the job that should have run it');
-  const { part, exitCode, reason, report } = stored;
+  const { part, exitCode, reason, report, upgrade } = stored;
   if (second !== undefined) return unknown(name, `two results: ${part.dir} and ${second.part.dir}; remove one`);
   const difference = differenceOf(part, inputs);
   if (difference !== undefined) return unknown(name, `result of ${difference}; run the scenario again`);
   const [source, copy] = [join(part.dir, name), join(out, name)];
   if (isDirectory(source)) cpSync(source, copy, { recursive: true, verbatimSymlinks: true });
+  if (upgrade !== undefined) return { name, upgrade, exitCode: exitCodeOfUpgrade(upgrade) };
   if (report === undefined && exitCode !== EXIT.ok) return { name, error: reason, exitCode };
   const dir = part.against === undefined ? copy : gateDirectories(copy).comparison;
   try {
@@ -99,7 +110,7 @@ function collect(name: string, parts: readonly Part[], inputs: SuiteInputs, out:
 function withIdleSlos({ scenarios }: Suite, outcomes: readonly Outcome[]): readonly Outcome[] {
   if (exitCodeOfScenarios(outcomes) !== EXIT.ok || outcomes.some(hasDueSlo)) return outcomes;
   return outcomes.map((outcome, index) =>
-    scenarios[index]?.sharedSlos.some(({ spec }) => spec !== UNKNOWN_RUNS)
+    'series' in outcome && scenarios[index]?.sharedSlos.some(({ spec }) => spec !== UNKNOWN_RUNS)
       ? unknown(outcome.name, 'no SLO is due in any scenario; add a scenario that measures one, or remove them')
       : outcome,
   );

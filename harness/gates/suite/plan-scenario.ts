@@ -42,17 +42,7 @@ export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Pr
   const { against, maxRuns } = flags;
   if (against !== undefined && options.attach !== undefined)
     throw new UserError('an attached cluster cannot run another revision', options.attach, 'leave --against out');
-  // A project that forgot its subject would pass with the built-in protocols.
-  if (
-    [options.system, options.protocol, options.program, options.plan, options.scenario].every(
-      (each) => each === undefined,
-    )
-  )
-    throw new UserError(
-      'nothing says what to test',
-      undefined,
-      'add system, protocol or program at the top of the file',
-    );
+  checkSubjectIsNamed(options);
   const seed = options.seed ?? (options.plan === undefined ? flags.seed : undefined);
   const { subject, request, protocols } = await resolveOptions({ ...options, seed });
   // The few runs that suffice for SLOs could never show a significant difference.
@@ -77,6 +67,12 @@ export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Pr
   };
   const rotated = withFollowUps(withRotatedVictims(drawn), drawn);
   return flags.runs === undefined ? withEarlyStop(rotated) : rotated;
+}
+
+/** A project that forgot its subject would pass with the built-in protocols. */
+export function checkSubjectIsNamed({ system, protocol, program, plan, scenario }: Scenario['options']): void {
+  if ((system ?? protocol ?? program ?? plan ?? scenario) !== undefined) return;
+  throw new UserError('nothing says what to test', undefined, 'add system, protocol or program at the top of the file');
 }
 
 /** Adds the text of the SLO file that is stored with each run. */

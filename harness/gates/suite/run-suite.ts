@@ -16,7 +16,10 @@ import { inDirectoryOf, resumedSeed } from '../runner/resumable-directory.ts';
 import type { Builds } from './builds.ts';
 import { loadedSlos, type PlannedScenario, planScenario, type ScenarioFlags } from './plan-scenario.ts';
 import { runScenario, type ScenarioContext } from './run-scenario.ts';
-import type { ScenarioError, ScenarioResult, Suite, SuiteResult } from './suite.ts';
+import type { Outcome, Suite, SuiteResult } from './suite.ts';
+import { type PlannedUpgrade, planUpgrade } from './upgrade/plan-paths.ts';
+import { exitCodeOfUpgrade } from './upgrade/result.ts';
+import { runUpgrade } from './upgrade/run-upgrade.ts';
 
 export interface SuiteOptions
   extends Pick<ScenarioFlags, 'runs' | 'maxRuns'>,
@@ -34,7 +37,7 @@ export interface SuiteOptions
   onPlanned?(scenarios: readonly PlannedScenario[]): void;
 }
 
-export type Outcome = ScenarioResult | ScenarioError;
+type Planned = PlannedScenario | PlannedUpgrade;
 
 export const exitCodeOfScenarios = (outcomes: readonly Outcome[]): number =>
   exitCodeOfSuite(outcomes.map((each) => ('series' in each ? each.series.model.result.exitCode : each.exitCode)));
@@ -50,13 +53,15 @@ export async function runSuite(suite: Suite, options: SuiteOptions): Promise<Sui
   const setup = {
     kind: options.kind ?? (against === undefined ? 'suite' : 'suite of gates'),
     seed,
-    scenarios: planned.map(({ scenario, runs }) => `${runs} × ${scenario.name}`).join(', '),
+    scenarios: planned
+      .map((each) => `${'runs' in each ? each.runs : each.paths.length} × ${each.scenario.name}`)
+      .join(', '),
   };
   return inDirectoryOf(out, setup, async ({ path: dir, seal }) => {
-    options.onPlanned?.(planned);
+    options.onPlanned?.(planned.filter((each) => 'runs' in each));
     const scenarios = await runAll(planned, dir, options);
     const exitCode = exitCodeOfScenarios(scenarios);
-    if (exitCode !== EXIT.interrupted && scenarios.every((each) => 'series' in each)) seal();
+    if (exitCode !== EXIT.interrupted && !scenarios.some((each) => 'error' in each)) seal();
     return { dir, seed, revision, against, notCompared, untestedChanges, scenarios, exitCode };
   });
 }
@@ -66,8 +71,8 @@ function commonSeed({ scenarios }: Suite): string | undefined {
   return others.length === 0 ? seed : undefined;
 }
 
-async function planAll({ scenarios }: Suite, seed: string, options: SuiteOptions): Promise<PlannedScenario[]> {
-  const planned: PlannedScenario[] = [];
+async function planAll({ scenarios, path: file }: Suite, seed: string, options: SuiteOptions): Promise<Planned[]> {
+  const planned: Planned[] = [];
   const namesByNote = new Map<string, Set<string>>();
   for (const given of scenarios) {
     const { name, source } = given;
@@ -75,6 +80,10 @@ async function planAll({ scenarios }: Suite, seed: string, options: SuiteOptions
     const log = (note: string): void =>
       void namesByNote.set(note, (namesByNote.get(note) ?? new Set<string>()).add(name));
     try {
+      if (scenario.upgrade !== undefined) {
+        planned.push(await planUpgrade(scenario, scenario.upgrade, { builds: options.builds, file, seed, log }));
+        continue;
+      }
       const each = await planScenario(scenario, {
         ...options,
         seed,
@@ -90,11 +99,13 @@ async function planAll({ scenarios }: Suite, seed: string, options: SuiteOptions
     }
   }
   for (const [note, names] of namesByNote)
-    options.log(names.size === scenarios.length ? note : `${[...names].join(', ')}: ${note}`);
+    options.log(
+      names.size >= scenarios.filter(({ upgrade }) => !upgrade).length ? note : `${[...names].join(', ')}: ${note}`,
+    );
   return planned;
 }
 
-async function runAll(planned: readonly PlannedScenario[], out: string, options: SuiteOptions): Promise<Outcome[]> {
+async function runAll(planned: readonly Planned[], out: string, options: SuiteOptions): Promise<Outcome[]> {
   const interrupt = trapInterrupt();
   const failure = new AbortController();
   const { signal = interrupt.signal, notCompared } = options.builds ?? {};
@@ -104,12 +115,14 @@ async function runAll(planned: readonly PlannedScenario[], out: string, options:
     host: new Host(),
     signal: AbortSignal.any([interrupt.signal, signal, failure.signal]),
   };
-  const run = async (each: PlannedScenario, overrides: Partial<ScenarioContext> = {}): Promise<Outcome> => {
+  const run = async (each: Planned, overrides: Partial<ScenarioContext> = {}): Promise<Outcome> => {
     const { name } = each.scenario;
     const log = (line: string): void => options.log(`${name}: ${line}`);
     const context = { ...shared, log, dir: join(out, name), parallel: options.parallel ?? each.parallel };
     try {
-      return { name, series: await runScenario(each, { ...context, ...overrides }) };
+      if ('runs' in each) return { name, series: await runScenario(each, { ...context, ...overrides }) };
+      const upgrade = await runUpgrade(each, context);
+      return { name, upgrade, exitCode: exitCodeOfUpgrade(upgrade) };
     } catch (error) {
       if (error instanceof InterruptedError || (error instanceof StartError && interrupt.wasInterrupted()))
         return { name, error: 'interrupted before it had a result', exitCode: EXIT.interrupted };
@@ -125,7 +138,7 @@ async function runAll(planned: readonly PlannedScenario[], out: string, options:
     for (const [index, each] of planned.entries()) {
       const { slos, sharedSlos } = each.scenario;
       const isIdle = slos.length === 0 && sharedSlos.length > 0 && hasDueSlo(outcomes[index] as Outcome) === false;
-      if (isIdle && isDueElsewhere && !shared.signal.aborted)
+      if ('runs' in each && isIdle && isDueElsewhere && !shared.signal.aborted)
         outcomes[index] = await run(withoutSlos(each), { log: () => undefined, onRun: () => undefined });
     }
     failure.signal.throwIfAborted();

@@ -1,9 +1,12 @@
 /** A project's scenarios, as hearsay.yaml describes them, and their results. */
-import type { RunOptions } from '../../library/types.ts';
+
+import type { RunOptions, Step } from '../../library/types.ts';
 import type { AcceptedLogs } from '../../model/recorded/run-logs.ts';
 import type { Expectation } from '../../model/results/expectation.ts';
 import type { Slo } from '../../slo/slo-file.ts';
 import type { SeriesSummary } from '../multi-run/series-summary.ts';
+import type { UpgradePolicy } from './upgrade/policy.ts';
+import type { UpgradeResult } from './upgrade/result.ts';
 
 export const SUITE_FILE = 'hearsay.yaml';
 
@@ -21,6 +24,13 @@ export interface Scenario {
   readonly acceptsOldFailures?: boolean | undefined;
   /** They share one significance level, so a scenario has the same result whether or not the others run. */
   readonly scenariosInFile?: number;
+  /** Set if the scenario runs two builds in one cluster. It then has no SLOs, and compares no metrics. */
+  readonly upgrade?: UpgradeScenario;
+}
+
+export interface UpgradeScenario {
+  readonly paths: Readonly<Record<string, readonly Step[]>>;
+  readonly policy: UpgradePolicy;
 }
 
 export interface Suite {
@@ -43,6 +53,14 @@ export interface ScenarioError {
   readonly exitCode: number;
 }
 
+export interface UpgradeOutcome {
+  readonly name: string;
+  readonly upgrade: UpgradeResult;
+  readonly exitCode: number;
+}
+
+export type Outcome = ScenarioResult | UpgradeOutcome | ScenarioError;
+
 /** What tests must have in common for their results to be combined. */
 export type SuiteInputs = Readonly<Record<string, string | number | boolean | undefined>>;
 
@@ -61,6 +79,6 @@ export interface SuiteResult {
   readonly untestedChanges?: readonly string[] | undefined;
   /** What a command that repeats a scenario needs, apart from its name and seed. */
   readonly flags?: readonly string[] | undefined;
-  readonly scenarios: readonly (ScenarioResult | ScenarioError)[];
+  readonly scenarios: readonly Outcome[];
   readonly exitCode: number;
 }

@@ -2,6 +2,7 @@
  * The steps of a plan, with repetitions unrolled and seeded choices made. They say when the plan's faults start and
  * whom they hit: the times in `faults` are then the earliest ones, and the targets are candidates.
  */
+import type { Phase } from './upgrade-phases.ts';
 
 /** Chooses members when a step starts. Without `names`, `victimsOf` and `role`, every member is a candidate. */
 export interface Selector {
@@ -44,6 +45,8 @@ export interface InjectStep extends StepLabel {
   readonly as?: string | undefined;
   /** The step lasts this long, and until its faults are over. If undefined, they stay until a heal. */
   readonly forMs?: number | undefined;
+  /** Set if it upgrades or rolls back members. With several faults, each takes one member, as long as one is left. */
+  readonly phase?: Phase | undefined;
 }
 
 export const CONDITIONS = ['detected', 'ready', 'converged', 'role', 'new-role', 'log'] as const;
@@ -67,13 +70,13 @@ export type SingleStep =
   | WaitStep
   | (StepLabel & { readonly type: 'heal'; readonly name?: string | undefined })
   | (StepLabel & { readonly type: 'sleep'; readonly forMs: number })
-  | (StepLabel & { readonly type: 'check' });
+  | (StepLabel & { readonly type: 'check' | 'checkpoint' });
 
 export type PlannedStep =
   | SingleStep
   | { readonly type: 'together'; readonly branches: readonly (readonly PlannedStep[])[] };
 
-export const STEP_LIMITS = { depth: 8, steps: 50_000, text: 200 } as const;
+export const STEP_LIMITS = { depth: 8, steps: 50_000, text: 200, checkpoints: 100, checkpointMembers: 32 } as const;
 
 /** The position of the steps that precede the user's: a check, and a time of load without faults. */
 export const WARM_UP = '0';
@@ -87,6 +90,8 @@ export const singleSteps = (steps: readonly PlannedStep[] = []): SingleStep[] =>
 /** Returns the step of each fault, by ID. */
 export const stepsByFault = (steps: readonly PlannedStep[] | undefined): Map<string, InjectStep> =>
   new Map(singleSteps(steps).flatMap((step) => (step.type === 'inject' ? step.faults.map((id) => [id, step]) : [])));
+
+export const phaseOf = (step: PlannedStep): Phase | undefined => (step.type === 'inject' ? step.phase : undefined);
 
 export const waitsForLogs = (steps: readonly PlannedStep[] | undefined): boolean =>
   singleSteps(steps).some((step) => step.type === 'wait' && step.until === 'log');

@@ -1,6 +1,6 @@
 /** Refuses steps that make no sense after the ones before them, whichever choices the seed makes. */
 import { UserError, unknownName } from '../../model/errors.ts';
-import { atStep, leavesOf, type RequestedStep } from './requested-steps.ts';
+import { atStep, changesVersions, leavesOf, type RequestedStep } from './requested-steps.ts';
 
 type Injection = Extract<RequestedStep, { type: 'inject' }>;
 
@@ -28,7 +28,8 @@ export function checkOrder(steps: readonly RequestedStep[]): void {
             `give a fault without for the key as: ${one.name}`,
           );
         case 'check':
-          if (active[0] !== undefined) throw activeError(active[0], 'add heal before it');
+        case 'checkpoint':
+          if (active[0] !== undefined) throw activeError(one, active[0], 'add heal before it');
           return active;
         case 'wait':
           if (one.until !== 'detected' || one.of !== undefined || hasVictims) return active;
@@ -53,6 +54,11 @@ export function checkOrder(steps: readonly RequestedStep[]): void {
 
 function checkConcurrent(branches: readonly RequestedStep[]): void {
   const leaves = branches.map(leavesOf);
+  const alone = leaves.flat().find((one) => one.type === 'checkpoint' || changesVersions([one]));
+  if (alone !== undefined) {
+    const hint = 'for an upgrade under a fault, inject that before it, and heal after it';
+    throw new UserError('upgrade, rollback and checkpoint cannot run within together', alone.text, hint);
+  }
   const deploys = (one: RequestedStep): boolean => isFault(one) && one.fault?.nemesis.deployment !== undefined;
   const [, second] = leaves.flatMap((own) => own.find(deploys) ?? []);
   if (second !== undefined)
@@ -63,14 +69,14 @@ function checkConcurrent(branches: readonly RequestedStep[]): void {
     const other = check && faults.find((fault, at) => fault !== undefined && at !== index);
     if (check === undefined || other === undefined) continue;
     atStep(check, () => {
-      throw activeError(other, 'move it behind together');
+      throw activeError(check, other, 'move it behind together');
     });
   }
 }
 
-const activeError = ({ text }: Injection, fix: string): UserError =>
+const activeError = ({ type }: RequestedStep, { text }: Injection, fix: string): UserError =>
   new UserError(
-    'check needs a cluster without faults, but one may be active',
+    `${type} needs a cluster without faults, but one may be active`,
     text,
     `${fix}, or write until: converged`,
   );

@@ -5,7 +5,7 @@ import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { lasting, repeat, type Schedule, sequence, together } from '../../../nemesis/schedule.ts';
 import { UserError } from '../../model/errors.ts';
 import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
-import { type PlannedStep, type StepLabel, WARM_UP } from '../../model/plans/steps.ts';
+import { type PlannedStep, STEP_LIMITS, type StepLabel, WARM_UP } from '../../model/plans/steps.ts';
 import { nextNames } from '../../util/member-names.ts';
 import { split } from '../../util/rng.ts';
 import type { PlanRequest } from '../plan-request.ts';
@@ -13,6 +13,7 @@ import { checkOrder } from './check-order.ts';
 import { atStep, leavesOf, type Range, type RequestedStep } from './requested-steps.ts';
 import { checkLabel, selectionOf, waitOf } from './selectors.ts';
 import { StepFaults, type StepSubject } from './step-faults.ts';
+import { mostTargets, UpgradeProgress } from './version-steps.ts';
 
 /** The load before the first step, which gives the baselines of traffic and availability. */
 const WARM_UP_MS = 5000;
@@ -29,6 +30,8 @@ export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: n
   checkOrder(requested);
   const faults = new StepFaults(request, subject);
   const labels = new Set<string>();
+  const progress = new UpgradeProgress();
+  let checkpoints = 0;
   const announced = new Map<string, RequestedStep>();
 
   const scheduleOf =
@@ -72,6 +75,9 @@ export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: n
       }
       case 'check':
         return taking(0, { type: 'check', ...label });
+      case 'checkpoint':
+        checkCheckpointLimits(++checkpoints, faults.present.length);
+        return taking(0, { type: 'checkpoint', ...label });
       case 'wait':
         return taking(0, { ...waitOf(one, known), ...label });
       case 'heal':
@@ -84,10 +90,16 @@ export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: n
         if (next.some((name) => select && 'members' in select && select.members.names?.includes(name)))
           announced.set(next.join(), one);
         const forMs = one.length && draw(one.length, random);
-        const own = faults.plan(one, select, { atMs, untilMs: atMs + (forMs ?? 1) }, random);
+        const size = faults.present.length;
+        const phase =
+          one.change && select && 'members' in select ? progress.phaseOf(one.change, select.members, size) : undefined;
+        const turns = one.change?.atOnce === false ? mostTargets(select, size) : 1;
+        const own = Array.from({ length: turns }, (_, turn) => atMs + turn * (forMs ?? 0)).flatMap((fromMs) =>
+          faults.plan(one, select, { atMs: fromMs, untilMs: fromMs + (forMs ?? 1) }, random),
+        );
         const lengthMs = own.reduce((ms, { untilMs }) => Math.max(ms, untilMs - atMs), forMs ?? 0);
         const ids = own.map(({ id }) => id);
-        return taking(lengthMs, { type: 'inject', ...label, atMs, faults: ids, select, as: one.as, forMs });
+        return taking(lengthMs, { type: 'inject', ...label, atMs, faults: ids, select, as: one.as, forMs, phase });
       }
     }
   }
@@ -107,6 +119,19 @@ export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: n
   faults.heal(undefined, timeMs);
   // Drops the undefined fields, so that the plan equals its file.
   return { steps: JSON.parse(JSON.stringify(steps)), faults: faults.all, timeMs };
+}
+
+/** Each checkpoint reads all earlier values of all members at all members. */
+function checkCheckpointLimits(count: number, size: number): void {
+  const { checkpoints, checkpointMembers } = STEP_LIMITS;
+  if (count > checkpoints)
+    throw new UserError(`a run can have at most ${checkpoints} checkpoints`, undefined, 'lower repeat, or use check');
+  if (size > checkpointMembers)
+    throw new UserError(
+      `a checkpoint takes at most ${checkpointMembers} members`,
+      String(size),
+      'lower members, or use check',
+    );
 }
 
 const taking = (forMs: number, step: PlannedStep): Schedule<PlannedStep> => lasting(forMs, () => step);

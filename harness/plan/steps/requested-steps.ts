@@ -1,6 +1,8 @@
 /** Steps as a user wrote them, parsed, but not yet checked against the members. */
+
 import type { TargetSpec } from '../../../nemesis/targets.ts';
 import { UserError } from '../../model/errors.ts';
+import type { Version } from '../../model/nemesis.ts';
 import type { WaitStep } from '../../model/plans/steps.ts';
 import type { RequestedFault } from '../requested-fault.ts';
 
@@ -19,6 +21,12 @@ export type RequestedSelection =
       readonly direction?: 'in' | 'out' | undefined;
     };
 
+export interface VersionChange {
+  readonly version: Version;
+  /** All targets stop before any starts. Otherwise they take turns. */
+  readonly atOnce: boolean;
+}
+
 export interface RequestedInjection {
   readonly type: 'inject';
   /** Undefined if the step only names members. */
@@ -29,6 +37,7 @@ export interface RequestedInjection {
   readonly length?: Range | undefined;
   readonly withoutState?: boolean | undefined;
   readonly graceMs?: number | undefined;
+  readonly change?: VersionChange | undefined;
   /** These replace fields of the planned faults. */
   readonly fields?: object | undefined;
 }
@@ -42,7 +51,7 @@ export type StepBody =
   | RequestedWait
   | { readonly type: 'heal'; readonly name?: string | undefined }
   | { readonly type: 'sleep'; readonly length: Range }
-  | { readonly type: 'check' }
+  | { readonly type: 'check' | 'checkpoint' }
   | { readonly type: 'repeat'; readonly count: number; readonly steps: readonly RequestedStep[] }
   | { readonly type: 'sequence' | 'together' | 'oneOf'; readonly steps: readonly RequestedStep[] };
 
@@ -78,6 +87,9 @@ export const leavesOf = (one: RequestedStep): RequestedStep[] => ('steps' in one
 
 export const faultsOf = (steps: readonly RequestedStep[] = []): RequestedFault[] =>
   steps.flatMap(leavesOf).flatMap((one) => (one.type === 'inject' && one.fault) || []);
+
+export const changesVersions = (steps: readonly RequestedStep[]): boolean =>
+  steps.flatMap(leavesOf).some((one) => one.type === 'inject' && one.change !== undefined);
 
 /** Such as `20 × (kill one for 2s, check)`. */
 export function outlineOf(steps: readonly RequestedStep[]): string {

@@ -51,6 +51,10 @@ export class StepFaults {
     };
   }
 
+  get present(): string[] {
+    return this.names.members.filter((name) => !this.#removed.has(name));
+  }
+
   plan(step: RequestedInjection, select: Selection | undefined, window: TimeWindow, random: Random): PlannedFault[] {
     const drafts = this.#draft(step, window, random);
     if (select === undefined && this.#hasOpenRemoval && drafts.some(needsKnownMembers)) {
@@ -92,7 +96,7 @@ export class StepFaults {
     const { withoutState = this.#shared.withoutState, graceMs = this.#shared.graceMs } = step;
     const planned = nemesis.plan(step.fault.argument, {
       ...this.#shared,
-      members: this.names.members.filter((name) => !this.#removed.has(name)),
+      members: this.present,
       takenNames: this.names.members,
       regions: this.names.regions,
       timeMs: nemesis.deployment === undefined ? window.untilMs : PLAN_LIMITS.timeMs,

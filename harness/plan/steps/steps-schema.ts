@@ -1,9 +1,11 @@
 /** Validates the steps of a plan file. */
+
 import type * as Zod from 'zod';
 import { PARTITION_SHAPES } from '../../../nemesis/partition.ts';
 import type { FaultProblem } from '../../model/nemesis.ts';
 import type { Plan } from '../../model/plan.ts';
 import { CONDITIONS, STEP_LIMITS, singleSteps, stepKey, TIMEOUT_ACTIONS } from '../../model/plans/steps.ts';
+import { PHASE_NAMES } from '../../model/plans/upgrade-phases.ts';
 
 type Parts = Readonly<Record<'name' | 'names' | 'timeMs' | 'howMany', Zod.ZodType>>;
 
@@ -25,11 +27,16 @@ export function stepsSchema(z: typeof Zod, { name, names, timeMs, howMany }: Par
   const steps: Zod.ZodType = z
     .array(
       z.discriminatedUnion('type', [
-        kind('inject', { atMs: timeMs, faults: z.array(name) }, { select, as: name, forMs: timeMs }),
+        kind(
+          'inject',
+          { atMs: timeMs, faults: z.array(name) },
+          { select, as: name, forMs: timeMs, phase: z.enum(PHASE_NAMES) },
+        ),
         kind('heal', {}, { name }),
         kind('sleep', { forMs: timeMs }),
         kind('wait', { until: z.enum(CONDITIONS) }, wait),
         kind('check', {}),
+        kind('checkpoint', {}),
         z.strictObject({ type: z.literal('together'), branches: z.array(z.lazy(() => steps)).min(1) }),
       ]),
     )

@@ -39,6 +39,12 @@ export class ClusterWatch {
     return members.present.filter((name) => !members.isHeld(name) && !this.#byzantine.includes(name));
   }
 
+  statusAt(observer: string, subject: string): MemberStatus | undefined {
+    // In a cluster that starts formed, members report only changes.
+    const initially = this.#run.plan.hasFormed && !this.#restarted.has(observer) ? 'alive' : undefined;
+    return this.#statuses.get(observer)?.get(subject) ?? initially;
+  }
+
   /** This and the following methods return what is still missing, or undefined if nothing is. */
   whyNotUp(): string | undefined {
     const down = this.expected.filter((name) => !this.#run.members.isUp(name));
@@ -57,10 +63,8 @@ export class ClusterWatch {
 
   whyUndetected(victims: readonly string[]): string | undefined {
     for (const observer of this.expected.filter((name) => !victims.includes(name))) {
-      // In a cluster that starts formed, members report only changes.
-      const initially = this.#run.plan.hasFormed && !this.#restarted.has(observer) ? 'alive' : undefined;
       for (const victim of victims) {
-        const status = this.#statuses.get(observer)?.get(victim) ?? initially;
+        const status = this.statusAt(observer, victim);
         if (status === 'alive' || status === 'suspect') return `${observer} listed ${victim} as ${status}`;
       }
     }

@@ -74,6 +74,15 @@ export class RecoveryCheck {
     }
   }
 
+  /** The longest time that convergence may take after the faults so far. */
+  get boundMs(): number {
+    return this.#boundOf(this.#parts.contextSoFar(), 'convergenceMs');
+  }
+
+  *whyUnserved(): Coroutine<Missing> {
+    return this.#parts.run.plan.tracksProcesses === true ? (yield* this.#serve(0)).missing : undefined;
+  }
+
   /** The wait `converged`, which may run under faults. */
   *converge(withinMs: number): Coroutine<Missing> {
     const { run, load } = this.#parts;
@@ -140,14 +149,17 @@ export class RecoveryCheck {
     return this.overdueAfterMs > 0;
   }
 
+  #boundOf(context: CheckContext, bound: 'convergenceMs' | 'serviceMs', channel?: string): number {
+    const { recoveryBounds } = this.#parts.run.quiescence;
+    const channels = context.channels.filter(({ name }) => name === (channel ?? name));
+    const bounds = channels.map((one) => recoveryBounds?.(context, one)[bound] ?? context.plan.closing.deadlineMs);
+    return Math.max(...bounds) + MARGIN_MS;
+  }
+
   /** More faults can lengthen a bound, so one that has passed is computed again. */
   #hasPassed(bound: 'convergenceMs' | 'serviceMs', waitedMs: number, channel?: string): boolean {
-    const { run, contextSoFar } = this.#parts;
-    const isPast = (context: CheckContext): boolean =>
-      context.channels
-        .filter(({ name }) => name === (channel ?? name))
-        .map((one) => run.quiescence.recoveryBounds?.(context, one)[bound] ?? context.plan.closing.deadlineMs)
-        .every((boundMs) => waitedMs > boundMs + MARGIN_MS);
+    const { contextSoFar } = this.#parts;
+    const isPast = (context: CheckContext): boolean => waitedMs > this.#boundOf(context, bound, channel);
     this.#context ??= contextSoFar();
     if (!isPast(this.#context)) return false;
     this.#context = contextSoFar();

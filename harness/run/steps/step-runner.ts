@@ -1,18 +1,28 @@
 /** Runs the steps of a plan, and records each in the history. The first one that cannot be completed ends them all. */
 
-import type { Random } from '../../../impl/protocol.ts';
+import type { Observation, Random } from '../../../impl/protocol.ts';
 import { longestGraceMs, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
 import { responseBoundMs } from '../../model/claims/channel-claims.ts';
 import { linksOf, targetsOf, withLinks } from '../../model/fault.ts';
 import type { StepLine } from '../../model/history.ts';
+import type { Version } from '../../model/nemesis.ts';
 import type { Plan } from '../../model/plan.ts';
 import { isOperatorFault } from '../../model/plans/operator-steps.ts';
 import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
-import type { InjectStep, PlannedStep, Selection, SingleStep, WaitStep } from '../../model/plans/steps.ts';
+import {
+  type InjectStep,
+  type PlannedStep,
+  type Selection,
+  type SingleStep,
+  singleSteps,
+  type WaitStep,
+} from '../../model/plans/steps.ts';
+import { PHASES } from '../../model/plans/upgrade-phases.ts';
 import { victimsOf } from '../../plan/victims.ts';
 import { names } from '../../util/format.ts';
 import { split } from '../../util/rng.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
+import { Checkpoints } from '../checkpoints/checkpoint.ts';
 import type { FaultInjector } from '../fault-injector.ts';
 import { type Coroutine, runCoroutine } from '../phases/coroutine.ts';
 import type { RunState } from '../run-state.ts';
@@ -23,14 +33,18 @@ import { type Chosen, Victims } from './victims.ts';
 import { awaitCondition, noteFault, nothingRecent, type Recent, type WaitParts } from './waits.ts';
 
 const MIN_DEADLINE_MS = 30_000;
+const UNMATCHED = 'too few members matched its targets';
 const MIN_LEFT_MS = 5000;
 
-type Result = Pick<StepLine, 'reason' | 'recoveryMs'>;
+type Result = Pick<StepLine, 'reason' | 'recoveryMs' | 'checkpoint'>;
 
 export class StepRunner {
+  /** A checkpoint has failed, or a member has crashed in a run with checkpoints. Waiting would add nothing. */
+  isDecided = false;
   readonly watch: ClusterWatch;
   /** The step that began last. */
   current: SingleStep | undefined;
+  readonly #checkpoints: Checkpoints;
   readonly #run: RunState;
   readonly #load: CheckParts['load'];
   readonly #faults: FaultInjector;
@@ -46,6 +60,7 @@ export class StepRunner {
     const [watch, { roles }] = [new ClusterWatch(run), faults];
     const recovery = new RecoveryCheck({ ...parts, watch });
     this.watch = watch;
+    this.#checkpoints = new Checkpoints({ ...parts, watch }, recovery);
     this.#run = run;
     this.#load = parts.load;
     this.#faults = faults;
@@ -84,12 +99,18 @@ export class StepRunner {
     runCoroutine(whole(), () => this.#run.phase !== 'load');
   }
 
+  observe(member: string, observation: Observation): void {
+    this.watch.observe(member, observation);
+    if (observation.kind === 'deliver') this.#checkpoints.data.delivered(member, observation.value);
+  }
+
   /** A member that has crashed by itself stays down, so the remaining steps would test another cluster. */
   memberDown(member: string): void {
     const run = this.#run;
     this.watch.down(member);
-    if (this.current !== undefined && run.members.hasFailed(member))
-      run.after(0, () => this.current && this.#abort(this.current, `${member} crashed`));
+    if (this.current === undefined || !run.members.hasFailed(member)) return;
+    this.isDecided ||= singleSteps(run.plan.steps).some(({ type }) => type === 'checkpoint');
+    run.after(0, () => this.current && this.#abort(this.current, `${member} crashed`));
   }
 
   /** Waits until enough members match, and returns the faults on them. Returns undefined at the deadline. */
@@ -148,6 +169,7 @@ export class StepRunner {
     if (this.#load.clients?.isFull) return this.#abort(step, 'the history had reached its limit of operations');
     const result = yield* this.#execute(step, recent);
     this.#record(step, result.reason === undefined ? 'end' : 'timeout', result);
+    this.isDecided ||= result.reason !== undefined && result.checkpoint !== undefined;
     if (result.reason !== undefined && !(step.type === 'wait' && step.onTimeout === 'continue')) this.#onEnd?.();
   }
 
@@ -166,7 +188,11 @@ export class StepRunner {
     const random = split(run.plan.seed, 'victims', step.step, step.repetition?.join() ?? '');
     switch (step.type) {
       case 'inject':
+        if (step.phase !== undefined)
+          return yield* this.#changeVersion(step, PHASES[step.phase].version, recent, random);
         return { reason: yield* this.#inject(step, recent, random) };
+      case 'checkpoint':
+        return yield* this.#checkpoints.check(this.#deadlineMs);
       case 'heal':
         return { reason: yield* this.#heal(step.name, recent) };
       case 'wait':
@@ -199,7 +225,7 @@ export class StepRunner {
     const run = this.#run;
     const planned = step.faults.flatMap((id) => this.#planned.get(id) ?? []);
     const aimed = yield* this.aim(step, planned, random, recent);
-    if (aimed === undefined) return 'too few members matched its targets';
+    if (aimed === undefined) return UNMATCHED;
     const { forMs } = step;
     const nowMs = Math.floor(run.now() / NS_PER_MS);
     const faults = aimed.map((fault) => ({
@@ -221,6 +247,32 @@ export class StepRunner {
       const running = stopped.filter((name) => run.members.isHeld(name) && !down.includes(name));
       return running.length === 0 ? undefined : `${names(running)} had not exited`;
     });
+  }
+
+  *#changeVersion(step: InjectStep, version: Version, recent: Recent, random: Random): Coroutine<Result> {
+    const { select, faults, as } = step;
+    const { victims } = this.#parts;
+    const choose = () => victims.toChange(select && 'members' in select ? select.members : {}, version, random);
+    yield* waitFor(this.#run, this.#deadlineMs, () => (choose() ? undefined : UNMATCHED));
+    const members = choose();
+    if (members === undefined) return { reason: UNMATCHED };
+    victims.remember(members, [], as);
+    for (const [turn, id] of faults.slice(0, members.length).entries()) {
+      if (turn > 0) {
+        const { reason, failures } = yield* this.#checkpoints.settle(this.#deadlineMs);
+        if (reason !== undefined) return { reason, checkpoint: { expected: 0, found: 0, failures } };
+      }
+      const names = faults.length === 1 ? members : members.slice(turn, turn + 1);
+      const own = {
+        faults: [id],
+        atMs: this.#planned.get(id)?.atMs ?? 0,
+        select: { members: { names } },
+        as: undefined,
+      };
+      const reason = yield* this.#inject({ ...step, ...own }, recent, random);
+      if (reason !== undefined) return { reason };
+    }
+    return {};
   }
 
   *#heal(name: string | undefined, recent: Recent): Coroutine<Missing> {

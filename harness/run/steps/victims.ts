@@ -1,8 +1,10 @@
 /** Chooses the victims of a step among the members of that moment, and remembers those of earlier steps. */
+
 import type { Random } from '../../../impl/protocol.ts';
 import { blockedLinksOf, type PartitionShape, supportsShape } from '../../../nemesis/partition.ts';
 import { linksBetween, victimCountOf } from '../../../nemesis/targets.ts';
 import type { LinkBlock } from '../../model/fault.ts';
+import type { Version } from '../../model/nemesis.ts';
 import type { Selection, Selector } from '../../model/plans/steps.ts';
 import type { RoleHolders } from '../role-holders.ts';
 import type { RunState } from '../run-state.ts';
@@ -71,6 +73,17 @@ export class Victims {
     const ranked = random.shuffle([...candidates]).sort((a, b) => rank(a) - rank(b));
     const chosen = new Set(ranked.slice(0, count));
     return candidates.filter((name) => chosen.has(name));
+  }
+
+  /**
+   * Returns those of the targets that do not run this version, or undefined if none matches. The last member comes
+   * first, as in a StatefulSet, since the first ones are the seeds.
+   */
+  toChange({ howMany, ...selector }: Selector, version: Version, random: Random): string[] | undefined {
+    const matching = this.select(selector, random);
+    if (matching.length === 0) return undefined;
+    const others = matching.filter((name) => this.#run.members.versionOf(name) !== version).reverse();
+    return howMany === undefined ? others : others.slice(0, victimCountOf(howMany, matching.length));
   }
 
   /** The victims are the smaller side. */

@@ -23,6 +23,7 @@ export function parseInjection(key: string, kind: StepKind, fields: Fields): Req
   const { value, select } = valueAndSelection(key, kind, fields);
   const nemesis = keepsRunning ? leave : kind.nemesis;
   const defaultMs = isPermanent ? STEP_MS : kind.defaultMs;
+  const { version } = kind;
   const transport = choiceOf('transport', fields.transport, ['tcp', 'udp']);
   return {
     type: 'inject',
@@ -32,7 +33,9 @@ export function parseInjection(key: string, kind: StepKind, fields: Fields): Req
     length: 'for' in fields ? rangeOf('for', fields.for) : defaultMs === undefined ? undefined : [defaultMs, defaultMs],
     withoutState: flagOf('restartWithoutState', fields.restartWithoutState),
     graceMs: 'grace' in fields ? parseGrace(textOf('grace', fields.grace, '10s')) : undefined,
+    change: version && { version, atOnce: flagOf('atOnce', fields.atOnce) === true },
     fields: {
+      ...(version && { version }),
       ...(transport && { transport }),
       ...(isPermanent && { restart: 'never' }),
       ...(keepsRunning && { rejoin: false, runsOn: true }),

@@ -22,6 +22,7 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map(
     resume: 'heal',
     parallel: 'together',
     choose: 'oneOf',
+    downgrade: 'rollback',
     loop: 'repeat',
   }),
 );
@@ -133,8 +134,9 @@ function bodyOf(key: string, kind: StepKind, fields: Fields, parseList: ParseLis
       return { type: key, name: name === 'all' ? undefined : name };
     }
     case 'check':
+    case 'checkpoint':
       if (value === true) return { type: key };
-      throw new UserError('check takes no value', shown(value), 'write check alone');
+      throw new UserError(`${key} takes no value`, shown(value), `write ${key} alone`);
     case 'until':
       return parseWait(fields);
     default:

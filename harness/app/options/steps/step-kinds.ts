@@ -4,7 +4,7 @@ import { kill } from '../../../../nemesis/kill.ts';
 import { CLI_NEMESES } from '../../../../nemesis/registry.ts';
 import { DEFAULT_GRACE_MS } from '../../../../nemesis/restart.ts';
 import { STEP_MS, scale } from '../../../../nemesis/scale.ts';
-import type { NemesisContext, RequestedNemesis } from '../../../model/nemesis.ts';
+import type { NemesisContext, RequestedNemesis, Version } from '../../../model/nemesis.ts';
 import { parseInteger } from '../../../model/units.ts';
 import { optionKeyOf } from '../aliases.ts';
 
@@ -20,6 +20,7 @@ export const MODIFIERS = {
   grace: 'the time from SIGTERM to SIGKILL',
   permanent: 'the members never return',
   keepRunning: 'the members leave the cluster, but their processes keep running',
+  atOnce: 'all of the members stop before any starts again',
   of: 'the members that the wait is about',
   within: 'the deadline of the wait',
   onTimeout: 'stop (the default) makes the run unknown, fail makes it invalid, and continue goes on',
@@ -34,6 +35,8 @@ export interface StepKind {
   readonly nemesis?: RequestedNemesis;
   /** Its value is its victims. */
   readonly takesTargets?: boolean;
+  /** The version that it gives its victims. */
+  readonly version?: Version;
   /** Without `for`, it takes this long, instead of staying until a heal. */
   readonly defaultMs?: number | undefined;
 }
@@ -96,11 +99,15 @@ const add: RequestedNemesis = {
 
 const stop = { nemesis: restart, takesTargets: true, keys: ['for', 'as', ...GRACEFUL] } as const;
 
+const redeploy = { ...stop, keys: [...stop.keys, 'atOnce'], defaultMs: STEP_MS } as const;
+
 export const STEP_KINDS: ReadonlyMap<string, StepKind> = new Map(
   Object.entries<StepKind>({
     ...Object.fromEntries(CLI_NEMESES.map((nemesis) => [optionKeyOf(`--${nemesis.type}`), kindOfFlag(nemesis)])),
     stop: { ...stop, summary: 'stop members with SIGTERM; they start again at the heal' },
     restart: { ...stop, summary: 'stop members with SIGTERM, and start them again', defaultMs: STEP_MS },
+    upgrade: { ...redeploy, version: 'new', summary: 'restart old members with the new version, one at a time' },
+    rollback: { ...redeploy, version: 'old', summary: 'restart upgraded members with the old version, one at a time' },
     leave: {
       summary: 'members leave gracefully; they join again without their state at the heal',
       nemesis: leave,
@@ -123,6 +130,7 @@ export const STEP_KINDS: ReadonlyMap<string, StepKind> = new Map(
       keys: ['of', 'within', 'onTimeout', 'as'],
     },
     check: { summary: 'wait until views and data agree and every member serves, within the bounds', keys: [] },
+    checkpoint: { summary: 'write through every member, and read all earlier values at every member', keys: [] },
     repeat: { summary: 'run steps this many times', keys: ['steps'] },
     together: { summary: 'start these steps at once, and wait for all', keys: [] },
     oneOf: { summary: 'run one of these steps, chosen by the seed', keys: [] },

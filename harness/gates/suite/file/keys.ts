@@ -95,7 +95,14 @@ export const PLACES = {
     RUN_OPTIONS.filter(({ type }) => type !== 'steps'),
     ['build', 'slo', 'acceptLogs', 'acceptOldFailures', 'scenarios', 'capacity', 'explore', '$schema'],
   ),
-  scenario: place('in a scenario', 'nemesis', RUN_OPTIONS, ['slo', 'expect', 'acceptLogs', 'acceptOldFailures']),
+  scenario: place('in a scenario', 'nemesis', RUN_OPTIONS, [
+    'slo',
+    'expect',
+    'acceptLogs',
+    'acceptOldFailures',
+    'upgradePaths',
+    'upgradePolicy',
+  ]),
   capacity: place('under capacity', 'capacity', CAPACITY_OPTIONS, ['slo', 'expect']),
   // This module may be loaded before the extension is.
   get explore() {

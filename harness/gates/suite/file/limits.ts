@@ -39,7 +39,7 @@ export function createTotalsCheck(): (scenario: Scenario) => void {
   let sloCount = 0;
   let expectations = 0;
   let characters = 0;
-  return ({ name, source, options, sharedSlos, slos, expect }) => {
+  return ({ name, source, options, sharedSlos, slos, expect, upgrade }) => {
     const error = (what: string) =>
       new UserError(
         `${source}: the scenarios up to this one have more than ${what} in total`,
@@ -48,7 +48,7 @@ export function createTotalsCheck(): (scenario: Scenario) => void {
       );
     sloCount += sharedSlos.length + slos.length;
     expectations += expect.length;
-    characters += JSON.stringify(options).length;
+    characters += JSON.stringify({ ...options, upgrade }).length;
     if (sloCount > FILE_LIMITS.totalSlos) throw error(`${FILE_LIMITS.totalSlos} SLOs`);
     if (expectations > FILE_LIMITS.totalExpectations) throw error(`${FILE_LIMITS.totalExpectations} expected failures`);
     if (characters > FILE_LIMITS.totalOptionCharacters)

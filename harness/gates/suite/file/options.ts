@@ -71,7 +71,7 @@ function inheritedBy(entries: readonly Entry[], place: Place, all: Options): Opt
   );
 }
 
-function stepsOf({ where, value }: Entry): unknown {
+export function stepsOf({ where, value }: Entry): unknown {
   const steps = withLines(value);
   atStep({ step: '', where }, () => parseSteps(steps));
   return steps;

@@ -16,6 +16,7 @@ import { checkScenarioCount, createTotalsCheck } from './limits.ts';
 import { type Options, optionsOf } from './options.ts';
 import { withResolvedPaths } from './paths.ts';
 import { createSloReader } from './slos.ts';
+import { upgradeOf, withFirstPath } from './upgrade.ts';
 import {
   type Entry,
   entriesOf,
@@ -89,8 +90,11 @@ export function parseFile(text: string, path: string, base = dirname(path)) {
   const acceptsOldFailures = switchOf(find(top, 'acceptOldFailures'));
   const read = (entry: Entry | undefined, place: Place, inherited: Options, inheritedSlos?: readonly Slo[]) => {
     const entries = entry === undefined ? [] : entriesOf(entry, '{ members: 5 }');
+    const options = optionsOf(place === PLACES.scenario ? withFirstPath(entries) : entries, place, inherited);
+    const upgrade = upgradeOf(entries, options);
     return {
-      options: withResolvedPaths(optionsOf(entries, place, inherited), base),
+      options: withResolvedPaths(options, base),
+      ...(upgrade && { upgrade }),
       ...slosOf(find(entries, 'slo'), inheritedSlos),
       expect: expectationsOf(find(entries, 'expect')),
       acceptedLogs: acceptedLogsOf(find(entries, 'acceptLogs'), sharedLogs),
@@ -115,15 +119,17 @@ export function parseFile(text: string, path: string, base = dirname(path)) {
   checkScenarioCount(entries);
   checkScenarios(entries, shared);
   const checkTotals = createTotalsCheck();
+  const scenarios = entries.map((entry) => {
+    const scenario = { name: entry.key, source: entry.where, ...read(entry, PLACES.scenario, shared, sharedSlos) };
+    checkTotals(scenario);
+    return scenario;
+  });
+  const scenariosInFile = scenarios.filter(({ upgrade }) => upgrade === undefined).length;
   return {
     build: build === undefined || isOff(build.value) ? undefined : textOf(build, '"COMMAND && COMMAND"'),
     shared: withResolvedPaths(shared, base),
     scenariosAt: listed?.where ?? `${path}:1`,
-    scenarios: entries.map((entry): Scenario => {
-      const scenario = { name: entry.key, source: entry.where, ...read(entry, PLACES.scenario, shared, sharedSlos) };
-      checkTotals(scenario);
-      return { ...scenario, scenariosInFile: entries.length };
-    }),
+    scenarios: scenarios.map((scenario): Scenario => ({ ...scenario, scenariosInFile })),
     capacity: section('capacity'),
     explore: section('explore'),
   };

@@ -10,8 +10,10 @@ import { CLUSTERS } from '../../../app/cluster-registry.ts';
 import { flagOf, optionKeyOf, VALUE_ALIASES } from '../../../app/options/aliases.ts';
 import { createProgram } from '../../../cli/program.testkit.ts';
 import { UserError } from '../../../model/errors.ts';
+import { PHASE_NAMES } from '../../../model/plans/upgrade-phases.ts';
 import { VIOLABLE_PROPERTIES } from '../../../model/results/violation-forms.ts';
 import { anyCase, sloSchema } from '../../../slo/slo-schema.testkit.ts';
+import { ROLLBACKS } from '../upgrade/policy.ts';
 import {
   EXTENSION_KEY,
   type OptionKey,
@@ -81,6 +83,8 @@ function valueSchema(option: OptionKey) {
   return orOff(ref('text'), ...(accepts(option, true) ? [ref('boolean')] : []));
 }
 
+const PHASE = { anyOf: [{ enum: PHASE_NAMES }, inAnyCase(PHASE_NAMES)] };
+
 const OTHER_KEYS: Readonly<Record<string, object>> = {
   $schema: { description: 'the path of this schema, for editors' },
   build: {
@@ -96,6 +100,26 @@ const OTHER_KEYS: Readonly<Record<string, object>> = {
   acceptLogs: {
     description: 'new log messages that are no regression, by a part of their text, each with a reason',
     ...orOff({ type: 'object', additionalProperties: ref('text') }),
+  },
+  upgradePaths: {
+    description: 'with --against: lists of steps by name, each of which upgrades a cluster of the old build',
+    ...orOff(mapping({}, { minProperties: 1, patternProperties: { [SCENARIO_NAME.source]: ref('steps') } })),
+  },
+  upgradePolicy: {
+    description: 'the phases of an upgrade that need not work',
+    ...orOff(
+      mapping({
+        rolling: { description: 'false if old and new members never run together', type: 'boolean' },
+        rollback: { description: 'when a rollback must work', anyOf: [{ enum: ROLLBACKS }, inAnyCase(ROLLBACKS)] },
+        break: mapping(
+          { from: ref('text'), phase: { anyOf: [PHASE, listOf(PHASE)] }, reason: ref('text') },
+          {
+            description: 'an intended break, and the last tag or commit before it',
+            required: ['from', 'phase', 'reason'],
+          },
+        ),
+      }),
+    ),
   },
   scenarios: {
     description: 'what hearsay test runs, by name; each inherits the options at the top',

@@ -19,6 +19,7 @@ const VALUES: Readonly<Record<string, object>> = {
   transport: oneOf(['tcp', 'udp']),
   onTimeout: oneOf(TIMEOUT_ACTIONS),
   restartWithoutState: BOOLEAN,
+  atOnce: BOOLEAN,
   permanent: BOOLEAN,
   keepRunning: BOOLEAN,
   partition: {
@@ -28,6 +29,7 @@ const VALUES: Readonly<Record<string, object>> = {
   repeat: ref('integer'),
   sleep: ref('text'),
   check: ref('boolean'),
+  checkpoint: ref('boolean'),
 };
 
 export function stepDefinitions() {
@@ -37,7 +39,7 @@ export function stepDefinitions() {
     return { ...mapping(properties), required: key === 'repeat' ? [key, 'steps'] : [key] };
   });
   const faults = [...STEP_KINDS].flatMap(([key, { nemesis }]) => (nemesis ? key : []));
-  const words = [{ enum: ['heal', 'check'] }, { type: 'string', pattern: `^(${faults.join('|')})$` }];
+  const words = [{ enum: ['heal', 'check', 'checkpoint'] }, { type: 'string', pattern: `^(${faults.join('|')})$` }];
   return {
     steps: { type: 'array', minItems: 1, items: { anyOf: [...words, ...mappings, ref('steps')] } },
     targets: { anyOf: [{ enum: ['one', 'minority', 'majority', 'all'] }, ref('list')] },

@@ -1,4 +1,5 @@
 /** The files that tell the result of a suite. All of them agree with its exit code. */
+
 import { loadCharts } from '../../../../reports/chart.ts';
 import { suiteJunit } from '../../../../reports/junit.ts';
 import { documentOf, folded, list, table, text } from '../../../../reports/markdown/layout.ts';
@@ -23,6 +24,7 @@ import {
   summarizeSuite,
   WARNING_LEGEND,
 } from './suite-summary.ts';
+import { isDue, phaseTable } from './upgrade-summary.ts';
 
 export async function writeSuiteFiles(suite: SuiteResult): Promise<void> {
   const summary = summarizeSuite(suite);
@@ -47,7 +49,7 @@ export function suiteJson(
   { seed, revision, against, notCompared, untestedChanges, inputs, exitCode }: SuiteResult,
   { rows }: SuiteSummary,
 ) {
-  const scenarios = rows.map(({ name, word, report, series, outcome: { result, changes, caveats } }) => ({
+  const scenarios = rows.map(({ name, word, report, series, upgrade, outcome: { result, changes, caveats } }) => ({
     name,
     result: word,
     exitCode: result.exitCode,
@@ -55,6 +57,7 @@ export function suiteJson(
     report,
     caveats,
     changes,
+    upgrade,
     ...eventsJson(series?.compared?.comparison.events),
     verdicts: series?.model.verdicts,
     discardedRuns: series?.model.discardedRuns || undefined,
@@ -90,6 +93,7 @@ export function suiteMarkdown(summary: SuiteSummary): string {
     table({ title: 'scenario', columns: [{ text: 'result' }, ...heads], rows: lines }),
     rows.some(({ status }) => status === 'allowed') ? `${emojiOf('allowed')} ${WARNING_LEGEND}` : '',
     findingList(findings),
+    ...rows.map(({ name, upgrade }) => (upgrade && isDue(upgrade) ? table(phaseTable(name, upgrade)) : '')),
     findings.length + notes.length > MAX_FINDINGS && notes.length > 0
       ? folded(plural(notes.length, 'note'), [list(notes)])
       : list(notes),

@@ -1,4 +1,5 @@
 /** The page of a suite. It opens with scenarios against results, then shows the regressions, and links to each scenario's own page. */
+
 import type { ChartRenderer } from '../../../../reports/chart.ts';
 import { ChartRegistry } from '../../../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../../../reports/document.ts';
@@ -12,10 +13,11 @@ import { htmlOtherChanges, htmlRows } from '../../multi-run/comparison-table.ts'
 import { regressionCharts } from '../../multi-run/metric-charts.ts';
 import { pooledText } from '../../multi-run/page.ts';
 import { findingsOf, notesOf, type ScenarioRow, type SuiteSummary, WARNING_LEGEND } from './suite-summary.ts';
+import { isDue, phaseTable } from './upgrade-summary.ts';
 
 const idOf = ({ name }: ScenarioRow): string => `scenario-${name}`;
-const link = ({ name, report }: ScenarioRow): Markup =>
-  report ? html`<a href="${report}">${name}</a>` : html`${name}`;
+const link = (row: ScenarioRow): Markup =>
+  row.report || row.upgrade ? html`<a href="${row.report ?? `#${idOf(row)}`}">${row.name}</a>` : html`${row.name}`;
 
 export function suitePage(summary: SuiteSummary, draw: ChartRenderer): string {
   const charts = new ChartRegistry(draw);
@@ -35,8 +37,8 @@ export function suitePage(summary: SuiteSummary, draw: ChartRenderer): string {
         findingsOf(summary),
         notesOf(summary),
         [],
-        ({ scenario }) =>
-          html`<p class="witness">${scenario.report && html`<a href="${scenario.report}">report</a> · `}<code>${scenario.command}</code></p>`,
+        ({ scenario, report }) =>
+          html`<p class="witness">${report && html`<a href="${report}">report</a> · `}<code>${scenario.command}</code></p>`,
       ),
     ],
   );
@@ -52,6 +54,17 @@ function regressionSection(row: ScenarioRow, charts: ChartRegistry): Markup | un
   return cards && html`<section><h2>Regressions in ${link(row)}</h2>${htmlRows(table, 'worse')}${cards}</section>`;
 }
 
+function phases({ name, upgrade }: ScenarioRow): Markup | undefined {
+  if (upgrade === undefined || !isDue(upgrade)) return undefined;
+  const table = phaseTable(name, upgrade);
+  const rows = table.rows.map(({ status = 'unknown', title, cells, details }, index) => {
+    const reports = Object.entries(upgrade.phases[index]?.reports ?? {});
+    const links = reports.map(([arm, report]) => html`<a href="${name}/${report}">${arm}</a> `);
+    return { title: html`${mark(status)} ${title}`, cells: [...cells, html`${links}${details}`] };
+  });
+  return html`${htmlTable({ title: 'phase', columns: [...table.columns, { text: 'runs' }], rows })}<p class="note">A control runs the same steps from the old build to itself. A phase may lack the values that its control lacks.</p>`;
+}
+
 function scenarioSection(row: ScenarioRow): Markup {
   const { name, status, report, series, outcome } = row;
   const model = series?.model;
@@ -62,5 +75,5 @@ function scenarioSection(row: ScenarioRow): Markup {
   const comparison =
     series?.compared &&
     html`<details class="fold"><summary>Comparison with the baseline</summary>${htmlOtherChanges(series.compared)}</details>`;
-  return html`<section id="${idOf(row)}"><h2>${mark(status)} ${name}</h2><p>${brief(outcome.result.reason)}${report && html` · <a href="${report}">full report of ${name}</a>`}</p>${details}${comparison}</section>`;
+  return html`<section id="${idOf(row)}"><h2>${mark(status)} ${name}</h2><p>${brief(outcome.result.reason)}${report && html` · <a href="${report}">full report of ${name}</a>`}</p>${phases(row)}${details}${comparison}</section>`;
 }

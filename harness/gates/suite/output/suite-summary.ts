@@ -15,15 +15,18 @@ import { plural } from '../../../util/format.ts';
 import { shellQuote } from '../../../util/shell-quote.ts';
 import { farWorseText, undecidedIn, undecidedText } from '../../multi-run/comparison.ts';
 import { outcomeOf, type SeriesSummary } from '../../multi-run/series-summary.ts';
-import type { ScenarioError, ScenarioResult, SuiteResult } from '../suite.ts';
+import type { SuiteResult, UpgradeOutcome } from '../suite.ts';
+import type { UpgradeResult } from '../upgrade/result.ts';
+import { gapsOf, isDue, phaseChanges, phaseFindings, reasonOf } from './upgrade-summary.ts';
 
 export interface ScenarioRow {
   readonly name: string;
-  readonly status: 'valid' | 'allowed' | 'invalid' | 'unknown';
-  readonly word: Result['word'] | 'error' | 'interrupted';
+  readonly status: 'valid' | 'allowed' | 'invalid' | 'unknown' | 'not-due';
+  readonly word: Result['word'] | 'error' | 'interrupted' | 'not due';
   readonly outcome: Outcome;
-  /** Undefined if it ended with an error. */
+  /** It has one of these two, unless it ended with an error. */
   readonly series?: SeriesSummary;
+  readonly upgrade?: UpgradeResult;
   /** Its own page, relative to the suite's directory. */
   readonly report?: string | undefined;
   /** Shows its findings again: the replay of the first run that has the worst, or else the whole scenario. */
@@ -76,7 +79,7 @@ export function summarizeSuite(suite: SuiteResult): SuiteSummary {
   };
 }
 
-function rowOf(scenario: ScenarioResult | ScenarioError, suite: SuiteResult): ScenarioRow {
+function rowOf(scenario: SuiteResult['scenarios'][number], suite: SuiteResult): ScenarioRow {
   const { dir, notCompared, flags = [] } = suite;
   const { name } = scenario;
   const { runs, next } = 'series' in scenario ? scenario.series.model : { runs: [], next: [] };
@@ -89,6 +92,7 @@ function rowOf(scenario: ScenarioResult | ScenarioError, suite: SuiteResult): Sc
     const outcome = { name, subject: '', result: { exitCode, reason }, changes: [], notCompared, caveats: [] };
     return { name, status: 'unknown', word: exitCode === EXIT.interrupted ? 'interrupted' : 'error', outcome, command };
   }
+  if ('upgrade' in scenario) return { ...upgradeRow(scenario, suite), command };
   const { series } = scenario;
   const { word, hasWarning } = series.model.result;
   const report = series.runs.report && relative(dir, series.runs.report);
@@ -96,7 +100,22 @@ function rowOf(scenario: ScenarioResult | ScenarioError, suite: SuiteResult): Sc
   return { name, status, word, outcome: outcomeOf(series), series, report, command };
 }
 
-function resultOf({ exitCode, seed, notCompared, untestedChanges }: SuiteResult, rows: readonly ScenarioRow[]): Result {
+function upgradeRow({ name, upgrade, exitCode }: UpgradeOutcome, suite: SuiteResult): Omit<ScenarioRow, 'command'> {
+  const notCompared = isDue(upgrade) ? undefined : (suite.notCompared ?? 'not due without --against');
+  const result = { exitCode, reason: notCompared ?? reasonOf(upgrade) };
+  const outcome = { name, subject: '', result, changes: phaseChanges(upgrade), notCompared, caveats: [] };
+  if (!isDue(upgrade)) return { name, upgrade, outcome, status: 'not-due', word: 'not due' };
+  const word = wordOf(exitCode);
+  const hasWarning =
+    word === 'valid' && upgrade.phases.some(({ status }) => status !== 'passed' && status !== 'skipped');
+  return { name, upgrade, outcome, word, status: hasWarning ? 'allowed' : word === 'failed' ? 'invalid' : word };
+}
+
+function resultOf(
+  { exitCode, seed, notCompared, untestedChanges }: SuiteResult,
+  listed: readonly ScenarioRow[],
+): Result {
+  const rows = listed.filter(({ word }) => word !== 'not due');
   const red = rows.filter(({ word }) => word !== 'valid').map(({ name }) => name);
   const expectations = rows.flatMap(({ series }) => series?.model.expectations ?? []);
   const gone = expectations.filter(({ occurred, checked }) => occurred === 0 && checked > 0).length;
@@ -105,7 +124,7 @@ function resultOf({ exitCode, seed, notCompared, untestedChanges }: SuiteResult,
     'met',
   );
   const accepted = countOf(
-    rows.flatMap(({ outcome }) => outcome.changes),
+    rows.flatMap(({ series, outcome }) => (series ? outcome.changes : [])),
     'accepted',
   );
   const all = plural(rows.length, 'scenario');
@@ -121,6 +140,8 @@ function resultOf({ exitCode, seed, notCompared, untestedChanges }: SuiteResult,
       red.length === 0
         ? `${all} passed`
         : `${harmAt(detail)}${red.length} of ${all} did not pass${inBrackets(red, detail)}`,
+      rows.length < listed.length && `${listed.length - rows.length} not due`,
+      ...(red.length > 0 ? [] : gapsOf(rows.flatMap(({ upgrade }) => upgrade?.phases ?? []))),
       red.length === 0 && met > 0 && !(detail === 'counts' && undecidedIn(compared)) && `${plural(met, 'SLO')} met`,
       undecidedIn(compared, detail !== 'values'),
       notCompared !== undefined && (detail === 'counts' ? 'not compared' : notCompared),
@@ -150,17 +171,19 @@ const NOTE_ORDER: readonly Note['kind'][] = ['outage', 'data-loss', 'setup', 'ho
 
 /** The notes of all scenarios, expected failures first. A note that several share stands once. */
 export function notesOf({ rows }: SuiteSummary) {
-  const all = rows.flatMap(({ name, series }) =>
-    [...notes('evidence', undecidedText(series?.compared?.comparison.rows ?? [])), ...(series?.model.notes ?? [])].map(
-      (note) => ({ ...note, name }),
-    ),
+  const all = rows.flatMap(({ name, series, upgrade }) =>
+    [
+      ...(upgrade?.notes ?? []).flatMap((text) => notes('expected', text)),
+      ...notes('evidence', undecidedText(series?.compared?.comparison.rows ?? [])),
+      ...(series?.model.notes ?? []),
+    ].map((note) => ({ ...note, name })),
   );
   return [...new Map(all.map(({ text, kind }) => [text, kind]))]
     .map(([text, kind]) => {
       const names = all.filter((note) => note.text === text).map(({ name }) => name);
       return {
         kind,
-        text: `in ${names.length === rows.length && rows.length > 1 ? 'all scenarios' : names.join(', ')}: ${text}`,
+        text: `in ${names.length === rows.filter(({ upgrade }) => !upgrade).length && names.length > 1 ? 'all scenarios' : names.join(', ')}: ${text}`,
       };
     })
     .sort((a, b) => NOTE_ORDER.indexOf(b.kind) - NOTE_ORDER.indexOf(a.kind));
@@ -168,6 +191,8 @@ export function notesOf({ rows }: SuiteSummary) {
 
 export interface SuiteFinding extends Finding {
   readonly scenario: ScenarioRow;
+  /** The page that shows it, relative to the suite's directory. */
+  readonly report: string | undefined;
 }
 
 /**
@@ -176,9 +201,10 @@ export interface SuiteFinding extends Finding {
 export function findingsOf({ rows }: Pick<SuiteSummary, 'rows'>): SuiteFinding[] {
   return inOrder(
     rows.flatMap((scenario) =>
-      findingsIn(scenario).map(({ slo, runs, ...finding }) => ({
+      findingsIn(scenario).map(({ slo, runs, report, ...finding }) => ({
         ...finding,
         scenario,
+        report: report === undefined ? scenario.report : `${scenario.name}/${report}`,
         text: `${scenario.name}: ${finding.text}`,
         runs: slo === undefined ? runs.slice(0, 1).map((run) => ({ ...run, report: undefined })) : [],
         evidence: slo === undefined ? finding.evidence : [`worst run: ${sloDetail(slo)}`, ...finding.evidence],
@@ -187,10 +213,15 @@ export function findingsOf({ rows }: Pick<SuiteSummary, 'rows'>): SuiteFinding[]
   );
 }
 
-function findingsIn({ series, outcome: { result }, word }: ScenarioRow): readonly Finding[] {
-  const all = series?.model.findings ?? [];
+function findingsIn({
+  series,
+  upgrade,
+  outcome: { result },
+  word,
+}: ScenarioRow): readonly (Finding & Pick<ScenarioRow, 'report'>)[] {
+  const all = upgrade ? phaseFindings(upgrade) : (series?.model.findings ?? []);
   // A scenario can pass with unknown runs.
-  if (word === 'valid') return all.filter(({ status }) => status === 'allowed');
+  if (result.exitCode === EXIT.ok) return all.filter(({ status }) => status === 'allowed');
   if (all.some(({ status }) => status !== 'allowed')) return all;
   const isError = word === 'error';
   const far = series?.compared && farWorseText(series.compared.comparison);

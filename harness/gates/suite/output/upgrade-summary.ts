@@ -1,0 +1,65 @@
+/** What every format says about an upgrade scenario. */
+import type { Change, Finding } from '../../../../reports/summary/model.ts';
+import type { Table } from '../../../../reports/table.ts';
+import { PHASES } from '../../../model/plans/upgrade-phases.ts';
+import { capitalize, formatNumber, plural } from '../../../util/format.ts';
+import type { PhaseResult, UpgradeResult } from '../upgrade/result.ts';
+
+const STATUSES = {
+  passed: { mark: 'valid', change: 'same' },
+  failed: { mark: 'invalid', change: 'worse' },
+  excused: { mark: 'allowed', change: 'accepted' },
+  skipped: { mark: 'not-due', change: 'accepted' },
+  'not tested': { mark: 'unknown', change: 'unclear' },
+} as const;
+
+export const isDue = ({ phases }: UpgradeResult): boolean => phases.length > 0;
+
+const hasFailed = ({ status }: PhaseResult): boolean => status === 'failed' || status === 'excused';
+
+/** Such as `2 upgrade phases skipped`, for each way in which a phase neither passed nor failed. */
+export const gapsOf = (phases: readonly PhaseResult[]): string[] =>
+  ['excused', 'skipped', 'not tested'].flatMap((wanted) => {
+    const { length } = phases.filter(({ status }) => status === wanted);
+    return length === 0 ? [] : `${plural(length, 'upgrade phase')} ${wanted}`;
+  });
+
+export function reasonOf({ phases }: UpgradeResult): string {
+  const passed = `${phases.filter(({ status }) => status === 'passed').length} of ${plural(phases.length, 'phase')} passed`;
+  return phases.find(({ status }) => status === 'failed')?.reason ?? [passed, ...gapsOf(phases)].join(', ');
+}
+
+export const phaseTable = (scenario: string, { phases }: UpgradeResult): Table => ({
+  title: `Phases of ${scenario}`,
+  columns: [{ text: 'path' }, { text: 'result' }, 'checkpoints', 'values found'],
+  rows: phases.map((result) => {
+    const { path, phase, status, reason, counts } = result;
+    const found = counts?.expected ? `${formatNumber(counts.found)} of ${formatNumber(counts.expected)}` : '-';
+    return {
+      status: STATUSES[status].mark,
+      title: phase,
+      cells: [path, status, String(counts?.checkpoints ?? '-'), found],
+      details: reason === undefined || hasFailed(result) ? [] : [reason],
+    };
+  }),
+});
+
+export const phaseFindings = ({ phases }: UpgradeResult): (Finding & { readonly report: string | undefined })[] =>
+  phases.filter(hasFailed).map(({ phase, status, reason = '', evidence = [], reports }) => ({
+    harm: status === 'failed' ? 'data' : 'note',
+    status: status === 'failed' ? 'invalid' : 'allowed',
+    text: capitalize(reason),
+    brief: status === 'failed' ? [`the upgrade failed ${PHASES[phase].when}`, reason] : undefined,
+    evidence,
+    effects: [],
+    runs: [],
+    report: reports?.upgrade,
+  }));
+
+export const phaseChanges = ({ phases }: UpgradeResult): Change[] =>
+  phases.map(({ path, phase, status, reason = status, evidence }) => ({
+    name: `${path}/${phase}`,
+    status: STATUSES[status].change,
+    detail: reason,
+    ...(evidence && { evidence }),
+  }));

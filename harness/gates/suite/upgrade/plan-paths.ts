@@ -1,0 +1,114 @@
+/** Plans each path of an upgrade twice: from the old build to the new one, and from the old build to itself. */
+
+import { dirname } from 'node:path';
+import { resolvePlacement } from '../../../app/options/plan-from-options.ts';
+import { parseSteps } from '../../../app/options/steps/parse-steps.ts';
+import { repositoryOf } from '../../../app/revisions/git.ts';
+import { resolveBaseline } from '../../../app/subjects/baseline.ts';
+import { pairSides, sidesOfUpgrade } from '../../../app/subjects/pair-sides.ts';
+import { planSupportedRuns } from '../../../app/support/plan-supported-runs.ts';
+import { resolveOptions } from '../../../library/resolve-options.ts';
+import type { Step } from '../../../library/types.ts';
+import type { Plan } from '../../../model/plan.ts';
+import { initialSize } from '../../../model/plans/added-members.ts';
+import { PHASES, type Phase } from '../../../model/plans/upgrade-phases.ts';
+import type { GateSide } from '../../multi-run/gate.ts';
+import type { Builds } from '../builds.ts';
+import { checkSubjectIsNamed, type PlannedScenario, type ScenarioFlags } from '../plan-scenario.ts';
+import type { Scenario, UpgradeScenario } from '../suite.ts';
+import { MAX_PAIRS } from './blame.ts';
+import { phasesOf, type UpgradePolicy, whyBreakIsIdle, whySkipped, withoutPhases } from './policy.ts';
+
+type Sides = readonly [old: GateSide, next: GateSide];
+type PathArm = PlannedScenario['after'];
+type Flags = Pick<ScenarioFlags, 'seed' | 'log'>;
+
+export interface PlannedPath {
+  readonly name: string;
+  /** With those that the policy skips. */
+  readonly phases: readonly Phase[];
+  /** Undefined if the policy skips them all. */
+  readonly arms: Readonly<Record<'upgrade' | 'control', PathArm>> | undefined;
+}
+
+export interface PlannedUpgrade {
+  readonly scenario: Scenario;
+  /** Empty if there is no other build. */
+  readonly paths: readonly PlannedPath[];
+  /** Without a break that does not apply. */
+  readonly policy: UpgradePolicy;
+  /** What a break would name as `from`. */
+  readonly from?: string | undefined;
+  readonly parallel?: number | undefined;
+  readonly notes: readonly string[];
+}
+
+export function sideOf(options: Scenario['options']) {
+  checkSubjectIsNamed(options);
+  return resolveOptions(options);
+}
+
+/** Rejects with a UserError. */
+export async function planUpgrade(
+  scenario: Scenario,
+  { paths, policy: written }: UpgradeScenario,
+  flags: Flags & { readonly builds?: Builds | undefined; readonly file: string },
+): Promise<PlannedUpgrade> {
+  const { options } = scenario;
+  const sides = await sidesOf(scenario, flags.builds);
+  if (sides === undefined) return { scenario, paths: [], policy: written, notes: [] };
+  const from = options.upgradeTo === undefined ? flags.builds?.oldName : (options.image ?? options.binary);
+  const repository = written.break && (await repositoryOf(dirname(flags.file), flags.file));
+  const whyIdle = written.break && (await whyBreakIsIdle(written.break, from ?? 'unnamed', repository));
+  const policy = whyIdle === undefined ? written : { ...written, break: undefined };
+  const planned: PlannedPath[] = [];
+  for (const [name, steps] of Object.entries(paths)) {
+    const arms = await planPath(sides, steps, { ...flags, seed: options.seed?.toString() ?? flags.seed });
+    const phases = phasesOf(arms.upgrade.planOf(1));
+    const only = (kept: readonly Phase[]): PlannedPath['arms'] => {
+      const cut = ({ target, planOf }: PathArm): PathArm => ({
+        target,
+        planOf: (run) => withoutPhases(planOf(run), (phase) => phases.includes(phase) && !kept.includes(phase)),
+      });
+      const [upgrade, control] = [cut(arms.upgrade), cut(arms.control)];
+      return phasesOf(upgrade.planOf(1)).length === 0 ? undefined : { upgrade, control };
+    };
+    const due = phases.filter((phase) => whySkipped(policy, phase) === undefined);
+    planned.push({ name, phases, arms: only(due) });
+    // A rollback that is meant to fail ends its run, and must not excuse the phases after it.
+    const isBroken = (phase: Phase) => PHASES[phase].version === 'old' && policy.break?.phases.includes(phase);
+    const rest = due.filter((phase) => !isBroken(phase));
+    if (due.slice(0, -1).some(isBroken)) planned.push({ name: `${name}.no-rollback`, phases: rest, arms: only(rest) });
+  }
+  const notes = whyIdle === undefined ? [] : [`the break from ${written.break?.from} excuses nothing: ${whyIdle}`];
+  return { scenario, paths: planned, policy, from, notes, parallel: options.parallel };
+}
+
+async function sidesOf(scenario: Scenario, builds: Builds | undefined): Promise<Sides | undefined> {
+  const { protocols, ...own } = await sideOf(scenario.options);
+  if (scenario.options.upgradeTo !== undefined) return sidesOfUpgrade(own.request, protocols);
+  const against = builds?.baselineOf?.(scenario);
+  return against && ['subject' in against ? against : await resolveBaseline(against, own.request, protocols), own];
+}
+
+export async function planPath([old, next]: Sides, steps: readonly Step[], { seed, log }: Flags) {
+  const plan = async (side: GateSide, like?: Plan): Promise<PathArm> => {
+    const { subject, request } = await pairSides(old, side);
+    // The adapters may differ in their defaults.
+    const shared = like && { nodes: initialSize(like), workload: [...new Set(like.workloads.map(({ name }) => name))] };
+    const planning = {
+      ...request.planning,
+      ...(subject.only && shared),
+      steps: parseSteps(steps),
+      seed,
+      faultShift: 0,
+    };
+    const { first, at } = await planSupportedRuns(subject, { ...request, planning }, MAX_PAIRS);
+    const target = await resolvePlacement(subject, request.backend, first.members.length, (text) =>
+      log(text.trimEnd()),
+    );
+    return { target, planOf: at };
+  };
+  const upgrade = await plan(next);
+  return { upgrade, control: await plan(old, upgrade.planOf(1)) };
+}

@@ -1,0 +1,38 @@
+/** The result of an upgrade scenario, as suite.json stores it. */
+
+import * as z from 'zod';
+import { PHASE_NAMES } from '../../../model/plans/upgrade-phases.ts';
+import { exitCodeFor } from '../../../model/results/exit-code.ts';
+
+/** Relative to the scenario's directory. */
+const report = z.string().regex(/^\w[\w.-]*\/(upgrade|control)\/run-\d+\/report\.html$/);
+
+const PHASE_RESULT = z.object({
+  path: z.string(),
+  phase: z.enum(PHASE_NAMES),
+  /** `excused`: it failed, as an intended break says. `skipped`: the policy rules it out. */
+  status: z.enum(['passed', 'failed', 'excused', 'skipped', 'not tested']),
+  /** What failed, or why the phase was skipped or not tested. */
+  reason: z.string().optional(),
+  /** Of the first run that failed in the phase, or else completed it. */
+  counts: z.object({ checkpoints: z.int(), expected: z.int(), found: z.int() }).optional(),
+  evidence: z.array(z.string()).optional(),
+  reports: z.object({ upgrade: report, control: report }).optional(),
+});
+
+export const UPGRADE_RESULT = z.object({
+  /** Empty if the scenario was not due. */
+  phases: z.array(PHASE_RESULT),
+  /** Over all paths. */
+  pairs: z.int(),
+  notes: z.array(z.string()),
+});
+
+export type PhaseResult = z.infer<typeof PHASE_RESULT>;
+export type UpgradeResult = z.infer<typeof UPGRADE_RESULT>;
+
+/** A pass needs a phase that passed, or that failed as intended. */
+export function exitCodeOfUpgrade({ phases }: UpgradeResult): number {
+  const has = (wanted: PhaseResult['status']): boolean => phases.some(({ status }) => status === wanted);
+  return exitCodeFor({ invalid: has('failed'), unknown: has('not tested') && !has('passed') && !has('excused') });
+}
