@@ -2,9 +2,9 @@
 export const PHASES = {
   mixed: { when: 'while mixed', isRolling: true, version: 'new' },
   'mixed-rollback': { when: 'at the rollback while mixed', isRolling: true, version: 'old' },
-  completion: { when: 'at the completion of the rolling upgrade', isRolling: true, version: 'new' },
+  completion: { when: 'at the end of the rollout', isRolling: true, version: 'new' },
   'full-stop': { when: 'after the full stop', isRolling: false, version: 'new' },
-  rollback: { when: 'at the rollback of the finished upgrade', isRolling: false, version: 'old' },
+  rollback: { when: 'at the rollback', isRolling: false, version: 'old' },
 } as const;
 
 export type Phase = keyof typeof PHASES;

@@ -106,8 +106,7 @@ function upgradeRow({ name, upgrade, exitCode }: UpgradeOutcome, suite: SuiteRes
   const outcome = { name, subject: '', result, changes: phaseChanges(upgrade), notCompared, caveats: [] };
   if (!isDue(upgrade)) return { name, upgrade, outcome, status: 'not-due', word: 'not due' };
   const word = wordOf(exitCode);
-  const hasWarning =
-    word === 'valid' && upgrade.phases.some(({ status }) => status !== 'passed' && status !== 'skipped');
+  const hasWarning = word === 'valid' && gapsOf(upgrade.phases.filter(({ status }) => status !== 'skipped')).length > 0;
   return { name, upgrade, outcome, word, status: hasWarning ? 'allowed' : word === 'failed' ? 'invalid' : word };
 }
 

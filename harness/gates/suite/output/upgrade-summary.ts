@@ -17,10 +17,10 @@ export const isDue = ({ phases }: UpgradeResult): boolean => phases.length > 0;
 
 const hasFailed = ({ status }: PhaseResult): boolean => status === 'failed' || status === 'excused';
 
-/** Such as `2 upgrade phases skipped`, for each way in which a phase neither passed nor failed. */
+/** Such as `2 upgrade phases skipped`, for each way in which a phase is no clear pass or failure. */
 export const gapsOf = (phases: readonly PhaseResult[]): string[] =>
-  ['excused', 'skipped', 'not tested'].flatMap((wanted) => {
-    const { length } = phases.filter(({ status }) => status === wanted);
+  ['excused', 'skipped', 'not tested', 'flaky'].flatMap((wanted) => {
+    const { length } = phases.filter(({ status, isFlaky }) => (isFlaky ? 'flaky' : status) === wanted);
     return length === 0 ? [] : `${plural(length, 'upgrade phase')} ${wanted}`;
   });
 
@@ -36,10 +36,10 @@ export const phaseTable = (scenario: string, { phases }: UpgradeResult): Table =
     const { path, phase, status, reason, counts } = result;
     const found = counts?.expected ? `${formatNumber(counts.found)} of ${formatNumber(counts.expected)}` : '-';
     return {
-      status: STATUSES[status].mark,
+      status: result.isFlaky ? 'allowed' : STATUSES[status].mark,
       title: phase,
       cells: [path, status, String(counts?.checkpoints ?? '-'), found],
-      details: reason === undefined || hasFailed(result) ? [] : [reason],
+      details: reason === undefined || hasFailed(result) || (status === 'not tested' && !counts) ? [] : [reason],
     };
   }),
 });

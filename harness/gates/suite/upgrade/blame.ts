@@ -1,8 +1,8 @@
 /**
  * Decides which failures of a path are the release's. The controls run the same plans from the old build to itself.
  *
- * A failure is blamed once three upgrades have it, and no control. If both builds have it in a fraction p of their runs,
- * the first three pairs blame it with a probability of p³(1 - p)³, which is at most 1 in 64.
+ * A failure is blamed once three upgrades have it, and no control. If both builds have it in a fraction p of their
+ * runs, the first three pairs blame it with a probability of p³(1 - p)³, which is at most 1 in 64.
  */
 import { groupBy } from '../../../../impl/primitives/entries.ts';
 import type { Failure, PathRun } from './path-run.ts';
@@ -22,9 +22,9 @@ export interface Judged {
 }
 
 export function judge({ upgrade, control }: PathRuns): Judged[] {
-  const all = upgrade.flatMap(({ failures, stoppedAt }, run) =>
+  const all = upgrade.flatMap(({ failures }, run) =>
     failures.map((failure) => {
-      const isFatal = failure.position === stoppedAt || failure.form === 'crash';
+      const isFatal = failure.source === 'step' || failure.form === 'crash';
       return { failure, run, isFatal, isShared: isShared(failure, control) };
     }),
   );
@@ -43,23 +43,35 @@ export function judge({ upgrade, control }: PathRuns): Judged[] {
     const controls = control.filter((run) => passes(run, first.failure)).length;
     if (controls === 0) return { ...found, status: 'uncontrolled' };
     const count = runsOf(fatal.includes(first) ? [...group, ...fatal] : group).length;
+    // Three controls say little about a loss that varies.
+    const isSteady = controls >= CONFIRMING_PAIRS && new Set(fractionsOf(first.failure, control)).size === 1;
     const isLast = upgrade.length >= MAX_PAIRS;
-    if (count >= CONFIRMING_PAIRS && (controls >= CONFIRMING_PAIRS || isLast)) return { ...found, status: 'blamed' };
-    return { ...found, status: count === 1 || isLast ? 'rare' : 'undecided' };
+    if (count >= CONFIRMING_PAIRS && (isSteady || isLast)) return { ...found, status: 'blamed' };
+    return { ...found, status: isLast || (count === 1 && !first.isFatal) ? 'rare' : 'undecided' };
   });
 }
 
-/** Whether a control shows that the old build gets past the failure. It need not recover to show that it does not crash. */
-const passes = ({ stoppedAt }: PathRun, { source, position }: Failure): boolean =>
-  source === 'property' ? stoppedAt === Infinity : source === 'crash' ? stoppedAt >= position : stoppedAt > position;
+/**
+ * Whether a control got far enough to have the failure. A cluster that does not form again still shows that its members
+ * start, and what they have kept.
+ */
+function passes({ stoppedAt, hasReadAtStop, length }: PathRun, { source, form, position }: Failure): boolean {
+  if (source === 'property') return stoppedAt === Infinity && length >= position;
+  if (stoppedAt === position) return source === 'crash' || (hasReadAtStop && form.startsWith('lost-'));
+  return Math.min(stoppedAt, length) >= position + Number(source !== 'crash');
+}
+
+/** Returns how much each control lost in the same place, unless it did not get there. */
+const fractionsOf = (failure: Failure, controls: readonly PathRun[]): number[] =>
+  controls.flatMap((run) => {
+    const same = run.failures.filter((other) => other.form === failure.form && isSamePlace(failure, other));
+    return same.length > 0 || passes(run, failure) ? Math.max(0, ...same.map(({ fraction }) => fraction)) : [];
+  });
 
 /** A loss must exceed that of the controls by more than they differ among themselves. */
 function isShared(failure: Failure, controls: readonly PathRun[]): boolean {
   if (failure.phase === undefined) return true;
-  const fractions = controls.flatMap((run) => {
-    const same = run.failures.filter((other) => other.form === failure.form && isSamePlace(failure, other));
-    return same.length > 0 || passes(run, failure) ? Math.max(0, ...same.map(({ fraction }) => fraction)) : [];
-  });
+  const fractions = fractionsOf(failure, controls);
   return fractions.length > 0 && failure.fraction <= 2 * Math.max(...fractions) - Math.min(...fractions);
 }
 
@@ -69,7 +81,7 @@ function isSamePlace({ source, form, phase, position }: Failure, other: Failure)
   return source === 'crash' ? phase === other.phase : position === other.position;
 }
 
-/** Returns the number of pairs to go on to, or undefined if these suffice. `isExcused` are those of an intended break. */
+/** Returns the number of pairs to go on to, or undefined if these suffice. An intended break needs no repetition. */
 export function pairsNeeded(runs: PathRuns, isExcused: (failure: Failure) => boolean): number | undefined {
   const { length } = runs.upgrade;
   const open = judge(runs).filter(({ failure }) => !isExcused(failure));

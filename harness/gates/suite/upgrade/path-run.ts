@@ -12,7 +12,7 @@ import type { Witness } from '../../../model/verdict.ts';
 import type { CheckedRun } from '../../runner/arm.ts';
 
 export interface Failure {
-  /** What found it: a checkpoint, `no-crash`, the checker of another property, or a step that gave up. */
+  /** What found it: a checkpoint, `no-crash`, the checker of another property, or the step that ended the run. */
   readonly source: 'checkpoint' | 'crash' | 'property' | 'step';
   readonly form: string;
   /** Undefined before the first upgrade. */
@@ -31,6 +31,10 @@ export interface PathRun {
   readonly failures: readonly Failure[];
   /** The position of the step that ended the run early, or Infinity. */
   readonly stoppedAt: number;
+  /** That step was a checkpoint, and got as far as reading the earlier values. */
+  readonly hasReadAtStop: boolean;
+  /** The number of its planned steps, which is also the position of its final checks. */
+  readonly length: number;
   /** The phases that it began. */
   readonly phases: ReadonlyMap<Phase, PhaseCounts>;
   /** The properties that lack evidence. */
@@ -72,7 +76,7 @@ export function pathRunOf({ verdict, context }: CheckedRun): PathRun {
         return { ...found, source: 'crash', form: form === 'at-shutdown' ? form : 'crash', text, evidence };
       }),
     );
-  const isExplained = stop?.end.checkpoint !== undefined || ofProperties.some(({ form }) => form === 'crash');
+  const isExplained = ofProperties.some(({ form }) => form === 'crash');
   const ofStop: Failure[] =
     stop === undefined || isExplained
       ? []
@@ -81,6 +85,8 @@ export function pathRunOf({ verdict, context }: CheckedRun): PathRun {
   return {
     failures: [...ofStop, ...ofCheckpoints, ...ofProperties].sort((a, b) => a.position - b.position),
     stoppedAt,
+    hasReadAtStop: (stop?.end.checkpoint?.expected ?? 0) > 0,
+    length: planned.length,
     phases: countByPhase(begun, [stop?.phase, ...planned.slice(stoppedAt).map(phaseOf)]),
     unknown: verdict.properties.flatMap(({ name, verdict }) => (verdict === 'unknown' ? name : [])),
   };

@@ -11,6 +11,7 @@ import { type UpgradePolicy, whySkipped } from './policy.ts';
 import type { PhaseResult, UpgradeResult } from './result.ts';
 
 const MAX_QUOTES = 3;
+const MAX_QUOTE_LENGTH = 200;
 const MAX_FURTHER_FAILURES = 2;
 /** The likeliest cause comes first. */
 const SOURCES: readonly Failure['source'][] = ['crash', 'checkpoint', 'step', 'property'];
@@ -19,6 +20,9 @@ export const runDirectory = (path: string, arm: keyof PathRuns, run: number): st
 
 export const isIntended = (policy: UpgradePolicy, { phase }: Pick<Failure, 'phase'>): boolean =>
   phase !== undefined && policy.break?.phases.includes(phase) === true;
+
+const truncated = (line: string): string =>
+  line.length > MAX_QUOTE_LENGTH ? `${line.slice(0, MAX_QUOTE_LENGTH)}…` : line;
 
 const told = ({ phase, text }: Failure): string => `${phase ? PHASES[phase].when : 'before the upgrade'}, ${text}`;
 
@@ -30,6 +34,9 @@ export function resultOfPath(
   const judged = judge(runs);
   const own = withoutEffects(
     judged.filter(({ status, failure }) => status === 'blamed' || (status !== 'shared' && isIntended(policy, failure))),
+  );
+  const unconfirmed = withoutEffects(judged.filter(({ status }) => status !== 'shared')).filter(
+    ({ status }) => status === 'rare' || status === 'undecided',
   );
   const factsOf = (phase: Phase, run: number) => {
     const { checkpoints = 0, expected = 0, found = 0 } = runs.upgrade[run]?.phases.get(phase) ?? {};
@@ -56,7 +63,12 @@ export function resultOfPath(
     }
     const open = judged.find(({ status, failure }) => status === 'uncontrolled' && failure.phase === phase);
     const passed = runs.upgrade.findIndex((run) => hasTested(run, phase));
-    if (passed >= 0 && open === undefined) return { ...factsOf(phase, passed), status: 'passed' };
+    const rare = unconfirmed.find(({ failure }) => failure.phase === phase);
+    if (passed >= 0 && open === undefined) {
+      const count = `${rare?.runs.length} of ${plural(runs.upgrade.length, 'upgrade')}`;
+      const doubt = rare && { isFlaky: true, reason: `not confirmed, in only ${count}: ${rare.failure.text}` };
+      return { ...factsOf(phase, rare?.runs[0] ?? passed), status: 'passed', ...doubt };
+    }
     const untested = { path, phase, status: 'not tested' } as const;
     const began = runs.upgrade.findIndex((run) => run.phases.has(phase));
     if (began < 0) return { ...untested, reason: 'no run got that far' };
@@ -65,7 +77,7 @@ export function resultOfPath(
     const reason = lacksEvidence ? `no checkpoint, and no evidence for ${listed(unknown)}` : 'the control fails too';
     return { ...factsOf(phase, began), ...untested, reason };
   });
-  return { phases: results, pairs: runs.upgrade.length, notes: notesOf(judged, runs, own.length > 0) };
+  return { phases: results, pairs: runs.upgrade.length, notes: notesOf(judged) };
 }
 
 function hasTested({ phases, unknown }: PathRun, phase: Phase): boolean {
@@ -85,13 +97,17 @@ function evidenceOf({ failure, runs: failed }: Judged, more: readonly Judged[], 
   const { length } = runs.upgrade;
   const quotes = newMessages(failed, runs)
     .filter(({ quote: [line = ''] }) => !failure.evidence.some((shown) => shown.includes(line)))
-    .slice(0, MAX_QUOTES);
+    // The end of a crashed member's log is quoted anyway.
+    .slice(0, failure.source === 'crash' ? 1 : MAX_QUOTES);
   return [
     `Found in ${failure.step}, in ${failed.length} of ${plural(length, 'upgrade')} and 0 of ${plural(length, 'control')}.`,
-    ...more.slice(0, MAX_FURTHER_FAILURES).map((other) => `Also, ${other.failure.text}.`),
+    ...more
+      .filter((other) => other.failure.source !== 'step')
+      .slice(0, MAX_FURTHER_FAILURES)
+      .map((other) => `Also, ${other.failure.text}.`),
     ...failure.evidence,
     ...(quotes.length > 0 ? ['No control logged:'] : []),
-    ...quotes.map(({ members, quote }) => `| ${names(members)}: ${quote[0]}`),
+    ...quotes.map(({ members, quote }) => `| ${names(members)}: ${truncated(quote[0] ?? '')}`),
   ];
 }
 
@@ -103,18 +119,15 @@ function newMessages(failed: readonly number[], { upgrade, control }: PathRuns):
   return [...groupBy(bySeverity, kindKey).values()].sort((a, b) => b.length - a.length).flatMap(([one]) => one ?? []);
 }
 
-function notesOf(judged: readonly Judged[], { upgrade }: PathRuns, hasFailed: boolean): string[] {
-  const [first] = upgrade;
+function notesOf(judged: readonly Judged[]): string[] {
   const withStatus = (wanted: Judged['status']) => withoutEffects(judged.filter(({ status }) => status === wanted));
   // Few systems replay broadcasts.
   const shared = withStatus('shared').filter(({ failure }) => failure.form !== 'lost-broadcasts');
-  const worst = shared.find(({ failure }) => failure.position === first?.stoppedAt) ?? shared[0];
-  const count = ({ runs }: Judged): string => `${runs.length} of ${plural(upgrade.length, 'upgrade')}`;
+  const worst = shared.find(({ failure }) => failure.source === 'step' || failure.source === 'crash') ?? shared[0];
   return [
     ...(worst ? [`as with the old build alone: ${told(worst.failure)}`] : []),
     ...withStatus('uncontrolled')
       .slice(0, 1)
       .map(({ failure }) => `no control got this far: ${told(failure)}`),
-    ...(hasFailed ? [] : withStatus('rare')).map((one) => `not confirmed, in only ${count(one)}: ${told(one.failure)}`),
   ];
 }

@@ -25,7 +25,7 @@ type Flags = Pick<ScenarioFlags, 'seed' | 'log'>;
 
 export interface PlannedPath {
   readonly name: string;
-  /** With those that the policy skips. */
+  /** Those that it has a result for, including those that the policy skips. */
   readonly phases: readonly Phase[];
   /** Undefined if the policy skips them all. */
   readonly arms: Readonly<Record<'upgrade' | 'control', PathArm>> | undefined;
@@ -74,11 +74,13 @@ export async function planUpgrade(
       return phasesOf(upgrade.planOf(1)).length === 0 ? undefined : { upgrade, control };
     };
     const due = phases.filter((phase) => whySkipped(policy, phase) === undefined);
-    planned.push({ name, phases, arms: only(due) });
     // A rollback that is meant to fail ends its run, and must not excuse the phases after it.
     const isBroken = (phase: Phase) => PHASES[phase].version === 'old' && policy.break?.phases.includes(phase);
-    const rest = due.filter((phase) => !isBroken(phase));
-    if (due.slice(0, -1).some(isBroken)) planned.push({ name: `${name}.no-rollback`, phases: rest, arms: only(rest) });
+    const later = due.some(isBroken) ? due.slice(due.findIndex(isBroken)).filter((phase) => !isBroken(phase)) : [];
+    const isEarlier = (phase: Phase): boolean => !later.includes(phase);
+    planned.push({ name, phases: phases.filter(isEarlier), arms: only(due.filter(isEarlier)) });
+    if (later.length > 0)
+      planned.push({ name: `${name}.no-rollback`, phases: later, arms: only(due.filter((phase) => !isBroken(phase))) });
   }
   const notes = whyIdle === undefined ? [] : [`the break from ${written.break?.from} excuses nothing: ${whyIdle}`];
   return { scenario, paths: planned, policy, from, notes, parallel: options.parallel };

@@ -42,6 +42,10 @@ export function withoutPhases(plan: Plan, isSkipped: (phase: Phase) => boolean):
     isAfterSkip &&= step.type === 'sleep' || step.type === 'checkpoint';
     if (!isAfterSkip) steps.push(step);
   }
+  return withSteps(plan, steps);
+}
+
+export function withSteps(plan: Plan, steps: readonly PlannedStep[]): Plan {
   const kept = stepsByFault(steps);
   return { ...plan, steps, faults: plan.faults.filter(({ id }) => kept.has(id)) };
 }

@@ -16,6 +16,8 @@ const PHASE_RESULT = z.object({
   reason: z.string().optional(),
   /** Of the first run that failed in the phase, or else completed it. */
   counts: z.object({ checkpoints: z.int(), expected: z.int(), found: z.int() }).optional(),
+  /** It passed, but had a failure that neither recurred often enough nor occurred in a control. */
+  isFlaky: z.boolean().optional(),
   evidence: z.array(z.string()).optional(),
   reports: z.object({ upgrade: report, control: report }).optional(),
 });

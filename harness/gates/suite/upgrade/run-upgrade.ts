@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { identifyBuild } from '../../../app/subjects/build-identity.ts';
 import { makeDirectories } from '../../../host/directories.ts';
 import { InterruptedError } from '../../../model/errors.ts';
+import type { Plan } from '../../../model/plan.ts';
+import { singleSteps } from '../../../model/plans/steps.ts';
 import { runLabel, scenarioLabel } from '../../../model/recorded/run-label.ts';
 import { sumOf } from '../../../util/statistics.ts';
 import { readLogs } from '../../multi-run/read-logs.ts';
@@ -14,6 +16,7 @@ import { type PathRuns, pairsNeeded } from './blame.ts';
 import { type PathRun, pathRunOf } from './path-run.ts';
 import { isIntended, resultOfPath, runDirectory } from './phase-results.ts';
 import type { PlannedPath, PlannedUpgrade } from './plan-paths.ts';
+import { phasesOf, withSteps } from './policy.ts';
 import type { PhaseResult, UpgradeResult } from './result.ts';
 
 export async function runUpgrade(planned: PlannedUpgrade, context: ScenarioContext): Promise<UpgradeResult> {
@@ -43,17 +46,26 @@ function breakNotes({ policy, from }: PlannedUpgrade, phases: readonly PhaseResu
   ];
 }
 
+function upToCheckpoint(plan: Plan, position: number): Plan {
+  const { steps = [] } = plan;
+  const last = singleSteps(steps).find(({ type }, index) => type === 'checkpoint' && index >= position);
+  const cut = last ? withSteps(plan, steps.slice(0, steps.indexOf(last) + 1)) : plan;
+  return phasesOf(cut).length > 0 ? cut : plan;
+}
+
 async function runPath(path: PlannedPath, { scenario, policy }: PlannedUpgrade, context: ScenarioContext) {
   const { name, arms: planned } = path;
   const runs: Record<keyof PathRuns, PathRun[]> = { upgrade: [], control: [] };
   if (planned === undefined) return runs;
+  /** The furthest position at which an upgrade has ended. A further control need not go beyond that. */
+  let reach = Infinity;
   const armOf = async (side: keyof PathRuns) => {
     const { target, planOf } = planned[side];
     makeDirectories(join(context.dir, name, side));
     return {
       side,
       target,
-      planOf,
+      planOf: (run: number) => (side === 'control' ? upToCheckpoint(planOf(run), reach) : planOf(run)),
       build: (await identifyBuild(target.subject, planOf(1))).digest,
       directoryOf: (run: number) => join(context.dir, runDirectory(name, side, run)),
       labelOf: (run: number) => scenarioLabel(scenario.name, runLabel(run, `${name}, ${side}`)),
@@ -78,6 +90,7 @@ async function runPath(path: PlannedPath, { scenario, policy }: PlannedUpgrade, 
       for (const { arm, result } of results) runs[arm.side].push(result);
     },
     moreRuns() {
+      reach = Math.max(...runs.upgrade.map(({ stoppedAt }) => stoppedAt));
       const needed = pairsNeeded(runs, (failure) => isIntended(policy, failure));
       log(needed === undefined ? 'done' : `a failure is undecided; going on to ${needed} runs of each`);
       return needed;

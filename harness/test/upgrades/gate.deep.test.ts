@@ -1,0 +1,81 @@
+/** The scenario `upgrade` and its policies, for a custom protocol in the simulator. */
+import { existsSync, readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { commit, git } from '../../app/subjects/project.testkit.ts';
+import { callCli } from '../../cli/call-cli.testkit.ts';
+import { type Edit, edit, gate, release, sourceOf } from './release.testkit.ts';
+
+const HARMLESS: Edit[] = [['p.mjs', 'ctx.send(peer, news)', 'ctx.send(peer, { ...news, v: 2 })']];
+const NEW_WIRE: Edit[] = [
+  ['p.mjs', 'ctx.send(peer, news)', 'ctx.send(peer, { raw: news })'],
+  ['p.mjs', 'decode: (raw)', 'decode: (all, _, raw = all?.raw ?? all)'],
+];
+const NEW_FILE: Edit[] = [
+  ['p.mjs', 'ctx.persist(news);', 'ctx.persist(news); ctx.persist(null);'],
+  ['p.mjs', '[]) remember', '[]) if (news) remember'],
+];
+
+function change(edits: readonly Edit[], scenario: object = {}): void {
+  const files = { 'p.mjs': sourceOf('../../../examples/my-protocol.mjs') };
+  release(files, { protocol: './p.mjs', cluster: 'sim', members: 3, ...scenario });
+  edit(edits);
+}
+
+const intended = (from: string, ...phase: string[]) => ({ break: { from, phase, reason: 'a <b>new</b> format' } });
+
+it('passes a harmless change on counted values, and is not due without --against', async () => {
+  change(HARMLESS);
+  const { code, statuses, phases } = await gate();
+  expect([code, statuses]).toEqual([0, 'passed, passed, passed, passed, passed']);
+  // 3 checkpoints, 3 senders, 4 broadcasts and 2 receivers.
+  expect(phases[0]?.counts).toEqual({ checkpoints: 3, expected: 72, found: 72 });
+  expect(await callCli('test')).toMatchObject({ code: 0, stdout: expect.stringContaining('1 not due') });
+});
+
+it('names the phase and the sides in every format, in spite of --allow-regression, and when combined', async () => {
+  change(NEW_WIRE);
+  const sides = /hile mixed, n1 and n2 \(old\) got 0 of \d+ broadcasts from n3 \(new\)/;
+  const { code, text, phases } = await gate('--allow-regression', '--out', 'runs/part');
+  expect([code, text]).toEqual([1, expect.stringMatching(sides)]);
+  const combined = await gate('--allow-regression', '--combine', 'runs/part', '--out', 'runs/all');
+  expect(combined).toMatchObject({ code, phases });
+  for (const file of ['report.html', 'summary.md', 'junit.xml'])
+    expect(readFileSync(`runs/all/${file}`, 'utf8').replaceAll('\\', '')).toMatch(sides);
+  expect(existsSync(`runs/all/upgrade/${phases[0]?.reports?.control}`)).toBe(true);
+});
+
+it.each<[object, Edit[], number, string]>([
+  [{}, NEW_FILE, 1, 'passed, failed, not tested, passed, failed'],
+  [{ rollback: 'mixed' }, NEW_FILE, 1, 'passed, failed, not tested, passed, skipped'],
+  [{ rollback: 'never' }, NEW_FILE, 0, 'passed, skipped, passed, passed, skipped'],
+  [{ rollback: 'never' }, NEW_WIRE, 1, 'failed, skipped, not tested, passed, skipped'],
+  [{ rolling: false }, NEW_WIRE, 0, 'skipped, skipped, skipped, passed, passed'],
+  [{ rolling: false }, NEW_FILE, 1, 'skipped, skipped, skipped, passed, failed'],
+  [intended('v1', 'mixed'), [...NEW_WIRE, ...NEW_FILE], 1, 'excused, not tested, not tested, passed, failed'],
+  [intended('v1', 'mixed-rollback', 'rollback'), NEW_FILE, 0, 'passed, excused, passed, passed, excused'],
+])('the policy %j excuses only its phases', async (upgradePolicy, edits, code, statuses) => {
+  change(edits, { upgradePolicy });
+  expect(await gate()).toMatchObject({ code, statuses });
+});
+
+it('ties a break to the revision before it, and to earlier releases', async () => {
+  change([], { upgradePolicy: { ...intended('v2', 'mixed'), rollback: 'never' } });
+  commit('.');
+  git('.', 'tag', 'v2');
+  commit('.');
+  edit(NEW_WIRE);
+  expect(await gate('--against', 'v1', '--out', 'runs/a')).toMatchObject({ code: 0 });
+  expect(readFileSync('runs/a/report.html', 'utf8')).toContain('a &lt;b&gt;new');
+  expect(await gate()).toMatchObject({ code: 1, text: expect.stringContaining('the break from v2 excuses nothing') });
+});
+
+it('takes no branch as the revision of a break', async () => {
+  change(NEW_WIRE, { upgradePolicy: intended('HEAD', 'mixed') });
+  expect(await gate()).toMatchObject({ code: 1, text: expect.stringContaining('nor a tag') });
+});
+
+it("upgrades in a user's own steps, also under a fault", async () => {
+  const steps = [{ delay: '20ms' }, { upgrade: ['n1', 'n2'] }, 'heal', 'checkpoint', { rollback: 'all' }, 'checkpoint'];
+  change(NEW_FILE, { upgradePaths: undefined, steps });
+  expect(await gate()).toMatchObject({ code: 1, statuses: 'passed, failed' });
+});

@@ -1,0 +1,58 @@
+/** Releases of a small store, through its adapter. */
+import { describe, expect, it } from 'vitest';
+import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
+import { type Edit, edit, gate, release, sourceOf } from './release.testkit.ts';
+
+const FILES = { 'store.mjs': sourceOf('store.mjs'), 'adapter.mjs': sourceOf('adapter.mjs') };
+const inStore = (text: string, replacement: string): Edit => ['store.mjs', text, replacement];
+
+const RENAMED_API = Object.keys(FILES).flatMap((file): Edit[] => [
+  [file, 'PEERS', 'SEEDS'],
+  [file, '/members', '/cluster'],
+]);
+const MOVED_FILE = inStore('state.json', 'store.json');
+const VERSION_BYTE = [
+  inStore('JSON.stringify({ entries })', "'\\x02' + JSON.stringify({ entries })"),
+  inStore('parse(packet)', 'parse(packet.subarray(packet[0] === 2 ? 1 : 0))'),
+];
+const RENAMED_FIELD = [
+  inStore('({ entries })', '({ updates: entries })'),
+  inStore('(packet).entries', '(packet).updates'),
+];
+const ONE_WAY_FILE = [
+  inStore('stringify([...state])', 'stringify({ all: [...state] })'),
+  inStore('JSON.parse(saved)', 'JSON.parse(saved).all ?? JSON.parse(saved)'),
+];
+const IN_MEMORY = inStore('existsSync(FILE)', 'false');
+
+const skipReason = await whySystemCannotRun('node', 'install Node.js');
+
+describe.skipIf(skipReason !== undefined)('an upgrade of a store', { timeout: 400_000 }, () => {
+  it('fails after a full stop if the new build, with its own adapter, ignores the old file', async () => {
+    release(FILES, {
+      system: './adapter.mjs',
+      upgradePaths: { stop: ['checkpoint', { upgrade: 'all', atOnce: true }, 'checkpoint'] },
+    });
+    edit([...RENAMED_API, MOVED_FILE]);
+    const { code, text } = await gate();
+    expect(text).toMatch(/After the full stop, n1, n2 and n3 \(new\) had 0 of \d+ earlier writes/);
+    expect(code).toBe(1);
+  });
+
+  it.for<[string, Edit[], Edit[], string[]]>([
+    ['a version byte', [], VERSION_BYTE, ['mixed']],
+    ['a renamed field', [], RENAMED_FIELD, ['mixed']],
+    ['a file that the old build cannot read', [], ONE_WAY_FILE, ['mixed-rollback', 'rollback']],
+    ['a harmless change', [], RENAMED_API, []],
+    ['a moved file that neither build reads', [IN_MEMORY], [MOVED_FILE], []],
+  ])('with %s', { tags: ['slow'] }, async ([, before, change, failed]) => {
+    release(FILES, { system: './adapter.mjs' }, before);
+    edit(change);
+    const { code, phases, text } = await gate();
+    expect(
+      phases.flatMap(({ status, phase }) => (status === 'failed' ? phase : [])),
+      text,
+    ).toEqual(failed);
+    expect(code).toBe(Math.min(1, failed.length));
+  });
+});
