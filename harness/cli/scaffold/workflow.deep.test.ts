@@ -209,6 +209,18 @@ test('a manual run accepts the regression of a tag, and the first release is not
   }
 });
 
+test("an upgrade's job is not due for a branch, and for a tag finds the release that a break names", SLOW, async () => {
+  const upgrade = `upgrade:
+    steps: [checkpoint, upgrade: all, checkpoint, rollback: all, checkpoint]
+    upgradePolicy: { break: { from: v1.0.0, phase: rollback, reason: a new format } }`;
+  const { start, push, fork } = await openPullRequest({ 'hearsay.yaml': `${SUITE}  ${upgrade}\n` });
+  git('.', 'tag', 'v1.0.0', fork);
+  expect(await start(push).attempt()).toMatchObject({ result: 'success', summary: expect.stringContaining('not due') });
+  const { result, summary, log } = await start({ ...push, ref: 'refs/tags/v2.0.0' }).attempt();
+  expect(result, log).toBe('success');
+  expect(summary).not.toContain('in this clone');
+});
+
 test('a tag fails the check if the checkout was made shallow', SLOW, async () => {
   const { start, push, text } = await openPullRequest({});
   const run = start({ ...push, ref: 'refs/tags/v1.0.0' }, text.replace('fetch-depth: 0', 'fetch-depth: 1'));

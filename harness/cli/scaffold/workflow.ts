@@ -181,13 +181,15 @@ jobs:
       matrix:
         scenario: ${expression('fromJSON(needs.plan.outputs.scenarios)')}
     steps:
-      ${[checkOut, setUpNode, ...steps].join('\n      ')}
+      ${checkOut}
+          # The base needs the history, and an intended break in upgradePolicy can name any tag or commit.
+          fetch-depth: ${expression("needs.plan.outputs.base && '0' || '1'")}
+      ${[setUpNode, ...steps].join('\n      ')}
       - name: Test
         env:
           SCENARIO: ${expression('matrix.scenario')}
           ${variables}
         run: |
-          git cat-file -e "\${BASE:-HEAD}" || git fetch --depth 1 --no-tags --no-recurse-submodules origin "$BASE"
           ${cluster === 'netns' ? asRoot : ''}${hearsay} "$SCENARIO" ${flags}
       - uses: actions/upload-artifact@v7
         if: ${expression('!cancelled()')}
