@@ -14,6 +14,7 @@ test('the written file passes with other seeds, and results stay out of git', { 
   commit(root);
   expect(await init('--protocol swim --members 4 --runs 3 --seed 1')).toMatchObject({ code: 0 });
   expect(readSuite().scenarios.filter(({ slos }) => slos.length > 0)).toHaveLength(8);
+  expect(readSuite().scenarios.at(-1)).toMatchObject({ name: 'upgrade', slos: [], expect: [] });
   expect(readSection('capacity').options).toHaveProperty('members');
   const quiet = { log: () => undefined, onRun: () => undefined };
   expect(await runSuite(readSuite(), { seed: '2', ...quiet })).toMatchObject({ exitCode: 0 });
@@ -46,7 +47,7 @@ test('an existing file is offered what it lacks, keeps its bytes, and passes wit
   const [extended = ''] = /\S+extended\.yaml/.exec(stdout) ?? [];
   expect(read(extended).slice(0, text.length)).toBe(text);
   const suite = readSuite(extended);
-  expect(suite.scenarios.map(({ name }) => name)).toEqual(['Lossless-Partition', 'second-fault']);
+  expect(suite.scenarios.map(({ name }) => name)).toEqual(['Lossless-Partition', 'second-fault', 'upgrade']);
   expect(await runSuite(suite, { seed: '2', log: () => undefined, onRun: () => undefined })).toMatchObject({
     exitCode: 0,
   });

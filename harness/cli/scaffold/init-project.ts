@@ -14,6 +14,7 @@ import {
   withDefaults,
 } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { newSuiteText } from '../../gates/suite/proposal/suite-text.ts';
+import { upgradeScenario } from '../../gates/suite/proposal/upgrade-scenario.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
 import { SUITE_FILE } from '../../gates/suite/suite.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
@@ -73,7 +74,7 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
   const { log } = suiteProgress(io);
   return withBuilds({ path: SUITE_FILE, build, scenarios: [] }, { build: true, log }, async (builds) => {
     const options = await withDefaults(given);
-    const supported = await standardScenarios(options);
+    const supported = { ...(await standardScenarios(options)), ...(await upgradeScenario(options)) };
     const preflight = { shared: options, given, signal: builds.signal, parallel: measure?.parallel, log };
     const standard = measure ? await withAdditions(supported, preflight) : withoutUnmeasured(supported);
     const { subject } = await resolveOptions(options);

@@ -38,7 +38,9 @@ export function measureAgain(path: string, measure: Partial<SuiteOptions>, io: C
     io.stdout.write(leftOutText(standard));
     const draft = { path, standard, textWith, whyLeftOut };
     const { exitCode, copy, added, kept } = await measureDraft(draft, { ...measure, builds }, io);
-    const names = [...added.keys()];
+    const names = parseSuite(kept, path)
+      .scenarios.map(({ name }) => name)
+      .filter((name) => Object.hasOwn(standard, name));
     const extended = join(dirname(copy), 'extended.yaml');
     const file = names.length === 0 ? undefined : withScenarios(bytes, scenariosIn(withOnly(added, kept, path), names));
     if (file !== undefined) writeNewFiles([{ path: extended, text: file }], io);

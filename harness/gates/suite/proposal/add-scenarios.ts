@@ -1,5 +1,6 @@
 /** Adds scenarios to an existing hearsay.yaml by inserting text, so that every other byte stays as it is. */
-import { Document, isMap, isNode, parseDocument, visit, type YAMLMap } from 'yaml';
+import { Document, isMap, isNode, parseDocument, type YAMLMap } from 'yaml';
+import { layOut } from './lay-out.ts';
 import { FORMAT } from './suite-text.ts';
 
 /** Maps bytes to characters and back without loss. Latin-1 does that for UTF-8, whether or not it is valid. */
@@ -30,7 +31,7 @@ export function withScenarios(file: Buffer, added: YAMLMap | Readonly<Record<str
   const document = new Document(added, { aliasDuplicateObjects: false });
   if (scenarios.flow) return insert(end, `, ${JSON.stringify(document.toJS()).slice(1, -1)}`);
 
-  if (!isMap(added)) visit(document, { Seq: (_, list) => void Object.assign(list, { flow: true }) });
+  if (!isMap(added)) layOut(document);
   const indent = scenarios.srcToken?.type === 'block-map' ? scenarios.srcToken.indent : 2;
   // The rest of the line belongs to the last scenario, and so do the comments that are indented under it.
   const from = source.slice(0, end).trimEnd().length;

@@ -1,4 +1,4 @@
-/** Runs a suite without its SLOs, and makes a proposal for each scenario. */
+/** Runs a suite without its SLOs, and makes a proposal for each scenario. Upgrades need two builds, and do not run. */
 
 import { addTo } from '../../../../impl/primitives/entries.ts';
 import { InterruptedError } from '../../../model/errors.ts';
@@ -30,11 +30,12 @@ const fewestRuns = (options: Scenario['options']): number =>
 
 export async function measureSuite(suite: Suite, options: SuiteOptions): Promise<Measured> {
   const [plans, runs] = [new Map<string, Plan>(), new Map<string, RunVerdict[]>()];
-  const hasContainers = suite.scenarios.some(
+  const measurable = suite.scenarios.filter(({ upgrade }) => upgrade === undefined);
+  const hasContainers = measurable.some(
     ({ options: { image, cluster } }) => image !== undefined || cluster === 'docker',
   );
   const count = options.runs ?? MEASURED_RUNS[hasContainers ? 'containers' : 'processes'];
-  const scenarios = suite.scenarios.map((scenario) => ({
+  const scenarios = measurable.map((scenario) => ({
     ...scenario,
     options: { ...scenario.options, runs: Math.max(count, fewestRuns(scenario.options)) },
     slos: [],
@@ -66,7 +67,7 @@ export async function measureSuite(suite: Suite, options: SuiteOptions): Promise
     if ('error' in each) return [each.name, { slos: [], expect: [], notes: [], problem: each.error }];
     const own = { runs: runs.get(each.name) ?? [], plan: plans.get(each.name) as Plan };
     const proposal = propose(own.runs, own.plan, shared);
-    const unmet = unmetSlos(suite.scenarios[index]?.sharedSlos ?? [], own, proposal);
+    const unmet = unmetSlos(measurable[index]?.sharedSlos ?? [], own, proposal);
     return [each.name, { ...proposal, unmet, inapplicable: whyNoConnections(own.runs) }];
   });
   return { result, proposals: new Map(proposals), shared };

@@ -8,29 +8,30 @@ import {
   type StandardScenarios,
   standardScenarios,
 } from './standard-scenarios.ts';
+import { upgradeScenario } from './upgrade-scenario.ts';
 
 /** Each is offered unless a scenario has its name, or already does its job. */
-const OFFERED: Readonly<Record<string, (options: Options) => boolean>> = {
+const OFFERED: Readonly<Record<string, (options: Options, scenario: Scenario) => boolean>> = {
   'lossless-partition': ({ partition, loss, vary }) =>
     partition !== undefined && loss === undefined && vary !== undefined,
   connections: ({ tcpFault }) => tcpFault !== undefined,
   'second-fault': ({ secondFault }) => secondFault !== undefined,
   [LARGE_VALUES]: ({ messageSize }) => messageSize !== undefined,
   [BACKPRESSURE]: ({ messageSize, partition }) => messageSize !== undefined && partition !== undefined,
+  upgrade: (_, { upgrade }) => upgrade !== undefined,
 };
 
 /** `shared` has the options at the top of the file. */
 export async function offeredScenarios(shared: Options, own: readonly Scenario[]): Promise<StandardScenarios> {
   const missing = Object.keys(OFFERED).filter(
-    (name) => !own.some((each) => each.name.toLowerCase() === name || OFFERED[name]?.(each.options)),
+    (name) => !own.some((each) => each.name.toLowerCase() === name || OFFERED[name]?.(each.options, each)),
   );
   // A cluster that is not hearsay's own gets only the faults that its owner asked for.
   if (missing.length === 0 || shared.attach !== undefined) return {};
   if (shared.loss !== undefined) return { 'new scenarios': 'the loss at the top of the file would apply' };
   try {
-    return Object.fromEntries(
-      Object.entries(await standardScenarios(shared)).filter(([name]) => missing.includes(name)),
-    );
+    const standard = { ...(await standardScenarios(shared)), ...(await upgradeScenario(shared)) };
+    return Object.fromEntries(Object.entries(standard).filter(([name]) => missing.includes(name)));
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     return { 'new scenarios': `the options at the top of the file are no scenario: ${error.message}` };

@@ -8,7 +8,7 @@ import { resolveOptions } from '../../../library/resolve-options.ts';
 import { UserError } from '../../../model/errors.ts';
 import { hasVariants, SECOND_FAULTS, VARIANT_COUNT } from '../../../plan/variants.ts';
 import { AdapterSupport, whyUnsupported } from '../../../subjects/adapter/adapter-support.ts';
-import { planScenario } from '../plan-scenario.ts';
+import { type PlannedScenario, planScenario } from '../plan-scenario.ts';
 import { type Scenario, SUITE_FILE } from '../suite.ts';
 
 export type Options = Scenario['options'];
@@ -60,13 +60,23 @@ export function checkedWorkloads({ only }: Subject): string[] | undefined {
   return only.workloads.filter((name) => whyUnsupported(support.workload(name)) === undefined);
 }
 
+/** Returns the option that runs all of an adapter's workloads, unless they run anyway or the user chose some. */
+export function fullLoad(shared: Options, { target, planOf }: PlannedScenario['after']): Options {
+  const all = checkedWorkloads(target.subject) ?? [];
+  return shared.workload === undefined && all.length > planOf(1).workloads.length ? { workload: all } : {};
+}
+
+/** The first process of a container ignores SIGTERM unless it handles it. */
+export const containerGrace = ({ image, cluster }: Options): Options | undefined =>
+  image !== undefined || cluster === 'docker' ? { grace: '3s' } : undefined;
+
 export async function standardScenarios(shared: Options): Promise<StandardScenarios> {
   const { target, planOf } = (await planOptions(shared)).after;
   const { only } = target.subject;
   // An adapter names its most important role first.
   const [victim = 'one'] = Object.keys((isAdapter(only) && only.memberRoles) || {});
   const all = checkedWorkloads(target.subject) ?? [];
-  const load = shared.workload === undefined && all.length > planOf(1).workloads.length ? { workload: all } : {};
+  const load = fullLoad(shared, { target, planOf });
   // A new adapter claims nothing, so even a write that is lost without any fault would be excused.
   const strict = isAdapter(only) && !isBuiltIn(only) ? { strict: true } : {};
   const sized = ['broadcast', 'register'].filter(
@@ -108,8 +118,8 @@ export async function standardScenarios(shared: Options): Promise<StandardScenar
 
 async function rollingRestart(shared: Options, usualMs: number): Promise<Options> {
   const options = { rollout: 'same-address' };
-  // The first process of a container ignores SIGTERM unless it handles it.
-  if (shared.image !== undefined || shared.cluster === 'docker') return { ...options, grace: '3s' };
+  const grace = containerGrace(shared);
+  if (grace !== undefined) return { ...options, ...grace };
   if (shared.cluster === 'sim') return options;
   return planOptions({ ...shared, ...options }).then(
     ({ after }) => ({

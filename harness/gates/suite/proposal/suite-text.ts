@@ -1,8 +1,9 @@
 /** Writes the text of hearsay.yaml. */
-import { Document, isMap, isScalar, Pair, parseDocument, Scalar, visit, YAMLMap } from 'yaml';
+import { Document, isMap, isScalar, Pair, parseDocument, Scalar, YAMLMap } from 'yaml';
 import { installedPrefix } from '../../../app/execution/self-command.ts';
 import { wrapped } from '../../../app/text/terminal-text.ts';
 import type { Scenario, Suite } from '../suite.ts';
+import { layOut } from './lay-out.ts';
 import { type Proposal, REVIEW } from './propose.ts';
 import { ZERO_COMMENT } from './propose-amounts.ts';
 import type { ProposedSlo } from './propose-slos.ts';
@@ -76,7 +77,7 @@ export function newSuiteText({ options, build, scenarios, workloads = [], packag
     key.commentBefore = (comments[key.value] ?? []).flatMap((text) => wrapped(' ', text)).join('\n');
     key.spaceBefore = isMap(value);
   }
-  visit(document, { Seq: (_, list) => void Object.assign(list, { flow: true }) });
+  layOut(document);
   return document.toString(FORMAT);
 }
 
