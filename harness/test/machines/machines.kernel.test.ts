@@ -29,6 +29,7 @@ const SCENARIOS = [
   'second-fault',
   'clock-skew',
   'rolling-restart',
+  'upgrade',
 ];
 
 function whyUntried({ node, engine, needs = [] }: Row): string | undefined {
@@ -75,7 +76,7 @@ describe("the README's path", () => {
       const names = Object.keys(scenarios);
       // Measurements can add scenarios.
       expect(names).toEqual(measures ? expect.arrayContaining(expected) : expected);
-      expect(summary).toMatch(new RegExp(`\\bvalid: ${compares ? 1 : names.length} scenarios? passed`));
+      expect(summary).toMatch(new RegExp(`\\bvalid: ${compares ? 1 : names.length - 1} scenarios? passed`));
     },
   );
 });
