@@ -2,13 +2,13 @@
 
 import { addTo } from '../../impl/primitives/entries.ts';
 import { isTooFewFor } from '../../reports/summary/values.ts';
-import { MAX_KEYS } from '../../workloads/register.ts';
 import { maxMembersOn } from '../app/cluster-registry.ts';
 import { describePreload } from '../model/plans/preload.ts';
 import { describeInjectorLimit } from '../model/recorded/injector.ts';
 import { describeExpectation } from '../model/results/expectation.ts';
 import { causesFirst, titleOf } from '../model/results/harm.ts';
 import { readMetric } from '../model/results/measurements.ts';
+import { MAX_KEYS } from '../model/workload.ts';
 import { formatChange, formatDuration, formatNumber, listed, plural } from '../util/format.ts';
 import type { Headline } from './answer.ts';
 import { type Caveat, cellOf, exact } from './cells.ts';

@@ -2,9 +2,10 @@
  * The load of a store whose cost is measured. In the workload `register`, the number of writes in a short window is
  * left to chance, and the state grows with the length of the run. Both would look like an effect of the cluster's size.
  */
-import { MAX_KEYS } from '../../workloads/register.ts';
+
 import { fieldsOf } from '../facts/data-fields.ts';
 import type { Plan, PlannedOperation } from '../model/plan.ts';
+import { MAX_KEYS } from '../model/workload.ts';
 
 /** These are the workload's own proportions, with its conflicting writes. */
 const CYCLE = ['write', 'read', 'write', 'read', 'write', 'delete', 'write', 'read', 'write', 'read', 'write'];

@@ -81,3 +81,6 @@ export function operationLabel(workload: string, f: string, item?: string): stri
 export function isMutation(f: string): boolean {
   return !READS.includes(f);
 }
+
+/** Of the workload `register`. More keys would test the size of a digest rather than the protocol. */
+export const MAX_KEYS = 100;

@@ -7,7 +7,7 @@ import { type ParsedOptions, toRunRequest } from '../../app/options/run-request.
 import { builtinProtocols } from '../../app/protocol-registry.ts';
 import { resolveBaseline } from '../../app/subjects/baseline.ts';
 import { locateBuild } from '../../app/subjects/build-identity.ts';
-import { chooseSubject } from '../../app/subjects/choose-subject.ts';
+import { subjectOfRequest } from '../../app/subjects/request-subject.ts';
 import { addNemesisFlags } from '../commands/nemesis-flags.ts';
 import type { CliIo } from '../common/io.ts';
 import { createCommand, runCommandLine } from '../common/run-command-line.ts';
@@ -22,7 +22,7 @@ export function printBuild(io: CliIo, args: readonly string[]): Promise<number> 
       const given = toRunRequest({ ...options, faults: faults() });
       const { subject, request } =
         options.against === undefined
-          ? { subject: await chooseSubject(given.subject, protocols), request: given }
+          ? { subject: await subjectOfRequest(given, protocols), request: given }
           : await resolveBaseline(options.against, given, protocols);
       const plan = await samplePlan(subject, request.planning);
       io.stdout.write(`\n${JSON.stringify(await locateBuild(subject, plan))}\n`);

@@ -1,7 +1,8 @@
 /** Writes a checkpoint's values as client operations, so that the other checkers know them. */
-import { MAX_KEYS } from '../../../workloads/register.ts';
+
 import { fieldsOf } from '../../facts/data-fields.ts';
 import { BROADCAST_WORKLOADS } from '../../model/claims/broadcast-claims.ts';
+import { MAX_KEYS } from '../../model/workload.ts';
 import type { UnplannedOperation } from '../clients.ts';
 import type { CheckParts } from '../steps/recovery-check.ts';
 import type { Side, Written } from './values.ts';

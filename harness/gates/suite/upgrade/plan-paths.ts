@@ -1,6 +1,7 @@
 /** Plans each path of an upgrade twice: from the old build to the new one, and from the old build to itself. */
 
 import { dirname } from 'node:path';
+import { formatCommand } from '../../../app/execution/artifacts.ts';
 import { resolvePlacement } from '../../../app/options/plan-from-options.ts';
 import { parseSteps } from '../../../app/options/steps/parse-steps.ts';
 import { repositoryOf } from '../../../app/revisions/git.ts';
@@ -12,6 +13,7 @@ import type { Step } from '../../../library/types.ts';
 import type { Plan } from '../../../model/plan.ts';
 import { initialSize } from '../../../model/plans/added-members.ts';
 import { PHASES, type Phase } from '../../../model/plans/upgrade-phases.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import type { GateSide } from '../../multi-run/gate.ts';
 import type { Builds } from '../builds.ts';
 import { checkSubjectIsNamed, type PlannedScenario, type ScenarioFlags } from '../plan-scenario.ts';
@@ -54,20 +56,32 @@ export async function planUpgrade(
   { paths, policy: written }: UpgradeScenario,
   flags: Flags & { readonly builds?: Builds | undefined; readonly file: string },
 ): Promise<PlannedUpgrade> {
-  const { options } = scenario;
+  const [{ options }, oldName] = [scenario, flags.builds?.oldName];
   const sides = await sidesOf(scenario, flags.builds);
   if (sides === undefined) return { scenario, paths: [], policy: written, notes: [] };
-  const from = options.upgradeTo === undefined ? flags.builds?.oldName : (options.image ?? options.binary);
+  const from = options.upgradeTo === undefined ? oldName : (options.image ?? options.binary);
   const repository = written.break && (await repositoryOf(dirname(flags.file), flags.file));
   const whyIdle = written.break && (await whyBreakIsIdle(written.break, from ?? 'unnamed', repository));
   const policy = whyIdle === undefined ? written : { ...written, break: undefined };
+  const seed = options.seed?.toString() ?? flags.seed;
+  // The old revision's checkout is gone after the test.
+  const args = [
+    'test',
+    scenario.name,
+    '--file',
+    flags.file,
+    '--seed',
+    seed,
+    ...(oldName ? ['--against', oldName] : []),
+  ];
+  const replay = formatCommand(args.map(shellQuote).join(' '));
   const planned: PlannedPath[] = [];
   for (const [name, steps] of Object.entries(paths)) {
-    const arms = await planPath(sides, steps, { ...flags, seed: options.seed?.toString() ?? flags.seed });
+    const arms = await planPath(sides, steps, { ...flags, seed });
     const phases = phasesOf(arms.upgrade.planOf(1));
     const only = (kept: readonly Phase[]): PlannedPath['arms'] => {
       const cut = ({ target, planOf }: PathArm): PathArm => ({
-        target,
+        target: { ...target, replay },
         planOf: (run) => withoutPhases(planOf(run), (phase) => phases.includes(phase) && !kept.includes(phase)),
       });
       const [upgrade, control] = [cut(arms.upgrade), cut(arms.control)];
