@@ -43,7 +43,8 @@ test.each(['linux', 'darwin'])(
   'on %s without namespaces, a Node service gets an image, and a workflow without root',
   async (platform) => {
     enter(SERVICE, ['docker'], platform);
-    const { image, build } = await initTwice();
+    const { image, build, scenarios } = await initTwice();
+    expect(scenarios.upgrade).toMatchObject({ grace: '3s' });
     expect(build).toBe(`docker build -t ${image} -f hearsay/Dockerfile .`);
     expect(readFileSync('hearsay/Dockerfile', 'utf8')).toContain('\nRUN npm ci\n');
     expect(readFileSync('.github/workflows/hearsay.yml', 'utf8')).not.toContain('sudo bash');
