@@ -11,7 +11,7 @@ async function timed(arrivalMs: (index: number) => number) {
     return Date.now() >= arrivalMs(Number(key.replace('preload', ''))) ? preloadValueOf(key) : 'other';
   };
   const result = awaitCatchUp(1000, { read, now: Date.now, isStopped: () => Date.now() > 10_000 });
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(11_000);
   return result;
 }
 
