@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { advanceUntilSettled } from '../../../harness/util/fake-timers.testkit.ts';
 import { awaitCatchUp } from './catch-up.ts';
 import { preloadValueOf } from './preload.ts';
 
@@ -11,8 +12,7 @@ async function timed(arrivalMs: (index: number) => number) {
     return Date.now() >= arrivalMs(Number(key.replace('preload', ''))) ? preloadValueOf(key) : 'other';
   };
   const result = awaitCatchUp(1000, { read, now: Date.now, isStopped: () => Date.now() > 10_000 });
-  await vi.advanceTimersByTimeAsync(11_000);
-  return result;
+  return advanceUntilSettled(result);
 }
 
 test.each<[string, (index: number) => number]>([

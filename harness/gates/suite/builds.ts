@@ -11,6 +11,7 @@ import { trapInterrupt } from '../../host/interrupt.ts';
 import { InterruptedError, UserError } from '../../model/errors.ts';
 import { isIdentified } from '../../model/recorded/build.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
+import { StepError } from '../../plan/steps/requested-steps.ts';
 import { addSecretArguments } from '../../util/mask.ts';
 import type { GateFlags } from '../multi-run/plan-gate.ts';
 import { buildInOrder } from './baseline/build-in-order.ts';
@@ -120,7 +121,8 @@ async function compareBuilds(
   const ignored = { lockFiles: suite.build === undefined };
   for (const { name, source, options: given } of suite.scenarios) {
     const { build } = await locateSide(given).catch((error: unknown) => {
-      if (error instanceof UserError) error.message = `${source}: scenario ${name}: ${error.message}`;
+      if (error instanceof UserError && !(error instanceof StepError))
+        error.message = `${source}: scenario ${name}: ${error.message}`;
       throw error;
     });
     if (!isIdentified(build)) options.log(`warning: ${name}: hearsay cannot verify that the two builds differ`);

@@ -2,7 +2,7 @@
 export const PHASES = {
   mixed: { when: 'while mixed', isRolling: true, version: 'new' },
   'mixed-rollback': { when: 'at the rollback while mixed', isRolling: true, version: 'old' },
-  completion: { when: 'at the end of the rollout', isRolling: true, version: 'new' },
+  completion: { when: 'during the rollout', isRolling: true, version: 'new' },
   'full-stop': { when: 'after the full stop', isRolling: false, version: 'new' },
   rollback: { when: 'at the rollback', isRolling: false, version: 'old' },
 } as const;

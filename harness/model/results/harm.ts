@@ -63,6 +63,10 @@ export function explainingViolation(
         followsFrom.includes('any-failed-member') ||
         (followsFrom.includes('named-failed-member') && membersOf(cause).some((member) => words.has(member)))),
   );
+  // A checkpoint that fails can end the run before its final reads.
+  const hasStopped = all.some((other) => other.name === 'steps' && other.verdict === 'unknown');
+  const checkpoint = verdict === 'unknown' && hasStopped && violated.find((cause) => cause.name === 'checkpoints');
+  if (checkpoint) return failure ?? checkpoint;
   if (failure !== undefined || !followsFrom.includes('split')) return failure;
   const split = violated.find(
     (cause) =>

@@ -257,8 +257,14 @@ export class StepRunner {
     const members = choose();
     if (members === undefined) return { reason: UNMATCHED };
     victims.remember(members, [], as);
+    // If one step takes all members, no other can check them while they are mixed.
+    const checksMixed = members.length === this.#run.members.present.length && this.#run.activeFaults.size === 0;
+    let result: Result = {};
     for (const [turn, id] of faults.slice(0, members.length).entries()) {
-      if (turn > 0) {
+      if (turn === 1 && checksMixed) {
+        result = yield* this.#checkpoints.check(this.#deadlineMs);
+        if (result.reason !== undefined) return result;
+      } else if (turn > 0) {
         const { reason, failures } = yield* this.#checkpoints.settle(this.#deadlineMs);
         if (reason !== undefined) return { reason, checkpoint: { expected: 0, found: 0, failures } };
       }
@@ -272,7 +278,7 @@ export class StepRunner {
       const reason = yield* this.#inject({ ...step, ...own }, recent, random);
       if (reason !== undefined) return { reason };
     }
-    return {};
+    return result;
   }
 
   *#heal(name: string | undefined, recent: Recent): Coroutine<Missing> {

@@ -50,6 +50,7 @@ it.each<[object, Edit[], number, string]>([
   [{ rollback: 'never' }, NEW_FILE, 0, 'passed, skipped, passed, passed, skipped'],
   [{ rollback: 'never' }, NEW_WIRE, 1, 'failed, skipped, not tested, passed, skipped'],
   [{ rolling: false }, NEW_WIRE, 0, 'skipped, skipped, skipped, passed, passed'],
+  [{ rolling: false, rollback: 'never' }, NEW_FILE.slice(0, 1), 1, 'skipped, skipped, skipped, failed, skipped'],
   [{ rolling: false }, NEW_FILE, 1, 'skipped, skipped, skipped, passed, failed'],
   [intended('v1', 'mixed'), [...NEW_WIRE, ...NEW_FILE], 1, 'excused, not tested, not tested, passed, failed'],
   [intended('v1', 'mixed-rollback', 'rollback'), NEW_FILE, 0, 'passed, excused, passed, passed, excused'],
@@ -78,4 +79,21 @@ it("upgrades in a user's own steps, also under a fault", async () => {
   const steps = [{ delay: '20ms' }, { upgrade: ['n1', 'n2'] }, 'heal', 'checkpoint', { rollback: 'all' }, 'checkpoint'];
   change(NEW_FILE, { upgradePaths: undefined, steps });
   expect(await gate()).toMatchObject({ code: 1, statuses: 'passed, failed' });
+});
+
+it.each([
+  [{}, 1, 'failed'],
+  [{ rolling: false }, 2, 'skipped'],
+])('does not pass a break within one rolling step, with the policy %j', async (upgradePolicy, code, statuses) => {
+  change(NEW_WIRE, { upgradePolicy, upgradePaths: { all: ['checkpoint', { upgrade: 'all' }, 'checkpoint'] } });
+  expect(await gate()).toMatchObject({ code, statuses });
+});
+
+it('does not pass the phases in which an excused violation may go on', async () => {
+  const twice = "if (news.origin === ctx.self) ctx.emit({ ...news, kind: 'deliver', originLife: news.life });";
+  change([['p.mjs', 'ctx.persist(news);', `ctx.persist(news); ${twice}`]], { upgradePolicy: intended('v1', 'mixed') });
+  expect(await gate()).toMatchObject({
+    code: 1,
+    statuses: expect.stringMatching(/^excused, not tested, not tested, failed/),
+  });
 });

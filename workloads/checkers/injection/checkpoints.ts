@@ -8,7 +8,11 @@ import { formatNumber, plural } from '../../../harness/util/format.ts';
 import { sumOf } from '../../../harness/util/statistics.ts';
 
 export const createCheckpointsChecker = (context: CheckContext): Checker => ({
-  end: () => (context.facts.steps.planned.some(({ type }) => type === 'checkpoint') ? [checkAll(context)] : []),
+  end: () => {
+    const { planned, begun } = context.facts.steps;
+    const isDue = planned.some(({ type }) => type === 'checkpoint') || begun.some(({ end }) => end?.checkpoint);
+    return isDue ? [checkAll(context)] : [];
+  },
 });
 
 function checkAll({ facts: { steps } }: CheckContext): PropertyResult {

@@ -59,7 +59,7 @@ function phases({ name, upgrade }: ScenarioRow): Markup | undefined {
   const table = phaseTable(name, upgrade);
   const rows = table.rows.map(({ status = 'unknown', title, cells, details }, index) => {
     const reports = Object.entries(upgrade.phases[index]?.reports ?? {});
-    const links = reports.map(([arm, report]) => html`<a href="${name}/${report}">${arm}</a> `);
+    const links = reports.map(([arm, report], at) => html`${at > 0 && '· '}<a href="${name}/${report}">${arm}</a> `);
     return { title: html`${mark(status)} ${title}`, cells: [...cells, html`${links}${details}`] };
   });
   return html`${htmlTable({ title: 'phase', columns: [...table.columns, { text: 'runs' }], rows })}<p class="note">A control runs the same steps from the old build to itself. A phase may lack the values that its control lacks.</p>`;

@@ -29,16 +29,18 @@ export function reasonOf({ phases }: UpgradeResult): string {
   return phases.find(({ status }) => status === 'failed')?.reason ?? [passed, ...gapsOf(phases)].join(', ');
 }
 
+const foundOf = (counts: PhaseResult['counts']): string =>
+  counts?.expected ? `${formatNumber(counts.found)} of ${formatNumber(counts.expected)}` : '-';
+
 export const phaseTable = (scenario: string, { phases }: UpgradeResult): Table => ({
   title: `Phases of ${scenario}`,
-  columns: [{ text: 'path' }, { text: 'result' }, 'checkpoints', 'values found'],
+  columns: [{ text: 'path' }, { text: 'result' }, 'checkpoints', 'values found', 'in the control'],
   rows: phases.map((result) => {
     const { path, phase, status, reason, counts } = result;
-    const found = counts?.expected ? `${formatNumber(counts.found)} of ${formatNumber(counts.expected)}` : '-';
     return {
       status: result.isFlaky ? 'allowed' : STATUSES[status].mark,
       title: phase,
-      cells: [path, status, String(counts?.checkpoints ?? '-'), found],
+      cells: [path, status, String(counts?.checkpoints ?? '-'), foundOf(counts), foundOf(result.controlCounts)],
       details: reason === undefined || hasFailed(result) || (status === 'not tested' && !counts) ? [] : [reason],
     };
   }),

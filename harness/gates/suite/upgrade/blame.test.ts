@@ -81,3 +81,12 @@ it.each([0.1, 0.3, 0.5, 0.7, 0.9])('rarely blames what both builds have with a p
     expect(blamed.length / 2000).toBeLessThan(0.03);
   }
 });
+
+it('leaves a split open if the old build crashes before it', () => {
+  expect(
+    gate(
+      () => [SPLIT],
+      () => [CRASH],
+    ),
+  ).toMatchObject({ status: 'not tested', isOpen: true });
+});

@@ -21,11 +21,13 @@ export interface Judged {
   readonly status: 'blamed' | 'shared' | 'uncontrolled' | 'rare' | 'undecided';
 }
 
+/** Whether it ends its run. */
+export const isFatal = ({ source, form }: Failure): boolean => source === 'step' || form === 'crash';
+
 export function judge({ upgrade, control }: PathRuns): Judged[] {
   const all = upgrade.flatMap(({ failures }, run) =>
     failures.map((failure) => {
-      const isFatal = failure.source === 'step' || failure.form === 'crash';
-      return { failure, run, isFatal, isShared: isShared(failure, control) };
+      return { failure, run, isFatal: isFatal(failure), isShared: isShared(failure, control) };
     }),
   );
   // One break may end one run with a crash, and the next a step later with split views.
@@ -62,7 +64,7 @@ function passes({ stoppedAt, hasReadAtStop, length }: PathRun, { source, form, p
 }
 
 /** Returns how much each control lost in the same place, unless it did not get there. */
-const fractionsOf = (failure: Failure, controls: readonly PathRun[]): number[] =>
+export const fractionsOf = (failure: Failure, controls: readonly PathRun[]): number[] =>
   controls.flatMap((run) => {
     const same = run.failures.filter((other) => other.form === failure.form && isSamePlace(failure, other));
     return same.length > 0 || passes(run, failure) ? Math.max(0, ...same.map(({ fraction }) => fraction)) : [];

@@ -101,11 +101,11 @@ function describeCrash({ timeline }: CheckedRun['context'], form: string, witnes
 
 function countByPhase(begun: readonly StepRun[], incomplete: readonly (Phase | undefined)[]): PathRun['phases'] {
   const phases = new Map<Phase, PhaseCounts>();
-  for (const { phase, step, end } of begun) {
+  for (const { phase, end } of begun) {
     if (phase === undefined) continue;
     const isComplete = !incomplete.includes(phase);
     const counts = entryOf(phases, phase, () => ({ isComplete, checkpoints: 0, expected: 0, found: 0 }));
-    if (step.type !== 'checkpoint' || end?.checkpoint === undefined) continue;
+    if (end?.checkpoint === undefined) continue;
     counts.checkpoints++;
     counts.expected += end.checkpoint.expected;
     counts.found += end.checkpoint.found;

@@ -4,7 +4,7 @@ import { PHASES, type Phase } from '../../../model/plans/upgrade-phases.ts';
 import { kindKey, LOG_LEVELS, type LogMessage } from '../../../model/recorded/run-logs.ts';
 import { FILES } from '../../../run/store/store.ts';
 import { listed, names, plural } from '../../../util/format.ts';
-import { type Judged, judge, type PathRuns } from './blame.ts';
+import { CONFIRMING_PAIRS, fractionsOf, isFatal, type Judged, judge, type PathRuns } from './blame.ts';
 import type { Failure, PathRun } from './path-run.ts';
 import type { PlannedPath } from './plan-paths.ts';
 import { type UpgradePolicy, whySkipped } from './policy.ts';
@@ -36,13 +36,16 @@ export function resultOfPath(
     judged.filter(({ status, failure }) => status === 'blamed' || (status !== 'shared' && isIntended(policy, failure))),
   );
   const unconfirmed = withoutEffects(judged.filter(({ status }) => status !== 'shared')).filter(
-    ({ status }) => status === 'rare' || status === 'undecided',
+    ({ status }) => status === 'rare',
   );
   const factsOf = (phase: Phase, run: number) => {
-    const { checkpoints = 0, expected = 0, found = 0 } = runs.upgrade[run]?.phases.get(phase) ?? {};
+    const countsOf = (arm: keyof PathRuns) => {
+      const { checkpoints = 0, expected = 0, found = 0 } = runs[arm][run]?.phases.get(phase) ?? {};
+      return { checkpoints, expected, found };
+    };
     const reportOf = (arm: keyof PathRuns): string => `${runDirectory(path, arm, run + 1)}/${FILES.report}`;
     const reports = { upgrade: reportOf('upgrade'), control: reportOf('control') };
-    return { path, phase, counts: { checkpoints, expected, found }, reports };
+    return { path, phase, counts: countsOf('upgrade'), controlCounts: countsOf('control'), reports };
   };
   const results = phases.map((phase): PhaseResult => {
     const skipped = whySkipped(policy, phase);
@@ -61,23 +64,46 @@ export function resultOfPath(
           : evidenceOf(first, more, runs),
       };
     }
-    const open = judged.find(({ status, failure }) => status === 'uncontrolled' && failure.phase === phase);
     const passed = runs.upgrade.findIndex((run) => hasTested(run, phase));
-    const rare = unconfirmed.find(({ failure }) => failure.phase === phase);
-    if (passed >= 0 && open === undefined) {
+    const earlier = phases.slice(0, phases.indexOf(phase));
+    const isAfterBreak = own.some(
+      ({ failure }) => isIntended(policy, failure) && earlier.some((one) => one === failure.phase),
+    );
+    const doubt = whyInDoubt(judged, phase, runs, isAfterBreak);
+    if (passed >= 0 && doubt === undefined) {
+      const rare = unconfirmed.find(({ failure }) => failure.phase === phase);
       const count = `${rare?.runs.length} of ${plural(runs.upgrade.length, 'upgrade')}`;
-      const doubt = rare && { isFlaky: true, reason: `not confirmed, in only ${count}: ${rare.failure.text}` };
-      return { ...factsOf(phase, rare?.runs[0] ?? passed), status: 'passed', ...doubt };
+      const flaky = rare && { isFlaky: true, reason: `not confirmed, in only ${count}: ${rare.failure.text}` };
+      return { ...factsOf(phase, rare?.runs[0] ?? passed), status: 'passed', ...flaky };
     }
-    const untested = { path, phase, status: 'not tested' } as const;
     const began = runs.upgrade.findIndex((run) => run.phases.has(phase));
-    if (began < 0) return { ...untested, reason: 'no run got that far' };
+    if (began < 0) return { path, phase, status: 'not tested', reason: 'no run got that far' };
     const { phases: counts, unknown } = runs.upgrade[began] as PathRun;
-    const lacksEvidence = open === undefined && counts.get(phase)?.isComplete;
-    const reason = lacksEvidence ? `no checkpoint, and no evidence for ${listed(unknown)}` : 'the control fails too';
-    return { ...factsOf(phase, began), ...untested, reason };
+    const reason = counts.get(phase)?.isComplete
+      ? `no checkpoint, and no evidence for ${listed(unknown)}`
+      : 'the control fails too';
+    return { ...factsOf(phase, began), status: 'not tested', reason, ...doubt };
   });
   return { phases: results, pairs: runs.upgrade.length, notes: notesOf(judged) };
+}
+
+/** Says why a phase without a blamed failure does not pass. */
+function whyInDoubt(judged: readonly Judged[], phase: Phase, { control }: PathRuns, isAfterBreak: boolean) {
+  const open = withoutEffects(judged.filter(({ status }) => status !== 'shared')).filter(
+    ({ status, failure }) => failure.phase === phase && (status === 'uncontrolled' || status === 'undecided'),
+  );
+  const first = open.find(({ failure }) => isFatal(failure)) ?? open[0];
+  if (first?.status === 'undecided') return { reason: `undecided: ${first.failure.text}` };
+  if (first !== undefined) {
+    const cause = control.flatMap(({ failures }) => failures).find(isFatal);
+    return {
+      reason: `${first.failure.text}, but no control got that far${cause ? `: ${cause.text}` : ''}`,
+      isOpen: isFatal(first.failure) && first.runs.length >= CONFIRMING_PAIRS,
+    };
+  }
+  // A checker keeps one witness, so it cannot show that a violation ended with the excused phase.
+  const lasting = judged.find(({ status, failure }) => status !== 'shared' && failure.source === 'property');
+  return isAfterBreak && lasting ? { reason: `perhaps due to the intended break, ${lasting.failure.text}` } : undefined;
 }
 
 function hasTested({ phases, unknown }: PathRun, phase: Phase): boolean {
@@ -95,14 +121,18 @@ const withoutEffects = (all: readonly Judged[]): Judged[] =>
 
 function evidenceOf({ failure, runs: failed }: Judged, more: readonly Judged[], runs: PathRuns): string[] {
   const { length } = runs.upgrade;
+  const fractions = fractionsOf(failure, runs.control);
+  const controls = fractions.some(Boolean)
+    ? '; no control lost as much'
+    : ` and 0 of ${plural(fractions.length, 'control')}`;
   const quotes = newMessages(failed, runs)
     .filter(({ quote: [line = ''] }) => !failure.evidence.some((shown) => shown.includes(line)))
     // The end of a crashed member's log is quoted anyway.
     .slice(0, failure.source === 'crash' ? 1 : MAX_QUOTES);
   return [
-    `Found in ${failure.step}, in ${failed.length} of ${plural(length, 'upgrade')} and 0 of ${plural(length, 'control')}.`,
+    `Found in ${failure.step}, in ${failed.length} of ${plural(length, 'upgrade')}${controls}.`,
     ...more
-      .filter((other) => other.failure.source !== 'step')
+      .filter((other) => other.failure.source !== 'step' && other.failure.text !== failure.text)
       .slice(0, MAX_FURTHER_FAILURES)
       .map((other) => `Also, ${other.failure.text}.`),
     ...failure.evidence,
@@ -120,14 +150,8 @@ function newMessages(failed: readonly number[], { upgrade, control }: PathRuns):
 }
 
 function notesOf(judged: readonly Judged[]): string[] {
-  const withStatus = (wanted: Judged['status']) => withoutEffects(judged.filter(({ status }) => status === wanted));
+  const shared = withoutEffects(judged.filter(({ status }) => status === 'shared')).map(({ failure }) => failure);
   // Few systems replay broadcasts.
-  const shared = withStatus('shared').filter(({ failure }) => failure.form !== 'lost-broadcasts');
-  const worst = shared.find(({ failure }) => failure.source === 'step' || failure.source === 'crash') ?? shared[0];
-  return [
-    ...(worst ? [`as with the old build alone: ${told(worst.failure)}`] : []),
-    ...withStatus('uncontrolled')
-      .slice(0, 1)
-      .map(({ failure }) => `no control got this far: ${told(failure)}`),
-  ];
+  const worst = shared.find(isFatal) ?? shared.find(({ form }) => form !== 'lost-broadcasts');
+  return worst ? [`as with the old build alone: ${told(worst)}`] : [];
 }

@@ -27,14 +27,14 @@ export function whySkipped({ rolling, rollback }: UpgradePolicy, phase: Phase): 
   return isSkipped ? `rollback: ${rollback}` : undefined;
 }
 
-/** A rollback goes with the sleeps and checkpoints right after it, and an upgrade with all later steps. */
+/** A step goes with the sleeps and checkpoints right after it. So does a rollback that has nothing left to undo. */
 export function withoutPhases(plan: Plan, isSkipped: (phase: Phase) => boolean): Plan {
   const steps: PlannedStep[] = [];
   let isAfterSkip = false;
+  const isIdle = (phase: Phase): boolean => PHASES[phase].version === 'old' && !steps.some(phaseOf);
   for (const step of plan.steps ?? []) {
-    if (step.type === 'inject' && step.phase !== undefined && isSkipped(step.phase)) {
-      const { phase, forMs: _, ...naming } = step;
-      if (PHASES[phase].version === 'new') break;
+    if (step.type === 'inject' && step.phase !== undefined && (isSkipped(step.phase) || isIdle(step.phase))) {
+      const { phase: _, forMs: __, ...naming } = step;
       if (step.as !== undefined) steps.push({ ...naming, faults: [] });
       isAfterSkip = true;
       continue;

@@ -7,6 +7,8 @@ import { exitCodeFor } from '../../../model/results/exit-code.ts';
 /** Relative to the scenario's directory. */
 const report = z.string().regex(/^\w[\w.-]*\/(upgrade|control)\/run-\d+\/report\.html$/);
 
+const COUNTS = z.object({ checkpoints: z.int(), expected: z.int(), found: z.int() });
+
 const PHASE_RESULT = z.object({
   path: z.string(),
   phase: z.enum(PHASE_NAMES),
@@ -15,9 +17,12 @@ const PHASE_RESULT = z.object({
   /** What failed, or why the phase was skipped or not tested. */
   reason: z.string().optional(),
   /** Of the first run that failed in the phase, or else completed it. */
-  counts: z.object({ checkpoints: z.int(), expected: z.int(), found: z.int() }).optional(),
+  counts: COUNTS.optional(),
+  controlCounts: COUNTS.optional(),
   /** It passed, but had a failure that neither recurred often enough nor occurred in a control. */
   isFlaky: z.boolean().optional(),
+  /** It was not tested, because the upgrades kept ending with a failure that no control got to. */
+  isOpen: z.boolean().optional(),
   evidence: z.array(z.string()).optional(),
   reports: z.object({ upgrade: report, control: report }).optional(),
 });
@@ -36,5 +41,6 @@ export type UpgradeResult = z.infer<typeof UPGRADE_RESULT>;
 /** A pass needs a phase that passed, or that failed as intended. */
 export function exitCodeOfUpgrade({ phases }: UpgradeResult): number {
   const has = (wanted: PhaseResult['status']): boolean => phases.some(({ status }) => status === wanted);
-  return exitCodeFor({ invalid: has('failed'), unknown: has('not tested') && !has('passed') && !has('excused') });
+  const lacksEvidence = phases.length > 0 && !has('passed') && !has('excused');
+  return exitCodeFor({ invalid: has('failed'), unknown: lacksEvidence || phases.some(({ isOpen }) => isOpen) });
 }

@@ -27,6 +27,8 @@ export const STANDARD_PATHS = {
     { upgrade: 'all', atOnce: true },
     'checkpoint',
     { sleep: '5s' },
+    { restart: 'all' },
+    'checkpoint',
     { rollback: 'all', atOnce: true },
     'checkpoint',
   ],
