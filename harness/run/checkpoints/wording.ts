@@ -34,7 +34,7 @@ function byReader(lookups: readonly Lookup[], predicateOf: (own: readonly Lookup
 }
 
 export const describeLost = (lookups: readonly Lookup[], noun: string): string =>
-  byReader(lookups, (own) => `had ${foundOf(own, `earlier ${noun}`)}`);
+  byReader(lookups, (own) => `returned ${foundOf(own, `earlier ${noun}`)}`);
 
 export const describeUnreceived = (lookups: readonly Lookup[], noun: string): string =>
   byReader(lookups, (own) => {

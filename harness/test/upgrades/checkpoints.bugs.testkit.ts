@@ -25,7 +25,7 @@ const lossAtRestart = (flaw: string, flawed: AnyProtocol, count: string): Seeded
     const plan = planOfSteps(STEPS, { nodes: 3, protocols: [antiEntropy.name] });
     const { properties } = runOnSim(plan, { swap: isFlawed ? { [antiEntropy.name]: flawed } : {} });
     if (isFlawed)
-      expect(propertyOf(properties, 'checkpoints').witness?.summary).toContain(`had ${count} earlier writes`);
+      expect(propertyOf(properties, 'checkpoints').witness?.summary).toContain(`returned ${count} earlier writes`);
     return properties;
   },
 });
