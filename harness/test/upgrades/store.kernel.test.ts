@@ -1,5 +1,7 @@
 /** Releases of a small store, through its adapter. */
+
 import { describe, expect, it } from 'vitest';
+import { startPrivateEngine, whyNoPrivateEngine } from '../../clusters/docker/engine.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
 import { type Edit, edit, gate, release, sourceOf } from './release.testkit.ts';
 
@@ -28,15 +30,20 @@ const IN_MEMORY = inStore('existsSync(FILE)', 'false');
 const skipReason = await whySystemCannotRun('node', 'install Node.js');
 
 describe.skipIf(skipReason !== undefined)('an upgrade of a store', { timeout: 400_000 }, () => {
-  it('fails after a full stop if the new build, with its own adapter, ignores the old file', async () => {
-    release(FILES, {
-      system: './adapter.mjs',
-      upgradePaths: { stop: ['checkpoint', { upgrade: 'all', atOnce: true }, 'checkpoint'] },
-    });
+  async function expectLostFile(options: object): Promise<void> {
+    const upgradePaths = { stop: ['checkpoint', { upgrade: 'all', atOnce: true }, 'checkpoint'] };
+    release(FILES, { system: './adapter.mjs', upgradePaths, ...options });
     edit([...RENAMED_API, MOVED_FILE]);
     const { code, text } = await gate();
     expect(text).toMatch(/After the full stop, n1, n2 and n3 \(new\) returned 0 of \d+ earlier writes/);
     expect(code).toBe(1);
+  }
+
+  it('fails after a full stop if the new build, with its own adapter, ignores the old file', () => expectLostFile({}));
+
+  it.skipIf(whyNoPrivateEngine() !== undefined)('does so in containers too', { tags: ['slow'] }, async () => {
+    const engine = await startPrivateEngine('upgrade');
+    await expectLostFile({ cluster: 'docker', dockerHost: engine.host }).finally(() => engine.stop());
   });
 
   it.for<[string, Edit[], Edit[], string[]]>([
