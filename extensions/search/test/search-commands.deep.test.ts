@@ -134,7 +134,7 @@ describe('a corpus file', () => {
     );
     writeFileSync(bad, JSON.stringify({ ...entry, property: 'odd' }));
     expect(errorLine((await callCli('replay', bad)).stderr)).toMatchInlineSnapshot(
-      `"hearsay: unknown property in <tmp>/bad.json (given: odd); use one of convergence, readiness, lost-writes, phantom-values, stale-reads, version-order, linearizability, answers, log, isolation, availability, answered, total-order, delivery, coverage, detection, ghosts, graceful-leave, failover, needless-failover, service, final-availability, join-before-serving, survival, accuracy, refutation, reinstatement, membership-legality, cluster-isolation, broadcast-safety, mass-conservation, estimate, consensus-safety, consensus-termination, api-calls, api-data, assertions, no-crash, responsiveness, return-to-idle, preload, steps, fault-effect"`,
+      `"hearsay: unknown property in <tmp>/bad.json (given: odd); use one of convergence, readiness, lost-writes, phantom-values, stale-reads, version-order, linearizability, answers, log, isolation, availability, answered, total-order, delivery, coverage, detection, ghosts, graceful-leave, failover, needless-failover, service, final-availability, join-before-serving, survival, accuracy, refutation, reinstatement, membership-legality, cluster-isolation, broadcast-safety, mass-conservation, estimate, consensus-safety, consensus-termination, api-calls, api-data, assertions, no-crash, responsiveness, return-to-idle, preload, steps, checkpoints, fault-effect"`,
     );
   });
 });
@@ -264,7 +264,7 @@ describe('usage errors print one line', () => {
     );
     expect(existsSync(join(work, 'none'))).toBe(false);
     expect(errorLine((await callCli('replay', out, '--property', 'odd')).stderr)).toMatchInlineSnapshot(
-      `"hearsay: unknown --property (given: odd); use one of convergence, readiness, lost-writes, phantom-values, stale-reads, version-order, linearizability, answers, log, isolation, availability, answered, total-order, delivery, coverage, detection, ghosts, graceful-leave, failover, needless-failover, service, final-availability, join-before-serving, survival, accuracy, refutation, reinstatement, membership-legality, cluster-isolation, broadcast-safety, mass-conservation, estimate, consensus-safety, consensus-termination, api-calls, api-data, assertions, no-crash, responsiveness, return-to-idle, preload, steps, fault-effect"`,
+      `"hearsay: unknown --property (given: odd); use one of convergence, readiness, lost-writes, phantom-values, stale-reads, version-order, linearizability, answers, log, isolation, availability, answered, total-order, delivery, coverage, detection, ghosts, graceful-leave, failover, needless-failover, service, final-availability, join-before-serving, survival, accuracy, refutation, reinstatement, membership-legality, cluster-isolation, broadcast-safety, mass-conservation, estimate, consensus-safety, consensus-termination, api-calls, api-data, assertions, no-crash, responsiveness, return-to-idle, preload, steps, checkpoints, fault-effect"`,
     );
   });
 });
