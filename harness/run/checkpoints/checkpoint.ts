@@ -48,10 +48,10 @@ export class Checkpoints {
       const isSound = failures.length === 0 && refused === undefined;
       const boundMs = Math.min(this.#recovery.boundMs, isSound ? Infinity : UNREPAIRED_MS);
       const isOver = (reason ?? refused) !== undefined;
-      const patience = (form: Form): number => (isOver ? REPEATED_FAILURE_MS : this.#patience(form, boundMs));
+      const waitMsOf = (form: Form): number => (isOver ? REPEATED_FAILURE_MS : this.#waitMsOf(form, boundMs));
       const members = this.#members;
-      const earlier = yield* this.data.readEarlier(members, patience);
-      const fresh = yield* this.data.exchange(members, patience, isOver ? REPEATED_FAILURE_MS : boundMs);
+      const earlier = yield* this.data.readEarlier(members, waitMsOf);
+      const fresh = yield* this.data.exchange(members, waitMsOf, isOver ? REPEATED_FAILURE_MS : boundMs);
       const all = [...fresh.failures, ...earlier.failures, ...failures, ...failureOf('refused', this.#tag(refused))];
       for (const { form } of all) this.#seen.add(form);
       const lookups = [...earlier.lookups, ...fresh.lookups];
@@ -73,14 +73,14 @@ export class Checkpoints {
     const { boundMs } = this.#recovery;
     const unlisted = yield* waitFor(run, boundMs, () => this.#whyUnlisted());
     if (unlisted !== undefined) return { reason: unlisted, failures: failureOf('views', unlisted) };
-    const unready = yield* waitFor(run, this.#patience('not-ready', boundMs), () => watch.whyNotReady(watch.expected));
-    const differed = yield* this.#recovery.converge(this.#patience('divergence', boundMs));
+    const unready = yield* waitFor(run, this.#waitMsOf('not-ready', boundMs), () => watch.whyNotReady(watch.expected));
+    const differed = yield* this.#recovery.converge(this.#waitMsOf('divergence', boundMs));
     const failures = [...failureOf('not-ready', this.#tag(unready)), ...failureOf('divergence', this.#tag(differed))];
     for (const { form } of failures) this.#seen.add(form);
     return { failures };
   }
 
-  #patience(form: Form, boundMs: number): number {
+  #waitMsOf(form: Form, boundMs: number): number {
     return this.#seen.has(form) ? Math.min(boundMs, REPEATED_FAILURE_MS) : boundMs;
   }
 

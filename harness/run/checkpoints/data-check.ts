@@ -27,7 +27,7 @@ export interface DataResult {
 }
 
 /** Returns how long to wait for the end of a failure of this form. */
-type Patience = (form: Form) => number;
+type WaitMsOf = (form: Form) => number;
 
 const lostForm = (lookup: Lookup): Form => (isBroadcast(lookup) ? 'lost-broadcasts' : 'lost-writes');
 const unreceivedForm = (lookup: Lookup): Form => (isBroadcast(lookup) ? 'undelivered' : 'unreplicated');
@@ -52,7 +52,7 @@ export class DataCheck {
     if (this.#delivered !== undefined) entryOf(this.#delivered, member, () => new Set<Data>()).add(value);
   }
 
-  *readEarlier(members: readonly Side[], patience: Patience): Coroutine<DataResult> {
+  *readEarlier(members: readonly Side[], waitMsOf: WaitMsOf): Coroutine<DataResult> {
     const { run } = this.#parts;
     if (this.#isFirst) yield* this.#adoptStoredKeys(members);
     this.#isFirst = false;
@@ -65,7 +65,7 @@ export class DataCheck {
       yield* sleep(run, POLL_MS);
       const held = new Set(lookups.flatMap((one) => (one.isFound && !isBroadcast(one) ? one.written : [])));
       const limitOf = (one: Lookup) =>
-        Math.min(patience(lostForm(one)), held.has(one.written) ? Infinity : UNREPAIRED_MS);
+        Math.min(waitMsOf(lostForm(one)), held.has(one.written) ? Infinity : UNREPAIRED_MS);
       const waitedMs = elapsedMs(run, progressAt);
       isWaiting = lookups.some((one) => isMissing(one) && waitedMs < limitOf(one));
     }
@@ -77,7 +77,7 @@ export class DataCheck {
   /** `isSplit`: for `boundMs`, nothing took a route that used to work. */
   *exchange(
     members: readonly Side[],
-    patience: Patience,
+    waitMsOf: WaitMsOf,
     boundMs: number,
   ): Coroutine<DataResult & { isSplit: boolean }> {
     const { run } = this.#parts;
@@ -94,7 +94,7 @@ export class DataCheck {
     const stored = lookups.filter((one) => !isBroadcast(one));
     const stop = keepReading(this.#parts, stored, () => (progressAt = run.now()));
     const limitOf = (one: Lookup) =>
-      Math.min(patience(unreceivedForm(one)), isBroadcast(one) ? UNREPAIRED_MS : Infinity);
+      Math.min(waitMsOf(unreceivedForm(one)), isBroadcast(one) ? UNREPAIRED_MS : Infinity);
     let silent: Lookup[];
     for (;;) {
       yield* sleep(run, POLL_MS);
