@@ -1,8 +1,10 @@
 /** When a protocol had converged, counted from a given moment. Times are in ns. */
+
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import { byzantineOn } from '../../nemesis/registry.ts';
 import type { CheckedChannel } from '../model/claims/channel-claims.ts';
 import { isMutation } from '../model/workload.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 import type { CheckContext } from './checker.ts';
 import { isRecord } from './data-fields.ts';
 import { OK } from './operations.ts';
@@ -23,7 +25,8 @@ export type ConvergenceTime = (moment: number) => ConvergedBetween | 'nothing' |
 /** Returns a protocol's convergence time for any moment from `since` on. Call this after the last line. */
 export function convergenceTimeOf(context: CheckContext, channel: CheckedChannel, since: number): ConvergenceTime {
   const hasData = [...(context.planned.get(channel.name) ?? [])].some(isMutation);
-  const polled = byPolls(context, channel.name);
+  const afterLoad = byPolls(context, channel.name);
+  const polled: ConvergenceTime = (moment) => byCheck(context, channel, moment) ?? afterLoad(moment);
   if (channel.role !== 'membership') {
     const firstAt = firstAcknowledgedAt(context, channel);
     return byArrivals(context, channel.name) ?? ((moment) => (moment < firstAt ? 'nothing' : polled(moment)));
@@ -35,11 +38,13 @@ export function convergenceTimeOf(context: CheckContext, channel: CheckedChannel
   return (moment) => {
     const at = listed(moment);
     const [deliveredAfter, deliveredBy] = delivered(moment);
-    const [earliest, latest] = readBack(moment);
-    // A real system has membership and data in one protocol. Polls show its data only after the load.
+    const checked = hasData && context.plan.systemData?.isCompared ? byCheck(context, channel, moment) : undefined;
+    // A real system has membership and data in one protocol. Polls show its data only in checks, and after the load.
     const data = hasData && moment >= (context.timeline.healedAt ?? Infinity) ? polled(moment) : 'nothing';
     const [low, high] = typeof data === 'string' ? [at, at] : data;
-    return [Math.max(at, earliest, deliveredAfter, low), Math.max(at, latest, deliveredBy, high)];
+    // A check compares all keys. A write that is missing once they agree is lost or overwritten.
+    const [readAfter, readBy] = checked ?? readBack(moment);
+    return [Math.max(at, readAfter, deliveredAfter, low), Math.max(at, readBy, deliveredBy, high)];
   };
 }
 
@@ -125,6 +130,17 @@ function stateLosses({ facts, timeline }: CheckContext, channel: string): { lost
     }));
   });
 }
+
+/** Undefined unless a check polled the protocol from that moment on. */
+function byCheck({ facts }: CheckContext, channel: CheckedChannel, moment: number): ConvergedBetween | undefined {
+  const { from = 0, end } = facts.steps.checkAfter(moment) ?? {};
+  if (!promisesConvergence(channel) || (end?.agreedMs ?? end?.differedMs) === undefined) return undefined;
+  const timeOf = (ms: number): number => Math.max(moment, from + ms * NS_PER_MS);
+  return [timeOf(end?.differedMs ?? -Infinity), timeOf(end?.agreedMs ?? Infinity)];
+}
+
+export const promisesConvergence = ({ converges, claims }: CheckedChannel): boolean =>
+  converges && claims.some(({ property, strength }) => property === 'convergence' && strength !== 'none');
 
 function byPolls(context: CheckContext, channel: string): ConvergenceTime {
   const { facts, timeline } = context;

@@ -30,7 +30,7 @@ export function stepTotalsOf({ plan, facts }: CheckContext, properties: readonly
       withoutEffect: Number(counted.length > 0 && counted.every(({ hit }) => hit === 0)),
       totalMs: ms,
       maxMs: ms,
-      victims: countsOf(faults.flatMap((fault) => victimsOf(fault, injection?.select)).map((name) => [name, 1])),
+      victims: countsOf(faults.flatMap((fault) => victimsOfFault(fault, injection?.select)).map((name) => [name, 1])),
       seen: countsOf(counted.map(({ what, met }) => [what, met])),
       affected: countsOf(counted.map(({ what, hit }) => [what, hit])),
     };
@@ -48,7 +48,7 @@ function activeMs(faults: readonly PlannedFault[]): number | undefined {
 }
 
 /** The victims of a partition with two sides are the smaller side. Other shapes have none. */
-function victimsOf(fault: PlannedFault, select: InjectStep['select']): readonly string[] {
+export function victimsOfFault(fault: PlannedFault, select: InjectStep['select']): readonly string[] {
   const links = linksOf(fault);
   if (links === undefined) return targetsOf(fault);
   if (links === 'all' || links[0] === undefined || links.length > 2 || select === undefined) return [];

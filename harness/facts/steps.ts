@@ -63,6 +63,20 @@ export class StepLog {
 
   /** Returns the last step that had begun by then. */
   at(time: number): StepRun | undefined {
-    return this.begun[countBefore(this.begun.length, (index) => (this.begun[index]?.from ?? 0) <= time) - 1];
+    return this.begun[this.#indexAt(time)];
+  }
+
+  /** Returns the check that follows this moment, unless a sleep or a new fault comes first. */
+  checkAfter(time: number): StepRun | undefined {
+    for (let index = this.#indexAt(time); ; index++) {
+      const run = this.begun[index];
+      if (run === undefined) return undefined;
+      if (run.step.type === 'check') return time < (run.end?.time ?? 0) || time === run.from ? run : undefined;
+      if (run.step.type === 'sleep' || (run.step.type === 'inject' && run.from >= time)) return undefined;
+    }
+  }
+
+  #indexAt(time: number): number {
+    return countBefore(this.begun.length, (index) => (this.begun[index]?.from ?? 0) <= time) - 1;
   }
 }

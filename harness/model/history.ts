@@ -111,6 +111,9 @@ export interface StepLine extends Omit<StepLabel, 'text'> {
   readonly reason?: string | undefined;
   /** On the `end` of a check: how long after its start the cluster was first seen recovered. */
   readonly recoveryMs?: number | undefined;
+  /** Of a check, from its start: when the last poll began in which members differed, and when the next one ended. */
+  readonly differedMs?: number | undefined;
+  readonly agreedMs?: number | undefined;
   readonly checkpoint?: CheckpointResult | undefined;
 }
 

@@ -98,6 +98,10 @@ export interface SloResult {
   /** For a distribution: the number of samples, and how many of them never completed, if any. */
   readonly count?: number | undefined;
   readonly never?: number | undefined;
+  /** For an SLO on a fraction of the recoveries, which are then the samples. `measured` is the slowest. */
+  readonly recoveries?:
+    | { readonly met: number; readonly missed: number; readonly clusters: number; readonly furtherClusters: number }
+    | undefined;
   /** `workload=register`, `during=partition`, ... if the SLO has a scope. */
   readonly scope?: string | undefined;
 }

@@ -4,7 +4,7 @@
  */
 import type { Pairing } from './summary.ts';
 
-export interface Look {
+export interface Look extends Pick<Pairing, 'comparisons' | 'isRepeated' | 'primary'> {
   /** The pairs that the look needs. */
   readonly runs: number;
   /** Its fraction of the significance level. Those of all looks add up to 1. */
@@ -15,8 +15,6 @@ export interface Look {
   readonly previous?: number | undefined;
   /** It comes before the first look that spends any of the level, and can only stop for futility, that is, pass. */
   readonly isEarly?: boolean;
-  /** The number of gates that share the significance level. */
-  readonly comparisons?: number | undefined;
 }
 
 /** Most of what seems worse by chance at the first look no longer does after so many more pairs. */
@@ -27,15 +25,16 @@ const RECHECK_PAIRS = 4;
  * with `minRuns` up to three more that can only pass: two early ones, and one soon after the first.
  */
 export function lookAt(pairing: Pairing, pairs: number): Look {
-  const { runs: first, minRuns = first, maxRuns, comparisons } = pairing;
+  const { runs: first, minRuns = first, maxRuns, comparisons, isRepeated, primary } = pairing;
+  const shared = { comparisons, isRepeated, primary };
   const halfway = Math.ceil((minRuns + first) / 2);
   const [early, next = first] = new Set([minRuns, halfway].filter((look) => look >= pairs && look < first));
-  if (early !== undefined) return { runs: early, alphaFraction: 0, next, isEarly: true, comparisons };
+  if (early !== undefined) return { runs: early, alphaFraction: 0, next, isEarly: true, ...shared };
   const last = Math.max(first, maxRuns);
   const second = Math.ceil((first + last) / 2);
   const recheck = pairing.minRuns === undefined ? second : Math.min(second, first + RECHECK_PAIRS);
   if (first < pairs && pairs <= recheck && recheck < second)
-    return { runs: recheck, alphaFraction: 0, previous: first, next: second, comparisons };
+    return { runs: recheck, alphaFraction: 0, previous: first, next: second, ...shared };
   const looks = [first, second, last];
   const runs = looks.find((look) => look >= pairs) ?? last;
   const previous = looks.findLast((look) => look < runs);
@@ -46,6 +45,6 @@ export function lookAt(pairing: Pairing, pairs: number): Look {
     alphaFraction: spentBy(runs) - spentBy(previous),
     previous,
     next: [recheck, second, last].find((look) => look > runs),
-    comparisons,
+    ...shared,
   };
 }

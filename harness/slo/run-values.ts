@@ -1,4 +1,5 @@
 /** A run's metrics as a summary stores them, and the values of one metric over several runs. */
+
 import { metricSpec } from '../facts/metrics/catalogue.ts';
 import { NEVER_SHARE } from '../facts/metrics/declaration.ts';
 import { Distribution } from '../facts/metrics/distribution.ts';
@@ -10,9 +11,10 @@ import {
   type Reading,
   readMetric,
 } from '../model/results/measurements.ts';
+import { areIntactRecoveries, isBounds } from '../model/results/recoveries.ts';
 import { median } from '../util/statistics.ts';
 
-export interface RunValues extends Pick<Measurements, 'countsSharedOnce'> {
+export interface RunValues extends Pick<Measurements, 'countsSharedOnce' | 'recoveries'> {
   /**
    * Metrics by name, with the statistic for a distribution: `detection_ms.p50`. `broken` counts the violated
    * properties. A value may be only a lower bound, so read it with `readValue`.
@@ -62,6 +64,7 @@ export function runValuesOf(run: Measurements): RunValues {
     ...(Object.keys(completed).length > 0 && { completed }),
     ...(notDue.length > 0 && { notDue: Object.fromEntries(notDue) }),
     ...(run.fromPlan && { fromPlan: { ...runValuesOf(run.fromPlan), lag: run.fromPlan.lag } }),
+    ...(run.recoveries && { recoveries: run.recoveries }),
     ...(run.countsSharedOnce && { countsSharedOnce: true }),
   };
 }
@@ -83,12 +86,11 @@ export function completedOnly(run: RunValues, name: string): RunValues {
 
 /** Validates the values of a run that was read from a file. */
 export function areRunValues(run: Partial<RunValues> | null): boolean {
-  const isBounds = (pair: unknown): boolean =>
-    Array.isArray(pair) && Number.isFinite(pair[0]) && (pair[1] === null || Number.isFinite(pair[1]));
   return (
     typeof run?.figures === 'object' &&
     Object.values(run.figures ?? { none: null }).every(Number.isFinite) &&
     Object.values(run.completed ?? {}).every(Number.isFinite) &&
+    areIntactRecoveries(run.recoveries) &&
     Object.values(run.bounds ?? {}).every(isBounds) &&
     (run.fromPlan === undefined || (areRunValues(run.fromPlan) && typeof run.fromPlan.lag?.by === 'string')) &&
     Object.values(run.notDue ?? {}).every((reason) => typeof reason === 'string')

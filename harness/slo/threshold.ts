@@ -46,17 +46,27 @@ export interface SloThreshold extends Threshold {
    * every run.
    */
   readonly runs?: number | 'pooled';
+  /** The fraction of recoveries that must meet the threshold. */
+  readonly recoveries?: number;
 }
 
 const OVER_ALL_RUNS = /^(.*\S)\s+over\s+all\s+runs\s*$/i;
-const FRACTION_OF_RUNS = /^(.*\S)\s+in\s+(?:(\d+)\s+of\s+(\d+)|(\d+(?:\.\d+)?)\s*%\s+of(?:\s+the|\s+all)?)\s+runs\s*$/i;
+const FRACTION = String.raw`^(.*\S)\s+in\s+(?:(\d+)\s+of\s+(\d+)|(\d+(?:\.\d+)?)\s*%\s+of(?:\s+the|\s+all)?)\s+`;
+const FRACTION_OF_RUNS = new RegExp(`${FRACTION}runs\\s*$`, 'i');
+const FRACTION_OF_RECOVERIES = new RegExp(`${FRACTION}recoveries\\s*$`, 'i');
+
+const fractionOf = (some?: string, all?: string, percentage?: string): number =>
+  percentage === undefined ? Number(some) / Number(all) : Number(percentage) / 100;
+
+export const isAboutRecoveries = (text: string): boolean => /\brecover/i.test(text);
 
 /** Parses a threshold with an optional run clause: `< 2s in 9 of 10 runs`, `< 2s over all runs`. */
 export function parseSloThreshold(text: string, unit: MetricSpec['unit']): SloThreshold | ThresholdProblem {
+  if (isAboutRecoveries(text)) return parseRecoveryThreshold(text, unit);
   const pooled = OVER_ALL_RUNS.exec(text)?.[1];
   const [, perRun, some, all, percentage] = FRACTION_OF_RUNS.exec(text) ?? [];
   const threshold = parseThreshold(pooled ?? perRun ?? text, unit);
-  const runs = percentage === undefined ? Number(some) / Number(all) : Number(percentage) / 100;
+  const runs = fractionOf(some, all, percentage);
   const isBadFraction = perRun !== undefined && !(runs > 0 && runs <= 1);
   const isBadRunClause = 'what' in threshold && /\bruns?\b/i.test(text) && (pooled ?? perRun) === undefined;
   if (isBadFraction || isBadRunClause) {
@@ -66,6 +76,21 @@ export function parseSloThreshold(text: string, unit: MetricSpec['unit']): SloTh
   if ('what' in threshold) return threshold;
   if (pooled !== undefined) return { ...threshold, runs: 'pooled' };
   return perRun === undefined ? threshold : { ...threshold, runs };
+}
+
+function parseRecoveryThreshold(text: string, unit: MetricSpec['unit']): SloThreshold | ThresholdProblem {
+  const [, comparison, some, all, percentage] = FRACTION_OF_RECOVERIES.exec(text) ?? [];
+  const recoveries = fractionOf(some, all, percentage);
+  const hint = 'write it as in "< 2s in 95% of recoveries"';
+  if (recoveries === 1)
+    return { what: 'no number of recoveries can show 100%', hint: `${hint}, or limit the slowest with .max` };
+  if (comparison === undefined || !(recoveries > 0 && recoveries < 1))
+    return { what: 'the fraction of recoveries is invalid', hint };
+  const threshold = parseThreshold(comparison, unit);
+  if ('what' in threshold) return threshold;
+  return threshold.operator.startsWith('<')
+    ? { ...threshold, recoveries }
+    : { what: 'it must be an upper limit', hint };
 }
 
 function isOperator(text: string): text is Operator {

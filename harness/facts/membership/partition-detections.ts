@@ -11,11 +11,13 @@ export interface PartitionDetections {
   readonly detected: number[];
   /** How many observers never marked a member dead, by how long they were watched. */
   readonly missed: Map<number, number>;
+  /** By the start of each partition: the bounds of its slowest detection. */
+  readonly slowest: Map<number, readonly [low: number, high: number]>;
 }
 
 export function partitionDetectionsOf(source: MembershipSource): PartitionDetections {
   const { separations, timeline, byzantine } = source;
-  const found: PartitionDetections = { detected: [], missed: new Map() };
+  const found: PartitionDetections = { detected: [], missed: new Map(), slowest: new Map() };
   const members = [...timeline.uptimes.keys()];
   for (const { window, cuts } of separations.partitions) {
     if (window.appliedAt === Number.POSITIVE_INFINITY) continue;
@@ -66,7 +68,7 @@ function sidesOf(members: readonly string[], blocks: Blocks): string[][] {
 const isListed = (entry: ViewEntry | undefined): boolean => entry?.status === 'alive' || entry?.status === 'suspect';
 
 function addSamples(
-  { detected, missed }: PartitionDetections,
+  { detected, missed, slowest }: PartitionDetections,
   { views, timeline, separations, stalls }: MembershipSource,
   window: FaultWindow,
   subject: string,
@@ -92,5 +94,7 @@ function addSamples(
     const ns = elapsed({ stalls }, silentAt, until);
     if (mark === undefined) missed.set(ns, (missed.get(ns) ?? 0) + 1);
     else detected.push(ns);
+    const [low, high] = slowest.get(window.from) ?? [0, 0];
+    slowest.set(window.from, [Math.max(low, ns), mark === undefined ? Infinity : Math.max(high, ns)]);
   }
 }

@@ -2,10 +2,11 @@
 
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
-import { isPartitionFault, isPermanent, processOf } from '../../../nemesis/registry.ts';
+import { isPermanent } from '../../../nemesis/registry.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
 import { convergenceTimeOf } from '../convergence-times.ts';
+import { endedFaults } from '../recoveries.ts';
 import { mergeIntervals } from '../timeline/intervals.ts';
 import { elapsed, type MetricSink } from './sink.ts';
 
@@ -53,13 +54,12 @@ export function measureConvergence(sink: MetricSink, context: CheckContext): voi
       // Time after the next blocking fault began may be the plan's, and not the protocol's.
       const low = Math.min(earliest, latest === Infinity ? watchedUntil : blockedAt);
       const scopes = entryOf(scopeLists, scope, () => [channel.name, scope]);
-      sink.recordBetween(
-        METRIC,
-        scopes,
-        Math.max(0, elapsed(sink, start, low)) / NS_PER_MS,
-        (latest - start) / NS_PER_MS,
-      );
-      if (scope !== AFTER_LOAD) continue;
+      const lowNs = Math.max(0, elapsed(sink, start, low));
+      sink.recordBetween(METRIC, scopes, lowNs / NS_PER_MS, (latest - start) / NS_PER_MS);
+      if (scope !== AFTER_LOAD) {
+        sink.recoveries?.add(METRIC, start, lowNs, latest - start);
+        continue;
+      }
       const { equalAt, unequal } = facts.convergenceOf(channel.name);
       if (latest === Infinity || (equalAt === undefined && unequal !== undefined)) unconverged++;
     }
@@ -82,6 +82,7 @@ export function measureRecoveries(sink: MetricSink, { facts: { steps } }: CheckC
     if (end === undefined) continue;
     const until = end.recoveryMs === undefined ? end.time : from + end.recoveryMs * NS_PER_MS;
     sink.recordBetween('recovery_ms', [], elapsed(sink, from, until) / NS_PER_MS, end.recoveryMs ?? Infinity);
+    sink.recoveries?.add('recovery_ms', from, elapsed(sink, from, until), (end.recoveryMs ?? Infinity) * NS_PER_MS);
   }
 }
 
@@ -93,15 +94,8 @@ function whyNoneConverges({ plan }: CheckContext): string {
  * Returns a clock for each end of a fault and for the end of the load. No clock starts while a blocking fault is
  * active.
  */
-function clocksOf({ plan, timeline }: CheckContext): Clock[] {
-  const planned = new Map(plan.faults.map((fault) => [fault.id, fault]));
-  const ended = timeline.faults
-    .flatMap((window) => {
-      const fault = planned.get(window.id);
-      if (fault === undefined || isPermanent(fault)) return [];
-      return [{ ...window, isBlocking: isPartitionFault(fault) || processOf(fault) !== undefined }];
-    })
-    .filter(({ until }) => until < Infinity);
+function clocksOf(context: CheckContext): Clock[] {
+  const [ended, { timeline }] = [endedFaults(context), context];
   const blocked = mergeIntervals(ended.filter(({ isBlocking }) => isBlocking).map(({ from, until }) => [from, until]));
   const clockAt = (scope: string, end: number): Clock => {
     const next = countBefore(blocked.length, (index) => (blocked[index]?.[0] ?? 0) <= end);

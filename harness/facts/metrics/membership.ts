@@ -38,14 +38,17 @@ function recordSamples(sink: MetricSink, scopes: readonly string[], detector: De
     for (const ns of completed) sink.record(metric, scopes, ns / NS_PER_MS);
     for (const ns of never) recordNever(metric, ns);
   };
-  for (const { detected, missedBy, watchedNs } of detector.detections) {
+  for (const { crash, detected, missedBy, watchedNs } of detector.detections) {
+    if (missedBy.length > 0) sink.recoveries?.add('detection_ms', crash.since, watchedNs, Infinity);
+    else if (detected.length > 0) sink.recoveries?.add('detection_ms', crash.since, maxOf(detected));
     for (const ns of detected) sink.record('detection_ms', scopes, ns / NS_PER_MS);
     if (missedBy.length > 0) recordNever('detection_ms', watchedNs, missedBy.length);
     if (detected.length > 0)
       sink.record('first_detection_ms', scopes, detected.reduce((a, b) => Math.min(a, b)) / NS_PER_MS);
     else if (missedBy.length > 0) recordNever('first_detection_ms', watchedNs);
   }
-  const { detected, missed } = detector.partitionDetections;
+  const { detected, missed, slowest } = detector.partitionDetections;
+  for (const [from, bounds] of slowest) sink.recoveries?.add('partition_detection_ms', from, ...bounds);
   for (const ns of detected) sink.record('partition_detection_ms', scopes, ns / NS_PER_MS);
   for (const [ns, count] of missed) recordNever('partition_detection_ms', ns, count);
   recordAll('return_ms', detector.rejoins);

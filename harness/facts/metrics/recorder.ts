@@ -1,6 +1,7 @@
 /**
  * Collects a run's metrics. Some samples arrive while the history is read; the rest is measured after the last line.
  */
+
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import {
   type Amount,
@@ -12,6 +13,7 @@ import {
 } from '../../model/results/measurements.ts';
 import type { ClientSummary } from '../../model/verdict.ts';
 import type { CheckContext, CountedAmount } from '../checker.ts';
+import { recoveryWindows } from '../recoveries.ts';
 import type { Stalls } from '../timeline/stalls.ts';
 import { measureBandwidth } from './bandwidth.ts';
 import { metricSpec } from './catalogue.ts';
@@ -24,6 +26,7 @@ import { measureMembership } from './membership.ts';
 import { measureOperations, measureRunning } from './operations.ts';
 import { measureOutages } from './outages.ts';
 import { PlannedSending } from './planned-sending.ts';
+import { RecoveryTimes } from './recovery-times.ts';
 import { measureResources } from './resources.ts';
 import type { MetricSink, Sending } from './sink.ts';
 import { measureViewSize } from './view-size.ts';
@@ -31,6 +34,7 @@ import { measureViewSize } from './view-size.ts';
 export class MetricRecorder implements MetricSink {
   readonly stalls: Stalls | undefined;
   readonly sending: Sending | undefined;
+  readonly recoveries = new RecoveryTimes();
   /** Keyed by scope list and metric, so that each sample is recorded once. They are merged per scope at the end. */
   readonly #byScopeList = new Map<readonly string[], Map<string, Distribution>>();
   readonly #metrics: Record<string, Metric | number> = {};
@@ -67,7 +71,10 @@ export class MetricRecorder implements MetricSink {
       ...(context.facts.usage.countsOnce && { countsSharedOnce: true }),
     };
     const { stalls } = context.timeline;
-    return stalls.isEmpty ? measured : compare(measured, new MetricRecorder(stalls).#measure(context, clients));
+    const unstalled = stalls.isEmpty ? undefined : new MetricRecorder(stalls);
+    const all = unstalled === undefined ? measured : compare(measured, unstalled.#measure(context, clients));
+    const recoveries = this.recoveries.end(recoveryWindows(context), unstalled?.recoveries);
+    return recoveries.length === 0 ? all : { ...all, recoveries };
   }
 
   static #fromPlan(context: CheckContext): Pick<Measurements, 'fromPlan'> {

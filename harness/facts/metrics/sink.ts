@@ -1,6 +1,8 @@
 /** What measuring code reports its results to. */
+
 import type { Bounds } from '../../model/results/measurements.ts';
 import type { Stalls } from '../timeline/stalls.ts';
+import type { RecoveryTimes } from './recovery-times.ts';
 
 /** Another start for latencies than the actual sending. */
 export interface Sending {
@@ -17,6 +19,7 @@ export interface MetricSink {
   /** Set if it takes the times as they could have been without these stalls (`Stalls.shorten`). */
   readonly stalls?: Stalls | undefined;
   readonly sending?: Sending | undefined;
+  readonly recoveries?: RecoveryTimes;
   /** Adds a sample to a distribution. */
   record(metric: string, scopes: readonly string[], value: number): void;
   /**

@@ -1,5 +1,7 @@
 /** A run's metrics as they are stored, and the one way to read a value from them. */
+
 import type { Lag } from './lag.ts';
+import type { Recovery } from './recoveries.ts';
 
 /** Statistics of a distribution, as written after the dot in `convergence_ms.p99`. */
 export const STATISTICS = ['count', 'mean', 'min', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
@@ -42,6 +44,8 @@ export interface Measurements {
   readonly withoutStalls?: { readonly [name: string]: number } | undefined;
   /** The latencies as counted from the planned sending. Undefined if every request was sent on time. */
   readonly fromPlan?: (Pick<Measurements, 'metrics' | 'metricBounds'> & { readonly lag: Lag }) | undefined;
+  /** Undefined if the run had none, and in older files. */
+  readonly recoveries?: readonly Recovery[] | undefined;
   /** Resources were measured, and what processes share was counted once. Undefined for older histories. */
   readonly countsSharedOnce?: true | undefined;
   /** Why the event that a metric measures did not occur, by key. Undefined in older files. */

@@ -61,6 +61,7 @@ export function createVerdictSchema(z: typeof Zod) {
     status: z.enum(['met', 'missed', 'unknown']).optional(),
     reason: z.string().optional(),
     bounds: z.tuple([z.number(), z.number().nullable()]).optional(),
+    recoveries: z.strictObject({ met: count, missed: count, clusters: count, furtherClusters: count }).optional(),
     count: count.optional(),
     never: count.optional(),
     scope: z.string().optional(),
@@ -195,7 +196,15 @@ export function createVerdictSchema(z: typeof Zod) {
     carriedPerSecond: z.number(),
   });
   const metrics = z.record(z.string(), z.union([z.number(), distribution]));
-  const metricBounds = z.record(z.string(), z.tuple([z.number(), z.number().nullable()])).optional();
+  const times = z.record(z.string(), z.tuple([z.number(), z.number().nullable()]));
+  const metricBounds = times.optional();
+  const recovery = z.strictObject({
+    atMs: z.number(),
+    shape: z.string().optional(),
+    variant: count.optional(),
+    victims: z.array(z.string()),
+    times,
+  });
   const lag = z.strictObject({ by: z.enum(['adapter', 'host', 'hearsay']), call: z.string().optional() });
   return z.strictObject({
     format: z.literal(VERDICT_FORMAT),
@@ -234,6 +243,7 @@ export function createVerdictSchema(z: typeof Zod) {
     metricBounds,
     withoutStalls: z.record(z.string(), z.number()).optional(),
     fromPlan: z.strictObject({ lag, metrics, metricBounds }).optional(),
+    recoveries: z.array(recovery).optional(),
     countsSharedOnce: z.literal(true).optional(),
     notDue: z.record(z.string(), z.string()).optional(),
     clients: clients.optional(),

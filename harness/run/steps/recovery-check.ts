@@ -1,5 +1,7 @@
 import type { CheckContext } from '../../facts/checker.ts';
+import { promisesConvergence } from '../../facts/convergence-times.ts';
 import { Polls, pollStatusOf } from '../../facts/polls.ts';
+import type { StepLine } from '../../model/history.ts';
 import type { PlannedOperation } from '../../model/plan.ts';
 import { operationLabel } from '../../model/workload.ts';
 import { names } from '../../util/format.ts';
@@ -33,6 +35,9 @@ export interface CheckParts {
 /** `at` is when the cluster was first seen in the state that it then kept, in ns. */
 type Outcome = { readonly at: number; readonly missing?: undefined } | { readonly missing: string };
 
+type PollListener = (polledAt: number, isEqual: boolean) => void;
+type Agreement = { -readonly [Field in 'differedMs' | 'agreedMs']?: StepLine[Field] };
+
 export class RecoveryCheck {
   /** If a check gave up on agreement: how long the cluster had then been without faults and load. */
   overdueAfterMs = 0;
@@ -47,23 +52,34 @@ export class RecoveryCheck {
   constructor(parts: CheckParts) {
     this.#parts = parts;
     this.#channels = parts.run.quiescence.context.channels
-      .filter(
-        ({ converges, claims }) =>
-          converges && claims.some((one) => one.property === 'convergence' && one.strength !== 'none'),
-      )
+      .filter(promisesConvergence)
       // An interactive run cannot pause its load, which keeps the data apart.
       .filter(({ role }) => parts.run.plan.steps !== undefined || role === 'membership')
       .map(({ name }) => name);
   }
 
-  /** The step `check`. The requests that test each member could overwrite a divergence, so agreement comes first. */
-  *check(startupMs: number): Coroutine<Outcome> {
+  /** The step `check`. */
+  *check(startupMs: number): Coroutine<Agreement & Pick<StepLine, 'recoveryMs' | 'reason'>> {
+    const { run } = this.#parts;
+    const since = run.now();
+    let agreement: Agreement = {};
+    const outcome = yield* this.#recover(startupMs, (polledAt, isEqual) => {
+      if (isEqual) agreement.agreedMs ??= (run.now() - since) / NS_PER_MS;
+      else agreement = { differedMs: (polledAt - since) / NS_PER_MS };
+    });
+    return outcome.missing === undefined
+      ? { recoveryMs: (outcome.at - since) / NS_PER_MS, ...agreement }
+      : { reason: outcome.missing, ...agreement };
+  }
+
+  /** The requests that test each member could overwrite a divergence, so agreement comes first. */
+  *#recover(startupMs: number, onPoll: PollListener): Coroutine<Outcome> {
     const { run, load, watch } = this.#parts;
     const resume = load.continuous?.pause();
     try {
       const missing = yield* waitFor(run, startupMs, () => watch.whyNotUp());
       if (missing !== undefined) return { missing };
-      const agreed = yield* this.#agree((channel, ms) => this.#isOverdue(channel, ms));
+      const agreed = yield* this.#agree((channel, ms) => this.#isOverdue(channel, ms), onPoll);
       if (agreed.missing !== undefined || run.plan.tracksProcesses !== true) return agreed;
       const served = yield* this.#serve(agreed.at);
       if (served.missing !== undefined || run.plan.systemData?.isCompared !== true) return served;
@@ -93,7 +109,7 @@ export class RecoveryCheck {
   }
 
   /** `isOverdue` gets the time since the last operation ended. */
-  *#agree(isOverdue: (channel: string, elapsedMs: number) => boolean): Coroutine<Outcome> {
+  *#agree(isOverdue: (channel: string, elapsedMs: number) => boolean, onPoll?: PollListener): Coroutine<Outcome> {
     const { run, load, poller } = this.#parts;
     const resume = poller.pauseLoadPolls();
     let [since, steady] = [run.now(), 0];
@@ -106,6 +122,7 @@ export class RecoveryCheck {
           elapsedMs(run, since),
         ];
         const problems = yield* this.#poll();
+        onPoll?.(polledAt, problems.length === 0);
         if (!isQuiet) since = run.now();
         at = problems.length === 0 ? (at ?? polledAt) : undefined;
         steady = at !== undefined && isQuiet ? steady + 1 : 0;

@@ -200,13 +200,8 @@ export class StepRunner {
       case 'sleep':
         yield* sleep(run, step.forMs);
         return {};
-      default: {
-        const since = run.now();
-        const outcome = yield* this.#parts.recovery.check(this.#deadlineMs);
-        return outcome.missing === undefined
-          ? { recoveryMs: (outcome.at - since) / NS_PER_MS }
-          : { reason: outcome.missing };
-      }
+      default:
+        return yield* this.#parts.recovery.check(this.#deadlineMs);
     }
   }
 

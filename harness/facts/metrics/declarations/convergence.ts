@@ -28,7 +28,8 @@ export const CONVERGENCE_METRICS: readonly MetricSpec[] = [
         'between the last unequal poll (0 if there is none, or if the clock started before the end of the load) and the first poll from ' +
         'which the views of all running members stayed equal. The data of a real system, or of a membership protocol, counts in this way, and ' +
         'only after the load. After faults too, the writes that were acknowledged by the start and read back count with the bounds of ' +
-        'write_all_ms, except those that a receiver never got if the last poll was equal',
+        'write_all_ms, except those that a receiver never got if the last poll was equal. If a `check` step follows the fault without a ' +
+        'sleep, its last unequal poll and the next one give these bounds instead',
       absolute: 100,
     },
     changed:

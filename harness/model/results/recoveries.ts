@@ -1,0 +1,37 @@
+/** The recoveries of a run, as they are stored. facts/recoveries.ts says what one is. */
+
+/** The metrics that have one value for each recovery. */
+export const RECOVERY_METRICS = ['convergence_ms', 'recovery_ms', 'detection_ms', 'partition_detection_ms'] as const;
+export type RecoveryMetric = (typeof RECOVERY_METRICS)[number];
+
+export const isRecoveryMetric = (name: string): name is RecoveryMetric =>
+  RECOVERY_METRICS.some((metric) => metric === name);
+
+export interface Recovery {
+  /** When its first fault began. */
+  readonly atMs: number;
+  /** The steps that injected its faults, as they were written. */
+  readonly shape?: string | undefined;
+  /** The variant of a plan without steps. */
+  readonly variant?: number | undefined;
+  readonly victims: readonly string[];
+  /** Of the slowest member. The lower bound leaves out what stalls of the host can explain. */
+  readonly times: { readonly [Metric in RecoveryMetric]?: readonly [low: number, high: number | null] | undefined };
+}
+
+/** Recoveries with the same label had the same kind of fault. It is empty if a plan has only one kind. */
+export const shapeLabel = ({ shape = '', variant }: Pick<Recovery, 'shape' | 'variant'>): string =>
+  variant === undefined ? shape : `variant ${variant}`;
+
+export const isBounds = (pair: unknown): boolean =>
+  Array.isArray(pair) && Number.isFinite(pair[0]) && (pair[1] === null || Number.isFinite(pair[1]));
+
+/** Validates what was read from a file. */
+export const areIntactRecoveries = (all: readonly (Partial<Recovery> | null)[] = []): boolean =>
+  Array.isArray(all) &&
+  all.every(
+    (each) =>
+      Array.isArray(each?.victims) &&
+      typeof (each.shape ?? '') === 'string' &&
+      Object.values(each.times ?? [null]).every(isBounds),
+  );

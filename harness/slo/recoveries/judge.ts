@@ -1,0 +1,128 @@
+/** Judges an SLO such as `< 2s in 95% of recoveries`. Each run is one cluster. */
+import { groupBy } from '../../../impl/primitives/entries.ts';
+import { type Recovery, type RecoveryMetric, shapeLabel } from '../../model/results/recoveries.ts';
+import type { SloResult } from '../../model/verdict.ts';
+import { formatNumber, percent, plural } from '../../util/format.ts';
+import { meanOf } from '../../util/statistics.ts';
+import type { Slo } from '../slo-file.ts';
+import { meetsThreshold } from '../threshold.ts';
+import { twoPointP } from '../trimmed-t.ts';
+import { areTooMany, borderlineModel, furtherClusters } from './confidence.ts';
+import { intraclassCorrelation } from './miss-counts.ts';
+
+/** A shape or a victim keeps missing if it missed so often, in at least half of its recoveries, and significantly. */
+const GROUP = { minMisses: 3, level: 0.001 };
+/** With so many times the clusters that would have sufficed without a miss, the observed fraction decides a miss. */
+const AMPLE_FACTOR = 2;
+
+interface Sample {
+  readonly cluster: number;
+  readonly shape: string;
+  readonly victims: readonly string[];
+  readonly low: number;
+  readonly high: number;
+  /** It is neither if the threshold lies between the bounds. It then counts against a pass, but not for a miss. */
+  readonly isMet: boolean;
+  readonly isMissed: boolean;
+}
+
+export interface JudgedCluster {
+  readonly recoveries?: readonly Recovery[] | undefined;
+  /** If it is `unknown`, the faults may have had no effect, so only the misses count. */
+  readonly verdict?: string;
+}
+
+const recoveriesText = (count: number): string => plural(count, 'recovery', 'recoveries');
+const missesIn = (samples: readonly Sample[]): number => samples.filter(({ isMissed }) => isMissed).length;
+
+function samplesOf({ metric, threshold }: Slo, clusters: readonly JudgedCluster[]): Sample[] {
+  const all = clusters.flatMap(({ recoveries = [], verdict }, cluster) =>
+    recoveries.flatMap((recovery) => {
+      const bounds = recovery.times[metric as RecoveryMetric];
+      if (bounds === undefined) return [];
+      const [low, high] = [bounds[0], bounds[1] ?? Infinity];
+      const [isMet, isMissed] = [meetsThreshold(threshold, high), !meetsThreshold(threshold, low)];
+      if (verdict === 'unknown' && !isMissed) return [];
+      return { cluster, shape: shapeLabel(recovery), victims: recovery.victims, low, high, isMet, isMissed };
+    }),
+  );
+  if (!metric.endsWith('detection_ms')) return all;
+  // A fault that ends before the threshold shows only the fast detections, so its shape is no evidence for a pass.
+  const brief = new Set(all.flatMap(({ shape, high, isMissed }) => (high === Infinity && !isMissed ? shape : [])));
+  return all.filter(({ shape, isMissed }) => isMissed || !brief.has(shape));
+}
+
+/** Returns the correlation of misses within a cluster, as far as the samples show one. */
+function observedCorrelation(samples: readonly Sample[], limit: number): number {
+  const clusters = [...groupBy(samples, ({ cluster }) => cluster).values()];
+  const of = (read: (sample: Sample) => number) => intraclassCorrelation(clusters.map((each) => each.map(read)));
+  const ofMisses = of(({ isMet }) => Number(isMet));
+  // Clusters that differ only far below the threshold do not differ in their misses.
+  if (samples.every(({ high }) => high < limit / 2)) return ofMisses;
+  const logOf = ({ high }: Sample): number => Math.log(Math.min(high, limit) + limit / 20);
+  const shapes = [...groupBy(samples, ({ shape }) => shape)];
+  const means = new Map(shapes.map(([shape, each]) => [shape, meanOf(each.map(logOf))]));
+  // The correlation of the times is an upper limit of that of their tails, and shows before any miss does.
+  const ofTimes = of((sample) => logOf(sample) - (means.get(sample.shape) ?? 0));
+  return Math.max(ofMisses, ofTimes);
+}
+
+/** Returns the shapes and victims that missed at least half of their recoveries, and more than the SLO allows. */
+function worstGroups(samples: readonly Sample[], rate: number) {
+  const labelled = samples.flatMap((sample) =>
+    [`after ${sample.shape}`, ...sample.victims.map((name) => `with the victim ${name}`)].map((label) => ({
+      label,
+      sample,
+    })),
+  );
+  return [...groupBy(labelled, ({ label }) => label)]
+    .map(([label, each]) => ({ label, size: each.length, misses: missesIn(each.map(({ sample }) => sample)) }))
+    .filter(({ size, misses }) => size < samples.length && misses / size >= Math.max(0.5, 1.5 * rate))
+    .map((group) => ({ ...group, p: twoPointP(group.misses, group.size, rate) }))
+    .sort((a, b) => a.p - b.p);
+}
+
+export function judgeRecoveries(slo: Slo, clusters: readonly JudgedCluster[]): SloResult {
+  const { recoveries: fraction = 1, value: limit } = slo.threshold;
+  const named = { metric: slo.name, threshold: slo.text };
+  const samples = samplesOf(slo, clusters);
+  if (samples.length === 0) {
+    const advice = 'a fault must have an effect, and last until it is detected or for longer than the threshold';
+    const reason = slo.unsupported ?? `no recovery shows it; ${advice}`;
+    return { ...named, measured: null, met: false, status: 'unknown', reason };
+  }
+  const sizes = [...groupBy(samples, ({ cluster }) => cluster).values()].map(({ length }) => length);
+  const [count, size] = [samples.length, Math.round(meanOf(sizes))];
+  const [met, misses] = [samples.filter(({ isMet }) => isMet).length, missesIn(samples)];
+  const model = borderlineModel(fraction, observedCorrelation(samples, limit));
+  const groups = worstGroups(samples, model.rate);
+  const failing = groups.find((group) => group.misses >= GROUP.minMisses && group.p <= GROUP.level);
+  const isAmple = sizes.length >= AMPLE_FACTOR * furtherClusters(borderlineModel(fraction), size);
+  const isBelow = (count - misses) / count < fraction && (isAmple || areTooMany(misses, model, sizes));
+  const isMissed = isBelow || failing !== undefined;
+  const more = isMissed ? 0 : Math.max(Math.sign(groups.length), furtherClusters(model, size, sizes, count - met));
+  const status = isMissed ? 'missed' : more === 0 ? 'met' : 'unknown';
+  const worst = failing ?? groups[0];
+  const reason = [
+    worst && `missed in ${worst.misses} of ${recoveriesText(worst.size)} ${worst.label}`,
+    more > 0 &&
+      met + misses < count &&
+      `${formatNumber(count - met - misses)} stalled or were measured too coarsely for the threshold`,
+    more > 0 &&
+      `showing ${percent(fraction)} takes at least ${plural(more * size, 'more recovery', 'more recoveries')}, in ${plural(more, 'more run')}`,
+  ]
+    .filter(Boolean)
+    .join('; ');
+  const slowest = (bound: 'low' | 'high'): number => samples.reduce((max, each) => Math.max(max, each[bound]), 0);
+  const [low, high] = [slowest('low'), slowest('high')];
+  return {
+    ...named,
+    measured: high === Infinity ? low : high,
+    ...(low !== high && { bounds: [low, high === Infinity ? null : high] as const }),
+    met: status === 'met',
+    status,
+    ...(reason !== '' && { reason }),
+    count,
+    recoveries: { met, missed: misses, clusters: sizes.length, furtherClusters: more },
+  };
+}
