@@ -38,7 +38,7 @@ export interface SloAnswer {
 export const figureOf = ({ name, scope }: Slo): string => (scope === undefined ? name : name.slice(scope.length + 1));
 
 function whyNotEvaluated(slo: Slo, estimates: Estimates): string | undefined {
-  if (kindOfMetric(figureOf(slo)) === undefined || slo.statistic === 'count')
+  if (kindOfMetric(figureOf(slo)) === undefined || slo.statistic === 'count' || slo.threshold.recoveries !== undefined)
     return 'capacity evaluates only bandwidth, CPU, memory, failure detection and dissemination; use nemesis --slo';
   if (estimates.has(figureOf(slo), slo.scope ?? '')) return undefined;
   return estimates.has(figureOf(slo), '')

@@ -117,13 +117,17 @@ function expectedFailures(selected: SelectedRuns): CountTest[] {
   );
 }
 
+/** A build that suspects no healthy member has lost nothing. */
+const hadNothingToRefute = (key: string, { open, figures }: SummarizedRun): boolean =>
+  /(^|\/)refutation$/.test(key) && open?.name !== 'refutation' && !figures.false_suspicions_per_member_hour;
+
 function lostChecks(before: Runs, hasSameProtocols: boolean): Finding[] {
   const keysOf = ({ checked = [] }: SummarizedRun): readonly string[] =>
     hasSameProtocols ? checked : checked.map((key) => key.slice(key.lastIndexOf('/') + 1));
   return [...new Set(before.flatMap(keysOf))].map((key) => ({
     name: 'unchecked',
     doc: `${key} not checked`,
-    occursIn: (run) => run.checked && !keysOf(run).includes(key),
+    occursIn: (run) => run.checked && !keysOf(run).includes(key) && !hadNothingToRefute(key, run),
   }));
 }
 
@@ -159,6 +163,9 @@ const NEW_UNDECIDED_P = 0.02;
 /** An early look passes no failure that only the new build had, however rare. */
 const EARLY_SUSPECTED_P = { new: 1, known: 0.25 };
 
+/** An expected failure whose count has doubled is treated like a new one. */
+const SPREAD_FACTOR = 2;
+
 /**
  * Small totals differ several times over by chance. A rise must exceed this many standard deviations of independent
  * failures to ask for more runs, and to keep a comparison from passing: 0 to 10, or 10 to 29.
@@ -192,13 +199,14 @@ export function decideCounts(tests: readonly CountTest[], alpha: number, margin:
     // Ranks and trimmed means overlook a few runs that lose everything, so the total of lost data needs no significance.
     const deviations = isDataRow(row) && rise > FAR_MARGINS * least ? deviationsOfRise(row) : 0;
     const isNew = figure.name === 'unchecked' ? after === 1 : before === 0;
-    const suspectedP = look?.isEarly
+    const suspectedP = look?.isEarly && (isNew || !look.isRepeated)
       ? EARLY_SUSPECTED_P[isNew ? 'new' : 'known']
       : isNew
         ? NEW_SUSPECTED_P[isDataRow(row) ? 'data' : 'other']
         : ALPHA;
-    const isSuspected = higherP <= suspectedP || deviations > TOTAL_DEVIATIONS.suspected || hasJumped;
-    const isFarWorse = (isNew && higherP <= NEW_UNDECIDED_P) || deviations > TOTAL_DEVIATIONS.far || undefined;
+    const hasSpread = figure.name === 'expected' && look?.primary !== undefined && after >= SPREAD_FACTOR * before;
+    const isSuspected = (hasSpread && (look.previous === undefined || higherP <= NEW_SUSPECTED_P.data)) || higherP <= suspectedP || deviations > TOTAL_DEVIATIONS.suspected || hasJumped;
+    const isFarWorse = ((isNew || hasSpread) && higherP <= NEW_UNDECIDED_P) || deviations > TOTAL_DEVIATIONS.far || undefined;
     return {
       ...row,
       change: 'unclear',

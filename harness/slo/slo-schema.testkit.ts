@@ -4,6 +4,7 @@
  * standard.
  */
 
+import { isRecoveryMetric } from '../model/results/recoveries.ts';
 import { METRICS } from '../facts/metrics/catalogue.ts';
 import type { MetricSpec } from '../facts/metrics/declaration.ts';
 import { UNITS } from '../model/quantities.ts';
@@ -35,7 +36,8 @@ const NUMBER = '[+-]?\\d+(\\.\\d+)?([eE][+-]?\\d+)?';
 const PERCENT = '(?=[\\d.]*[1-9])0*(100(\\.0+)?|\\d\\d?(\\.\\d+)?)';
 const PERCENTAGE = `${PERCENT}\\s*%\\s+${words('of')}(\\s+${oneOf(['the', 'all'].map(words))})?`;
 const POSITIVE = '0*[1-9]\\d*';
-const IN_RUNS = `${words('in')}\\s+(${POSITIVE}\\s+${words('of')}\\s+${POSITIVE}|${PERCENTAGE})\\s+${words('runs')}`;
+const IN_FRACTION = `${words('in')}\\s+(${POSITIVE}\\s+${words('of')}\\s+${POSITIVE}|${PERCENTAGE})\\s+`;
+const IN_RUNS = IN_FRACTION + words('runs');
 
 /**
  * Matches `11 of 10`, for totals of up to four digits: the first number is longer, or as long and greater where they
@@ -83,6 +85,13 @@ function thresholdSchema(unit: MetricSpec['unit'], spec: MetricSpec): ThresholdS
   };
 }
 
+const RECOVERIES: ThresholdSchema = {
+  type: 'string',
+  pattern: `^\\s*<=?\\s*${NUMBER}(\\s*${oneOf(Object.keys(UNITS.ms))})?\\s+${IN_FRACTION}${words('recoveries')}\\s*$`,
+  examples: ['< 2s in 95% of recoveries'],
+  description: 'A threshold such as "< 2s in 95% of recoveries"',
+};
+
 function scopePattern(spec: MetricSpec): string {
   const hasNames = spec.scopes.includes('channel') || spec.scopes.includes('workload');
   const name = `(?!${anyCase(oneOf(PHASES))}[./])[^:/]+${spec.scopes.includes('kind') ? '(\\..+)?' : ''}`;
@@ -90,7 +99,7 @@ function scopePattern(spec: MetricSpec): string {
 }
 
 export function sloSchema() {
-  const definitions: Record<string, ThresholdSchema> = {};
+  const definitions: Record<string, ThresholdSchema> = { recoveries: RECOVERIES };
   const properties: Record<string, KeySchema> = {};
   const patternProperties: Record<string, KeySchema> = {};
   for (const spec of [...METRICS, UNKNOWN_RUNS]) {
@@ -107,6 +116,10 @@ export function sloSchema() {
     const isDistribution = spec.shape === 'distribution';
     add(isDistribution ? STATISTICS.filter((each) => each !== 'count') : [], spec.unit);
     if (isDistribution) add(['count'], 'count');
+    if (!isRecoveryMetric(spec.name)) continue;
+    const schema: KeySchema = { description: `${spec.title}: ${spec.doc}`, allOf: [{ $ref: '#/definitions/recoveries' }] };
+    properties[spec.name] = schema;
+    patternProperties[`^${anyCase(spec.name)}$`] = schema;
   }
   return {
     $schema: 'http://json-schema.org/draft-07/schema#',

@@ -21,7 +21,7 @@ import { type PropertyName, uncheckedName } from '../../impl/properties/catalogu
 import { backlogFindings } from './load.ts';
 import type { Finding, PropertyRow, RunRow, SloRow } from './model.ts';
 import { amountsText } from './notes.ts';
-import { sloDetail } from './slos.ts';
+import { sloDetail, tallyText } from './slos.ts';
 
 /** A first screen shows at most this many. */
 export const MAX_FINDINGS = 5;
@@ -202,7 +202,9 @@ function sloFinding(slo: SloRow, rows: readonly RunRow[]): Finding[] {
   const label = `${capitalize(title)}: ${name}`;
   if (overRuns?.tally === undefined) return [{ ...found, text: `${label} ${sloDetail(slo)}` }];
   const { tally, required, each } = overRuns;
-  const text = `${label} ${threshold} was met in ${tally.met} of ${plural(tally.due, 'run')}; required: ${required}`;
+  const text = `${label} ${threshold} was met in ${tallyText(tally)}; required: ${required}`;
+  if (tally.ofRecoveries)
+    return [{ ...found, text, evidence: [`the slowest took ${slo.measured}`, ...(slo.reason?.split('; ') ?? [])] }];
   const runs = rows.flatMap((row, index) =>
     each[index]?.status === status ? [{ ...row, detail: each[index].measured ?? 'not measured' }] : [],
   );

@@ -136,6 +136,8 @@ export interface SloRow {
   readonly caveat: string | undefined;
   /** The sample is too small for the percentile, so the value is its maximum. */
   readonly isMaximum: boolean;
+  /** For a percentile with too few samples: `4 samples show no p99`. */
+  readonly tooFew?: string | undefined;
   readonly overRuns?: SloRuns | undefined;
 }
 
@@ -143,7 +145,7 @@ export interface SloRuns {
   /** `all`, `9 of 10` or `pooled`. */
   readonly required: string;
   /** The runs in which the SLO was due, and those that met it. Undefined if their samples are pooled. */
-  readonly tally: { readonly due: number; readonly met: number } | undefined;
+  readonly tally: { readonly due: number; readonly met: number; readonly ofRecoveries?: true } | undefined;
   /** The result in each run. Empty if the samples are pooled, and for older summaries. */
   readonly each: readonly { readonly status: SloRow['status']; readonly measured: string | undefined }[];
 }

@@ -1,5 +1,6 @@
 /** The result line: one word, the reason, and the exit code. */
 
+import { tallyText } from './slos.ts';
 import { causesFirst } from '../../harness/model/results/harm.ts';
 import { configPhrase } from '../../harness/model/systems/omitted-keys.ts';
 import { EXIT, type RunVerdict } from '../../harness/model/verdict.ts';
@@ -79,16 +80,20 @@ export function sloPhrases(slos: readonly SloRow[], detail: Detail): string[] {
     phrases.push(`${unknown.length}${isSecond ? '' : ` of ${due}`} unknown${which}`);
   }
   const isPassing = phrases.length === 0;
-  if (isPassing && met.length > 0) phrases.push(`${plural(met.length, 'SLO')} met`);
+  if (isPassing && met.length > 0) phrases.push(`${plural(met.length, 'SLO')} met`, ...(detail === 'counts' ? [] : thinPercentilesPhrase(met)));
   if (notDue.length === 0) return phrases;
   if (phrases.length === 0) return [`no SLO was due${named(notDue)}`];
   return [...phrases, `${notDue.length} not due${isPassing ? named(notDue) : ''}`];
 }
 
+/** A percentile of too few samples is judged as their maximum, which says little about the tail. */
+export const thinPercentilesPhrase = (slos: readonly SloRow[]): string[] =>
+  slos.flatMap(({ status, tooFew }) => (status === 'met' && tooFew ? `but ${tooFew}` : [])).slice(0, 1);
+
 function explained({ status, name, measured, threshold, reason, overRuns }: SloRow): string {
   if (status !== 'missed') return reason === undefined ? name : `${name}: ${reason}`;
   if (overRuns?.tally === undefined) return `${name} ${measured ?? 'not measured'}, threshold ${threshold}`;
-  return `${name} ${threshold} in ${overRuns.tally.met} of ${plural(overRuns.tally.due, 'run')}`;
+  return `${name} ${threshold} in ${tallyText(overRuns.tally)}`;
 }
 
 export function runResult(

@@ -46,6 +46,8 @@ export interface RunsContext {
         readonly isUndecided?: boolean;
         /** How many runs of the baseline were discarded. */
         readonly discardedBefore?: number | undefined;
+        /** By the name of an SLO: says that the baseline missed it too. */
+        readonly missedBefore?: Readonly<Record<string, string>>;
         /** Its regressions. */
         readonly findings?: readonly Finding[];
       }
@@ -64,7 +66,10 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
   }));
   const count = (wanted: string): number => runs.filter(({ verdict }) => verdict === wanted).length;
   const verdicts = { valid: count('valid'), invalid: count('invalid'), unknown: count('unknown') };
-  const slos = (summary.slos ?? []).map((slo) => sloRowOverRuns(slo, totals?.slos[sloKey(slo)] ?? []));
+  const slos = (summary.slos ?? []).map((slo) => {
+    const reason = [slo.reason, context.comparison?.missedBefore?.[slo.metric]].filter(Boolean).join('; ') || undefined;
+    return sloRowOverRuns({ ...slo, reason }, totals?.slos[sloKey(slo)] ?? []);
+  });
   const latency = (totals === undefined ? [] : latencyRows(totals, totals.protocols)).map((row) => ({
     ...row,
     runMedians: rangeText(totals, `${row.key}.p50`),

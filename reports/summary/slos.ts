@@ -1,5 +1,6 @@
 /** The SLO table, for one run and for several. */
 
+import { CONFIDENCE } from '../../harness/slo/recoveries/confidence.ts';
 import { formatReading, specOfName } from '../../harness/facts/metrics/format-metric.ts';
 import { type Bounds, splitStatistic } from '../../harness/model/results/measurements.ts';
 import { type RunVerdict, type SloResult, sloStatus } from '../../harness/model/verdict.ts';
@@ -7,14 +8,14 @@ import type { SloOverRuns } from '../../harness/slo/over-runs.ts';
 import { type SloInRun, sloKey } from '../../harness/slo/run-totals.ts';
 import { UNKNOWN_RUNS } from '../../harness/slo/slo-file.ts';
 import { formatSlo } from '../../harness/slo/slo-text.ts';
-import { parseSloThreshold } from '../../harness/slo/threshold.ts';
-import { formatNumber, plural } from '../../harness/util/format.ts';
+import { isAboutRecoveries, parseSloThreshold } from '../../harness/slo/threshold.ts';
+import { formatNumber, percent, plural } from '../../harness/util/format.ts';
 import type { Status } from '../table.ts';
-import type { SloRow } from './model.ts';
+import type { SloRow, SloRuns } from './model.ts';
 import { isTooFewFor } from './values.ts';
 
 /** The part of a threshold that says which runs must meet it. */
-const RUNS_CLAUSE = /\s+(?:in|over)\s+(.*?)\s*runs\s*$/i;
+const RUNS_CLAUSE = /\s+(?:in|over)\s+(.*?)\s*(?:runs|recoveries)\s*$/i;
 
 /** Whether a series can meet the SLO although a run misses it. */
 export const hasRunsClause = ({ threshold }: Pick<SloResult, 'threshold'>): boolean => RUNS_CLAUSE.test(threshold);
@@ -26,6 +27,7 @@ export function sloRows({ slos, slosLeftOut = [] }: Pick<RunVerdict, 'slos' | 's
 function sloRow(slo: SloResult): SloRow {
   const { metric: name, reason, count, never = 0 } = slo;
   const { statistic } = splitStatistic(name);
+  const isMaximum = count !== undefined && statistic !== 'p50' && isTooFewFor(statistic, count);
   return {
     status: sloStatus(slo),
     title: specOfName(name)?.title ?? name.replaceAll('_', ' '),
@@ -34,9 +36,27 @@ function sloRow(slo: SloResult): SloRow {
     ...formatBoth(slo),
     reason,
     caveat: never === 0 ? undefined : `${formatNumber(never)} of ${plural(count ?? never, 'sample')} never completed`,
-    isMaximum: count !== undefined && statistic !== 'p50' && isTooFewFor(statistic, count),
+    isMaximum,
+    ...(isMaximum && { tooFew: `${plural(count, 'sample shows', 'samples show')} no ${statistic}` }),
+    ...recoveryCounts(slo),
   };
 }
+
+const requiredOf = (threshold: string): string =>
+  (RUNS_CLAUSE.exec(threshold)?.[1] ?? 'all').replace(/ of (the|all)$| of$/, '');
+
+function recoveryCounts({ recoveries, count: due = 0, threshold, met: isMet }: SloResult): Partial<SloRow> {
+  if (recoveries === undefined) return {};
+  const { met, clusters } = recoveries;
+  return {
+    caveat: isMet ? `shown with ${percent(CONFIDENCE)} confidence by the recoveries of ${plural(clusters, 'cluster')}` : undefined,
+    overRuns: { required: requiredOf(threshold), tally: { due, met, ofRecoveries: true }, each: [] },
+  };
+}
+
+/** Returns `2 of 3 runs`, or `58 of 60 recoveries`. */
+export const tallyText = ({ met, due, ofRecoveries }: NonNullable<SloRuns['tally']>): string =>
+  `${met} of ${ofRecoveries ? plural(due, 'recovery', 'recoveries') : plural(due, 'run')}`;
 
 function notDueRow(slo: Pick<SloResult, 'metric' | 'threshold' | 'reason'>): SloRow {
   return { ...sloRow({ ...slo, measured: null, met: false }), status: 'not-due' };
@@ -45,16 +65,15 @@ function notDueRow(slo: Pick<SloResult, 'metric' | 'threshold' | 'reason'>): Slo
 /** `inRuns` has the SLO's result in each run, or null where it was not due. */
 export function sloRowOverRuns(slo: SloOverRuns, inRuns: readonly (SloInRun | null)[]): SloRow {
   const { runs: due, missed } = slo;
-  const [, clause = 'all'] = RUNS_CLAUSE.exec(slo.threshold) ?? [];
   if (due === 0) return notDueRow(slo);
-  if (slo.metric === UNKNOWN_RUNS.name) return sloRow(slo);
+  if (slo.metric === UNKNOWN_RUNS.name || isAboutRecoveries(slo.threshold)) return sloRow(slo);
   if (missed === undefined) return { ...sloRow(slo), overRuns: { required: 'pooled', tally: undefined, each: [] } };
   const each = inRuns.map((run) =>
     run === null
       ? { status: 'not-due' as const, measured: undefined }
       : { status: run.status, measured: formatBoth({ ...run, metric: slo.metric, threshold: slo.threshold }).measured },
   );
-  const required = clause.replace(/ of (the|all)$| of$/, '');
+  const required = requiredOf(slo.threshold);
   const met = each.length === 0 ? due - missed : each.filter(({ status }) => status === 'met').length;
   // A run in which the SLO is unknown may be the worst, although it decides nothing.
   const bounds = worstBounds(inRuns, slo.threshold);

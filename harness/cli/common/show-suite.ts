@@ -1,5 +1,6 @@
 /** Prints the result of a suite: scenarios against results, and then only what needs attention. */
 
+import { recoverySloTables } from '../../gates/suite/output/recovery-slos.ts';
 import { join } from 'node:path';
 import { MAX_FINDINGS } from '../../../reports/summary/findings.ts';
 import type { Note } from '../../../reports/summary/model.ts';
@@ -58,6 +59,7 @@ export function showSuite(suite: SuiteResult, flags: ShowFlags, io: CliIo, shown
       ...rows.map(({ name, upgrade }) =>
         upgrade && isDue(upgrade) ? tableLines(phaseTable(name, upgrade), terminal) : [],
       ),
+      ...recoverySloTables(rows).map((each) => tableLines(each, terminal)),
       uncheckedLines(rows, terminal),
       suiteNoteLines(notesOf(summary), terminal),
       ...(terminal.isVerbose ? rows.map((row) => detailLines(row, terminal)) : []),

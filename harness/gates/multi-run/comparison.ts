@@ -1,5 +1,10 @@
 /** Compares two sets of runs, and states the result: its exit code and its conclusion. */
 
+import { compareRecoveries, type PrimaryResult } from '../../slo/recoveries/compare-recoveries.ts';
+import { doublingDoubts, exclusionText, mayHaveDoubled } from './exclusions.ts';
+import { missedByBaseline } from './baseline-slos.ts';
+import { isRecoveryMetric } from '../../model/results/recoveries.ts';
+import { splitStatistic } from '../../model/results/measurements.ts';
 import { metricSpec } from '../../facts/metrics/catalogue.ts';
 import { formatMetric, formatReading, specOfName } from '../../facts/metrics/format-metric.ts';
 import { missingEvidence } from '../../model/results/evidence.ts';
@@ -39,6 +44,9 @@ export interface ComparedRuns extends RunComparison {
   /** The indexes of the pairs with an outlier or a new error that asks for more runs. */
   readonly suspectPairs: readonly number[];
   readonly events: ComparedEvents;
+  readonly primary: readonly PrimaryResult[];
+  /** By the name of a missed SLO: says that the old build missed it too. */
+  readonly missedBefore: Readonly<Record<string, string>>;
   readonly oneSided?: OneSidedDiscards | undefined;
   /** How many runs of the baseline were discarded. */
   readonly discardedBefore?: number | undefined;
@@ -51,9 +59,9 @@ const ANOMALY_LEVEL = 0.5;
 /** So are resources, which therefore cost the other metrics no power, and never make the runs too few. */
 const RESOURCE_LEVEL = 0.5;
 
-type ComparedSummary = Pick<
+export type ComparedSummary = Pick<
   Summary,
-  'runs' | 'discarded' | 'definitions' | 'pairing' | 'subject' | 'sampling' | 'acceptedLogs' | 'expectations'
+  'runs' | 'discarded' | 'definitions' | 'pairing' | 'subject' | 'sampling' | 'acceptedLogs' | 'expectations' | 'slos'
 >;
 
 /**
@@ -106,12 +114,14 @@ export function compareRuns(
   const checked = (runs: typeof a): number => runs.filter(({ verdict }) => verdict !== 'unknown').length;
   const tooFew = missingEvidence('noRegression', { before: checked(a), after: checked(b), isEnough: isConclusive });
   const failures = compareFailures(before, after, selected, { alpha: ANOMALY_LEVEL * levelOf(scope), margin: change });
-  const { events, suspectPairs, ...ofEvents } = compareEvents(
+  const { primary, ...recoveries } = compareRecoveries(selected, change, withFloors);
+  const { events, ...ofEvents } = compareEvents(
     after,
     selected,
-    [...rows, ...resources.rows],
+    [...rows.filter(({ figure }) => !(look?.isRepeated && isRecoveryMetric(splitStatistic(figure.name).key))), ...resources.rows],
     comparisons,
   );
+  const suspectPairs = [...new Set([...ofEvents.suspectPairs, ...recoveries.suspectPairs])];
   const all = [
     ...failures.skipped,
     ...skipped.filter(isOpen),
@@ -132,6 +142,7 @@ export function compareRuns(
     ...others,
     ...ofEvents.rows,
     ...causes,
+    ...recoveries.rows,
     ...rows,
     ...costs,
   ];
@@ -147,12 +158,15 @@ export function compareRuns(
     isTooLarge,
     events,
     suspectPairs,
+    primary,
+    missedBefore: missedByBaseline(before, after),
   };
   if (look !== undefined && !hasRegression(comparison)) {
     const lacksEvidence = checked(a) + checked(b) < 2 * look.runs || all.some(({ isDue }) => isDue);
     const isUndecided =
       (look.alphaFraction === 0 && lacksEvidence) ||
       suspectPairs.length > 0 ||
+      primary.some(mayHaveDoubled) ||
       tooFew !== undefined ||
       hidden.isSuspected ||
       comparison.rows.some((row) => row.isSuspected || row.isFarWorse);
@@ -168,6 +182,7 @@ export function compareRuns(
     ...injectorDoubts(before.runs, after.runs),
     ...(oneSided?.isBlocking ? [`${oneSided.text}, so it may cause the stalls itself`] : []),
     ...(tooFew === undefined ? farWorseLines(comparison.rows) : [`${tooFew}: repeat both sides with --runs 10`]),
+    ...doublingDoubts(primary, look),
     ...blockedRunDoubts(b),
     ...skippedLines(
       all.filter(({ isDue }) => isDue),
@@ -273,7 +288,7 @@ export function conclusion(comparison: ComparedRuns, maxNamed = Number.POSITIVE_
   const uncompared = skipped.filter(({ figure }) => figure.property !== undefined).length;
   const lacksResources = skipped.some(isResourceRow) && !rows.some(isResourceRow);
   return [
-    undecidedIn([comparison]) ?? 'no regression',
+    passText([comparison]) ?? 'no regression',
     ...atRisk.slice(0, 1).map(describeChange),
     ...(uncompared === 0 ? [] : [`${plural(uncompared, 'count')} of failures not compared`]),
     ...(lacksResources ? ['resources not compared'] : []),
@@ -304,13 +319,14 @@ export function undecidedText(rows: readonly ComparedRow[], isBrief = false): st
   return isBrief ? `undecided: ${harm}` : `${plural(open.length, 'metric')} undecided (${harm}${totals})`;
 }
 
-/** Like `undecidedText`, but what a run has shown comes before what an interval allows. */
-export function undecidedIn(comparisons: readonly ComparedRuns[], isBrief = false): string | undefined {
+/**
+ * Says what passing comparisons exclude, and what they have shown but not decided. Without primary metrics, it says what
+ * their intervals allow.
+ */
+export function passText(comparisons: readonly ComparedRuns[], isBrief = false): string | undefined {
   const [event] = comparisons.flatMap(({ events }) => undecidedEvent(events) ?? []);
-  const metrics = undecidedText(
-    comparisons.flatMap(({ rows }) => rows),
-    isBrief,
-  );
+  const rows = comparisons.flatMap((comparison) => comparison.rows);
+  const metrics = exclusionText(comparisons.flatMap(({ primary }) => primary)) ?? undecidedText(rows, isBrief);
   if (event === undefined) return metrics;
   return `undecided: ${event}${isBrief || metrics === undefined ? '' : `; ${metrics}`}`;
 }
@@ -339,9 +355,11 @@ export function medianText({ figure, sides, before, after, totals }: ComparedRow
   return formatReading(figure.name, median);
 }
 
-/** Whether a change can be given in percent of the value before. Without a leak, growth is noise just above 0. */
-export const isRelative = ({ before, figure }: ComparedRow): boolean =>
-  before !== 0 && Number.isFinite(before) && !(figure.isResource && before < figure.least);
+/** Whether a change can be given in percent of the value before. One that is noise just above 0 is no base. */
+export const isRelative = ({ before, figure, totals, interval }: ComparedRow): boolean =>
+  before !== 0 &&
+  Number.isFinite(before) &&
+  (totals !== undefined || (before >= figure.least && !interval?.some((end) => end > -Infinity && end < -before)));
 
 /**
  * Formats an amount by which a row's metric changes: `+67 %`, or `+250 ms` if it was 0 before. It is infinite if one
@@ -385,4 +403,4 @@ export function setupChanges({ subject: before = {} }: Summary, { subject: after
  * Whether runs have a value of this name. Anomalies, and excused or expected violations, are known only by their
  * description.
  */
-export const isMetric = ({ name }: ComparedMetric): boolean => name === 'broken' || specOfName(name) !== undefined;
+export const isMetric = ({ name, isOfRecoveries }: ComparedMetric): boolean => name === 'broken' || (specOfName(name) !== undefined && !isOfRecoveries);

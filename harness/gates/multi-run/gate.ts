@@ -2,6 +2,8 @@
  * A paired gate: two builds run the same seeds side by side, until their comparison is decided or the budget is spent.
  */
 
+import { createNextLook, invalidRuns, type LookRules } from './next-look.ts';
+import { DEFAULT_PRIMARY } from '../../slo/recoveries/compare-recoveries.ts';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { planForSlos } from '../../app/execution/execute.ts';
@@ -14,9 +16,7 @@ import type { Subject } from '../../app/subjects/subject.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
 import { makeDirectories } from '../../host/directories.ts';
 import { nominalTimes } from '../../model/plan.ts';
-import { lookAt } from '../../slo/looks.ts';
 import type { Pairing, Summary } from '../../slo/summary.ts';
-import { compareRuns, hasRegression } from './comparison.ts';
 import { DECISIVE_RUNS, oldFailures, risingPairs } from './old-failures.ts';
 import { writeRunsPage } from './output-files.ts';
 import { runSeries, type SeriesExperiment, type SeriesRequest, seriesArm } from './repeat-series.ts';
@@ -53,7 +53,7 @@ export async function planSides(before: GateSide, after: GateSide, runs: number)
   return planBoth({ seed, baselineTime, faultShift: planning.faultShift ?? windowMs });
 }
 
-export interface Gate extends Pick<SeriesExperiment, 'runs' | 'parallel' | 'host' | 'signal' | 'onRun' | 'log'> {
+export interface Gate extends LookRules, Pick<SeriesExperiment, 'runs' | 'parallel' | 'host' | 'signal' | 'onRun' | 'log'> {
   readonly before: Pick<SeriesRequest, 'target' | 'planOf' | 'scenario'>;
   /** Only this side is held to SLOs. */
   readonly after: Pick<SeriesRequest, 'target' | 'planOf' | 'scenario' | 'acceptedLogs'>;
@@ -64,19 +64,11 @@ export interface Gate extends Pick<SeriesExperiment, 'runs' | 'parallel' | 'host
   readonly maxRuns: number;
   readonly minRuns?: Pairing['minRuns'];
   readonly comparisons?: Pairing['comparisons'];
+  readonly isRepeated?: Pairing['isRepeated'];
+  readonly primary?: Pairing['primary'];
   readonly output: OutputDirectory;
   /** No further pair starts once the new build has violated a property. By default, the look is completed. */
   readonly stopsAtViolation?: boolean | undefined;
-  /**
-   * May choose the plans of the runs up to `nextLook`. Returns whether they are needed even if the comparison of all
-   * pairs would stop.
-   */
-  followUp?(
-    before: Summary['runs'],
-    after: Summary['runs'],
-    suspectPairs: readonly number[],
-    nextLook: number,
-  ): boolean;
   onMoreRuns(runs: number): void;
 }
 
@@ -89,18 +81,16 @@ const MIN_PAIRS = 3;
 export async function runGate(
   gate: Gate,
 ): Promise<{ readonly baseline: Summary; readonly summary: Summary } | undefined> {
-  const { runs, minRuns, maxRuns, comparisons, output } = gate;
+  const { runs, minRuns, maxRuns, comparisons, isRepeated, primary = DEFAULT_PRIMARY, output } = gate;
   const dirs = gateDirectories(output.path);
-  const shared = { runs, expect: gate.expect, pairing: { id: randomUUID(), runs, minRuns, maxRuns, comparisons } };
+  const shared = { runs, expect: gate.expect, pairing: { id: randomUUID(), runs, minRuns, maxRuns, comparisons, isRepeated, primary } };
   // SLOs can add probes and reads to a plan, and both sides need the same load.
   const planOf = (run: number) => planForSlos(gate.before.planOf(run), gate.after.target.slo);
   const before = await seriesArm({ ...gate.before, ...shared, planOf, name: 'before', dir: dirs.before });
   const after = await seriesArm({ ...gate.after, ...shared, name: 'after', dir: dirs.after });
   removeResults(dirs.comparison);
-  const invalidPairs = (): number[] =>
-    after.series.runs.flatMap(({ verdict }, pair) => (verdict === 'invalid' ? pair : []));
   // More runs cannot take a violation back, unless they may show it in the old build.
-  const hasViolation = (): boolean => invalidPairs().length >= (gate.acceptsOldFailures ? DECISIVE_RUNS : 1);
+  const hasViolation = (): boolean => invalidRuns(after.series).length >= (gate.acceptsOldFailures ? DECISIVE_RUNS : 1);
   const onRun: Gate['onRun'] = (verdict, run, arm) => {
     if (gate.acceptsOldFailures && arm === after && !hasViolation()) {
       const accepted = oldFailures(before.series.verdicts, after.series.verdicts);
@@ -110,20 +100,11 @@ export async function runGate(
   };
   const isDecided = (): boolean =>
     gate.stopsAtViolation === true && after.series.runs.length >= MIN_PAIRS && hasViolation();
+  const nextLook = createNextLook(shared.pairing, gate, gate.log);
   const moreRuns = (): number | undefined => {
     if (hasViolation()) return undefined;
-    const comparison = compareRuns(before.series.interimSummary(), after.series.interimSummary());
-    const invalid = invalidPairs();
-    // A regression may be allowed, and a violation may not.
-    if (invalid.length === 0 && hasRegression(comparison)) return undefined;
-    const open = [
-      ...invalid,
-      ...(gate.acceptsOldFailures ? risingPairs(before.series.verdicts, after.series.verdicts) : []),
-    ];
-    const further = lookAt(shared.pairing, after.series.runs.length).next;
-    const suspects = [...open, ...comparison.suspectPairs];
-    const looksWorse = further && gate.followUp?.(before.series.runs, after.series.runs, suspects, further);
-    const next = comparison.nextLook ?? (looksWorse || open.length > 0 ? further : undefined);
+    const rising = gate.acceptsOldFailures ? risingPairs(before.series.verdicts, after.series.verdicts) : [];
+    const next = nextLook(before.series.interimSummary(), after.series.interimSummary(), rising);
     if (next !== undefined) gate.onMoreRuns(next);
     return next;
   };

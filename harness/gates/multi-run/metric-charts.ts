@@ -21,8 +21,8 @@ export interface ChartedRuns {
   readonly charts: ChartRegistry;
 }
 
-const BEFORE_COLOUR = '#8a8a8a';
-const AFTER_COLOUR = '#0072b2';
+export const BEFORE_COLOUR = '#8a8a8a';
+export const AFTER_COLOUR = '#0072b2';
 const CHANGE_LABELS: Readonly<Record<MetricChange, string>> = {
   worse: 'regression',
   better: 'improvement',

@@ -11,9 +11,6 @@ export const DECISIVE_RUNS = 6;
 
 type Runs = readonly Pick<RunVerdict, 'seed' | 'properties'>[];
 
-/** So many more runs with a violation, and twice as many, are worth another look long before they are significant. */
-const SUSPECTED_RISE = 3;
-
 const indexesWith = (failure: Omit<Expectation, 'reason'>, runs: Runs): number[] =>
   runs.flatMap((run, index) =>
     expectableViolationsOf(run).map(expectationLabel).includes(expectationLabel(failure)) ? index : [],
@@ -36,10 +33,10 @@ export function oldFailures(before: Runs, after: Runs): Expectation[] {
   });
 }
 
-/** Returns the indexes of the new runs with an old failure that may have become more frequent. */
+/** Returns the indexes of the new runs with an old failure, if they are at least twice as many. */
 export function risingPairs(before: Runs, after: Runs): number[] {
   return oldFailures(before, after).flatMap((failure) => {
-    const [{ length: old }, pairs] = [indexesWith(failure, before), indexesWith(failure, after)];
-    return pairs.length >= Math.max(2 * old, old + SUSPECTED_RISE) ? pairs : [];
+    const pairs = indexesWith(failure, after);
+    return pairs.length >= 2 * indexesWith(failure, before).length ? pairs : [];
   });
 }

@@ -1,5 +1,6 @@
 /** The HTML report of several runs, or of their comparison with a baseline. It opens with what failed. */
 
+import { recoveryCharts } from './recovery-charts.ts';
 import type { ChartRenderer } from '../../../reports/chart.ts';
 import { ChartRegistry } from '../../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../../reports/document.ts';
@@ -54,7 +55,9 @@ export function runsPage(input: RunsPage, draw: ChartRenderer): string {
     changes.length === 0 ? undefined : `changed: ${changes.join('; ')}`,
     ...(baseline === undefined ? [setup.build] : comparedBuildLines(baseline.build, summary.build)),
   ];
+  const recoveries = recoveryCharts(charted);
   const links = [
+    ...(recoveries === undefined ? [] : [['recoveries', 'Recoveries'] as const]),
     ...(comparison === undefined ? [] : [['comparison', 'Comparison'] as const]),
     ...(model.steps === undefined ? [] : [['steps', 'Steps'] as const]),
     ['slos', 'SLOs'],
@@ -70,7 +73,7 @@ export function runsPage(input: RunsPage, draw: ChartRenderer): string {
     findingsAndNotes(model.findings, model.notes, runs),
   );
   const body = html`${navigation(links)}${header}
-<main>${comparison && comparisonSection({ comparison, before: baseline, after: summary, change }, regressionCharts(charted))}
+<main>${recoveries && html`<section id="recoveries"><h2>Recoveries</h2>${recoveries}</section>`}${comparison && comparisonSection({ comparison, before: baseline, after: summary, change }, regressionCharts(charted))}
 ${stepsSection(model.steps)}${overview(model, summary, charts)}${metricsSection(charted)}
 <div id="details"><details class="fold" id="runs"${runs.length <= 20 && ' open'}><summary>Runs</summary>${runsTable(input)}</details>
 ${model.latency.length > 0 && html`<details class="fold"><summary>Latency in detail</summary>${latencyTable(model.latency)}</details>`}

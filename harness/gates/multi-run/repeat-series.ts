@@ -10,7 +10,7 @@ import type { Plan } from '../../model/plan.ts';
 import { runLabel, scenarioLabel } from '../../model/recorded/run-label.ts';
 import type { RunLogs } from '../../model/recorded/run-logs.ts';
 import type { Expectation } from '../../model/results/expectation.ts';
-import { type RunVerdict, sloStatus } from '../../model/verdict.ts';
+import { type RunVerdict, type SloResult, type SloStatus, sloStatus } from '../../model/verdict.ts';
 import { FILES, MARKERS } from '../../run/store/store.ts';
 import { verdictExpecting } from '../../slo/expectations.ts';
 import { SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
@@ -83,19 +83,25 @@ export interface SeriesExperiment
 /** With a higher CPU wait, the noise would hide even a large change between the two runs of a pair. */
 const MAX_PAIRED_CPU_WAIT = 0.5;
 
+/** One run is too few for an SLO on recoveries. What matters is whether a stall left any of them undecided. */
+function statusUnderLoad(slo: SloResult): SloStatus {
+  if (slo.recoveries === undefined) return sloStatus(slo);
+  return slo.recoveries.missed > 0 ? 'missed' : slo.recoveries.met === slo.count ? 'met' : 'unknown';
+}
+
 /**
  * Whether a run that lacked a CPU is kept. A failure that no stall explains always is, and so is a run whose own
  * members took the CPU. An expected failure does not decide a run.
  */
 function standsUnderLoad(run: RunVerdict, { series, pairing, target }: SeriesArm): boolean {
   const { verdict, slos, isOverloaded, cpuWait } = verdictExpecting(run, series.expect);
-  const statuses = slos.map(sloStatus);
+  const statuses = slos.map(statusUnderLoad);
   if (!isOverloaded || verdict === 'invalid' || statuses.includes('missed')) return true;
   if (verdict !== 'valid' || statuses.includes('unknown')) return false;
   // Both runs of a pair meet the same load.
   if (pairing !== undefined) return (cpuWait?.fraction ?? 1) <= MAX_PAIRED_CPU_WAIT;
   // Repeating only the runs that met an SLO would lower their fraction.
-  return target.slo?.slos.some(({ threshold }) => threshold.runs !== undefined) === true;
+  return target.slo?.slos.some(({ threshold }) => (threshold.runs ?? threshold.recoveries) !== undefined) === true;
 }
 
 /** Those of an earlier call may describe another build. */

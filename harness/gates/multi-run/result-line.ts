@@ -17,7 +17,7 @@ import {
   exitCodeOf,
   farWorseText,
   medianText,
-  undecidedIn,
+  passText,
 } from './comparison.ts';
 import { eventFindings } from './event-findings.ts';
 
@@ -45,7 +45,7 @@ export function comparisonOutcome(
   }
   const exitCode = exitCodeOf(comparison);
   const regressions = comparison.rows.filter(({ change }) => change === 'worse').map(({ figure }) => figure.doc);
-  const undecided = undecidedIn([comparison], true);
+  const undecided = passText([comparison], true);
   const passed =
     exitCode === EXIT.ok ? (undecided ?? 'no regression') : (farWorseText(comparison) ?? 'the comparison is undecided');
   const brief = (detail: Detail): string =>
@@ -56,15 +56,16 @@ export function comparisonOutcome(
     ...regressionFindings(comparison, acceptsRegressions),
     ...hostFindings(comparison, acceptsRegressions),
   ];
-  const { discardedBefore } = comparison;
+  const { discardedBefore, missedBefore } = comparison;
   if (!acceptsRegressions || exitCode === EXIT.ok)
-    return { exitCode, text, brief, findings, discardedBefore, isUndecided: undecided !== undefined };
+    return { exitCode, text, brief, findings, discardedBefore, missedBefore, isUndecided: undecided !== undefined };
   return {
     exitCode: exitCodeFor({}),
     text: `accepted: ${text}`,
     brief: (detail) => `accepted: ${brief(detail)}`,
     findings,
     discardedBefore,
+    missedBefore,
   };
 }
 

@@ -11,12 +11,13 @@ import { hasVariants, VARIANT_COUNT } from '../../plan/variants.ts';
 import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
 import type { Gate, GateSide } from '../multi-run/gate.ts';
 import { type GateFlags, type PlannedGate, planGate } from '../multi-run/plan-gate.ts';
-import { withEarlyStop } from './early-stop.ts';
+import { repeatsFault, runCountsOf } from './run-counts.ts';
 import { withFollowUps } from './follow-up.ts';
 import { withRotatedVictims } from './rotate-victims.ts';
 import type { Scenario } from './suite.ts';
 
 export const DEFAULT_RUNS = 3;
+const DEFAULT_SLO_BUDGET_MS = 15 * 60_000;
 
 export interface ScenarioFlags extends Pick<GateFlags, 'maxRuns'> {
   readonly against?: GateFlags['against'] | undefined;
@@ -30,7 +31,7 @@ export interface ScenarioFlags extends Pick<GateFlags, 'maxRuns'> {
 /** A series, or with `before` a paired gate. */
 export interface PlannedScenario
   extends Omit<PlannedGate, 'before'>,
-    Pick<Gate, 'minRuns' | 'stopsAtViolation' | 'followUp'> {
+    Pick<Gate, 'minRuns' | 'stopsAtViolation' | 'followUp' | 'isRepeated' | 'sloBudget'> {
   readonly scenario: Scenario;
   readonly before?: PlannedGate['before'] | undefined;
   readonly parallel: number | undefined;
@@ -62,11 +63,16 @@ export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Pr
     ...planned,
     scenario,
     parallel: request.parallel,
+    isRepeated: repeatsFault(plan) || undefined,
     after: { planOf, target: { ...target, slo: loadedSlos(slos) } },
     notes: [...planned.notes, ...slos.flatMap(({ remark }) => (remark === undefined ? [] : `note: ${remark}`))],
   };
-  const rotated = withFollowUps(withRotatedVictims(drawn), drawn);
-  return flags.runs === undefined ? withEarlyStop(rotated) : rotated;
+  const counted = flags.runs === undefined && {
+    ...runCountsOf(drawn, { runs: request.runs, maxRuns }),
+    stopsAtViolation: target.cluster !== 'sim',
+    sloBudget: { ms: scenario.sloBudgetMs ?? DEFAULT_SLO_BUDGET_MS, maxRuns },
+  };
+  return withFollowUps(withRotatedVictims({ ...drawn, ...counted }), drawn);
 }
 
 /** A project that forgot its subject would pass with the built-in protocols. */

@@ -10,21 +10,31 @@ import type { PlannedGate } from '../multi-run/plan-gate.ts';
 
 export type Sides = Pick<PlannedGate, 'after' | 'runs' | 'maxRuns'> & {
   readonly before?: PlannedGate['before'] | undefined;
+  readonly minRuns?: number | undefined;
 };
 
 /** Drawing a plan of a larger cluster takes long, and most of its members are alike. */
 export const MAX_MEMBERS = 16;
 const DRAWS_PER_MEMBER = 8;
+/** Fault times are stratified by the run's number. Each prefix of this order is spread over the ten strata. */
+const ORDER = [1, 8, 5, 2, 9, 6, 3, 10, 7, 4];
 
 /**
  * Each run gets the plan of a later run with the same variant and stratum of fault shifts, if that has a victim whose
  * turn it is. The first keeps its own.
  */
 export function withRotatedVictims<Planned extends Sides>(planned: Planned): Planned {
-  const { before, after, runs, maxRuns } = planned;
+  const { before, after, runs, minRuns = runs, maxRuns } = planned;
   const first = after.planOf(1);
   const names = first.members.map(({ name }) => name);
-  if (names.length > MAX_MEMBERS || victimsOf(first).length === 0) return planned;
+  const inOrder = (run: number): number => (minRuns < runs ? (ORDER[run - 1] ?? run) : run);
+  const renumbered = (numberOf: (run: number) => number): Planned => {
+    const renumber = (side: Sides['after']) => ({ ...side, planOf: (run: number) => side.planOf(numberOf(run)) });
+    return { ...planned, before: before && renumber(before), after: renumber(after) };
+  };
+  // Steps choose their victims during the run.
+  if (first.steps !== undefined) return planned;
+  if (names.length > MAX_MEMBERS || victimsOf(first).length === 0) return renumbered(inOrder);
   const stride = runs * Math.ceil(maxRuns / runs) * (first.variant === undefined ? 1 : VARIANT_COUNT);
   // In a fixed order, a variant could get the same victim in every round. The first member still comes early.
   const random = first.variant && split(first.seed, 'victims');
@@ -53,10 +63,9 @@ export function withRotatedVictims<Planned extends Sides>(planned: Planned): Pla
   const numberOf = (run: number): number => {
     while (numbers.length < run) {
       if (waiting.length === 0) waiting = inTurn([...names]);
-      numbers.push(draw(numbers.length + 1));
+      numbers.push(draw(inOrder(numbers.length + 1)));
     }
     return numbers[run - 1] ?? run;
   };
-  const rotate = (side: Sides['after']) => ({ ...side, planOf: (run: number) => side.planOf(numberOf(run)) });
-  return { ...planned, before: before && rotate(before), after: rotate(after) };
+  return renumbered(numberOf);
 }

@@ -1,5 +1,6 @@
 /** Runs one scenario into its directory, as a series or as a paired gate. */
 
+import { createSloRuns } from '../multi-run/slo-runs.ts';
 import { join } from 'node:path';
 import { repeatCommand } from '../../app/execution/artifacts.ts';
 import type { RunTarget } from '../../app/execution/run-once.ts';
@@ -44,13 +45,21 @@ export function runScenario(planned: PlannedScenario, context: ScenarioContext):
   );
 }
 
-async function runAlone({ scenario, after, runs }: PlannedScenario, context: ScenarioContext): Promise<SeriesSummary> {
+async function runAlone({ scenario, after, sloBudget, ...planned }: PlannedScenario, context: ScenarioContext): Promise<SeriesSummary> {
   const { name, expect, acceptedLogs } = scenario;
-  const { dir } = context;
+  const { dir, log } = context;
+  let { runs } = planned;
   const arm = await seriesArm({ ...after, scenario: name, expect, acceptedLogs, dir, runs });
   const onRun = (verdict: RunVerdict, run: number): void => context.onRun(verdict, { scenario: name, run, runs });
   const progressOf = (run: number) => context.progressOf?.(name, run);
-  await runSeries({ ...context, arms: [{ ...arm, progressOf }], runs, onRun });
+  const sloRuns = createSloRuns(sloBudget, log);
+  const moreRuns = (): number | undefined => {
+    const more = sloRuns(arm.series.interimSummary());
+    if (more !== undefined) log(`an SLO is undecided after ${plural(runs, 'run')}; going on to ${more}`);
+    runs = more ?? runs;
+    return more;
+  };
+  await runSeries({ ...context, arms: [{ ...arm, progressOf }], runs, onRun, moreRuns });
   const summary = arm.series.summary();
   if (summary.runs.length === 0) throw new InterruptedError();
   const { cluster, subject, slo } = after.target;
@@ -66,10 +75,10 @@ async function runAlone({ scenario, after, runs }: PlannedScenario, context: Sce
 
 async function runAgainst(
   before: NonNullable<PlannedScenario['before']>,
-  { scenario: { name, expect, acceptedLogs, acceptsOldFailures, scenariosInFile }, after, ...design }: PlannedScenario,
+  { scenario: { name, expect, acceptedLogs, acceptsOldFailures, scenariosInFile, primary }, after, ...design }: PlannedScenario,
   context: ScenarioContext,
 ): Promise<SeriesSummary> {
-  const { runs, minRuns, maxRuns, stopsAtViolation, followUp } = design;
+  const { runs, minRuns, maxRuns, stopsAtViolation, followUp, isRepeated, sloBudget } = design;
   let total = minRuns ?? runs;
   const sides = await runGate({
     ...context,
@@ -79,6 +88,9 @@ async function runAgainst(
     minRuns,
     maxRuns,
     stopsAtViolation,
+    isRepeated,
+    sloBudget,
+    primary,
     ...(followUp && { followUp }),
     comparisons: scenariosInFile,
     before: { ...before, scenario: name },

@@ -22,6 +22,8 @@ export interface Scenario {
   readonly expect: readonly Expectation[];
   readonly acceptedLogs?: AcceptedLogs | undefined;
   readonly acceptsOldFailures?: boolean | undefined;
+  readonly primary?: readonly string[] | undefined;
+  readonly sloBudgetMs?: number | undefined;
   /** They share one significance level, so a scenario has the same result whether or not the others run. */
   readonly scenariosInFile?: number;
   /** Set if the scenario runs two builds in one cluster. It then has no SLOs, and compares no metrics. */

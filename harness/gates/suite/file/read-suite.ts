@@ -1,5 +1,6 @@
 /** Reads hearsay.yaml. Every command checks the whole file, and a mistake throws a one-line UserError with its line. */
 
+import { primaryOf, sloBudgetOf } from './gate-keys.ts';
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { readFaults } from '../../../library/read-options.ts';
@@ -88,6 +89,7 @@ export function parseFile(text: string, path: string, base = dirname(path)) {
   const sharedSlos = slosOf(find(top, 'slo')).slos;
   const sharedLogs = acceptedLogsOf(find(top, 'acceptLogs'));
   const acceptsOldFailures = switchOf(find(top, 'acceptOldFailures'));
+  const [primary, sloBudgetMs] = [primaryOf(find(top, 'primary')), sloBudgetOf(find(top, 'sloBudget'))];
   const read = (entry: Entry | undefined, place: Place, inherited: Options, inheritedSlos?: readonly Slo[]) => {
     const entries = entry === undefined ? [] : entriesOf(entry, '{ members: 5 }');
     const options = optionsOf(place === PLACES.scenario ? withFirstPath(entries) : entries, place, inherited);
@@ -99,6 +101,8 @@ export function parseFile(text: string, path: string, base = dirname(path)) {
       expect: expectationsOf(find(entries, 'expect')),
       acceptedLogs: acceptedLogsOf(find(entries, 'acceptLogs'), sharedLogs),
       acceptsOldFailures: switchOf(find(entries, 'acceptOldFailures')) ?? acceptsOldFailures,
+      primary: primaryOf(find(entries, 'primary')) ?? primary,
+      sloBudgetMs: sloBudgetOf(find(entries, 'sloBudget')) ?? sloBudgetMs,
     };
   };
   const section = (name: SectionName) => {

@@ -3,6 +3,7 @@
  * reader accepts. The reader also knows the syntax and the range of each value.
  */
 
+import { PRIMARY_CHOICES } from '../../../slo/recoveries/compare-recoveries.ts';
 import { definitionOf } from '../../../../impl/properties/catalogue.ts';
 import { checkedProperties } from '../../../../workloads/registry.ts';
 import { scenarios } from '../../../../workloads/scenarios/registry.ts';
@@ -85,6 +86,8 @@ function valueSchema(option: OptionKey) {
 
 const PHASE = { anyOf: [{ enum: PHASE_NAMES }, inAnyCase(PHASE_NAMES)] };
 
+const PRIMARY = { anyOf: [{ enum: PRIMARY_CHOICES }, inAnyCase(PRIMARY_CHOICES)] };
+
 const OTHER_KEYS: Readonly<Record<string, object>> = {
   $schema: { description: 'the path of this schema, for editors' },
   build: {
@@ -97,6 +100,11 @@ const OTHER_KEYS: Readonly<Record<string, object>> = {
     description: 'with --against, a violation that some runs of the old build have too is an expected failure',
     type: ['boolean', 'null'],
   },
+  primary: {
+    description: 'with --against, the metrics whose doubling a pass must exclude',
+    ...orOff(PRIMARY, { type: 'array', items: PRIMARY }),
+  },
+  sloBudget: { description: 'how long further runs may start for an undecided SLO; the default is 15m', ...orOff(ref('text')) },
   acceptLogs: {
     description: 'new log messages that are no regression, by a part of their text, each with a reason',
     ...orOff({ type: 'object', additionalProperties: ref('text') }),

@@ -1,5 +1,6 @@
 /** The files that tell the result of a suite. All of them agree with its exit code. */
 
+import { recoverySloTables } from './recovery-slos.ts';
 import { loadCharts } from '../../../../reports/chart.ts';
 import { suiteJunit } from '../../../../reports/junit.ts';
 import { documentOf, folded, list, table, text } from '../../../../reports/markdown/layout.ts';
@@ -59,6 +60,7 @@ export function suiteJson(
     changes,
     upgrade,
     ...eventsJson(series?.compared?.comparison.events),
+    primary: series?.compared?.comparison.primary.map(({ metric, doubling }) => ({ metric, doubling })),
     verdicts: series?.model.verdicts,
     discardedRuns: series?.model.discardedRuns || undefined,
     slos: series?.runs.summary.slos ?? [],
@@ -93,6 +95,7 @@ export function suiteMarkdown(summary: SuiteSummary): string {
     table({ title: 'scenario', columns: [{ text: 'result' }, ...heads], rows: lines }),
     rows.some(({ status }) => status === 'allowed') ? `${emojiOf('allowed')} ${WARNING_LEGEND}` : '',
     findingList(findings),
+    ...recoverySloTables(rows).map((each) => table(each)),
     ...rows.map(({ name, upgrade }) => (upgrade && isDue(upgrade) ? table(phaseTable(name, upgrade)) : '')),
     findings.length + notes.length > MAX_FINDINGS && notes.length > 0
       ? folded(plural(notes.length, 'note'), [list(notes)])

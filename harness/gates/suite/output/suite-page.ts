@@ -1,5 +1,6 @@
 /** The page of a suite. It opens with scenarios against results, then shows the regressions, and links to each scenario's own page. */
 
+import { recoveryCharts } from '../../multi-run/recovery-charts.ts';
 import type { ChartRenderer } from '../../../../reports/chart.ts';
 import { ChartRegistry } from '../../../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../../../reports/document.ts';
@@ -43,7 +44,7 @@ export function suitePage(summary: SuiteSummary, draw: ChartRenderer): string {
     ],
   );
   const body = html`${navigation(rows.map((row) => [idOf(row), row.name]))}${header}
-<main><div id="comparison">${rows.map((row) => regressionSection(row, charts))}</div>${rows.map(scenarioSection)}</main>${footerOf(html`suite.json, next to this file, has these results.`)}`;
+<main><div id="comparison">${rows.map((row) => regressionSection(row, charts))}</div>${rows.map((row) => scenarioSection(row, charts))}</main>${footerOf(html`suite.json, next to this file, has these results.`)}`;
   return documentOf(`${result.word} · ${plural(rows.length, 'scenario')} · hearsay`, body);
 }
 
@@ -65,9 +66,10 @@ function phases({ name, upgrade }: ScenarioRow): Markup | undefined {
   return html`${htmlTable({ title: 'phase', columns: [...table.columns, { text: 'runs' }], rows })}<p class="note">A control runs the same steps from the old build to itself. A phase may lack the values that its control lacks.</p>`;
 }
 
-function scenarioSection(row: ScenarioRow): Markup {
+function scenarioSection(row: ScenarioRow, charts: ChartRegistry): Markup {
   const { name, status, report, series, outcome } = row;
   const model = series?.model;
+  const recoveries = series && recoveryCharts({ summary: series.runs.summary, baseline: series.runs.baseline, charts }, `${name}-`);
   const details =
     model &&
     html`<p class="note">${setupFacts(model.setup).filter(Boolean).join(' · ')}</p>${model.steps && stepsTable(model.steps)}${model.slos.length > 0 && sloTable(model.slos)}
@@ -75,5 +77,5 @@ function scenarioSection(row: ScenarioRow): Markup {
   const comparison =
     series?.compared &&
     html`<details class="fold"><summary>Comparison with the baseline</summary>${htmlOtherChanges(series.compared)}</details>`;
-  return html`<section id="${idOf(row)}"><h2>${mark(status)} ${name}</h2><p>${brief(outcome.result.reason)}${report && html` · <a href="${report}">full report of ${name}</a>`}</p>${phases(row)}${details}${comparison}</section>`;
+  return html`<section id="${idOf(row)}"><h2>${mark(status)} ${name}</h2><p>${brief(outcome.result.reason)}${report && html` · <a href="${report}">full report of ${name}</a>`}</p>${phases(row)}${recoveries}${details}${comparison}</section>`;
 }

@@ -1,0 +1,34 @@
+/** An SLO such as `in 2 of 3 runs` allows for chance, and not for a variant that misses it nearly every time. */
+import { plural } from '../util/format.ts';
+import { addTo, entryOf } from '../../impl/primitives/entries.ts';
+import { type RunVerdict, type SloResult, sloStatus } from '../model/verdict.ts';
+import type { Slo } from './slo-file.ts';
+
+const MIN_MISSES = 3;
+const MIN_FRACTION = 0.8;
+
+export class VariantMisses {
+  /** By SLO and variant: whether each run missed it. */
+  readonly #results = new Map<string, Map<number, boolean[]>>();
+
+  add({ slos, recoveries }: Pick<RunVerdict, 'slos' | 'recoveries'>): void {
+    const variant = recoveries?.[0]?.variant;
+    if (variant === undefined) return;
+    for (const slo of slos.filter((each) => sloStatus(each) !== 'unknown'))
+      addTo(entryOf(this.#results, slo.metric, () => new Map()), variant, !slo.met);
+  }
+
+  /** Returns the result of all runs, unless it was met and a variant contradicts that. */
+  judge<Result extends SloResult>({ name, threshold }: Slo, result: Result): Result & { readonly suspectVariant?: number } {
+    if (!result.met || typeof threshold.runs !== 'number' || threshold.runs < 0.5) return result;
+    const [worst] = [...(this.#results.get(name) ?? [])]
+      .map(([variant, runs]) => ({ variant, runs: runs.length, misses: runs.filter(Boolean).length }))
+      .filter(({ runs, misses }) => misses >= MIN_FRACTION * runs)
+      .sort((a, b) => b.misses - a.misses);
+    if (worst === undefined) return result;
+    const reason = `variant ${worst.variant} missed it in ${worst.misses} of its ${plural(worst.runs, 'run')}`;
+    return worst.misses < MIN_MISSES
+      ? { ...result, reason, suspectVariant: worst.variant }
+      : { ...result, reason, met: false, status: 'missed' };
+  }
+}
