@@ -14,5 +14,7 @@ const { values } = parseArgs({
 for (const { title, run } of recoveryExperiments(values.seed).filter((each) => each.title.includes(values.only))) {
   const all = Array.from({ length: Number(values.gates) }, run);
   const counts = [0, 2, 3].map((code) => all.filter((each) => each.code === code).length);
-  process.stdout.write(`${title.padEnd(62)} exit 0/2/3: ${counts.join('/')}; ${meanOf(all.map(({ pairs }) => pairs)).toFixed(1)} clusters\n`);
+  process.stdout.write(
+    `${title.padEnd(62)} exit 0/2/3: ${counts.join('/')}; ${meanOf(all.map(({ pairs }) => pairs)).toFixed(1)} clusters\n`,
+  );
 }

@@ -199,14 +199,20 @@ export function decideCounts(tests: readonly CountTest[], alpha: number, margin:
     // Ranks and trimmed means overlook a few runs that lose everything, so the total of lost data needs no significance.
     const deviations = isDataRow(row) && rise > FAR_MARGINS * least ? deviationsOfRise(row) : 0;
     const isNew = figure.name === 'unchecked' ? after === 1 : before === 0;
-    const suspectedP = look?.isEarly && (isNew || !look.isRepeated)
-      ? EARLY_SUSPECTED_P[isNew ? 'new' : 'known']
-      : isNew
-        ? NEW_SUSPECTED_P[isDataRow(row) ? 'data' : 'other']
-        : ALPHA;
+    const suspectedP =
+      look?.isEarly && (isNew || !look.isRepeated)
+        ? EARLY_SUSPECTED_P[isNew ? 'new' : 'known']
+        : isNew
+          ? NEW_SUSPECTED_P[isDataRow(row) ? 'data' : 'other']
+          : ALPHA;
     const hasSpread = figure.name === 'expected' && look?.primary !== undefined && after >= SPREAD_FACTOR * before;
-    const isSuspected = (hasSpread && (look.previous === undefined || higherP <= NEW_SUSPECTED_P.data)) || higherP <= suspectedP || deviations > TOTAL_DEVIATIONS.suspected || hasJumped;
-    const isFarWorse = ((isNew || hasSpread) && higherP <= NEW_UNDECIDED_P) || deviations > TOTAL_DEVIATIONS.far || undefined;
+    const isSuspected =
+      (hasSpread && (look.previous === undefined || higherP <= NEW_SUSPECTED_P.data)) ||
+      higherP <= suspectedP ||
+      deviations > TOTAL_DEVIATIONS.suspected ||
+      hasJumped;
+    const isFarWorse =
+      ((isNew || hasSpread) && higherP <= NEW_UNDECIDED_P) || deviations > TOTAL_DEVIATIONS.far || undefined;
     return {
       ...row,
       change: 'unclear',

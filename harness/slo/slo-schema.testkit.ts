@@ -4,11 +4,11 @@
  * standard.
  */
 
-import { isRecoveryMetric } from '../model/results/recoveries.ts';
 import { METRICS } from '../facts/metrics/catalogue.ts';
 import type { MetricSpec } from '../facts/metrics/declaration.ts';
 import { UNITS } from '../model/quantities.ts';
 import { STATISTICS } from '../model/results/measurements.ts';
+import { isRecoveryMetric } from '../model/results/recoveries.ts';
 import { PHASES, scopesOf } from './scope.ts';
 import { UNKNOWN_RUNS } from './slo-file.ts';
 import { OPERATORS } from './threshold.ts';
@@ -117,7 +117,10 @@ export function sloSchema() {
     add(isDistribution ? STATISTICS.filter((each) => each !== 'count') : [], spec.unit);
     if (isDistribution) add(['count'], 'count');
     if (!isRecoveryMetric(spec.name)) continue;
-    const schema: KeySchema = { description: `${spec.title}: ${spec.doc}`, allOf: [{ $ref: '#/definitions/recoveries' }] };
+    const schema: KeySchema = {
+      description: `${spec.title}: ${spec.doc}`,
+      allOf: [{ $ref: '#/definitions/recoveries' }],
+    };
     properties[spec.name] = schema;
     patternProperties[`^${anyCase(spec.name)}$`] = schema;
   }

@@ -1,7 +1,8 @@
 /** An SLO such as `in 2 of 3 runs` allows for chance, and not for a variant that misses it nearly every time. */
-import { plural } from '../util/format.ts';
+
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import { type RunVerdict, type SloResult, sloStatus } from '../model/verdict.ts';
+import { plural } from '../util/format.ts';
 import type { Slo } from './slo-file.ts';
 
 const MIN_MISSES = 3;
@@ -15,11 +16,18 @@ export class VariantMisses {
     const variant = recoveries?.[0]?.variant;
     if (variant === undefined) return;
     for (const slo of slos.filter((each) => sloStatus(each) !== 'unknown'))
-      addTo(entryOf(this.#results, slo.metric, () => new Map()), variant, !slo.met);
+      addTo(
+        entryOf(this.#results, slo.metric, () => new Map()),
+        variant,
+        !slo.met,
+      );
   }
 
   /** Returns the result of all runs, unless it was met and a variant contradicts that. */
-  judge<Result extends SloResult>({ name, threshold }: Slo, result: Result): Result & { readonly suspectVariant?: number } {
+  judge<Result extends SloResult>(
+    { name, threshold }: Slo,
+    result: Result,
+  ): Result & { readonly suspectVariant?: number } {
     if (!result.met || typeof threshold.runs !== 'number' || threshold.runs < 0.5) return result;
     const [worst] = [...(this.#results.get(name) ?? [])]
       .map(([variant, runs]) => ({ variant, runs: runs.length, misses: runs.filter(Boolean).length }))

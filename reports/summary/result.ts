@@ -1,11 +1,11 @@
 /** The result line: one word, the reason, and the exit code. */
 
-import { tallyText } from './slos.ts';
 import { causesFirst } from '../../harness/model/results/harm.ts';
 import { configPhrase } from '../../harness/model/systems/omitted-keys.ts';
 import { EXIT, type RunVerdict } from '../../harness/model/verdict.ts';
 import { names, plural } from '../../harness/util/format.ts';
 import type { PropertyCounts, Result, SloRow } from './model.ts';
+import { tallyText } from './slos.ts';
 
 /** Output fits this many columns. */
 export const MAX_COLUMNS = 100;
@@ -80,7 +80,8 @@ export function sloPhrases(slos: readonly SloRow[], detail: Detail): string[] {
     phrases.push(`${unknown.length}${isSecond ? '' : ` of ${due}`} unknown${which}`);
   }
   const isPassing = phrases.length === 0;
-  if (isPassing && met.length > 0) phrases.push(`${plural(met.length, 'SLO')} met`, ...(detail === 'counts' ? [] : thinPercentilesPhrase(met)));
+  if (isPassing && met.length > 0)
+    phrases.push(`${plural(met.length, 'SLO')} met`, ...(detail === 'counts' ? [] : thinPercentilesPhrase(met)));
   if (notDue.length === 0) return phrases;
   if (phrases.length === 0) return [`no SLO was due${named(notDue)}`];
   return [...phrases, `${notDue.length} not due${isPassing ? named(notDue) : ''}`];

@@ -1,10 +1,10 @@
 /** The SLO table, for one run and for several. */
 
-import { CONFIDENCE } from '../../harness/slo/recoveries/confidence.ts';
 import { formatReading, specOfName } from '../../harness/facts/metrics/format-metric.ts';
 import { type Bounds, splitStatistic } from '../../harness/model/results/measurements.ts';
 import { type RunVerdict, type SloResult, sloStatus } from '../../harness/model/verdict.ts';
 import type { SloOverRuns } from '../../harness/slo/over-runs.ts';
+import { CONFIDENCE } from '../../harness/slo/recoveries/confidence.ts';
 import { type SloInRun, sloKey } from '../../harness/slo/run-totals.ts';
 import { UNKNOWN_RUNS } from '../../harness/slo/slo-file.ts';
 import { formatSlo } from '../../harness/slo/slo-text.ts';
@@ -49,7 +49,9 @@ function recoveryCounts({ recoveries, count: due = 0, threshold, met: isMet }: S
   if (recoveries === undefined) return {};
   const { met, clusters } = recoveries;
   return {
-    caveat: isMet ? `shown with ${percent(CONFIDENCE)} confidence by the recoveries of ${plural(clusters, 'cluster')}` : undefined,
+    caveat: isMet
+      ? `shown with ${percent(CONFIDENCE)} confidence by the recoveries of ${plural(clusters, 'cluster')}`
+      : undefined,
     overRuns: { required: requiredOf(threshold), tally: { due, met, ofRecoveries: true }, each: [] },
   };
 }

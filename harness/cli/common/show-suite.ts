@@ -1,6 +1,5 @@
 /** Prints the result of a suite: scenarios against results, and then only what needs attention. */
 
-import { recoverySloTables } from '../../gates/suite/output/recovery-slos.ts';
 import { join } from 'node:path';
 import { MAX_FINDINGS } from '../../../reports/summary/findings.ts';
 import type { Note } from '../../../reports/summary/model.ts';
@@ -22,6 +21,7 @@ import {
   sloLines,
   stepLines,
 } from '../../../reports/terminal/sections.ts';
+import { recoverySloTables } from '../../gates/suite/output/recovery-slos.ts';
 import { suiteJson, suiteMarkdown } from '../../gates/suite/output/suite-files.ts';
 import {
   findingsOf,

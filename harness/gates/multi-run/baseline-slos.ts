@@ -6,7 +6,10 @@ import type { Summary } from '../../slo/summary.ts';
 import { meetsThreshold, parseSloThreshold } from '../../slo/threshold.ts';
 
 /** Returns a remark for each missed SLO whose threshold the old build missed too, by its name. */
-export function missedByBaseline({ runs }: Pick<Summary, 'runs'>, { slos = [] }: Pick<Summary, 'slos'>): Record<string, string> {
+export function missedByBaseline(
+  { runs }: Pick<Summary, 'runs'>,
+  { slos = [] }: Pick<Summary, 'slos'>,
+): Record<string, string> {
   const remarks = slos.flatMap(({ metric, status, threshold: text }) => {
     const threshold = parseSloThreshold(text, specOfName(metric)?.unit ?? 'count');
     if (status !== 'missed' || 'what' in threshold) return [];
@@ -17,7 +20,9 @@ export function missedByBaseline({ runs }: Pick<Summary, 'runs'>, { slos = [] }:
     );
     const { length } = values.filter((value) => !meetsThreshold(threshold, value));
     const noun = isRecoveryMetric(metric) ? 'recoveries' : 'runs';
-    return length === 0 ? [] : [[metric, `the old build missed the threshold too, in ${length} of ${values.length} ${noun}`]];
+    return length === 0
+      ? []
+      : [[metric, `the old build missed the threshold too, in ${length} of ${values.length} ${noun}`]];
   });
   return Object.fromEntries(remarks);
 }

@@ -1,14 +1,11 @@
 /** Compares two sets of runs, and states the result: its exit code and its conclusion. */
 
-import { compareRecoveries, type PrimaryResult } from '../../slo/recoveries/compare-recoveries.ts';
-import { doublingDoubts, exclusionText, mayHaveDoubled } from './exclusions.ts';
-import { missedByBaseline } from './baseline-slos.ts';
-import { isRecoveryMetric } from '../../model/results/recoveries.ts';
-import { splitStatistic } from '../../model/results/measurements.ts';
 import { metricSpec } from '../../facts/metrics/catalogue.ts';
 import { formatMetric, formatReading, specOfName } from '../../facts/metrics/format-metric.ts';
 import { missingEvidence } from '../../model/results/evidence.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
+import { splitStatistic } from '../../model/results/measurements.ts';
+import { isRecoveryMetric } from '../../model/results/recoveries.ts';
 import { isDataRow } from '../../slo/amounts.ts';
 import { newViolations } from '../../slo/anomalies.ts';
 import {
@@ -27,12 +24,15 @@ import { discardedLines, type OneSidedDiscards, oneSidedDiscards } from '../../s
 import { asPlanned, blockedRunDoubts, hiddenRegressions } from '../../slo/hidden-regressions.ts';
 import { changesByInjector, injectorDoubts } from '../../slo/injector-limit.ts';
 import { difference } from '../../slo/rank-tests.ts';
+import { compareRecoveries, type PrimaryResult } from '../../slo/recoveries/compare-recoveries.ts';
 import { type Summary, uncountedLines } from '../../slo/summary.ts';
 import { isTime, waitedAlike, waitFloorMs } from '../../slo/wait-floor.ts';
 import { formatChange, formatNumber, names, plural } from '../../util/format.ts';
+import { missedByBaseline } from './baseline-slos.ts';
 import { type ComparedEvents, compareEvents, LOGS } from './compare-events.ts';
 import { compareFailures, OUTDATED, whySampledApart } from './compare-failures.ts';
 import { undecidedEvent } from './event-findings.ts';
+import { doublingDoubts, exclusionText, mayHaveDoubled } from './exclusions.ts';
 
 const MAX_CHANGES_SHOWN = 5;
 
@@ -118,7 +118,10 @@ export function compareRuns(
   const { events, ...ofEvents } = compareEvents(
     after,
     selected,
-    [...rows.filter(({ figure }) => !(look?.isRepeated && isRecoveryMetric(splitStatistic(figure.name).key))), ...resources.rows],
+    [
+      ...rows.filter(({ figure }) => !(look?.isRepeated && isRecoveryMetric(splitStatistic(figure.name).key))),
+      ...resources.rows,
+    ],
     comparisons,
   );
   const suspectPairs = [...new Set([...ofEvents.suspectPairs, ...recoveries.suspectPairs])];
@@ -403,4 +406,5 @@ export function setupChanges({ subject: before = {} }: Summary, { subject: after
  * Whether runs have a value of this name. Anomalies, and excused or expected violations, are known only by their
  * description.
  */
-export const isMetric = ({ name, isOfRecoveries }: ComparedMetric): boolean => name === 'broken' || (specOfName(name) !== undefined && !isOfRecoveries);
+export const isMetric = ({ name, isOfRecoveries }: ComparedMetric): boolean =>
+  name === 'broken' || (specOfName(name) !== undefined && !isOfRecoveries);

@@ -13,7 +13,10 @@ const notExcludedText = (open: readonly PrimaryResult[]): string =>
 export function exclusionText(results: readonly PrimaryResult[]): string | undefined {
   const open = results.filter(mayHaveDoubled);
   const excluded = titlesOf(results).filter((title) => !titlesOf(open).includes(title));
-  const parts = [excluded.length > 0 && `no doubling of ${excluded.join(', ')}`, open.length > 0 && notExcludedText(open)];
+  const parts = [
+    excluded.length > 0 && `no doubling of ${excluded.join(', ')}`,
+    open.length > 0 && notExcludedText(open),
+  ];
   return parts.filter(Boolean).join('; ') || undefined;
 }
 

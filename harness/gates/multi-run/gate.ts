@@ -2,8 +2,6 @@
  * A paired gate: two builds run the same seeds side by side, until their comparison is decided or the budget is spent.
  */
 
-import { createNextLook, invalidRuns, type LookRules } from './next-look.ts';
-import { DEFAULT_PRIMARY } from '../../slo/recoveries/compare-recoveries.ts';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { planForSlos } from '../../app/execution/execute.ts';
@@ -16,7 +14,9 @@ import type { Subject } from '../../app/subjects/subject.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
 import { makeDirectories } from '../../host/directories.ts';
 import { nominalTimes } from '../../model/plan.ts';
+import { DEFAULT_PRIMARY } from '../../slo/recoveries/compare-recoveries.ts';
 import type { Pairing, Summary } from '../../slo/summary.ts';
+import { createNextLook, invalidRuns, type LookRules } from './next-look.ts';
 import { DECISIVE_RUNS, oldFailures, risingPairs } from './old-failures.ts';
 import { writeRunsPage } from './output-files.ts';
 import { runSeries, type SeriesExperiment, type SeriesRequest, seriesArm } from './repeat-series.ts';
@@ -53,7 +53,9 @@ export async function planSides(before: GateSide, after: GateSide, runs: number)
   return planBoth({ seed, baselineTime, faultShift: planning.faultShift ?? windowMs });
 }
 
-export interface Gate extends LookRules, Pick<SeriesExperiment, 'runs' | 'parallel' | 'host' | 'signal' | 'onRun' | 'log'> {
+export interface Gate
+  extends LookRules,
+    Pick<SeriesExperiment, 'runs' | 'parallel' | 'host' | 'signal' | 'onRun' | 'log'> {
   readonly before: Pick<SeriesRequest, 'target' | 'planOf' | 'scenario'>;
   /** Only this side is held to SLOs. */
   readonly after: Pick<SeriesRequest, 'target' | 'planOf' | 'scenario' | 'acceptedLogs'>;
@@ -83,7 +85,11 @@ export async function runGate(
 ): Promise<{ readonly baseline: Summary; readonly summary: Summary } | undefined> {
   const { runs, minRuns, maxRuns, comparisons, isRepeated, primary = DEFAULT_PRIMARY, output } = gate;
   const dirs = gateDirectories(output.path);
-  const shared = { runs, expect: gate.expect, pairing: { id: randomUUID(), runs, minRuns, maxRuns, comparisons, isRepeated, primary } };
+  const shared = {
+    runs,
+    expect: gate.expect,
+    pairing: { id: randomUUID(), runs, minRuns, maxRuns, comparisons, isRepeated, primary },
+  };
   // SLOs can add probes and reads to a plan, and both sides need the same load.
   const planOf = (run: number) => planForSlos(gate.before.planOf(run), gate.after.target.slo);
   const before = await seriesArm({ ...gate.before, ...shared, planOf, name: 'before', dir: dirs.before });

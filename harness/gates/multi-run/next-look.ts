@@ -13,7 +13,12 @@ export interface LookRules {
    * May choose the plans of the runs up to `nextLook`. Returns whether they are needed even if the comparison of all
    * pairs would stop.
    */
-  followUp?(before: Summary['runs'], after: Summary['runs'], suspectPairs: readonly number[], nextLook: number): boolean;
+  followUp?(
+    before: Summary['runs'],
+    after: Summary['runs'],
+    suspectPairs: readonly number[],
+    nextLook: number,
+  ): boolean;
 }
 
 export const invalidRuns = ({ runs }: Pick<Summary, 'runs'>): number[] =>

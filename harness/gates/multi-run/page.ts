@@ -1,6 +1,5 @@
 /** The HTML report of several runs, or of their comparison with a baseline. It opens with what failed. */
 
-import { recoveryCharts } from './recovery-charts.ts';
 import type { ChartRenderer } from '../../../reports/chart.ts';
 import { ChartRegistry } from '../../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../../reports/document.ts';
@@ -25,6 +24,7 @@ import { listed, plural } from '../../util/format.ts';
 import { compareRuns, hasRegression, setupChanges } from './comparison.ts';
 import { comparisonSection } from './comparison-table.ts';
 import { allMetricsTable, metricsSection, regressionCharts } from './metric-charts.ts';
+import { recoveryCharts } from './recovery-charts.ts';
 import { comparisonOutcome, type GateContext } from './result-line.ts';
 
 export interface RunsPage extends GateContext, Pick<RunsContext, 'interruptedOf'> {

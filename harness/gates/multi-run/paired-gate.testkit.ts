@@ -1,6 +1,7 @@
 /** Test support: takes a paired gate through its looks. */
-import { DEFAULT_PRIMARY } from '../../slo/recoveries/compare-recoveries.ts';
+
 import { DEFINITIONS } from '../../slo/definitions.ts';
+import { DEFAULT_PRIMARY } from '../../slo/recoveries/compare-recoveries.ts';
 import type { SummarizedRun } from '../../slo/summary.ts';
 import { compareRuns, exitCodeOf } from './comparison.ts';
 
@@ -11,7 +12,10 @@ export type Pair = readonly [before: Run, after: Run];
 export function sidesOf(pairs: readonly Pair[], runs?: number, comparisons = 1, minRuns?: number) {
   const sideOf = (side: 0 | 1) => ({
     definitions: DEFINITIONS,
-    pairing: runs === undefined ? undefined : { id: 'gate', runs, minRuns, maxRuns: 3 * runs, comparisons, primary: DEFAULT_PRIMARY },
+    pairing:
+      runs === undefined
+        ? undefined
+        : { id: 'gate', runs, minRuns, maxRuns: 3 * runs, comparisons, primary: DEFAULT_PRIMARY },
     runs: pairs.map((pair, index) => ({ verdict: 'valid', figures: {}, ...pair[side], seed: String(index) })),
   });
   return [sideOf(0), sideOf(1)] as const;

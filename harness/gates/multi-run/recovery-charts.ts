@@ -19,7 +19,9 @@ function sideOf(name: string | undefined, { runs }: Summary, metric: RecoveryMet
   const dots = runs.flatMap(({ recoveries = [] }, run) =>
     recoveries.flatMap((recovery) => {
       const [low, high] = recovery.times[metric] ?? [];
-      return low === undefined ? [] : { run, atMs: recovery.atMs, shape: shapeLabel(recovery), low: high ?? low, high: high ?? Infinity };
+      return low === undefined
+        ? []
+        : { run, atMs: recovery.atMs, shape: shapeLabel(recovery), low: high ?? low, high: high ?? Infinity };
     }),
   );
   return { name, colour: name === 'before' ? BEFORE_COLOUR : AFTER_COLOUR, runs: runs.length, dots };
@@ -32,13 +34,19 @@ const maxOf = (values: readonly number[]): number => values.reduce((max, value) 
 /** Formats the median and the maximum. */
 const timesOf = (metric: RecoveryMetric, dots: Side['dots']): string[] =>
   [median, maxOf].map((of) =>
-    dots.length === 0 ? '-' : formatReading(metric, { low: of(dots.map(({ low }) => low)), high: of(dots.map(({ high }) => high)) }),
+    dots.length === 0
+      ? '-'
+      : formatReading(metric, { low: of(dots.map(({ low }) => low)), high: of(dots.map(({ high }) => high)) }),
   );
 
 function dotChart(id: string, label: string, sides: readonly Side[], limitMs: number | undefined): Chart {
   const endMs = 1.05 * maxOf([limitMs ?? 1, ...sides.flatMap(({ dots }) => dots.map(({ low }) => low))]);
   const [unit, size] = displayUnit('ms', endMs);
-  const x = { type: 'quantitative', scale: { domain: [0, endMs / size], nice: false }, axis: { title: unit, tickCount: 6, format: '~r' } };
+  const x = {
+    type: 'quantitative',
+    scale: { domain: [0, endMs / size], nice: false },
+    axis: { title: unit, tickCount: 6, format: '~r' },
+  };
   const y = { type: 'quantitative', scale: { domain: [0, sides.length], nice: false }, axis: null };
   const layers = sides.flatMap(({ name = '', colour, runs, dots }, index): Layers => {
     const top = sides.length - index;
@@ -72,7 +80,10 @@ function dotChart(id: string, label: string, sides: readonly Side[], limitMs: nu
 }
 
 /** Undefined unless the runs repeat their fault, or have an SLO on recoveries. `prefix` keeps the ids of a page apart. */
-export function recoveryCharts({ summary, baseline, charts }: Omit<ChartedRuns, 'comparison'>, prefix = ''): Markup | undefined {
+export function recoveryCharts(
+  { summary, baseline, charts }: Omit<ChartedRuns, 'comparison'>,
+  prefix = '',
+): Markup | undefined {
   const shown = RECOVERY_METRICS.flatMap((metric) => {
     const after = sideOf(baseline && 'after', summary, metric);
     const slo = summary.slos?.find((each) => each.metric === metric);
@@ -86,11 +97,19 @@ export function recoveryCharts({ summary, baseline, charts }: Omit<ChartedRuns, 
     const threshold = slo && parseSloThreshold(slo.threshold, 'ms');
     const limitMs = threshold && 'value' in threshold ? threshold.value : undefined;
     const sentences = sides.map(({ name, dots }) => {
-      const [middle, slowest] = timesOf(metric, dots.filter(({ high }) => high < Infinity));
-      return capitalize(`${name ? `${name}: ` : ''}${plural(dots.length, 'recovery', 'recoveries')}, median ${middle}, slowest ${slowest}.`);
+      const [middle, slowest] = timesOf(
+        metric,
+        dots.filter(({ high }) => high < Infinity),
+      );
+      return capitalize(
+        `${name ? `${name}: ` : ''}${plural(dots.length, 'recovery', 'recoveries')}, median ${middle}, slowest ${slowest}.`,
+      );
     });
     const hasCensored = sides.some(({ dots }) => dots.some(({ high }) => high === Infinity));
-    const caption = [...sentences, ...(hasCensored ? ['These times leave out ▶, which had not happened by then.'] : [])].join(' ');
+    const caption = [
+      ...sentences,
+      ...(hasCensored ? ['These times leave out ▶, which had not happened by then.'] : []),
+    ].join(' ');
     const legend = slo === undefined ? [] : [{ colour: THRESHOLD_COLOUR, text: `SLO: ${slo.threshold}`, line: [5, 3] }];
     const chart = dotChart(`${prefix}recoveries-${metric}`, `${title}. ${caption}`, sides, limitMs);
     return html`<div><h3>${title}</h3>${charts.compactFigure(chart, legend, caption)}</div>`;
@@ -102,7 +121,9 @@ export function recoveryCharts({ summary, baseline, charts }: Omit<ChartedRuns, 
       cells: [String(length), ...byShape.flatMap((all) => timesOf(metric, all.get(shape) ?? []))],
     }));
   });
-  const heads = shown[0].sides.flatMap(({ name }) => ['median', 'slowest'].map((head) => (name ? `${name}: ${head}` : head)));
+  const heads = shown[0].sides.flatMap(({ name }) =>
+    ['median', 'slowest'].map((head) => (name ? `${name}: ${head}` : head)),
+  );
   return html`<div class="cards">${cards}</div><p class="note">Each dot is the slowest member of one recovery, and each row of dots is one cluster.</p>
 <details class="fold"><summary>Recoveries by shape</summary>${htmlTable({ title: 'metric', columns: ['recoveries', ...heads], rows })}</details>`;
 }

@@ -18,7 +18,9 @@ import { createSloRuns } from './slo-runs.ts';
 
 export const SCENARIOS = 10;
 const SHAPES = 5;
-const OTHER_METRICS = COMPARED_METRICS.filter(({ least, isBetterWhenHigher }) => least > 0 && !isBetterWhenHigher).slice(-20);
+const OTHER_METRICS = COMPARED_METRICS.filter(
+  ({ least, isBetterWhenHigher }) => least > 0 && !isBetterWhenHigher,
+).slice(-20);
 
 /** Starts a cluster, and returns a function that draws the convergence time after a shape, in ms. */
 export type Service = () => (shape: number) => number;
@@ -75,7 +77,11 @@ export function createSimulation(seed: string) {
     const parsed = slo === undefined ? [] : [parseSlo('convergence_ms', slo, '', { workloads: [], channels: [] })];
     return (count: number) => {
       while (runs.length < count) runs.push(runOf(service, repetitions, runs.length));
-      return { definitions: DEFINITIONS, runs, slos: parsed.map((each) => ({ ...judgeRecoveries(each, runs), runs: count })) };
+      return {
+        definitions: DEFINITIONS,
+        runs,
+        slos: parsed.map((each) => ({ ...judgeRecoveries(each, runs), runs: count })),
+      };
     };
   }
 
@@ -88,7 +94,10 @@ export function createSimulation(seed: string) {
     const [oldAt, nextAt] = [sideOf(old, { repetitions: design.repetitions }), sideOf(next, design)];
     const nextLook = createNextLook(pairing, { sloBudget }, () => undefined);
     for (let pairs = design.clusters; ; ) {
-      const [before, after] = [{ ...oldAt(pairs), pairing }, { ...nextAt(pairs), pairing }];
+      const [before, after] = [
+        { ...oldAt(pairs), pairing },
+        { ...nextAt(pairs), pairing },
+      ];
       const more = nextLook(before, after);
       if (more === undefined) {
         const comparison = compareRuns(before, after);
@@ -133,7 +142,10 @@ export function recoveryExperiments(seed: string): Experiment[] {
   const designs = [...SLOS, SHORT];
   const wholeFile = (service: Service) => {
     const all = Array.from({ length: SCENARIOS }, (_, index) => gate(service, service, designs[index] ?? SHORT));
-    return { code: worstExit(all.map(({ code }) => code)), pairs: all.reduce((sum, { pairs }) => sum + pairs / SCENARIOS, 0) };
+    return {
+      code: worstExit(all.map(({ code }) => code)),
+      pairs: all.reduce((sum, { pairs }) => sum + pairs / SCENARIOS, 0),
+    };
   };
   return [
     ...[0, 0.3].flatMap((tau) => [
@@ -145,9 +157,19 @@ export function recoveryExperiments(seed: string): Experiment[] {
       ...designs.flatMap((design) => {
         const where = `τ ${tau}, ${design.repetitions} repetitions`;
         return [
-          harmful(`doubling, σ 0.7, ${where}`, () => gate(logNormal(0.7, tau), logNormal(0.7, tau, () => 2), design)),
+          harmful(`doubling, σ 0.7, ${where}`, () =>
+            gate(
+              logNormal(0.7, tau),
+              logNormal(0.7, tau, () => 2),
+              design,
+            ),
+          ),
           harmful(`doubling in one shape, σ 0.2, ${where}`, () =>
-            gate(logNormal(0.2, tau), logNormal(0.2, tau, (shape) => (shape === 2 ? 2 : 1)), design),
+            gate(
+              logNormal(0.2, tau),
+              logNormal(0.2, tau, (shape) => (shape === 2 ? 2 : 1)),
+              design,
+            ),
           ),
         ];
       }),
@@ -165,13 +187,19 @@ export function recoveryExperiments(seed: string): Experiment[] {
         ];
       }),
     ]),
-    { title: `identical builds in ${SCENARIOS} scenarios, 1 in 8 slow`, isHarmless: true, run: () => wholeFile(rarelySlow(1 / 8, true)) },
+    {
+      title: `identical builds in ${SCENARIOS} scenarios, 1 in 8 slow`,
+      isHarmless: true,
+      run: () => wholeFile(rarelySlow(1 / 8, true)),
+    },
     {
       title: 'true SLO of 95%, 1 in 100 slow',
       isHarmless: true,
       run: () => series(rarelySlow(0.01), { ...SHORT, ...SLOS[0], slo: '< 2s in 95% of recoveries' }),
     },
     harmful('1 in 8 becomes slow, no SLO', () => gate(rarelySlow(0), rarelySlow(1 / 8), SLOS[0] ?? SHORT)),
-    harmful('the slowest eighth doubles', () => gate(rarelySlow(1 / 8), rarelySlow(1 / 8, false, 8000), SLOS[0] ?? SHORT)),
+    harmful('the slowest eighth doubles', () =>
+      gate(rarelySlow(1 / 8), rarelySlow(1 / 8, false, 8000), SLOS[0] ?? SHORT),
+    ),
   ];
 }

@@ -22,7 +22,11 @@ function furtherRuns({ recoveries, count = 0, suspectVariant }: SloOverRuns): nu
 }
 
 /** Returns a function that gives the number of runs to go on to, or undefined to stop. */
-export function createSloRuns(budget: SloBudget | undefined, log: (line: string) => void, now = () => performance.now()) {
+export function createSloRuns(
+  budget: SloBudget | undefined,
+  log: (line: string) => void,
+  now = () => performance.now(),
+) {
   let deadlineMs: number | undefined;
   return (summary: Pick<Summary, 'slos' | 'runs'>): number | undefined => {
     const { slos = [], runs } = summary;

@@ -11,9 +11,9 @@ import { hasVariants, VARIANT_COUNT } from '../../plan/variants.ts';
 import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
 import type { Gate, GateSide } from '../multi-run/gate.ts';
 import { type GateFlags, type PlannedGate, planGate } from '../multi-run/plan-gate.ts';
-import { repeatsFault, runCountsOf } from './run-counts.ts';
 import { withFollowUps } from './follow-up.ts';
 import { withRotatedVictims } from './rotate-victims.ts';
+import { repeatsFault, runCountsOf } from './run-counts.ts';
 import type { Scenario } from './suite.ts';
 
 export const DEFAULT_RUNS = 3;

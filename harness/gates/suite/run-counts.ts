@@ -30,7 +30,9 @@ export function runCountsOf(
   const needsAll = slos.some(needsAllRuns);
   if (repeatsFault(plan)) {
     const forSlos = slos.flatMap(({ threshold: { recoveries } }) =>
-      recoveries === undefined ? [] : Math.min(REPEATED_PAIRS.toFail, furtherClusters(borderlineModel(recoveries), checksIn(plan))),
+      recoveries === undefined
+        ? []
+        : Math.min(REPEATED_PAIRS.toFail, furtherClusters(borderlineModel(recoveries), checksIn(plan))),
     );
     if (before === undefined) return { runs: Math.max(runs, ...forSlos), maxRuns: Math.max(runs, ...forSlos) };
     const minRuns = needsAll ? runs : Math.max(REPEATED_PAIRS.toPass, given.runs ?? 0, ...forSlos);

@@ -1,6 +1,5 @@
 /** Runs one scenario into its directory, as a series or as a paired gate. */
 
-import { createSloRuns } from '../multi-run/slo-runs.ts';
 import { join } from 'node:path';
 import { repeatCommand } from '../../app/execution/artifacts.ts';
 import type { RunTarget } from '../../app/execution/run-once.ts';
@@ -17,6 +16,7 @@ import { storeBaseline } from '../multi-run/output-files.ts';
 import { runSeries, type SeriesExperiment, seriesArm } from '../multi-run/repeat-series.ts';
 import { writeSeriesFiles } from '../multi-run/result-files.ts';
 import type { SeriesSummary } from '../multi-run/series-summary.ts';
+import { createSloRuns } from '../multi-run/slo-runs.ts';
 import type { PlannedScenario } from './plan-scenario.ts';
 import type { SuiteResult } from './suite.ts';
 
@@ -45,7 +45,10 @@ export function runScenario(planned: PlannedScenario, context: ScenarioContext):
   );
 }
 
-async function runAlone({ scenario, after, sloBudget, ...planned }: PlannedScenario, context: ScenarioContext): Promise<SeriesSummary> {
+async function runAlone(
+  { scenario, after, sloBudget, ...planned }: PlannedScenario,
+  context: ScenarioContext,
+): Promise<SeriesSummary> {
   const { name, expect, acceptedLogs } = scenario;
   const { dir, log } = context;
   let { runs } = planned;
@@ -75,7 +78,11 @@ async function runAlone({ scenario, after, sloBudget, ...planned }: PlannedScena
 
 async function runAgainst(
   before: NonNullable<PlannedScenario['before']>,
-  { scenario: { name, expect, acceptedLogs, acceptsOldFailures, scenariosInFile, primary }, after, ...design }: PlannedScenario,
+  {
+    scenario: { name, expect, acceptedLogs, acceptsOldFailures, scenariosInFile, primary },
+    after,
+    ...design
+  }: PlannedScenario,
   context: ScenarioContext,
 ): Promise<SeriesSummary> {
   const { runs, minRuns, maxRuns, stopsAtViolation, followUp, isRepeated, sloBudget } = design;

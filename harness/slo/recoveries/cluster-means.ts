@@ -9,7 +9,10 @@ export type Value = Pick<Sample, 'side' | 'pair' | 'value'>;
 /** Returns one build's means, by pair. */
 export const meansByPair = (values: readonly Value[], side: 0 | 1): Map<number, number> =>
   new Map(
-    [...groupBy(ofSide(values, side), ({ pair }) => pair)].map(([pair, own]) => [pair, meanOf(own.map(({ value }) => value))]),
+    [...groupBy(ofSide(values, side), ({ pair }) => pair)].map(([pair, own]) => [
+      pair,
+      meanOf(own.map(({ value }) => value)),
+    ]),
   );
 
 export function squaresOf(values: readonly number[]): number {

@@ -39,13 +39,21 @@ export interface PrimaryResult {
 const FAMILY_LEVEL = 0.25;
 
 /** Compares one geometric mean from each cluster, like any other metric of a run. */
-function compareMeans(figure: MetricSamples['figure'], samples: readonly Sample[], margin: number, scope: ComparisonScope): ComparedRow[] {
+function compareMeans(
+  figure: MetricSamples['figure'],
+  samples: readonly Sample[],
+  margin: number,
+  scope: ComparisonScope,
+): ComparedRow[] {
   const logs = samples.map((sample) => ({ ...sample, value: Math.log(sample.value + figure.least) }));
   const [before, after] = [meansByPair(logs, 0), meansByPair(logs, 1)];
   const pairs = [...after.keys()].filter((pair) => before.has(pair));
   const runsOf = (means: typeof before) =>
-    pairs.map((pair) => ({ figures: { [figure.name]: Number((Math.exp(means.get(pair) ?? 0) - figure.least).toFixed(3)) + 0 } }));
-  return compareMetrics(runsOf(before), runsOf(after), margin, { ...scope, metrics: undefined, catalogue: [figure] }).rows;
+    pairs.map((pair) => ({
+      figures: { [figure.name]: Number((Math.exp(means.get(pair) ?? 0) - figure.least).toFixed(3)) + 0 },
+    }));
+  return compareMetrics(runsOf(before), runsOf(after), margin, { ...scope, metrics: undefined, catalogue: [figure] })
+    .rows;
 }
 
 /** Gates that were stored without primary metrics keep their result. */
@@ -74,7 +82,11 @@ export function compareRecoveries(selected: SelectedRuns, margin: number, scope:
       for (const row of compareMeans({ ...typical, doc }, own, margin, ofShape)) {
         const isWorse = isByRecovery && relativeP < levelOf(ofShape) && row.possibleHarm?.isLikely && !row.isWithinWait;
         if (row.change === 'worse' || row.change === 'unclear')
-          rows.push(isWorse ? { ...row, change: 'worse', p: 2 * relativeP, possibleHarm: undefined, isFarWorse: undefined } : row);
+          rows.push(
+            isWorse
+              ? { ...row, change: 'worse', p: 2 * relativeP, possibleHarm: undefined, isFarWorse: undefined }
+              : row,
+          );
       }
       suspectPairs.push(...new Set(own.map(({ pair }) => pair)));
     }

@@ -32,7 +32,14 @@ export function compareTails({ figure, shapes }: MetricSamples, pairs: number, l
   if (worst === undefined) return [];
   const sideOf = (counts: readonly number[], side: 0 | 1) => {
     const total = [sumOf(counts), ofSide(multiples, side).length] as const;
-    return { total, rate: total[0] / total[1], sample: sampleOf(counts.map((count) => ({ figures: { count } })), 'count') };
+    return {
+      total,
+      rate: total[0] / total[1],
+      sample: sampleOf(
+        counts.map((count) => ({ figures: { count } })),
+        'count',
+      ),
+    };
   };
   const [a, b] = [sideOf(worst.before, 0), sideOf(worst.after, 1)];
   const slow = { name: 'tail', doc: `${figure.doc} over ${worst.factor} times the median`, least: 0 };

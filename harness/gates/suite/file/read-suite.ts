@@ -1,6 +1,5 @@
 /** Reads hearsay.yaml. Every command checks the whole file, and a mistake throws a one-line UserError with its line. */
 
-import { primaryOf, sloBudgetOf } from './gate-keys.ts';
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { readFaults } from '../../../library/read-options.ts';
@@ -11,6 +10,7 @@ import type { Slo } from '../../../slo/slo-file.ts';
 import type { Scenario, Suite } from '../suite.ts';
 import { acceptedLogsOf } from './accepted-logs.ts';
 import { readSuiteText } from './find-file.ts';
+import { primaryOf, sloBudgetOf } from './gate-keys.ts';
 import { atEntry } from './key-errors.ts';
 import { EXTENSION_KEY, keysOf, PLACES, type Place, RESERVED_NAMES, SCENARIO_NAME } from './keys.ts';
 import { checkScenarioCount, createTotalsCheck } from './limits.ts';

@@ -3,7 +3,6 @@
  * reader accepts. The reader also knows the syntax and the range of each value.
  */
 
-import { PRIMARY_CHOICES } from '../../../slo/recoveries/compare-recoveries.ts';
 import { definitionOf } from '../../../../impl/properties/catalogue.ts';
 import { checkedProperties } from '../../../../workloads/registry.ts';
 import { scenarios } from '../../../../workloads/scenarios/registry.ts';
@@ -13,6 +12,7 @@ import { createProgram } from '../../../cli/program.testkit.ts';
 import { UserError } from '../../../model/errors.ts';
 import { PHASE_NAMES } from '../../../model/plans/upgrade-phases.ts';
 import { VIOLABLE_PROPERTIES } from '../../../model/results/violation-forms.ts';
+import { PRIMARY_CHOICES } from '../../../slo/recoveries/compare-recoveries.ts';
 import { anyCase, sloSchema } from '../../../slo/slo-schema.testkit.ts';
 import { ROLLBACKS } from '../upgrade/policy.ts';
 import {
@@ -104,7 +104,10 @@ const OTHER_KEYS: Readonly<Record<string, object>> = {
     description: 'with --against, the metrics whose doubling a pass must exclude',
     ...orOff(PRIMARY, { type: 'array', items: PRIMARY }),
   },
-  sloBudget: { description: 'how long further runs may start for an undecided SLO; the default is 15m', ...orOff(ref('text')) },
+  sloBudget: {
+    description: 'how long further runs may start for an undecided SLO; the default is 15m',
+    ...orOff(ref('text')),
+  },
   acceptLogs: {
     description: 'new log messages that are no regression, by a part of their text, each with a reason',
     ...orOff({ type: 'object', additionalProperties: ref('text') }),

@@ -1,6 +1,5 @@
 /** The files that tell the result of a suite. All of them agree with its exit code. */
 
-import { recoverySloTables } from './recovery-slos.ts';
 import { loadCharts } from '../../../../reports/chart.ts';
 import { suiteJunit } from '../../../../reports/junit.ts';
 import { documentOf, folded, list, table, text } from '../../../../reports/markdown/layout.ts';
@@ -16,6 +15,7 @@ import { plural } from '../../../util/format.ts';
 import { markdownChanges } from '../../multi-run/comparison-table.ts';
 import { eventsJson } from '../../multi-run/event-findings.ts';
 import type { SuiteResult } from '../suite.ts';
+import { recoverySloTables } from './recovery-slos.ts';
 import { suitePage } from './suite-page.ts';
 import {
   findingsOf,

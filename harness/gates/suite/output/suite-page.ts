@@ -1,6 +1,5 @@
 /** The page of a suite. It opens with scenarios against results, then shows the regressions, and links to each scenario's own page. */
 
-import { recoveryCharts } from '../../multi-run/recovery-charts.ts';
 import type { ChartRenderer } from '../../../../reports/chart.ts';
 import { ChartRegistry } from '../../../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../../../reports/document.ts';
@@ -13,6 +12,7 @@ import { plural } from '../../../util/format.ts';
 import { htmlOtherChanges, htmlRows } from '../../multi-run/comparison-table.ts';
 import { regressionCharts } from '../../multi-run/metric-charts.ts';
 import { pooledText } from '../../multi-run/page.ts';
+import { recoveryCharts } from '../../multi-run/recovery-charts.ts';
 import { findingsOf, notesOf, type ScenarioRow, type SuiteSummary, WARNING_LEGEND } from './suite-summary.ts';
 import { isDue, phaseTable } from './upgrade-summary.ts';
 
@@ -69,7 +69,8 @@ function phases({ name, upgrade }: ScenarioRow): Markup | undefined {
 function scenarioSection(row: ScenarioRow, charts: ChartRegistry): Markup {
   const { name, status, report, series, outcome } = row;
   const model = series?.model;
-  const recoveries = series && recoveryCharts({ summary: series.runs.summary, baseline: series.runs.baseline, charts }, `${name}-`);
+  const recoveries =
+    series && recoveryCharts({ summary: series.runs.summary, baseline: series.runs.baseline, charts }, `${name}-`);
   const details =
     model &&
     html`<p class="note">${setupFacts(model.setup).filter(Boolean).join(' · ')}</p>${model.steps && stepsTable(model.steps)}${model.slos.length > 0 && sloTable(model.slos)}

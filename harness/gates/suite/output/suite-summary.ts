@@ -1,17 +1,24 @@
 /** What every format says about a suite. */
 
-import type { ComparedRow } from '../../../slo/compare.ts';
 import { relative } from 'node:path';
 import { inOrder } from '../../../../reports/summary/findings.ts';
 import { discardedPhrase } from '../../../../reports/summary/host.ts';
 import type { Finding, Note, Outcome, Result } from '../../../../reports/summary/model.ts';
 import { notes } from '../../../../reports/summary/notes.ts';
-import { type Detail, fitResult, inBrackets, thinPercentilesPhrase, withWarning, wordOf } from '../../../../reports/summary/result.ts';
+import {
+  type Detail,
+  fitResult,
+  inBrackets,
+  thinPercentilesPhrase,
+  withWarning,
+  wordOf,
+} from '../../../../reports/summary/result.ts';
 import { sloDetail } from '../../../../reports/summary/slos.ts';
 import { formatCommand } from '../../../app/execution/artifacts.ts';
 import { expectedPhrase } from '../../../model/results/expectation.ts';
 import { configPhrase } from '../../../model/systems/omitted-keys.ts';
 import { EXIT } from '../../../model/verdict.ts';
+import type { ComparedRow } from '../../../slo/compare.ts';
 import { plural } from '../../../util/format.ts';
 import { shellQuote } from '../../../util/shell-quote.ts';
 import { farWorseText, passText, undecidedText } from '../../multi-run/comparison.ts';
@@ -49,7 +56,8 @@ const countOf = (items: readonly { readonly status: string }[], ...statuses: str
 
 const COLUMNS: Readonly<Record<string, (series: SeriesSummary, outcome: Outcome) => string | number | undefined>> = {
   'valid runs': ({ model }) => `${model.verdicts.valid} of ${model.runs.length}`,
-  recoveries: ({ model, runs }) => (model.steps && runs.summary.runs.flatMap(({ recoveries = [] }) => recoveries).length) || undefined,
+  recoveries: ({ model, runs }) =>
+    (model.steps && runs.summary.runs.flatMap(({ recoveries = [] }) => recoveries).length) || undefined,
   discarded: ({ model }) => model.discardedRuns || undefined,
   'SLOs met': ({ model: { slos } }) =>
     slos.length === 0 ? undefined : `${countOf(slos, 'met')} of ${slos.length - countOf(slos, 'not-due')}`,
@@ -144,7 +152,9 @@ function resultOf(
       rows.length < listed.length && `${listed.length - rows.length} not due`,
       ...(red.length > 0 ? [] : gapsOf(rows.flatMap(({ upgrade }) => upgrade?.phases ?? []))),
       red.length === 0 && met > 0 && !(detail === 'counts' && passText(compared)) && `${plural(met, 'SLO')} met`,
-      ...(red.length > 0 || detail === 'counts' ? [] : thinPercentilesPhrase(rows.flatMap(({ series }) => series?.model.slos ?? []))),
+      ...(red.length > 0 || detail === 'counts'
+        ? []
+        : thinPercentilesPhrase(rows.flatMap(({ series }) => series?.model.slos ?? []))),
       passText(compared, detail !== 'values'),
       notCompared !== undefined && (detail === 'counts' ? 'not compared' : notCompared),
       untestedChanges && sameBuildPhrase(untestedChanges, detail),
@@ -172,7 +182,8 @@ function sameBuildPhrase(changed: readonly string[], detail: Detail): string {
 const NOTE_ORDER: readonly Note['kind'][] = ['outage', 'data-loss', 'setup', 'host', 'expected'];
 
 /** The other undecided metrics stand only in the table of the comparison. */
-const isLikelyHarm = (row: ComparedRow): boolean => row.isSuspected === true && (row.possibleHarm?.isLikely === true || row.totals !== undefined);
+const isLikelyHarm = (row: ComparedRow): boolean =>
+  row.isSuspected === true && (row.possibleHarm?.isLikely === true || row.totals !== undefined);
 
 /** The notes of all scenarios, expected failures first. A note that several share stands once. */
 export function notesOf({ rows }: SuiteSummary) {
