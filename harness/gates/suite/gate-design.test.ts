@@ -75,13 +75,12 @@ test('a pair that the comparison suspects is repeated', async () => {
   expect(new Set(plansOf(after, 11, 20).map(kindOf))).toEqual(new Set([kindOf(after.planOf(7))]));
 });
 
-test('a gate that may pass early has the same plans, and its first ones cover the victims and fault times', async () => {
+test('a gate that may pass early has first plans that cover the victims and fault times', async () => {
   const [early, full] = [await gateOf('kill: one'), await gateOf('kill: one', { runs: 10 })];
   expect([early.minRuns, full.minRuns, full.stopsAtViolation]).toEqual([6, undefined, undefined]);
-  expect(new Set(plansOf(early.after, 1, 10))).toEqual(new Set(plansOf(full.after, 1, 10)));
   const first = plansOf(early.after, 1, 6);
   expect(plansOf(early.before, 1, 6).map(loadOf)).toEqual(first.map(loadOf));
-  expect(new Set(first.flatMap(victimsOf)).size).toBeGreaterThanOrEqual(4);
+  expect(new Set(first.flatMap(victimsOf)).size).toBe(5);
   expect(new Set(first.map(({ shift }) => shift && Math.floor((3 * shift.byMs) / shift.windowMs))).size).toBe(3);
 });
 
@@ -89,3 +88,24 @@ test.each([VARIED, 'runs: 10', 'cluster: sim', 'slo: { forming_ms: "< 5s in 9 of
   'a gate with %s does not pass early',
   async (fields) => expect((await gateOf(fields)).minRuns ?? 10).toBe(10),
 );
+
+test.each([3, 6, 7])('each of %i members is crashed before a gate can pass', async (members) => {
+  const { after, minRuns = 0 } = await gateOf(`kill: one, members: ${members}`);
+  expect(new Set(plansOf(after, 1, minRuns).flatMap(victimsOf)).size).toBe(members);
+});
+
+test('a scenario that repeats its fault begins with few clusters, and with as many as its SLO needs', async () => {
+  const steps = 'steps: [{ repeat: 15, steps: [{ kill: one, for: 1s }, check] }]';
+  const withSlo = `${steps}, slo: { convergence_ms: "< 2s in 95% of recoveries" }`;
+  expect(await gateOf(steps)).toMatchObject({ minRuns: 4, runs: 8, maxRuns: 24, isRepeated: true });
+  expect(await gateOf(withSlo)).toMatchObject({ minRuns: 6 });
+  expect(await gateOf(withSlo, { against: undefined })).toMatchObject({ runs: 6 });
+});
+
+test('the file names the primary metrics and the budget', async () => {
+  expect(await gateOf('primary: [Memory_Bytes], sloBudget: 2m')).toMatchObject({
+    scenario: { primary: ['memory_bytes'] },
+    sloBudget: { ms: 120_000 },
+  });
+  expect(() => gateOf('primary: [convergence_ms.max]')).toThrow('cannot be primary');
+});

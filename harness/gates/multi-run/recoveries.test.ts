@@ -1,0 +1,122 @@
+import { expect, test } from 'vitest';
+import type { SloOverRuns } from '../../slo/over-runs.ts';
+import { missedByBaseline } from './baseline-slos.ts';
+import { amountText, compareRuns, conclusion, exitCodeOf } from './comparison.ts';
+import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
+import { createSimulation } from './recovery-rates.testkit.ts';
+import { createSloRuns } from './slo-runs.ts';
+
+const DESIGN = { clusters: 6, repetitions: 15 };
+const NAME = 'convergence_ms.max';
+const taking = (ms: number) => ({ figures: { [NAME]: ms } });
+
+test('a pass says what it excludes, and leaves out the other undecided metrics', () => {
+  const { gate, logNormal } = createSimulation('pass');
+  const { comparison, code } = gate(logNormal(0.3, 0.1), logNormal(0.3, 0.1), DESIGN);
+  expect([code, conclusion(comparison)]).toEqual([0, 'no doubling of convergence, detection, bandwidth']);
+  expect(comparison.rows.some(({ possibleHarm }) => possibleHarm)).toBe(true);
+});
+
+test('a regression names its shape, or the tail', () => {
+  const { gate, logNormal, rarelySlow } = createSimulation('named');
+  const inOneShape = gate(
+    logNormal(0.2, 0.3),
+    logNormal(0.2, 0.3, (shape) => (shape === 2 ? 2 : 1)),
+    DESIGN,
+  );
+  expect(conclusion(inOneShape.comparison)).toMatch(/regression.*convergence after shape 2 \+/);
+  const inTail = gate(rarelySlow(0), rarelySlow(1 / 8), { ...DESIGN, repetitions: 40 });
+  expect(conclusion(inTail.comparison)).toMatch(/convergence over 8 times the median \d+ of \d+ \(was 0 of/);
+});
+
+test('a shape is not blamed because the others became faster', () => {
+  const { gate, logNormal } = createSimulation('faster');
+  expect(
+    gate(
+      logNormal(0.2, 0.1),
+      logNormal(0.2, 0.1, (shape) => (shape === 2 ? 1 : 0.4)),
+      DESIGN,
+    ).code,
+  ).toBe(0);
+});
+
+test('many recoveries do not exclude a doubling if the clusters differ by far more', () => {
+  const { gate, logNormal } = createSimulation('clusters');
+  const { comparison, code } = gate(logNormal(0.05, 4), logNormal(0.05, 4), DESIGN);
+  expect([code, comparison.missing]).toEqual([2, expect.stringContaining('doubling of convergence not excluded')]);
+});
+
+test('a noisy doubling with one recovery a run seldom passes, and identical builds do', () => {
+  const { noise, random } = createSimulation('single');
+  for (const draw of [() => 2000 * noise(0.7), () => 200 + 9800 * random.next()]) {
+    const passes = (factor: number) =>
+      Array.from({ length: 20 }, () => pairedGate(() => [taking(draw()), taking(factor * draw())], 10, 9, 6)).filter(
+        ({ code }) => code === 0,
+      ).length;
+    expect(passes(2)).toBeLessThanOrEqual(3);
+    expect(passes(1)).toBeGreaterThanOrEqual(18);
+  }
+});
+
+test('a gate that was stored without primary metrics keeps its pass', () => {
+  const pairs = Array.from(
+    { length: 10 },
+    (_, index): Pair => [taking(index % 2 ? 500 : 9000), taking(index % 2 ? 9000 : 500)],
+  );
+  const [before, after] = sidesOf(pairs, 10);
+  const pairing = { id: 'gate', runs: 10, maxRuns: 30 };
+  expect(compareRuns(before, after).nextLook).toBe(20);
+  expect(exitCodeOf(compareRuns({ ...before, pairing }, { ...after, pairing }))).toBe(0);
+});
+
+test('an expected failure that becomes five times as frequent seldom passes', () => {
+  const { random } = createSimulation('expected');
+  const run = (chance: number) => (random.next() < chance ? { expected: { 'lost-writes (during-fault)': 1 } } : {});
+  const passes = (chance: number) =>
+    Array.from({ length: 40 }, () => pairedGate(() => [run(0.1), run(chance)], 10, 9, 6)).filter(
+      ({ code }) => code === 0,
+    ).length;
+  expect(passes(0.5)).toBeLessThanOrEqual(10);
+  expect(passes(0.1)).toBeGreaterThanOrEqual(39);
+});
+
+test('the change of a time near 0 is given as a time', () => {
+  const run = (isSlow: boolean) => taking(isSlow ? 5000 : 20);
+  const { comparison } = pairedGate((index) => [run(index % 6 === 0), run([1, 2].includes(index % 6))], 10, 9, 6);
+  const ends = comparison.rows.flatMap((row) => row.interval?.map((end) => amountText(row, end)) ?? []);
+  expect(ends).toEqual([expect.stringMatching(/s$/), expect.stringMatching(/s$/)]);
+});
+
+test('a build without false suspicions passes, and one whose refutations cannot be checked does not', () => {
+  const codeWith = (run: Pair[1]) => pairedGate(() => [{ checked: ['s/refutation'] }, { checked: [], ...run }]).code;
+  expect([codeWith({}), codeWith({ open: { name: 'refutation', reason: '' } })]).toEqual([0, 3]);
+});
+
+const SLO: SloOverRuns = { metric: 'lost_keys', threshold: '<= 0', runs: 2, measured: 1, met: false, status: 'missed' };
+
+test('a missed SLO says whether the old build missed it too', () => {
+  const remarksWith = (lost: number) =>
+    missedByBaseline(sidesOf([0, lost].map((lost_keys) => [{ figures: { lost_keys } }, {}]))[0], { slos: [SLO] });
+  expect([0, 1].map(remarksWith)).toEqual([
+    {},
+    { lost_keys: 'the old build missed the threshold too, in 1 of 2 runs' },
+  ]);
+});
+
+test('further runs at most double the runs, and end with the budget', () => {
+  let nowMs = 5000;
+  const lines: string[] = [];
+  const sloRuns = createSloRuns(
+    { ms: 1000 },
+    (line) => lines.push(line),
+    () => nowMs,
+  );
+  const recoveries = { met: 3, missed: 0, clusters: 3, furtherClusters: 62 };
+  const summary = {
+    ...sidesOf(Array(3).fill([{}, {}]))[1],
+    slos: [{ ...SLO, status: 'unknown' as const, recoveries }],
+  };
+  expect(sloRuns(summary)).toBe(6);
+  nowMs += 1000;
+  expect([sloRuns(summary), lines]).toEqual([undefined, [expect.stringContaining('raise sloBudget')]]);
+});

@@ -1,0 +1,79 @@
+/** A user's protocol resumes a link 1 s after a partition, and a change delays that after one-way partitions. */
+import { readFileSync } from 'node:fs';
+import { execa } from 'execa';
+import { expect, test } from 'vitest';
+import { enterProject } from '../../app/subjects/project.testkit.ts';
+import { Host } from '../../gates/runner/host.ts';
+import { parseSuite } from '../../gates/suite/file/read-suite.ts';
+import { planScenario } from '../../gates/suite/plan-scenario.ts';
+import { runScenario } from '../../gates/suite/run-scenario.ts';
+import type { Scenario } from '../../gates/suite/suite.ts';
+import { programPath } from '../../host/program-path.ts';
+
+const SOURCE = readFileSync(new URL('backoff.mjs', import.meta.url), 'utf8');
+const VARIED =
+  'time: 10s, partition: true, vary: [shape, duration, idle], slo: { convergence_ms.max: "< 3s in 2 of 3 runs" }';
+const STEPS =
+  '{ partition: one, for: 3s }, check, { partition: halves, for: 3s }, check, { partition: one-way, for: 3s }, check';
+const REPEATED = `steps: [{ repeat: 4, steps: [${STEPS}] }], slo: { convergence_ms: "< 3s in 90% of recoveries" }`;
+const log = () => undefined;
+
+function enter(fields: string, oneWayMs: number): string {
+  const text = `protocol: ./new.mjs\ncluster: sim\nmembers: 3\nrate: 3/s\nscenarios: { only: { ${fields} } }\n`;
+  enterProject({ 'hearsay.yaml': text, 'old.mjs': SOURCE, 'new.mjs': SOURCE.replace('1000]', `${oneWayMs}]`) });
+  return text;
+}
+
+const hearsay = (...args: string[]) => execa(process.execPath, [programPath('cli.js'), ...args], { reject: false });
+
+function testWith(fields: string, oneWayMs: number) {
+  enter(fields, oneWayMs);
+  return hearsay('test', '--seed', '1', '--out', 'out');
+}
+
+test('an SLO on recoveries is met with its confidence, also from the stored runs', async () => {
+  const { exitCode, stdout } = await testWith(REPEATED, 1000);
+  expect([exitCode, stdout]).toEqual([
+    0,
+    expect.stringMatching(/only: convergence +< 3 s in 90% +(\d+) of \1 .* 95 %/),
+  ]);
+  expect(readFileSync('out/report.html', 'utf8')).toContain('SLO: &lt; 3s in 90% of recoveries');
+  expect((await hearsay('check', 'out/only')).exitCode).toBe(0);
+  const { recoveries } = JSON.parse(readFileSync('out/only/run-1/verdict.json', 'utf8'));
+  expect(recoveries).toHaveLength(12);
+  // The backoff, and up to three rounds of gossip.
+  expect(Math.abs(recoveries[0].times.convergence_ms[1] - 1375)).toBeLessThanOrEqual(375);
+});
+
+test.each([
+  [REPEATED, 'recoveries after partition one-way'],
+  [VARIED, 'variant 3 missed it in 3 of its 3 runs'],
+])('a shape that keeps missing fails the SLO: %#', async (fields, text) => {
+  const { exitCode, stdout } = await testWith(fields, 8000);
+  expect([exitCode, stdout]).toEqual([3, expect.stringContaining(text)]);
+});
+
+test('without a budget, the result says how many recoveries are missing', async () => {
+  const fields = 'time: 10s, partition: true, sloBudget: false, slo: { convergence_ms: "< 9s in 90% of recoveries" }';
+  const { exitCode, stdout } = await testWith(fields, 1000);
+  expect([exitCode, stdout]).toEqual([2, expect.stringContaining('takes at least 29 more recoveries')]);
+});
+
+test('a percentile of a few samples is met, and says that they do not show it', async () => {
+  const { exitCode, stdout } = await testWith(
+    'time: 10s, partition: true, slo: { convergence_ms.p99: "< 9s over all runs" }',
+    1000,
+  );
+  expect([exitCode, stdout]).toEqual([0, expect.stringContaining('1 SLO met, but 6 samples show no p99')]);
+});
+
+test.each([
+  [REPEATED, 1001, 0, 'no doubling of convergence, bandwidth'],
+  [REPEATED, 2200, 3, 'convergence'],
+  [VARIED, 2200, 3, 'convergence'],
+])('a comparison finds a doubling in one shape that meets the SLO: %#', async (fields, oneWayMs, exitCode, text) => {
+  const scenario = parseSuite(enter(fields, oneWayMs), 'hearsay.yaml').scenarios[0] as Scenario;
+  const planned = await planScenario(scenario, { seed: '1', against: ['./old.mjs'], log });
+  const { model } = await runScenario(planned, { dir: 'out', host: new Host(), log, onRun: log });
+  expect(model.result).toMatchObject({ exitCode, reason: expect.stringContaining(text) });
+});
