@@ -315,7 +315,7 @@ describe('the findings of failure detectors', () => {
     isObserved: true,
     source: sourceWith(),
     detections: [],
-    partitionDetections: { detected: [], missed: [] },
+    partitionDetections: { detected: [], slowest: new Map(), missed: [] },
     rejoins: NONE,
     accuracy: accuracy(0, 0),
     recoveries: [],
@@ -341,7 +341,7 @@ describe('the findings of failure detectors', () => {
       {
         source: sourceWith(5),
         detections: [crash([30, 20], 2, 900), crash([], 1, 700), crash([40], 0, 5000), crash([], 0, 6000)],
-        partitionDetections: { detected: ns(50), missed: [[60 * MS, 2]] },
+        partitionDetections: { detected: ns(50), slowest: new Map(), missed: [[60 * MS, 2]] },
         rejoins: { completed: ns(70), never: ns(80) },
         accuracy: { ...accuracy(0, 0), refutations: { completed: ns(90), never: ns(100) } },
         recoveries: [{ after: 110 * MS }, { after: 115 * MS }, { watchedNs: 120 * MS }],

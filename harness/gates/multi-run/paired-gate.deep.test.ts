@@ -9,6 +9,7 @@ import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
 
 const GATES = seedCount(100);
 const CHANGED = 'detection_ms.p50';
+const PRIMARY = ['convergence_ms.max', 'partition_detection_ms.p50', 'bytes_per_member_second'];
 const METRICS = COMPARED_METRICS.flatMap(({ name, isResource }) => (isResource ? [] : name))
   .filter((name) => /_ms|bytes/.test(name) && !name.includes('share') && name !== CHANGED)
   .slice(0, 19);
@@ -30,6 +31,8 @@ const SHAPES = {
 interface Experiment {
   readonly shape: keyof typeof SHAPES;
   readonly isNoiseShared?: boolean;
+  /** By default the primary metrics are steady, since noisy ones take more pairs to exclude a doubling. */
+  readonly isPrimaryNoisy?: boolean;
   readonly runs?: number;
   readonly factor?: number;
   /** The first run of this side is five times as slow. */
@@ -37,16 +40,17 @@ interface Experiment {
 }
 
 function ratesOf(experiment: Experiment) {
-  const { shape, isNoiseShared, runs = 10, factor = 1, outlier } = experiment;
+  const { shape, isNoiseShared, isPrimaryNoisy, runs = 10, factor = 1, outlier } = experiment;
   const key = streamKeyOf(JSON.stringify(experiment));
   let [draws, hostNoise] = [0, 1];
   const random = () => randomAt(key, draws++);
+  const noisy = METRICS.filter((name) => isPrimaryNoisy || !PRIMARY.includes(name)).slice(0, NOISY_METRICS);
   const pairOf = (index: number): Pair => {
     if (index % CONCURRENT_PAIRS === 0) hostNoise = 1 + 2 * random();
     const shared = isNoiseShared ? hostNoise * (1 + random()) : 1;
     const runOf = (side: string, change: number) => {
       const ms = 1000 * shared * (index === 0 && side === outlier ? 5 : 1);
-      const others = METRICS.map((name, at) => [name, ms * (at < NOISY_METRICS ? SHAPES[shape] : steady)(random)]);
+      const others = METRICS.map((name) => [name, ms * (noisy.includes(name) ? SHAPES[shape] : steady)(random)]);
       const figures = { ...Object.fromEntries(others), [CHANGED]: ms * change * steady(random) };
       return { figures, harm: random() < 0.3 ? ['acknowledged writes were lost'] : [] };
     };
@@ -76,6 +80,13 @@ it.each(
   expect(passed).toBeGreaterThan(atLeast(experiment.shape === 'skewed' ? 0.975 : 0.99));
   expect(firstLook).toBeGreaterThan(atLeast(0.77));
 });
+
+it.each(['skewed', 'bimodal', 'tied', 'heavy-tailed'] as const)(
+  'passes identical builds whose primary metrics are %s',
+  (shape) => {
+    expect(ratesOf({ shape, isPrimaryNoisy: true }).passed).toBeGreaterThan(atLeast(shape === 'skewed' ? 0.975 : 0.99));
+  },
+);
 
 it.each<[Partial<Experiment>, number]>([
   [{ runs: 7 }, 0.95],
