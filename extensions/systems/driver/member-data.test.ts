@@ -14,6 +14,7 @@ const FOREIGN: Outcome = { type: 'fail', error: 'not my key' };
 interface Flaws {
   readonly hasKeyPerMember?: boolean;
   readonly holdsAllData?: boolean;
+  readonly hasSteps?: true;
   readonly lagMs?: number;
   readonly ackMs?: number;
   readonly isCompared?: boolean;
@@ -28,10 +29,11 @@ function createStore({
   isCompared = true,
   healAtMs = 0,
   read,
+  hasSteps,
   hasKeyPerMember,
   holdsAllData = false,
 }: Flaws) {
-  const checks = createDataChecks({ isCompared, readsPerSecond: RATE, healAtMs }, now, hasKeyPerMember);
+  const checks = createDataChecks({ isCompared, readsPerSecond: RATE, healAtMs, hasSteps }, now, hasKeyPerMember);
   const written = { keys: new Set<string>(), hasNumbers: false, firstNumber: 0 };
   const tables = [0, 1, 2].map(() => new Map<string, { value: Data; stamp: number }>());
   const arrivals = new Map<string, readonly [low: number, high: number]>();
@@ -75,6 +77,7 @@ function createStore({
     return Promise.all(members.map((member) => member.poll(round, isFull)));
   };
   return {
+    checks,
     members,
     counts,
     arrivals,
@@ -91,6 +94,45 @@ function createStore({
     },
   };
 }
+
+describe('read-back in a run with steps', () => {
+  const partition = (to: string[]) =>
+    ({ id: 'p', type: 'partition', shape: 'one', atMs: 0, untilMs: 1, cuts: [{ from: ['n0'], to }] }) as const;
+
+  it('skips the early reads once it knows how long writes take', async () => {
+    const store = createStore({ lagMs: 150, hasSteps: true });
+    const reads: number[] = [];
+    for (let index = 0; index < 5; index++) {
+      store.counts.reads = 0;
+      store.send(0, 'write', { key: 'k', value: index });
+      await pass(1000);
+      reads.push(store.counts.reads);
+    }
+    expect(reads[4]).toBeLessThan((reads[0] ?? 0) / 2);
+    const [low = 0, high = 0] = store.arrivals.get('4 2') ?? [];
+    expect([low <= 4151, high >= 4151, high - low <= 75]).toEqual([true, true, true]);
+  });
+
+  it('seldom reads across a partition, and times the arrival after the heal', async () => {
+    const store = createStore({ lagMs: 1500, hasSteps: true });
+    store.checks.readBack?.setFaults([partition(['n1', 'n2'])]);
+    store.send(0, 'write', { key: 'k', value: 'a' });
+    await pass(1300);
+    expect(store.counts.reads).toBeLessThan(10);
+    store.checks.readBack?.setFaults([]);
+    await pass(1000);
+    const [low = 0, high = Infinity] = store.arrivals.get('0 2') ?? [];
+    expect(high - low).toBeLessThanOrEqual(105);
+  });
+
+  it('reads as usual where a third member can relay the write', async () => {
+    const store = createStore({ lagMs: 100, hasSteps: true });
+    store.checks.readBack?.setFaults([partition(['n2'])]);
+    store.send(0, 'write', { key: 'k', value: 'a' });
+    await pass(1000);
+    store.expectArrival(0, 2, 100);
+  });
+});
 
 describe('read-back', () => {
   it.each([12, 36, 200, 600, 3000])('bounds a lag of %i ms, of keys and of a set, and then stops', async (lagMs) => {

@@ -7,6 +7,7 @@ import { awaitCatchUp } from './catch-up.ts';
 import { DataRounds } from './data-rounds.ts';
 import { ReadBack } from './read-back.ts';
 import { readKeys, type WatchSaturation } from './read-keys.ts';
+import { ReadPacing } from './read-pacing.ts';
 import type { StoredKeyReads } from './stored-key-reads.ts';
 import { SET, type Write } from './write-tracker.ts';
 
@@ -31,7 +32,7 @@ export interface WrittenData {
   stored?: StoredKeyReads | undefined;
 }
 
-export type DataPlan = PlannedSystemData & { readonly healAtMs: number };
+export type DataPlan = PlannedSystemData & { readonly healAtMs: number; readonly hasSteps?: true | undefined };
 
 /** What all members share in a plan with `systemData`. */
 export interface DataChecks {
@@ -45,13 +46,16 @@ export interface DataChecks {
 }
 
 export const createDataChecks = (
-  { isCompared, readsPerSecond, readsFromMs, healAtMs, timesCatchUp }: DataPlan,
+  { isCompared, readsPerSecond, readsFromMs, healAtMs, timesCatchUp, hasSteps }: DataPlan,
   now: () => number,
   hasKeyPerMember = false,
 ): DataChecks => ({
   owners: hasKeyPerMember ? new Map() : undefined,
   rounds: isCompared ? new DataRounds() : undefined,
-  readBack: readsPerSecond === undefined ? undefined : new ReadBack(readsPerSecond, now, readsFromMs),
+  readBack:
+    readsPerSecond === undefined
+      ? undefined
+      : new ReadBack(readsPerSecond, now, readsFromMs, hasSteps && new ReadPacing()),
   timesCatchUp,
   comparesFrom: (healAtMs - HEAL_MARGIN_MS) * 1e6,
 });
@@ -104,7 +108,7 @@ export class MemberData {
 
   /** Runs a client's operation, with the keys and numbers of this run. */
   async operate(operation: number, f: string, argument: Data): Promise<Outcome> {
-    const { written, keyPrefix, checks, operate, now } = this.#options;
+    const { member, written, keyPrefix, checks, operate, now } = this.#options;
     const { key, value = null } = (f === 'add' ? { key: SET, value: argument } : argument) as {
       key?: string;
       value?: Data;
@@ -116,7 +120,7 @@ export class MemberData {
     written.keys.delete(key);
     if (key === SET) written.hasNumbers = true;
     else written.keys.add(key);
-    const write: Write = { operation, key, value, invokedAt: now(), endedAt: Infinity };
+    const write: Write = { operation, member, key, value, invokedAt: now(), endedAt: Infinity };
     const end = checks?.readBack?.begin(write);
     const outcome = await operate(f, mapped);
     write.endedAt = { ok: now(), fail: -Infinity, info: Infinity }[outcome.type];

@@ -3,6 +3,8 @@
  * in ns.
  */
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { PlannedFault } from '../../../nemesis/registry.ts';
+import type { ReadPacing } from './read-pacing.ts';
 import { type Replica, type Write, WriteTracker } from './write-tracker.ts';
 
 const TICK_MS = 5;
@@ -53,6 +55,7 @@ export class ReadBack {
   readonly #readsPerSecond: number;
   readonly #from: number;
   readonly #now: () => number;
+  readonly #pacing: ReadPacing | undefined;
   /** Every member that has run. */
   readonly #members = new Set<string>();
   readonly #running = new Map<string, { readonly reader: KeyReader; readonly inFlight: Set<string> }>();
@@ -63,7 +66,8 @@ export class ReadBack {
   #caughtUpAt = -Infinity;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(readsPerSecond: number, now: () => number, fromMs = 0) {
+  constructor(readsPerSecond: number, now: () => number, fromMs = 0, pacing?: ReadPacing) {
+    this.#pacing = pacing;
     this.#from = fromMs * NS_PER_MS;
     this.#readsPerSecond = readsPerSecond;
     this.#now = now;
@@ -77,6 +81,10 @@ export class ReadBack {
 
   stop(member: string, reader: KeyReader): void {
     if (this.#running.get(member)?.reader === reader) this.#running.delete(member);
+  }
+
+  setFaults(active: readonly PlannedFault[]): void {
+    if (this.#pacing?.setFaults(active, this.#now())) this.#tick();
   }
 
   /** Call when a write is invoked. Returns the function to call once its `endedAt` is set. */
@@ -109,13 +117,14 @@ export class ReadBack {
     const now = this.#now();
     const waiting = [...this.tracker.pending].filter(({ member }) => this.#running.has(member));
     if (waiting.length === 0) return;
-    const pauseMs = Math.min(MAX_TICK_MS, Math.max(TICK_MS, (4 * (now - dueAt)) / NS_PER_MS));
+    const tickMs = Math.max(TICK_MS, (this.#pacing?.minIntervalMs ?? 0) / 2);
+    const pauseMs = Math.min(MAX_TICK_MS, Math.max(tickMs, (4 * (now - dueAt)) / NS_PER_MS));
     this.#timer = setTimeout(() => this.#tick(now + pauseMs * NS_PER_MS), pauseMs);
     const due = waiting
       .map((replica) => ({ replica, urgency: this.#urgency(replica, now) }))
       .filter(({ urgency }) => urgency >= 1);
     // A backlog is not read in bursts.
-    let oldReadsLeft = Math.ceil((this.#readsPerSecond * TICK_MS) / 1000);
+    let oldReadsLeft = Math.ceil((this.#readsPerSecond * tickMs) / 1000);
     for (const { replica } of due.sort((a, b) => b.urgency - a.urgency)) {
       const { member, key } = replica;
       const process = this.#running.get(member);
@@ -128,9 +137,11 @@ export class ReadBack {
       const missing = replica.awaited.filter(
         ({ found, write }) => found !== true && now - write.invokedAt > OLD_MS * NS_PER_MS,
       );
+      const [oldest] = replica.awaited.filter(({ found }) => found === false);
       void process.reader.read(key).then(() => {
         process.inFlight.delete(key);
         if (missing.some(({ found }) => found === true)) this.#caughtUpAt = now;
+        else if (oldest?.found) this.#pacing?.arrived((now - oldest.write.invokedAt) / NS_PER_MS);
       });
     }
   }
@@ -147,8 +158,7 @@ export class ReadBack {
     const ageMs = (askedAt - newest.write.invokedAt) / NS_PER_MS;
     const isMissing = replica.awaited.some(({ found }) => found === false);
     const isPromising = isMissing || ageMs < OLD_MS;
-    return (
-      (now - askedAt) / NS_PER_MS / (isPromising ? Math.min(1000, intervalMsAt(ageMs)) : BACKOFF * intervalMsAt(ageMs))
-    );
+    const intervalMs = isPromising ? Math.min(1000, intervalMsAt(ageMs)) : BACKOFF * intervalMsAt(ageMs);
+    return (now - askedAt) / NS_PER_MS / Math.max(intervalMs, this.#pacing?.intervalMsOf(replica, this.#members) ?? 0);
   }
 }

@@ -189,7 +189,11 @@ export class RunDriver {
     if (isFirstStart) this.#isRunning = true;
     this.proxies.get(boot)?.handleCommand(command);
     if (command.type === 'start') void this.#reportConfig(this.proxies.get(boot));
-    if (command.type === 'faults') this.#operators.add(command.active);
+    if (command.type === 'faults') {
+      this.#operators.add(command.active);
+      // A dependency may carry writes across a partition.
+      if (this.#system.dependsOn === undefined) this.#dataChecks?.readBack?.setFaults(command.active);
+    }
     if (isFirstStart) {
       for (const cancel of this.#startTimeouts.splice(0)) cancel();
       if (this.#preloaded !== undefined) this.proxies.get(boot)?.reportPreload(this.#preloaded);

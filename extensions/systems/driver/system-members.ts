@@ -124,7 +124,11 @@ export class SystemMembers {
       life,
       ...(this.#versions.get(member.name) === 'new' && { isNewVersion: true }),
       viewEveryMs: this.#plan.viewEveryMs,
-      data: this.#plan.systemData && { ...this.#plan.systemData, healAtMs: this.#plan.closing.healAtMs },
+      data: this.#plan.systemData && {
+        ...this.#plan.systemData,
+        healAtMs: this.#plan.closing.healAtMs,
+        hasSteps: this.#plan.steps && true,
+      },
       ...(this.#plan.workloads.some((load) => BROADCAST_WORKLOADS.includes(load.name)) && { hasBroadcasts: true }),
       ...(claimsTotalOrder(this.#system) && { isOrdered: true }),
       messageBytes: this.#channelOf(member.name)?.messageBytes,

@@ -11,6 +11,7 @@ export const SET = '';
 /** A write, a delete (of null), or an addition to the set. */
 export interface Write {
   readonly operation: number;
+  readonly member: string;
   readonly key: string;
   readonly value: Data;
   readonly invokedAt: number;

@@ -52,7 +52,8 @@ function writePropagation(
         `exact${fraction === 'all' ? '' : ', or to 1% above 256 members'}; includes scheduling delays on a real cluster. For a real system, ` +
         "each arrival lies between that line's `after` (or else the sending of the request) and its time. Reads are a quarter of the write's age apart, " +
         'at least 5 ms, and at most 100 ms or a twentieth of that age, unless that takes more than 300 reads per second, or more CPU than is free. ' +
-        'From an age of 1 s, they are 8 times as far apart at a member that has failed them all, or that last returned a concurrent write',
+        'From an age of 1 s, they are 8 times as far apart at a member that has failed them all, or that last returned a concurrent write. ' +
+        'With steps, they are at least a quarter of the median recent arrival apart (up to 50 ms), and 500 ms while a partition leaves no path from the writer',
       absolute: 100,
     },
     changed:
