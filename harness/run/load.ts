@@ -151,7 +151,7 @@ export class Load {
 
   faultsStarted(faults: readonly PlannedFault[]): void {
     this.#steps?.start(faults);
-    if (faults.length > 0) this.#prober?.faultBegan();
+    if (faults.length > 0) this.#prober?.faultsBegan(faults.map(({ id }) => id));
   }
 
   memberUp(member: string): void {

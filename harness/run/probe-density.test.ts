@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Probe } from '../../impl/protocol.ts';
 import type { CheckContext } from '../facts/checker.ts';
 import { outagesOf } from '../facts/outage-paths.ts';
@@ -18,7 +18,10 @@ const FAULT_MS = 4030;
  * Probes 3 members for 20 s, and returns the bounds of the write outage. A probe that `fails` gets an error, or with
  * `isSilent` nothing.
  */
-function measure(fails: (nowMs: number, key: number) => boolean, { isSilent = false, isSparse = true } = {}) {
+function measure(
+  fails: (nowMs: number, key: number) => boolean,
+  { isSilent = false, isSparse = true, steps = [] as string[] } = {},
+) {
   const lines: ProbesLine[] = [];
   let sent = 0;
   const now = () => Date.now() * 1e6;
@@ -39,13 +42,17 @@ function measure(fails: (nowMs: number, key: number) => boolean, { isSilent = fa
     members: MEMBERS.map((name) => ({ name })),
     operations: [{ channel: 'kv', f: 'write' }],
     faults: [{ atMs: FAULT_MS }],
+    ...(steps.length > 0 && {
+      steps: steps.map((step, at) => ({ type: 'inject', step, repetition: [at + 1], faults: [`f${at}`] })),
+    }),
     operationTimeoutMs: 5000,
     probes,
   } as unknown as Plan;
   const record = (line: unknown): void => void lines.push(line as ProbesLine);
   const prober: Prober = new Prober(plan, probes, cluster as Cluster, record, () => true);
   prober.begin();
-  setTimeout(() => prober.faultBegan(), FAULT_MS);
+  for (let at = 0; at < Math.max(1, steps.length); at++)
+    setTimeout(() => prober.faultsBegan([`f${at}`]), FAULT_MS + 1000 * at);
   vi.advanceTimersByTime(20_050);
   prober.stop(now());
   const actualUptimes = new Map(MEMBERS.map((name) => [name, [{ from: 0, until: Infinity, pauses: [] }]]));
@@ -59,6 +66,36 @@ function measure(fails: (nowMs: number, key: number) => boolean, { isSilent = fa
     outagesOf(context, [evidence], { boundaries: [], causeOf: () => undefined }).outage()?.boundsMs ?? [];
   return { low, high: high ?? Infinity, sent };
 }
+
+describe('a fault that a step repeats every second', () => {
+  const steps = Array<string>(15).fill('1.1');
+  const during = (fault: number, ms: number) => (nowMs: number) => {
+    const sinceMs = nowMs - FAULT_MS - 1000 * fault - 120;
+    return sinceMs >= 0 && sinceMs < ms;
+  };
+
+  it('is probed less often once it has proved harmless', () => {
+    expect(measure(() => false, { steps }).sent).toBeLessThan(800);
+  });
+
+  it('shows an outage of half a second in any repetition', () => {
+    const { low, high } = measure(during(10, 510), { steps });
+    expect([low > 0, low <= 510, high >= 510]).toEqual([true, true, true]);
+  });
+
+  it.each([
+    ['the third repetition', 2, steps],
+    ['the first fault of another step', 10, steps.with(10, '1.2')],
+  ])('shows a brief outage in %s', (_, fault, steps) => {
+    const { low, high } = measure(during(fault, 210), { steps });
+    expect([low >= 100, high <= 410]).toEqual([true, true]);
+  });
+
+  it('is probed densely again after an outage', () => {
+    const { low } = measure((nowMs) => during(6, 510)(nowMs) || during(8, 710)(nowMs), { steps });
+    expect(low).toBeGreaterThan(590);
+  });
+});
 
 const SHARDS = { 'a first key': (key: number) => key % 3 === 1, 'no first key': (key: number) => key === 6 };
 const CASES = Object.keys(SHARDS).flatMap((shard) =>

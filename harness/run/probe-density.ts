@@ -21,6 +21,9 @@ const [OUTAGE_FRACTION, MIN_RELAXED_NS, MAX_RELAXED_NS] = [0.125, 100 * NS_PER_M
 /** All paths are probed in the round that is this far ahead of a planned fault. */
 const [MIN_LEAD_NS, MAX_LEAD_NS] = [100 * NS_PER_MS, 200 * NS_PER_MS];
 
+/** After so many faults in a row without an outage, first keys are probed at this interval while faults only repeat. */
+const [HARMLESS_FAULTS, REPEATED_NS] = [3, 450 * NS_PER_MS];
+
 export interface SampledPath extends PacedPath {
   readonly f: 'read' | 'write';
   readonly isFirstKey: boolean;
@@ -34,6 +37,9 @@ export class ProbeDensity {
   /** The longest outage since the latest fault began. */
   #longest = { read: 0, write: 0 };
   #faultAt = 0;
+  /** How many faults have begun since a path was last failing. */
+  #faultsSinceOutage = 0;
+  #isRepetition = false;
   /** Paths that were last probed before these times are due: all of them, and those that fail. */
   #sweptAt = 0;
   #recoveredAt = 0;
@@ -49,14 +55,20 @@ export class ProbeDensity {
     }
     for (const f of ['read', 'write'] as const) {
       const [since = now] = this.#failing[f].values();
+      if (this.#failing[f].size > 0) this.#faultsSinceOutage = 0;
       this.#longest[f] = Math.max(this.#longest[f], now - Math.max(since, this.#faultAt));
     }
   }
 
-  /** Call when a fault begins, and when a member exits. */
-  change(now: number, isNewFault: boolean): void {
+  memberExited(now: number): void {
     this.#sweptAt = now;
-    if (!isNewFault) return;
+  }
+
+  /** With `isRepetition`, the same step has injected its fault before. */
+  faultBegan(now: number, isRepetition: boolean): void {
+    this.#sweptAt = now;
+    this.#isRepetition = isRepetition;
+    this.#faultsSinceOutage++;
     this.#faultAt = now;
     this.#longest = { read: 0, write: 0 };
   }
@@ -80,6 +92,7 @@ export class ProbeDensity {
       const [oldest] = this.#failing[path.f].keys();
       if (since !== undefined) return path === oldest || now - since < CONFIRM_NS ? 0 : SPARSE_NS;
       if (!path.isFirstKey) return SPARSE_NS;
+      if (this.#isRepetition && this.#faultsSinceOutage > HARMLESS_FAULTS) return REPEATED_NS;
       const relaxed = Math.min(MAX_RELAXED_NS, OUTAGE_FRACTION * this.#longest[path.f]);
       return relaxed < MIN_RELAXED_NS ? 0 : relaxed;
     };

@@ -173,7 +173,7 @@ describe('the density of probes', () => {
     const density = new ProbeDensity([]);
     const failing = sampled(0);
     density.failed(failing, 1000 * MS);
-    density.change(2000 * MS, true);
+    density.faultBegan(2000 * MS, false);
     density.advance((2000 + outageMs) * MS);
     density.recovered(failing, (2000 + outageMs) * MS);
     density.advance(20_000 * MS);

@@ -3,12 +3,14 @@
  * as operations, so no checker and no other metric sees them.
  */
 
+import { groupBy } from '../../impl/primitives/entries.ts';
 import type { Outcome, Probe } from '../../impl/protocol.ts';
 import type { ProbedPath } from '../facts/resumed-service.ts';
 import { RESPONSE_TIMEOUT_NS, StreakEncoder } from '../facts/streaks.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { HistorySink } from '../model/history.ts';
 import { type Plan, type PlannedProbes, probesStartMs } from '../model/plan.ts';
+import { singleSteps } from '../model/plans/steps.ts';
 import { isMutation } from '../model/workload.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import { ProbeDensity, type SampledPath } from './probe-density.ts';
@@ -38,6 +40,13 @@ interface Target {
   readonly paths: Path[];
 }
 
+/** Returns the IDs of the faults that a step injects after its first time. */
+function repeatedFaultsOf({ steps }: Plan): Set<string> {
+  const injections = singleSteps(steps).filter((step) => step.type === 'inject');
+  const repetitions = [...groupBy(injections, ({ step }) => step).values()].flatMap((same) => same.slice(1));
+  return new Set(repetitions.flatMap(({ faults, repetition }) => (repetition === undefined ? [] : faults)));
+}
+
 export class Prober {
   readonly #cluster: Cluster;
   readonly #isRunning: (member: string) => boolean;
@@ -46,6 +55,7 @@ export class Prober {
   readonly #timeoutNs: number;
   readonly #targets: readonly Target[];
   readonly #density: ProbeDensity;
+  readonly #repeatedFaults: ReadonlySet<string>;
   readonly #pathsById = new Map<number, Path>();
   #lastId = 0;
   #round = 0;
@@ -72,7 +82,9 @@ export class Prober {
       { length: count },
       (_, i) => plan.members[Math.floor((i * plan.members.length) / count)],
     );
-    this.#density = new ProbeDensity(plan.faults.map(({ atMs }) => atMs));
+    // Steps decide the times of their faults only during the run.
+    this.#density = new ProbeDensity(plan.steps === undefined ? plan.faults.map(({ atMs }) => atMs) : []);
+    this.#repeatedFaults = repeatedFaultsOf(plan);
     this.#targets = written.flatMap(({ channel, keys, coversShards, isPaced = false, isSparse, writesOneKey }) =>
       members.map((planned, place) => {
         const member = planned?.name ?? '';
@@ -129,8 +141,9 @@ export class Prober {
     );
   }
 
-  faultBegan(): void {
-    this.#density.change(this.#cluster.now(), true);
+  faultsBegan(ids: readonly string[]): void {
+    const isRepetition = ids.every((id) => this.#repeatedFaults.has(id));
+    this.#density.faultBegan(this.#cluster.now(), isRepetition);
   }
 
   #duePaths({ isPaced, density, paths }: Target, now: number): Path[] {
@@ -197,7 +210,7 @@ export class Prober {
   }
 
   memberDown(member: string, time: number): void {
-    this.#density.change(time, false);
+    this.#density.memberExited(time);
     for (const target of this.#targets) {
       if (target.member === member) for (const path of target.paths) this.#abandon(path, time);
     }

@@ -27,6 +27,7 @@ function outage(requests: string): Pick<MetricSpec, 'sample' | 'clock' | 'resolu
         'Of a real system without declared shards, only the first key of each member and the oldest failure are probed that often, the first keys only until there is a longer outage. Other keys are probed ' +
         'every 2 s and when a fault begins or a member exits, and count only around a failure. If their first failure falls in a time without a success of a first ' +
         'key that failed too, they count from the start of that time (of several, the first) at the earliest. ' +
+        'After three faults in a row without a failed probe, first keys are probed when a step repeats its fault and then every 500 ms, until a probe fails. ' +
         'Probes that cause traffic between members begin 0.7 s before the first fault, or 2.2 s with declared shards; until then only failed operations count. ' +
         'Stalls of the host reduce the lower bound to the most that they leave of any part of a streak. A short stall takes its length. A long one (500 ms or more) takes three times its length, ' +
         'and at least the interval in which it was reported and the second after it. If they affect a streak and leave at most 250 ms of it, it counts only for the upper bound.',
