@@ -1,6 +1,7 @@
 /** Polls the members' views in numbered rounds, and records the responses. */
 
 import type { Data } from '../../impl/protocol.ts';
+import type { PollScope } from '../model/cluster.ts';
 import { secondsBetweenLines, type ViewLine } from '../model/history.ts';
 import { copiedMembers } from '../model/plans/copied-members.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
@@ -39,11 +40,11 @@ export class ViewPoller {
   }
 
   /** Asks for digests that cover the data too, while the load is paused. Returns a function that stops listening. */
-  compare(members: readonly string[], onResponse: (line: ViewLine) => void): () => void {
+  compare(members: readonly string[], scope: PollScope, onResponse: (line: ViewLine) => void): () => void {
     const round = ++this.#round;
     this.#listeners.set(round, onResponse);
     this.#run.quiescence.startRound(members);
-    for (const name of members) this.#run.cluster?.poll(name, round, false, true);
+    for (const name of members) this.#run.cluster?.poll(name, round, false, scope);
     return () => void this.#listeners.delete(round);
   }
 
@@ -84,7 +85,7 @@ export class ViewPoller {
     this.#round++;
     const polled = run.phase === 'load' ? run.members.namesIn('up') : this.#awaited(isFull);
     run.quiescence.startRound(polled);
-    const isQuiet = run.plan.steps && run.phase !== 'load';
-    for (const name of polled) run.cluster?.poll(name, this.#round, isFull, isQuiet);
+    const scope = run.plan.steps && (run.phase === 'load' ? 'none' : 'auto');
+    for (const name of polled) run.cluster?.poll(name, this.#round, isFull, scope);
   }
 }

@@ -5,6 +5,7 @@
  */
 
 import { canonicalJson } from '../../../harness/model/canonical-json.ts';
+import type { PollScope } from '../../../harness/model/cluster.ts';
 import type { Data } from '../../../impl/protocol.ts';
 
 const SWEEP_EVERY_NS = 2e9;
@@ -43,25 +44,37 @@ export class DataRounds {
   #sweptAt = -Infinity;
   #wasSweep = false;
   #hasChanged = false;
+  readonly #writtenSinceRound = new Set<string>();
+  readonly #writtenSinceSweep = new Set<string>();
 
   /** Call when a write ends or a member starts: keys that were equal may differ again. */
-  change(): void {
+  change(writtenKey?: string): void {
     this.#hasChanged = true;
+    if (writtenKey === undefined) return;
+    this.#writtenSinceRound.add(writtenKey);
+    this.#writtenSinceSweep.add(writtenKey);
   }
 
   /**
    * Returns a round. The first member that is polled in it decides which of `keys`, last written last, all members
    * read.
    */
-  roundOf(number: number, keys: readonly string[], isFull: boolean, now: number): DataRound {
+  roundOf(number: number, keys: readonly string[], isFull: boolean, now: number, scope: PollScope = 'auto'): DataRound {
     const known = this.#rounds.get(number);
     if (known !== undefined) return known;
-    const differing = keys.filter((key) => this.#latest?.differing.has(key));
+    const differing = keys.filter((key) => this.#latest?.differing.has(key) || this.#writtenSinceRound.has(key));
     const needsConfirming = !this.#wasSweep && differing.length === 0 && this.#latest?.keys.length !== 0;
-    this.#wasSweep = isFull || this.#hasChanged || needsConfirming || now - this.#sweptAt >= SWEEP_EVERY_NS;
-    this.#hasChanged = false;
-    if (this.#wasSweep) this.#sweptAt = now;
-    this.#latest = new DataRound(this.#wasSweep ? keys : differing.slice(-MAX_RECHECKED));
+    const isSweepDue = this.#hasChanged || needsConfirming || now - this.#sweptAt >= SWEEP_EVERY_NS;
+    this.#wasSweep = isFull || scope === 'all' || (scope === 'auto' && isSweepDue);
+    this.#writtenSinceRound.clear();
+    if (this.#wasSweep) {
+      this.#hasChanged = false;
+      this.#sweptAt = now;
+      this.#writtenSinceSweep.clear();
+    }
+    const some =
+      scope === 'written' ? keys.filter((key) => this.#writtenSinceSweep.has(key)) : differing.slice(-MAX_RECHECKED);
+    this.#latest = new DataRound(this.#wasSweep ? keys : some);
     this.#rounds.set(number, this.#latest).delete(number - KEPT_ROUNDS);
     return this.#latest;
   }

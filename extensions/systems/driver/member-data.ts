@@ -1,5 +1,6 @@
 /** Writes and reads the keys and the set of one process, for clients, polls and read-back. Times are in ns. */
 
+import type { PollScope } from '../../../harness/model/cluster.ts';
 import type { PlannedSystemData } from '../../../harness/model/plan.ts';
 import type { AnyClient } from '../../../harness/model/system.ts';
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
@@ -80,7 +81,7 @@ interface MemberDataOptions {
 export class MemberData {
   readonly #options: MemberDataOptions;
   #isStopped = false;
-  #isQuiet: boolean | undefined;
+  #scope: PollScope | undefined;
   /** The latest poll's reads of all data, while they are pending. */
   #sweep: { readonly isHealed: boolean; readonly isSaturated: (() => boolean) | undefined } | undefined;
 
@@ -124,7 +125,7 @@ export class MemberData {
     const end = checks?.readBack?.begin(write);
     const outcome = await operate(f, mapped);
     write.endedAt = { ok: now(), fail: -Infinity, info: Infinity }[outcome.type];
-    checks?.rounds?.change();
+    checks?.rounds?.change(key);
     end?.();
     return outcome;
   }
@@ -158,12 +159,13 @@ export class MemberData {
   }
 
   /** Overrides the planned time of the heal, in a run whose load pauses or has no planned end. */
-  setQuiet(isQuiet: boolean): void {
-    this.#isQuiet = isQuiet;
+  setScope(scope: PollScope): void {
+    this.#scope = scope;
   }
 
   get #isHealed(): boolean {
-    return this.#isQuiet ?? this.#options.now() >= (this.#options.checks?.comparesFrom ?? 0);
+    if (this.#scope !== undefined) return this.#scope !== 'none';
+    return this.#options.now() >= (this.#options.checks?.comparesFrom ?? 0);
   }
 
   /**
@@ -201,7 +203,7 @@ export class MemberData {
     if (!isHealed && viewEveryMs !== undefined && watchSaturation !== undefined) return undefined;
     const isWhole = client.holdsAllData === true && (checks === undefined || checks.rounds !== undefined);
     const isCompared = !isWhole && checks !== undefined && isHealed;
-    const round = isCompared ? checks.rounds?.roundOf(number, keys, isFull, now()) : undefined;
+    const round = isCompared ? checks.rounds?.roundOf(number, keys, isFull, now(), this.#scope) : undefined;
     if (!isFull && !isWhole && round === undefined) return undefined;
     const sweep = isWhole ? { isHealed, isSaturated: watchSaturation?.() } : undefined;
     this.#sweep = sweep;

@@ -475,8 +475,8 @@ export class MemberProxy {
       report({ type: 'reply', time, id: request.id, outcome: { type: 'ok', value: view } });
       return;
     }
-    const { round, full, isQuiet } = request;
-    if (isQuiet !== undefined) this.#data.setQuiet(isQuiet);
+    const { round, full, scope } = request;
+    if (scope !== undefined) this.#data.setScope(scope);
     // A round that lacks a response is no evidence of agreement.
     if (!full && this.#data.isBehind) return;
     const reading = this.#data.poll(round, full);

@@ -6,7 +6,7 @@
 import { createHmac } from 'node:crypto';
 import type { Data, Observation, Outcome, Probe } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { ProcessReport, TimedOperation } from '../../model/cluster.ts';
+import type { PollScope, ProcessReport, TimedOperation } from '../../model/cluster.ts';
 import type { TrafficLine } from '../../model/history.ts';
 import type { BaseLink, PlannedChannel } from '../../model/plan.ts';
 import type { Discovery } from '../../model/plans/seeds.ts';
@@ -96,7 +96,7 @@ export type ControllerCommand =
   /** What lookups of seeds return from now on. */
   | { readonly type: 'discovery'; readonly discovery: Discovery }
   | { readonly type: 'leave' }
-  | { readonly type: 'poll'; readonly round: number; readonly full: boolean; readonly isQuiet?: boolean | undefined }
+  | { readonly type: 'poll'; readonly round: number; readonly full: boolean; readonly scope?: PollScope | undefined }
   /** Flush and exit. The member also exits when stdin closes, but without a flush. */
   | { readonly type: 'stop' };
 

@@ -1,6 +1,7 @@
 import type { CheckContext } from '../../facts/checker.ts';
 import { promisesConvergence } from '../../facts/convergence-times.ts';
 import { Polls, pollStatusOf } from '../../facts/polls.ts';
+import type { PollScope } from '../../model/cluster.ts';
 import type { StepLine } from '../../model/history.ts';
 import type { PlannedOperation } from '../../model/plan.ts';
 import { operationLabel } from '../../model/workload.ts';
@@ -14,7 +15,7 @@ import type { ViewPoller } from '../view-poller.ts';
 import type { ClusterWatch } from './cluster-watch.ts';
 import { elapsedMs, type Missing, sleep, waitFor } from './deadline.ts';
 
-/** A poll may read only the keys that differed, and the next one then reads all. */
+/** Polls read a sample of the keys until one is equal, and the next one must confirm that. */
 const STEADY_POLLS = 2;
 const MIN_POLL_MS = 50;
 const RETRY_MS = 250;
@@ -79,11 +80,11 @@ export class RecoveryCheck {
     try {
       const missing = yield* waitFor(run, startupMs, () => watch.whyNotUp());
       if (missing !== undefined) return { missing };
-      const agreed = yield* this.#agree((channel, ms) => this.#isOverdue(channel, ms), onPoll);
+      const agreed = yield* this.#agree('all', (channel, ms) => this.#isOverdue(channel, ms), onPoll);
       if (agreed.missing !== undefined || run.plan.tracksProcesses !== true) return agreed;
       const served = yield* this.#serve(agreed.at);
       if (served.missing !== undefined || run.plan.systemData?.isCompared !== true) return served;
-      const replicated = yield* this.#agree((channel, ms) => this.#isOverdue(channel, ms));
+      const replicated = yield* this.#agree('written', (channel, ms) => this.#isOverdue(channel, ms));
       return replicated.missing === undefined ? served : replicated;
     } finally {
       resume?.();
@@ -103,16 +104,20 @@ export class RecoveryCheck {
   *converge(withinMs: number): Coroutine<Missing> {
     const { run, load } = this.#parts;
     const [resume, since] = [load.continuous?.pause(), run.now()];
-    const { missing } = yield* this.#agree(() => elapsedMs(run, since) >= withinMs);
+    const { missing } = yield* this.#agree('all', () => elapsedMs(run, since) >= withinMs);
     resume?.();
     return missing;
   }
 
-  /** `isOverdue` gets the time since the last operation ended. */
-  *#agree(isOverdue: (channel: string, elapsedMs: number) => boolean, onPoll?: PollListener): Coroutine<Outcome> {
+  /** The members must agree on the keys of `scope`. `isOverdue` gets the time since the last operation ended. */
+  *#agree(
+    scope: PollScope,
+    isOverdue: (channel: string, elapsedMs: number) => boolean,
+    onPoll?: PollListener,
+  ): Coroutine<Outcome> {
     const { run, load, poller } = this.#parts;
     const resume = poller.pauseLoadPolls();
-    let [since, steady] = [run.now(), 0];
+    let [since, steady, equal] = [run.now(), 0, 0];
     let at: number | undefined;
     try {
       for (;;) {
@@ -121,7 +126,9 @@ export class RecoveryCheck {
           run.now(),
           elapsedMs(run, since),
         ];
-        const problems = yield* this.#poll();
+        // A pending operation may still change any key, so its end needs another confirmation.
+        const problems = yield* this.#poll(equal === 1 || steady === 1 ? scope : 'sample');
+        equal = problems.length === 0 ? equal + 1 : 0;
         onPoll?.(polledAt, problems.length === 0);
         if (!isQuiet) since = run.now();
         at = problems.length === 0 ? (at ?? polledAt) : undefined;
@@ -129,6 +136,7 @@ export class RecoveryCheck {
         if (at !== undefined && steady === STEADY_POLLS) return { at };
         const overdue = problems.find(([channel]) => isOverdue(channel, isQuiet ? waitedMs : 0));
         if (overdue !== undefined) return { missing: overdue[1] };
+        if (equal === 1 && run.plan.systemData?.isCompared === true) continue;
         yield* sleep(run, Math.min(run.plan.closing.pollEveryMs, Math.max(MIN_POLL_MS, waitedMs / 10)));
       }
     } finally {
@@ -137,7 +145,7 @@ export class RecoveryCheck {
   }
 
   /** Returns what is wrong, by protocol. */
-  *#poll(): Coroutine<(readonly [channel: string, problem: string])[]> {
+  *#poll(scope: PollScope): Coroutine<(readonly [channel: string, problem: string])[]> {
     const { run, poller, watch } = this.#parts;
     const polls = new Map(this.#channels.map((name) => [name, new Polls()]));
     const [members, down] = [watch.expected, watch.whyNotUp()];
@@ -146,7 +154,7 @@ export class RecoveryCheck {
       const silent = members.filter((name) => !last.has(name));
       return silent.length === 0 ? undefined : `${names(silent)} did not respond`;
     };
-    const stop = poller.compare(members, (line) => polls.get(line.channel)?.add(line));
+    const stop = poller.compare(members, scope, (line) => polls.get(line.channel)?.add(line));
     yield* waitFor(run, run.plan.operationTimeoutMs, () => [...polls.values()].map(whySilent).find(Boolean));
     stop();
     const membership = run.quiescence.context.channels.find(({ role }) => role === 'membership')?.name;

@@ -12,6 +12,7 @@ import type {
   Cluster,
   ClusterEvents,
   ClusterOptions,
+  PollScope,
   StartOptions,
   Termination,
 } from '../../../../harness/model/cluster.ts';
@@ -205,8 +206,8 @@ export class SystemCluster implements Cluster {
     this.#command(member, { type: 'probes', channel, probes });
   }
 
-  poll(member: string, round: number, full: boolean, isQuiet?: boolean): void {
-    this.#command(member, { type: 'poll', round, full, isQuiet });
+  poll(member: string, round: number, full: boolean, scope?: PollScope): void {
+    this.#command(member, { type: 'poll', round, full, scope });
   }
 
   run(): void {

@@ -48,7 +48,10 @@ export const CONVERGENCE_METRICS: readonly MetricSpec[] = [
         'the last such response',
       never: 'censored when the step gives up',
     },
-    resolution: { text: 'members are polled every 50 to 250 ms, plus the time that a poll takes', absolute: 250 },
+    resolution: {
+      text: 'members are polled every 50 to 250 ms, plus the time that a poll takes. Polls of a real system read up to ten keys that were written or differed; an equal one counts if the next finds all keys equal',
+      absolute: 250,
+    },
   }),
   number('channels_unequal', 'count', [], {
     title: 'unconverged protocols',
