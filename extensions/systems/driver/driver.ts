@@ -156,6 +156,7 @@ function send(
 function handleBootCommand(driverCommand: DriverCommand): void {
   const { boot, command, member, copy } = driverCommand;
   if (member !== undefined) void pairCounter?.started(copy ?? member.name, member.address);
+  if (pairCounter && driverCommand.needsOnlyPairTotals) pairCounter.needsOnlyTotals = true;
   driver.handle(driverCommand);
   if (command !== undefined) scheduler.handle(boot, command);
   if (command?.type === 'stop') send({ stopped: boot });

@@ -56,6 +56,8 @@ export interface DriverCommand {
   readonly messageBytes?: number | undefined;
   /** With `messageBytes`: the values of the warm-up are small. */
   readonly capsWarmUp?: boolean | undefined;
+  /** With `member`: no metric uses the traffic by pair, and the run is long. */
+  readonly needsOnlyPairTotals?: boolean | undefined;
   readonly command?: ControllerCommand | undefined;
   /** Requests a check whether the member has stopped responding. */
   readonly probe?: true;

@@ -130,6 +130,7 @@ export class SystemMembers {
         hasSteps: this.#plan.steps && true,
       },
       ...(this.#plan.workloads.some((load) => BROADCAST_WORKLOADS.includes(load.name)) && { hasBroadcasts: true }),
+      ...(this.#plan.steps && this.#plan.network.regions === undefined && { needsOnlyPairTotals: true }),
       ...(claimsTotalOrder(this.#system) && { isOrdered: true }),
       messageBytes: this.#channelOf(member.name)?.messageBytes,
       // Stored plans without a network must keep their simulated histories.

@@ -9,6 +9,7 @@ import { CounterGains, CounterTable, type Reading, type SetCounter } from './cou
 /** Enough for TCP and UDP between all of 256 members. */
 const MAX_COUNTERS = 131_072;
 const QUERY_TIMEOUT_MS = 60_000;
+const TOTALS_EVERY_S = 5;
 export const PAIR_SET = 'pairs';
 
 /**
@@ -49,6 +50,8 @@ const secondsBetweenReadings = (counters: number): number =>
 
 /** Counts all pairs in the hub. They have a table of their own, so that their number does not slow down the totals. */
 export class HubPairCounter {
+  /** Only the totals of a long run are used. Each reading starts nft, so there are fewer then. */
+  needsOnlyTotals = false;
   readonly #table: CounterTable;
   readonly #gains = new CounterGains();
   /** By address, the process that had it last. */
@@ -78,7 +81,10 @@ export class HubPairCounter {
     this.#isReading = false;
     // A full set misses new pairs, and no count is better than one that is too low.
     if (reading === undefined || reading.counters.length >= MAX_COUNTERS) return this.#table.close();
-    this.#ticksLeft += secondsBetweenReadings(reading.counters.length);
+    this.#ticksLeft += Math.max(
+      secondsBetweenReadings(reading.counters.length),
+      this.needsOnlyTotals ? TOTALS_EVERY_S : 0,
+    );
     const until = Math.max(0, Number(reading.atNs - originNs));
     if (this.#since !== undefined) this.#finished = { pairs: this.#pending, interval: [this.#since, until] };
     this.#pending = new PendingPairs();
