@@ -92,7 +92,14 @@ export async function runGate(
   };
   // SLOs can add probes and reads to a plan, and both sides need the same load.
   const planOf = (run: number) => planForSlos(gate.before.planOf(run), gate.after.target.slo);
-  const before = await seriesArm({ ...gate.before, ...shared, planOf, name: 'before', dir: dirs.before });
+  const before = await seriesArm({
+    ...gate.before,
+    ...shared,
+    planOf,
+    name: 'before',
+    dir: dirs.before,
+    isControl: true,
+  });
   const after = await seriesArm({ ...gate.after, ...shared, name: 'after', dir: dirs.after });
   removeResults(dirs.comparison);
   // More runs cannot take a violation back, unless they may show it in the old build.

@@ -22,7 +22,7 @@ import { appendEvents, beginEvents, eventLines, runDirectoriesIn } from './outpu
 import { readLogs } from './read-logs.ts';
 import { RunSeries } from './run-series.ts';
 
-export interface SeriesRequest {
+export interface SeriesRequest extends Pick<Arm, 'isControl'> {
   readonly dir: string;
   readonly runs: number;
   readonly target: RunTarget;

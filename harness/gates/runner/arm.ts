@@ -12,6 +12,8 @@ export interface Arm {
   readonly target: RunTarget;
   /** The digest of what is tested. Without it, no stored run is reused. */
   readonly build?: string | undefined;
+  /** It repeats another arm's runs for comparison, so none that passes gets charts. */
+  readonly isControl?: boolean;
   /** Runs are counted from 1. */
   planOf(run: number): Plan | Promise<Plan>;
   /** Returns where a run is stored. Without a directory, it is not. */

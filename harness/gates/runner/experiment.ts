@@ -110,7 +110,10 @@ type Measured<A, Result> = Attempt & Evidence & { readonly arm: A; readonly resu
 const range = (first: number, last: number): number[] =>
   Array.from({ length: last - first + 1 }, (_, index) => first + index);
 
-const targetOf = ({ target }: Arm, run: number): RunTarget => ({ ...target, isRepetition: run > 1 });
+const targetOf = ({ target, isControl = false }: Arm, run: number): RunTarget => ({
+  ...target,
+  isRepetition: isControl || run > 1,
+});
 
 class Runner<A extends Arm, Result> {
   hasRuns = false;

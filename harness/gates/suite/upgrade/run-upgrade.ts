@@ -64,6 +64,7 @@ async function runPath(path: PlannedPath, { scenario, policy }: PlannedUpgrade, 
     makeDirectories(join(context.dir, name, side));
     return {
       side,
+      isControl: side === 'control',
       target,
       planOf: (run: number) => (side === 'control' ? upToCheckpoint(planOf(run), reach) : planOf(run)),
       build: (await identifyBuild(target.subject, planOf(1))).digest,
