@@ -22,7 +22,7 @@ import {
   trialMs,
   withTempDirectory,
 } from './measurements.ts';
-import { overheadRatio } from './overhead.ts';
+import { overheadRatio, recoveryCpuSeconds } from './overhead.ts';
 import { faultPlan } from './plans.ts';
 import { queueCostUs } from './queue.ts';
 
@@ -242,4 +242,12 @@ export const BENCHMARKS: readonly PerfBenchmark[] = [
     what: `--runs ${runs} of 5 Serf members with a crash, 12 s each; CPU time of all other processes; needs serf`,
     measure: (isTiny: boolean, cli?: string) => overheadRatio(runs, isTiny, cli),
   })),
+  {
+    name: 'load-recovery',
+    usesCli: true,
+    unit: 's',
+    wanted: 0.7,
+    what: "4 runs of 15 partitions of a store with an HTTP API; hearsay's CPU time for each recovery",
+    measure: recoveryCpuSeconds,
+  },
 ];
