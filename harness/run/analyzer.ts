@@ -46,6 +46,7 @@ import type {
 } from '../model/verdict.ts';
 import { listed, plural } from '../util/format.ts';
 import { mask } from '../util/mask.ts';
+import { type Computation, computeNow } from '../util/time-slices.ts';
 
 /** The protocols and checkers that the analysis needs, injected by the caller. */
 export interface AnalyzerDependencies {
@@ -69,6 +70,8 @@ export interface Analyzer {
   readonly context: CheckContext;
   line(line: HistoryLine): void;
   end(): Analysis;
+  /** Like `end`, for a caller that shares its thread with running clusters. */
+  conclude(): Computation<Analysis>;
 }
 
 /** Wraps a checker so that an exception gives `unknown`, never a pass, and does not end the run. */
@@ -98,7 +101,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
     for (const kind of entry.checker?.lineKinds ?? []) addTo(subscribers, kind, entry);
   }
   let systemVersion: string | undefined;
-  return {
+  const analyzer: Analyzer = {
     context,
     line(line) {
       if (line.type === 'environment') systemVersion = line.product;
@@ -119,7 +122,8 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         }
       }
     },
-    end() {
+    end: () => computeNow(analyzer.conclude()),
+    *conclude() {
       let measurements: Measurements = { metrics: {} };
       let clients: ClientSummary | undefined;
       let serving: Serving | undefined;
@@ -129,6 +133,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
       try {
         if (factsError === undefined && recorder !== undefined) {
           clients = clientsOf(context);
+          yield;
           const reported = facts.serving.end(timeline);
           serving = reported && { ...reported, unserved: facts.ownership.gaps(timeline, reported.refused) };
           members = membershipAnomalies(context);
@@ -136,16 +141,18 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
           backlog = load.backlog;
           measureLoad(recorder, context, load.rates);
           const counted = guarded.flatMap(({ checker, error }) => (error ? [] : [...(checker?.amounts?.() ?? [])]));
-          measurements = withStalledCounts(withAmounts(recorder.end(context, clients), counted), context);
+          measurements = withStalledCounts(withAmounts(yield* recorder.conclude(context, clients), counted), context);
         }
       } catch (error) {
         metricsError = describe(error);
       }
-      const results = guarded.flatMap((entry) => {
+      const results: PropertyResult[] = [];
+      for (const entry of guarded) {
+        yield;
         // Incomplete derived state cannot support any verdict.
         if (factsError !== undefined) entry.error ??= `analysis of the history crashed: ${factsError}`;
-        return finish(entry);
-      });
+        results.push(...finish(entry));
+      }
       const metricsFailure =
         metricsError === undefined ? [] : [crashed('metrics', `computing metrics: ${metricsError}`)];
       const { stalls } = timeline;
@@ -209,6 +216,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
       };
     },
   };
+  return analyzer;
 }
 
 /**

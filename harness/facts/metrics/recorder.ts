@@ -12,6 +12,7 @@ import {
   STATISTICS,
 } from '../../model/results/measurements.ts';
 import type { ClientSummary } from '../../model/verdict.ts';
+import { type Computation, computeNow } from '../../util/time-slices.ts';
 import type { CheckContext, CountedAmount } from '../checker.ts';
 import { recoveryWindows } from '../recoveries.ts';
 import type { Stalls } from '../timeline/stalls.ts';
@@ -65,14 +66,18 @@ export class MetricRecorder implements MetricSink {
 
   /** Computes all metrics after the last line. */
   end(context: CheckContext, clients?: ClientSummary): Measurements {
+    return computeNow(this.conclude(context, clients));
+  }
+
+  *conclude(context: CheckContext, clients?: ClientSummary): Computation<Measurements> {
     const measured: Measurements = {
-      ...this.#measure(context, clients),
+      ...(yield* this.#measure(context, clients)),
       ...MetricRecorder.#fromPlan(context),
       ...(context.facts.usage.countsOnce && { countsSharedOnce: true }),
     };
     const { stalls } = context.timeline;
     const unstalled = stalls.isEmpty ? undefined : new MetricRecorder(stalls);
-    const all = unstalled === undefined ? measured : compare(measured, unstalled.#measure(context, clients));
+    const all = unstalled === undefined ? measured : compare(measured, yield* unstalled.#measure(context, clients));
     const recoveries = this.recoveries.end(recoveryWindows(context), unstalled?.recoveries);
     return recoveries.length === 0 ? all : { ...all, recoveries };
   }
@@ -89,17 +94,17 @@ export class MetricRecorder implements MetricSink {
     return { fromPlan: { lag, metrics: Object.fromEntries(latencies), metricBounds } };
   }
 
-  #measure(context: CheckContext, clients?: ClientSummary): Measurements {
-    measureMembership(this, context);
-    measureViewSize(this, context);
-    measureConvergence(this, context);
-    measureRecoveries(this, context);
-    measureDissemination(this, context);
-    measureBandwidth(this, context);
-    measureCrossRegion(this, context);
-    measureResources(this, context);
-    measureOperations(this, context);
-    measureOutages(this, context, clients);
+  *#measure(context: CheckContext, clients?: ClientSummary): Computation<Measurements> {
+    yield measureMembership(this, context);
+    yield measureViewSize(this, context);
+    yield measureConvergence(this, context);
+    yield measureRecoveries(this, context);
+    yield measureDissemination(this, context);
+    yield measureBandwidth(this, context);
+    yield measureCrossRegion(this, context);
+    yield measureResources(this, context);
+    yield measureOperations(this, context);
+    yield measureOutages(this, context, clients);
     return this.#collect();
   }
 
