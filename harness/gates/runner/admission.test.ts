@@ -55,3 +55,18 @@ it('waits once for the load that probes bring', () => {
   admission.watch().probesLater();
   expect(hasRoomAfter(1000)).toBe(true);
 });
+
+it.each([
+  [0.3, true],
+  [0.6, false],
+])('counts a cluster twice until its repeated faults show: CPUs %f busy', (cpuBusy, expected) => {
+  const admission = new Admission(() => ({ ...IDLE(), cpuBusy }));
+  const cluster = admission.watch();
+  cluster.repeatsFaults();
+  cluster.line(waited(0));
+  vi.advanceTimersByTime(5000);
+  expect(admission.hasRoom()).toBe(expected);
+  cluster.line({ type: 'fault', time: 5e9, fault: 'kill-1', kind: 'kill', event: 'start' });
+  vi.advanceTimersByTime(2000);
+  expect(admission.hasRoom()).toBe(true);
+});

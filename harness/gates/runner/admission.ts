@@ -9,11 +9,15 @@ const WINDOW_MS = 1000;
 const MEMORY_MS = 10_000;
 /** How long after the start of a fault its work shows in the measurements. */
 const FAULT_SHOWS_MS = 2000;
+/** Steps may wait for long before their first fault. */
+const MAX_WARM_UP_MS = 20_000;
 /** These leave room for a fault's burst of work, and for the clusters that are admitted next. */
 const MAX_CPU_BUSY = 0.7;
 const MAX_EVENT_LOOP_BUSY = 0.5;
 const MAX_SHARE_OF_OVERLOAD = 0.5;
 const MIN_FREE_MEMORY = 0.25;
+/** Above this, the next cluster waits until those that are warming up show their load. */
+const MAX_EXPECTED_CPU_BUSY = 0.9;
 
 /** Fractions, over the time since the previous reading. */
 export interface HostUsage {
@@ -25,6 +29,9 @@ export interface HostUsage {
 
 export class Admission {
   readonly #readUsage: () => HostUsage;
+  readonly #clusters = new Set<object>();
+  /** For each cluster with repeated faults: when its first fault shows in the measurements. */
+  readonly #warmingUp = new Map<object, number>();
   readonly #starting = new Set<object>();
   #sinceMs = performance.now();
   /** Each member's and controller's recent CPU wait, as a share of the wait at which a run is overloaded. */
@@ -39,16 +46,20 @@ export class Admission {
 
   /**
    * Registers a cluster that is about to start. Pass it the run's history lines, and end it with the run. With
-   * `probesLater`, most of its load begins only with its first fault.
+   * `probesLater`, most of its load begins only with its first fault. With `repeatsFaults`, that load then stays.
    */
-  watch(): { line(line: HistoryLine): void; probesLater(): void; end(): void } {
+  watch(): { line(line: HistoryLine): void; probesLater(): void; repeatsFaults(): void; end(): void } {
     const end = (): void => {
       this.#starting.delete(watcher);
       this.#unprobed.delete(watcher);
+      this.#warmingUp.delete(watcher);
+      this.#clusters.delete(watcher);
     };
     const line = (recorded: HistoryLine): void => {
       if (recorded.type === 'fault' && this.#unprobed.has(watcher))
         this.#probedAtMs = Math.min(this.#probedAtMs, performance.now() + FAULT_SHOWS_MS);
+      if (recorded.type === 'fault' && (this.#warmingUp.get(watcher) ?? 0) > performance.now() + FAULT_SHOWS_MS)
+        this.#warmingUp.set(watcher, performance.now() + FAULT_SHOWS_MS);
       if (recorded.type !== 'traffic' && recorded.type !== 'lateness') return;
       this.#starting.delete(watcher);
       // A stopped member is no sign of load.
@@ -59,7 +70,13 @@ export class Admission {
       const share = (Math.max(lateMs / MAX_CPU_WAIT, programMs / MAX_PROGRAM_CPU_WAIT) * 1e6) / (time - since);
       this.#waits.push({ atMs: performance.now(), share });
     };
-    const watcher = { line, end, probesLater: () => void this.#unprobed.add(watcher) };
+    const watcher = {
+      line,
+      end,
+      probesLater: () => void this.#unprobed.add(watcher),
+      repeatsFaults: () => void this.#warmingUp.set(watcher, performance.now() + MAX_WARM_UP_MS),
+    };
+    this.#clusters.add(watcher);
     this.#starting.add(watcher);
     this.#beginWindow();
     return watcher;
@@ -72,6 +89,9 @@ export class Admission {
     const { cpuBusy, eventLoopBusy, freeMemory } = this.#beginWindow();
     if (wait > MAX_SHARE_OF_OVERLOAD || eventLoopBusy > MAX_EVENT_LOOP_BUSY || freeMemory < MIN_FREE_MEMORY)
       return false;
+    // The load of a cluster about doubles after its warm-up.
+    const warmingUp = [...this.#warmingUp.values()].filter((untilMs) => untilMs > performance.now()).length;
+    if (warmingUp > 0 && cpuBusy * (1 + warmingUp / this.#clusters.size) > MAX_EXPECTED_CPU_BUSY) return false;
     // Members that mostly sleep are scheduled promptly beside busy processes, but only a cluster that has started shows
     // that.
     return this.#starting.size < (cpuBusy > MAX_CPU_BUSY ? 1 : 3 * availableParallelism());

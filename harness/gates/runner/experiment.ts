@@ -11,6 +11,7 @@ import { trapInterrupt } from '../../host/interrupt.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { InvariantError, StartError } from '../../model/errors.ts';
 import type { HistorySink } from '../../model/history.ts';
+import { singleSteps } from '../../model/plans/steps.ts';
 import { describeInjectorLimit } from '../../model/recorded/injector.ts';
 import { lackedCpu, OVERLOADED } from '../../model/recorded/overload.ts';
 import { readMetric } from '../../model/results/measurements.ts';
@@ -248,6 +249,7 @@ class Runner<A extends Arm, Result> {
       const listeners = { onLine: watcher && onLine, onProgress: arm.progressOf?.(run) };
       const options = { ...target, ...listeners, plan, signal, run: arm.labelOf?.(run) };
       if (options.plan.probes?.leadMs !== undefined) watcher?.probesLater();
+      if (singleSteps(plan.steps).some((step) => step.type === 'inject' && step.repetition)) watcher?.repeatsFaults();
       const outcome = await (executor?.execute(options, { arm, run, directory }) ?? this.#runOnce(options, arm, run));
       if (outcome === undefined) return undefined;
       this.hasRuns = true;
