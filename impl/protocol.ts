@@ -172,6 +172,8 @@ export interface Probe {
   readonly id: number;
   readonly f: 'read' | 'write';
   readonly key: number;
+  /** It only samples a further shard, so a real system without shards need not get it. */
+  readonly isOptional?: true;
 }
 
 export interface Protocol<State, Message, View extends Data, Settings> extends Declaration<Settings> {

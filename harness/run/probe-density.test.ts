@@ -20,12 +20,14 @@ const FAULT_MS = 4030;
  */
 function measure(
   fails: (nowMs: number, key: number) => boolean,
-  { isSilent = false, isSparse = true, steps = [] as string[] } = {},
+  { isSilent = false, isReplicated = false, isSparse = true, steps = [] as string[] } = {},
 ) {
   const lines: ProbesLine[] = [];
   let sent = 0;
   const now = () => Date.now() * 1e6;
-  const respond = ({ id, key }: Probe): void => {
+  const respond = ({ id, key, isOptional }: Probe): void => {
+    if (isReplicated && isOptional)
+      return void setTimeout(() => prober.reply(id, { type: 'fail', error: 'same key', nothingToDo: true }, now()));
     const hasFailed = fails(Date.now(), key);
     if (!(hasFailed && isSilent))
       setTimeout(() => prober.reply(id, hasFailed ? { type: 'fail', error: 'down' } : { type: 'ok' }, now()), 2);
@@ -76,6 +78,11 @@ describe('a fault that a step repeats every second', () => {
 
   it('is probed less often once it has proved harmless', () => {
     expect(measure(() => false, { steps }).sent).toBeLessThan(800);
+  });
+
+  it('takes no skipped probe for an outage', () => {
+    const { low, sent } = measure(() => false, { steps, isReplicated: true });
+    expect([low, sent < 450]).toEqual([0, true]);
   });
 
   it('shows an outage of half a second in any repetition', () => {

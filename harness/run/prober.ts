@@ -97,7 +97,8 @@ export class Prober {
             (streak) => record({ type: 'probes', time: cluster.now(), member, channel, f, key, ...streak }),
             Number.POSITIVE_INFINITY,
           );
-          target.paths.push({ target, f, key, isFirstKey: key === first, streaks, pending: new Map() });
+          const optional = plan.steps && isSparse && key !== first && { isOptional: true as const };
+          target.paths.push({ ...optional, target, f, key, isFirstKey: key === first, streaks, pending: new Map() });
         };
         if (plan.variant?.idle?.includes(member) !== true)
           for (const key of writesOneKey === true ? [0] : numbers) addPath('write', key);
@@ -170,7 +171,7 @@ export class Prober {
       path.last = { id, sentAt: now, round, isRetry: isWaiting(path) };
       path.pending.set(id, now);
       this.#pathsById.set(id, path);
-      return { id, f: path.f, key: path.key };
+      return { id, f: path.f, key: path.key, ...(path.isOptional && { isOptional: true }) };
     });
     if (probes.length > 0) this.#cluster.probe?.(member, channel, probes);
   }
@@ -186,7 +187,8 @@ export class Prober {
     else path.streaks.failed(sentAt, time);
     const { target } = path;
     const endsOutage = outcome.type === 'ok' && target.density?.recovered(path, time) === true;
-    if (outcome.type !== 'ok') target.density?.failed(path, sentAt);
+    const isSkipped = path.isOptional && outcome.type === 'fail' && outcome.nothingToDo === true;
+    if (outcome.type !== 'ok' && !isSkipped) target.density?.failed(path, sentAt);
     for (const each of endsOutage ? this.#targets : [target]) {
       if (each.isPaced && this.#isRunning(each.member)) this.#sendDue(each, this.#cluster.now());
     }

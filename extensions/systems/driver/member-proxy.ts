@@ -41,6 +41,7 @@ const AVAILABILITY_REPEAT_NS = 1e9;
 const PROBE_TIMEOUT_MS = 300;
 const MAX_ERROR_LENGTH = 200;
 const NO_PROBE_KEY: Outcome = { type: 'fail', error: 'no key that a probe may write', nothingToDo: true };
+const SAME_KEY: Outcome = { type: 'fail', error: 'one key stands for all', nothingToDo: true };
 const STATUSES: readonly MemberStatus[] = ['alive', 'suspect', 'dead', 'left'];
 
 export interface StatusChange {
@@ -454,8 +455,10 @@ export class MemberProxy {
     report({ type: 'reply', time: this.#now(), id, outcome });
   }
 
-  async #probe({ id, f, key: number }: Probe): Promise<void> {
+  async #probe({ id, f, key: number, isOptional }: Probe): Promise<void> {
     const { client, probeKeys, keyPrefix, report } = this.#options;
+    if (isOptional && probeKeys.isReplicated)
+      return report({ type: 'reply', time: this.#now(), id, outcome: SAME_KEY });
     const name = probeKeys.nameOf(number, this.member, client, this.#observation.owners);
     const key = keyPrefix + name;
     const dryWrite = f === 'write' ? client.probeWrite?.(key) : undefined;

@@ -75,7 +75,7 @@ export const OUTAGES_METRICS: readonly MetricSpec[] = [
       'the paths (see write_outage_ms) of one type of probe at the members that are up and not paused when a path begins to fail. A path ' +
       'fails during each of its streaks of failed probes that lasts more than 250 ms. A streak of which stalls of the host leave at most 250 ms counts only for the upper bound',
     resolution: {
-      text: 'One path. Unless the shards are declared, the keys are a sample: 4 per member of a real system.',
+      text: 'One path. Unless the shards are declared, the keys are a sample: 4 per member of a real system, or 1 in a run with steps if every member stores every key.',
       absolute: 0.25,
     },
   }),
