@@ -44,9 +44,9 @@ import type {
   RunVerdict,
   Serving,
 } from '../model/verdict.ts';
+import { type Computation, computeNow } from '../util/computation.ts';
 import { listed, plural } from '../util/format.ts';
 import { mask } from '../util/mask.ts';
-import { type Computation, computeNow } from '../util/time-slices.ts';
 
 /** The protocols and checkers that the analysis needs, injected by the caller. */
 export interface AnalyzerDependencies {

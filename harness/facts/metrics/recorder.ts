@@ -12,7 +12,7 @@ import {
   STATISTICS,
 } from '../../model/results/measurements.ts';
 import type { ClientSummary } from '../../model/verdict.ts';
-import { type Computation, computeNow } from '../../util/time-slices.ts';
+import { type Computation, computeNow } from '../../util/computation.ts';
 import type { CheckContext, CountedAmount } from '../checker.ts';
 import { recoveryWindows } from '../recoveries.ts';
 import type { Stalls } from '../timeline/stalls.ts';

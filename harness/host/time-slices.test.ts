@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { type Computation, computeInSlices, computeNow } from './time-slices.ts';
+import { type Computation, computeNow } from '../util/computation.ts';
+import { computeInSlices } from './time-slices.ts';
 
 it.each([
   [computeNow, false],

@@ -1,17 +1,8 @@
-/** Long computations that can let the event loop run in between. */
-
-/** Yields wherever it may be suspended. */
-export type Computation<Result> = Generator<void, Result, void>;
+import type { Computation } from '../util/computation.ts';
 
 const SLICE_MS = 10;
 
-export function computeNow<Result>(computation: Computation<Result>): Result {
-  for (;;) {
-    const next = computation.next();
-    if (next.done) return next.value;
-  }
-}
-
+/** Lets timers and I/O run between slices of the computation. */
 export async function computeInSlices<Result>(computation: Computation<Result>): Promise<Result> {
   for (let sinceMs = performance.now(); ; ) {
     const next = computation.next();
