@@ -14,11 +14,11 @@ import { isGoProtocol } from '../../../harness/clusters/sim/program-environment.
 import { prepareLibraries } from '../../../harness/gates/runner/threads.ts';
 import { UserError, unknownName } from '../../../harness/model/errors.ts';
 import { HEARSAY_VERSION } from '../../../harness/model/version.ts';
+import { DEFAULT_CHANGE } from '../../../harness/slo/compare.ts';
 import { withGoBuilds } from '../../go/subject/go-builds.ts';
 import { nodes } from '../../maelstrom/declaration.ts';
 import { withProgram } from '../../maelstrom/subject/program-as-protocol.ts';
 import { discoverApi } from '../api/discover.ts';
-import { DEFAULT_MIN_CHANGE } from '../differential/differential-search.ts';
 import { MIN_TRIALS } from '../differential/result.ts';
 import { protocolBuilds, protocolsOf, systemBuilds } from '../explore/differential/builds.ts';
 import { EXPLORE_PARSERS } from '../explore/parse-options.ts';
@@ -115,7 +115,7 @@ export function addExploreCommand(program: Command, io: CliIo, finish: Finish, k
     )
     .option(
       '--min-change <p>',
-      `ignore smaller changes of metrics (default: ${100 * DEFAULT_MIN_CHANGE}%)`,
+      `ignore smaller changes of metrics (default: ${100 * DEFAULT_CHANGE}%)`,
       fractionFlag('--min-change'),
     )
     .option('--plan <file>', 'compare the builds on this plan only, and list what is worse', textFlag('--plan'))
@@ -161,7 +161,7 @@ export function addExploreCommand(program: Command, io: CliIo, finish: Finish, k
       node === undefined ? checkProtocolNames(options.protocol ?? parseProtocols('suite'), loaded) : [nodes.name];
     const builds = system === undefined && { binary: systemFlags.binary, upgradeTo: systemFlags.upgradeTo?.join(',') };
     const current = withGoBuilds(withProgram(loaded, node), { protocols: names, ...builds });
-    const { against, minChange = DEFAULT_MIN_CHANGE } = options;
+    const { against, minChange = DEFAULT_CHANGE } = options;
     const compared =
       against === undefined
         ? undefined

@@ -18,7 +18,6 @@ import { type DifferentialResult, missingEvidenceIn, type PairCounts, type Regre
 import { clueAt, estimatedCost, smallerPlans } from './smaller-plans.ts';
 import { type SuspectPlan, SuspectPlans } from './suspect-plans.ts';
 
-export const DEFAULT_MIN_CHANGE = 0.1;
 /** No further suspect plan is taken up while those before have cost more than this fraction of the trials' cost. */
 const CONFIRMATION_FRACTION = 0.5;
 /** A confirmation takes a dozen pairs, so it waits until one costs no more than this fraction of the trials so far. */

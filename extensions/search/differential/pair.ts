@@ -1,6 +1,7 @@
 /** The unit of a differential search: one plan and one schedule, run with both builds. */
 
 import type { Plan } from '../../../harness/model/plan.ts';
+import type { Margin } from '../../../harness/slo/margins.ts';
 
 export interface Sides<T> {
   readonly old: T;
@@ -19,13 +20,8 @@ export interface RunFailure {
 }
 
 /** A quantity of one run, of which less is better. */
-export interface Measure {
+export interface Measure extends Margin {
   readonly value: number;
-  readonly unit: string;
-  /** The smallest absolute change that counts. */
-  readonly least: number;
-  /** Multiplies the smallest relative change that counts. */
-  readonly margin: number;
   /** A run without a `count` has 0, and one without a `sample` has no value. A `log` is a count of one message. */
   readonly type: 'sample' | 'count' | 'log';
   /** For a count of errors, the text of the first. */

@@ -4,12 +4,12 @@
  */
 
 import type { MemberLogs } from '../../../harness/facts/logs/member-logs.ts';
-import { metricSpec } from '../../../harness/facts/metrics/catalogue.ts';
 import { AMOUNT_SPECS } from '../../../harness/facts/metrics/declarations/amounts.ts';
 import { type HistoryLine, MEMBER_DOWN, type MemberLine, type ObserveLine } from '../../../harness/model/history.ts';
 import type { RunLogs } from '../../../harness/model/recorded/run-logs.ts';
 import { readMetric } from '../../../harness/model/results/measurements.ts';
 import { excusedViolations } from '../../../harness/model/results/verdict-display.ts';
+import { MARGINS, type Margin, SINGLE_RUN_METRICS } from '../../../harness/slo/margins.ts';
 import { sumOf } from '../../../harness/util/statistics.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { TrialResult } from '../trial.ts';
@@ -23,39 +23,6 @@ interface Send {
   readonly time: number;
   arrivedAt?: number;
 }
-
-const count = (least: number, margin: number, unit = 'count'): Scale => ({ type: 'count', unit, least, margin });
-/** A delay of a millisecond can make an event miss a round of gossip, or a poll. */
-const TIME: Scale = { type: 'sample', unit: 'ms', least: 100, margin: 1 };
-/** A call may repeat such a delay for each of a thousand items. */
-const CALL_TIME: Scale = { ...TIME, least: 2000, margin: 2 };
-const EVENTS = count(0.5, 2);
-const BYTES = count(500, 1, 'bytes');
-/** Timing moves traffic between kinds, and decides how many messages share a packet. */
-const BYTES_OF_KIND = count(300, 2, 'bytes');
-const MESSAGES = count(3, 2);
-const WARNINGS: Scale = { ...count(1.5, 5), type: 'log' };
-/** Only a flood counts, and not a new line for each packet. */
-const LOG_LINES = count(50_000, 200);
-
-/** The declared metrics that are compared, with the smallest change that counts. */
-const LEAST: Readonly<Record<string, number>> = {
-  detection_ms: TIME.least,
-  first_detection_ms: TIME.least,
-  partition_detection_ms: TIME.least,
-  unnoticed_death_ms: 1000,
-  return_ms: TIME.least,
-  refutation_ms: TIME.least,
-  merge_ms: TIME.least,
-  convergence_ms: TIME.least,
-  forming_ms: TIME.least,
-  write_all_ms: TIME.least,
-  delivery_ms: TIME.least,
-  operation_ms: TIME.least,
-  false_suspicions_per_member_hour: 0.5,
-  false_deaths_per_member_hour: 0.5,
-  partitions_unmerged: 0.5,
-};
 
 export class RunMeasures {
   readonly #logs: MemberLogs;
@@ -80,13 +47,13 @@ export class RunMeasures {
     else if (line.type === 'fault') this.#errorsBeforeFaults ??= errorsIn(this.#logs.snapshot());
     else if (line.type === 'phase' && line.phase === 'heal') this.#logsAtHeal = this.#logs.snapshot();
     else if ((line.type === 'fail' || line.type === 'info') && line.error !== MEMBER_DOWN)
-      this.#add(`failed ${line.f} operations`, { ...EVENTS, error: line.error }, 1);
+      this.#add(`failed ${line.f} operations`, { ...MARGINS.failures, error: line.error }, 1);
     else if (line.type === 'traffic' && this.#logsAtHeal === undefined) {
       for (const [kind, [messages, bytes]] of Object.entries(line.sent)) {
-        this.#add('bytes sent', BYTES, bytes);
-        this.#add('messages sent', MESSAGES, messages);
-        this.#add(`bytes of ${kind}`, BYTES_OF_KIND, bytes);
-        this.#add(`messages of ${kind}`, MESSAGES, messages);
+        this.#add('bytes sent', MARGINS.bytes, bytes);
+        this.#add('messages sent', MARGINS.messages, messages);
+        this.#add(`bytes of ${kind}`, MARGINS.bytesOfKind, bytes);
+        this.#add(`messages of ${kind}`, MARGINS.messages, messages);
       }
     }
   }
@@ -98,35 +65,29 @@ export class RunMeasures {
   }
 
   end(result: TrialResult): Map<string, Measure> {
-    for (const [key, least] of Object.entries(LEAST)) {
-      const { title = key, unit = '', shape } = metricSpec(key) ?? {};
+    for (const { name, title, ...margin } of SINGLE_RUN_METRICS) {
       // An event that never completed counts with the time for which it was watched.
-      const reading = readMetric(result, shape === 'distribution' ? `${key}.mean` : key);
-      if (reading !== undefined)
-        this.#add(title, { ...TIME, unit, least, margin: unit === 'ms' ? 1 : 2 }, reading.value);
+      const reading = readMetric(result, name);
+      if (reading !== undefined) this.#add(title, { ...margin, type: 'sample' }, reading.value);
     }
     for (const [key, { title }] of AMOUNT_SPECS) {
       const reading = readMetric(result, key);
-      if (reading !== undefined) this.#add(title, EVENTS, reading.value);
+      if (reading !== undefined) this.#add(title, MARGINS.failures, reading.value);
     }
     for (const { topic, time, arrivedAt } of new Set(this.#sends.values())) {
-      if (arrivedAt === undefined) this.#add(`sends of ${topic} that reached nobody`, EVENTS, 1);
-      else this.#addTime(`first arrival of ${topic}`, CALL_TIME, time, arrivedAt);
+      if (arrivedAt === undefined) this.#add(`sends of ${topic} that reached nobody`, MARGINS.failures, 1);
+      else this.#addTime(`first arrival of ${topic}`, MARGINS.callTime, time, arrivedAt);
     }
     for (const property of result.properties) {
       const excused = excusedViolations([property]);
-      if (excused > 0) this.#add(`excused violations of ${property.name}`, EVENTS, excused);
+      if (excused > 0) this.#add(`excused violations of ${property.name}`, MARGINS.failures, excused);
     }
     const logs = this.#logsAtHeal ?? this.#logs.snapshot();
-    this.#add('log lines', LOG_LINES, logs.lines);
-    this.#add(
-      'errors logged before any fault',
-      { ...WARNINGS, type: 'count' },
-      this.#errorsBeforeFaults ?? errorsIn(logs),
-    );
+    this.#add('log lines', MARGINS.logLines, logs.lines);
+    this.#add('errors logged before any fault', MARGINS.events, this.#errorsBeforeFaults ?? errorsIn(logs));
     // A panic is a failure of its own.
     for (const { level, template, count } of logs.messages)
-      if (level !== 'panic') this.#add(`${level}s like '${template}'`, WARNINGS, count);
+      if (level !== 'panic') this.#add(`${level}s like '${template}'`, { ...MARGINS.events, type: 'log' }, count);
     return new Map(
       [...this.#sums].map(([title, { scale, sum, samples }]) => [
         title,
@@ -139,14 +100,15 @@ export class RunMeasures {
     if (event === 'up') {
       this.#startedAt.set(member, time);
       this.#endingAt.delete(member);
-    } else if (event === 'ready') this.#addTime('time until ready', TIME, this.#startedAt.get(member), time);
+    } else if (event === 'ready') this.#addTime('time until ready', MARGINS.time, this.#startedAt.get(member), time);
     else if (event === 'leave' || event === 'terminate') this.#endingAt.set(member, time);
-    else if (event === 'stop' || event === 'crash') this.#addTime('shutdown', TIME, this.#endingAt.get(member), time);
+    else if (event === 'stop' || event === 'crash')
+      this.#addTime('shutdown', MARGINS.time, this.#endingAt.get(member), time);
   }
 
   #observed(line: ObserveLine): void {
     if (line.kind === 'status' && (line.status === 'left' || line.status === 'dead'))
-      this.#addTime('leave propagation', TIME, this.#endingAt.get(line.subject), line.time);
+      this.#addTime('leave propagation', MARGINS.time, this.#endingAt.get(line.subject), line.time);
     else if (line.kind === 'call') this.#calls.set(line.call, line);
     else if (line.kind === 'send') {
       const send = { topic: line.topic, member: line.member, time: line.time };
@@ -157,17 +119,21 @@ export class RunMeasures {
     } else if (line.kind === 'return') {
       const { action, time } = this.#calls.get(line.call) ?? {};
       this.#endedAt.set(line.call, line.time);
-      if (line.outcome === 'ok') this.#addTime(`duration of ${action}`, CALL_TIME, time, line.time);
-      else this.#add(`failed or rejected calls of ${action}`, { ...EVENTS, error: line.error }, 1);
+      if (line.outcome === 'ok') this.#addTime(`duration of ${action}`, MARGINS.callTime, time, line.time);
+      else this.#add(`failed or rejected calls of ${action}`, { ...MARGINS.failures, error: line.error }, 1);
     }
   }
 
-  #addTime(title: string, scale: Scale, from: number | undefined, until: number): void {
-    if (from !== undefined) this.#add(title, scale, (until - from) / 1e6);
+  #addTime(title: string, margin: Margin, from: number | undefined, until: number): void {
+    if (from !== undefined) this.#add(title, { ...margin, type: 'sample' }, (until - from) / 1e6);
   }
 
-  #add(title: string, scale: Scale, value: number): void {
-    const entry = entryOf(this.#sums, title, () => ({ scale, sum: 0, samples: 0 }));
+  #add(title: string, given: Margin & Partial<Scale>, value: number): void {
+    const entry = entryOf(this.#sums, title, () => ({
+      scale: { type: 'count' as const, ...given },
+      sum: 0,
+      samples: 0,
+    }));
     entry.sum += value;
     entry.samples++;
   }

@@ -50,6 +50,8 @@ export interface MetricSpec {
   readonly changed?: string;
   /** The statistics by which releases are compared. Undefined if the metric is not compared. */
   readonly compared?: readonly ComparisonSpec[];
+  /** A search has enough runs to compare it too, although a gate does not. */
+  readonly isComparedInSearches?: true;
 }
 
 /**

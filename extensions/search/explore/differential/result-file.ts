@@ -5,9 +5,9 @@ import { formatCommand } from '../../../../harness/app/execution/artifacts.ts';
 import { builtinProtocols } from '../../../../harness/app/protocol-registry.ts';
 import { planText } from '../../../../harness/model/plan.ts';
 import { withMaskedSettings } from '../../../../harness/model/plans/masked-settings.ts';
+import { DEFAULT_CHANGE } from '../../../../harness/slo/compare.ts';
 import { buildFlags } from '../../../../harness/subjects/protocol-sources.ts';
 import { shellQuote } from '../../../../harness/util/shell-quote.ts';
-import { DEFAULT_MIN_CHANGE } from '../../differential/differential-search.ts';
 import type { Example, Finding, Sides } from '../../differential/pair.ts';
 import type { DifferentialResult } from '../../differential/result.ts';
 import type { SearchedBuilds } from '../../explore-file.ts';
@@ -77,7 +77,7 @@ export function commandsOf(
       ? `--protocol ${shellQuote(space.protocols.join(','))}`
       : systemFlagsFor(example.plans.old, { ...space.system, binary: undefined }, 'sim'),
     ...[...buildFlags({ binary: builds.new.binary }), '--against', builds.old.name].map(shellQuote),
-    ...(minChange === DEFAULT_MIN_CHANGE ? [] : [`--min-change ${minChange}`]),
+    ...(minChange === DEFAULT_CHANGE ? [] : [`--min-change ${minChange}`]),
   ];
   const both = formatCommand(words.join(' '), { ...builtinProtocols(), sources: { files: builds.new.files } });
   return { ...commands, both };

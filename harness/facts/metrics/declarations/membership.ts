@@ -74,6 +74,7 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
     },
     resolution: TIME_RESOLUTION,
     changed: 'A crash that nobody detected now counts, and paused observers are left out, which can raise it.',
+    isComparedInSearches: true,
   }),
   distribution('partition_detection_ms', 'ms', ['channel'], {
     title: 'partition detection',
@@ -171,5 +172,6 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
     sample: 'the censored samples of merge_ms; not due if no partition healed',
     resolution: { text: 'exact' },
     changed: 'A suspicion that never ends counts as well as a member marked dead, which can raise it.',
+    isComparedInSearches: true,
   }),
 ];
