@@ -5,11 +5,12 @@
 import { isPartitionFault, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import type { Recovery } from '../model/results/recoveries.ts';
 import type { CheckContext } from './checker.ts';
+import { withLeaderChanges } from './leader-changes.ts';
 import { victimsOfFault } from './step-totals.ts';
 import type { StepRun } from './steps.ts';
 import { mergeIntervals } from './timeline/intervals.ts';
 
-export interface RecoveryWindow extends Pick<Recovery, 'shape' | 'variant' | 'victims'> {
+export interface RecoveryWindow extends Pick<Recovery, 'shape' | 'variant' | 'victims' | 'leaders'> {
   readonly from: number;
   readonly until: number;
 }
@@ -30,7 +31,7 @@ export function endedFaults(source: Source) {
 }
 
 export const recoveryWindows = (source: Source): RecoveryWindow[] =>
-  source.facts.steps.hasChecks ? byChecks(source) : byFaults(source);
+  source.facts.steps.hasChecks ? withLeaderChanges(byChecks(source), source) : byFaults(source);
 
 function byChecks(source: Source): RecoveryWindow[] {
   const planned = faultsById(source);

@@ -63,6 +63,11 @@ export class MemberFiles {
     }
   }
 
+  /** Copies the latest lines without waiting for the timer. */
+  flush(): void {
+    this.#copyLogs(false);
+  }
+
   /** Copies what a member logged faster than the timer copies, without stalling concurrent runs as `remove` would. */
   async catchUp(): Promise<void> {
     // The count is fixed, in case a stray process still writes.

@@ -16,7 +16,7 @@ type Runs = readonly SummarizedRun[];
 
 /** Something that a run has or has not. `occursIn` is undefined for a run that cannot show it. */
 interface Finding {
-  readonly name: 'violation' | 'anomaly' | 'unchecked' | 'logs' | 'outliers';
+  readonly name: 'violation' | 'anomaly' | 'unchecked' | 'logs' | 'leaders' | 'outliers';
   readonly doc: string;
   readonly property?: PropertyName | undefined;
   occursIn(run: SummarizedRun): boolean | undefined;

@@ -16,19 +16,25 @@ function logChoose(n: number, k: number): number {
   return sum;
 }
 
+/** 4 of 10 runs against none. */
+export const NOTABLE_P = 0.05;
+
 /** Identical builds seldom get to the last look, so it can have the higher level. */
 const LEVELS = { last: 0.025, earlier: 0.01 };
+/** A repeated scenario also tests the rates of its events, and all its looks get this level. */
+const REPEATED_LEVEL = 0.004;
 /** A gate of few scenarios already spends most of its 5% on the metrics. */
 const MIN_COMPARISONS = 4;
 
 export const rareEventLevel = ({ look }: SelectedRuns, comparisons: number): number =>
-  LEVELS[look?.next === undefined ? 'last' : 'earlier'] / Math.max(MIN_COMPARISONS, comparisons);
+  (look?.isRepeated ? REPEATED_LEVEL : LEVELS[look?.next === undefined ? 'last' : 'earlier']) /
+  Math.max(MIN_COMPARISONS, comparisons);
 
 /** An event that stays below this fraction of the runs would not be significant at the last look either. */
 const MIN_FRACTION = 0.15;
 
 /** Whether an event in these runs, by index, is worth another look. One that did not recur since the last is not. */
 export const isWorthRuns = (runs: readonly number[], { after, look }: SelectedRuns): boolean =>
-  look?.previous === undefined ||
+  look?.isEarly === true ||
   runs.length >= MIN_FRACTION * after.length ||
-  runs.every((run) => run >= (look.previous ?? 0));
+  (look?.previous === undefined ? look?.isRepeated !== true : runs.every((run) => run >= (look.previous ?? 0)));

@@ -8,6 +8,10 @@ export interface LogLine {
   readonly text: string;
   /** The level was inferred from the words. */
   readonly isInferred?: boolean;
+  /** The stack trace in a field of the line. */
+  readonly stack?: string;
+  /** Version 1 of the stored logs did not know this way to state a level. */
+  readonly isNewFormat?: boolean;
 }
 
 const NAMES = {
@@ -37,6 +41,9 @@ const PLAIN_LEVELS = [
 const GLOG = /^([IWEF])\d{4,8} [\d:.]+ +\S+ \S+\] /;
 const TORNADO = /^\[([DIWE]) \d{6} [\d:]+ \S+\] /;
 const PYTHON = /^(CRITICAL|ERROR|WARNING):[\w.-]+:(?! )/;
+/** The console logger of .NET writes a category and an event ID. The text follows, usually on the next line. */
+const DOTNET = /^(?:[^a-z]{0,40} )?(trce|dbug|info|warn|fail|crit): ([\w.+`-]+)\[\d+\](.*)/;
+const DOTNET_LEVELS: Readonly<Record<string, LogLevel>> = { warn: 'warning', fail: 'error', crit: 'panic' };
 const REDIS = /^\d+:[A-Z] (?:\d+ \w+ \d+ )?[\d:.T+-]+ ([.*#-]) /;
 const REDIS_CRASH = /^(?:=== ASSERTION FAILED|==> .* is not true|Guru Meditation|\w+ \S+ crashed by signal)/;
 /** A membership service also says "n2 failed" and "failure detector" when all is well. */
@@ -51,9 +58,13 @@ const QUOTED = String.raw`"((?:[^"\\]|\\.)*)"?`;
 const field = (names: string, flags = ''): RegExp =>
   new RegExp(String.raw`(?:"@?(?:${names})": ?|(?:^|\s)(?:${names})=)(?:${QUOTED}|([^\s,{}]+))`, `i${flags}`);
 const LEVEL_FIELD = field(String.raw`level|lvl|severity|levelname|log\.level`);
+/** MongoDB, Serilog, .NET, Monolog, OpenTelemetry, and zap's development preset. */
+const OTHER_LEVEL_FIELD = /"@?(?:s|l|sev|log_?level|level_name|severity_?text)": ?"([a-z]+)"/i;
+const OTHER_TEXT_FIELDS = field('msg|message|mt?|body', 'g');
 const TEXT_FIELDS = field('msg|message|event', 'g');
 const CAUSE_FIELD = field('err|error|cause');
 const STACK_FIELD = field('stack|stack_?trace|exc_info|exception');
+const OTHER_STACK_FIELD = field(String.raw`x|exc|traceback|(?:error|exception)\.stack(?:_?trace)?`);
 const EXCEPTION_IN_FIELD = /(?:^|\\n)(?:Caused by: )?([\w.$]{1,200}(?:Error|Exception))(?=:|\\|$)/g;
 const ANY_FIELD = new RegExp(String.raw`\s[\w.-]{1,50}=(?:${QUOTED}|\S*)|\t\{".*`, 'g');
 /** Rust's tracing puts the fields of each span in braces. */
@@ -61,6 +72,8 @@ const SPAN_FIELDS = /\{[\w.]{1,50}=[^{}]*\}(?=:)/g;
 /** What follows the level: its bracket, a thread, a time, a source location, and the logger of logback or Python. */
 const REST_OF_HEADER =
   /^(?:[\s\]>|:-]|\[[^\]]{0,80}\]|\([^)]{0,80}\)|(?=[^\s\d]{0,80}\d)[^\s{]{1,100}\s|[\w.$]{1,100} +[-:] |[\w-]{1,40} ThreadId\(\d+\))*/;
+
+const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '', t: '\t' };
 
 const textOf = (match: RegExpMatchArray | null): string =>
   (match?.[1] ?? match?.[2] ?? '').replace(/\\(.)/g, (_, escaped) => ('nrt'.includes(escaped) ? ' ' : escaped));
@@ -76,12 +89,15 @@ function plain(level: LogLine['level'], rest: string): LogLine {
   return { level, text: text || rest };
 }
 
-function structured(level: LogLine['level'], line: string): LogLine {
+function structured(level: LogLine['level'], line: string, texts = TEXT_FIELDS): LogLine {
   if (level === 'info') return { level, text: line };
-  const text = withCause([...new Set([...line.matchAll(TEXT_FIELDS)].map(textOf))].join(': '), line);
+  const text = withCause([...new Set([...line.matchAll(texts)].map(textOf))].join(': '), line);
   const stack = STACK_FIELD.exec(line)?.[1] ?? '';
-  const hasStack = level === 'warning' && stack.includes('\\n');
-  return { level: hasStack ? 'stack trace' : level, text: withException(text, stack) || line.replaceAll('"', ' ') };
+  return {
+    level,
+    text: withException(text, stack) || line.replaceAll('"', ' '),
+    stack: (stack || (OTHER_STACK_FIELD.exec(line)?.[1] ?? '')).replace(/\\(.)/g, (_, each) => ESCAPES[each] ?? each),
+  };
 }
 
 /** A catch-all handler logs every exception with the same message, so only the stack's field tells them apart. */
@@ -105,8 +121,13 @@ export function parseLine(line: string): LogLine {
   const after = ({ index, 0: { length } }: RegExpExecArray): string => line.slice(index + length);
   const redis = REDIS.exec(line);
   if (redis !== null) return plain(redis[1] === '#' ? redisLevel(after(redis)) : 'info', after(redis));
+  const [, name, category, rest] = DOTNET.exec(line) ?? [];
+  if (name !== undefined)
+    return { level: DOTNET_LEVELS[name] ?? 'info', text: `${category}:${rest}`, isNewFormat: true };
   const [header, stated] = [line.slice(0, HEADER_LENGTH), LEVEL_FIELD.exec(line)];
   if (levelIn(stated) !== undefined && /^(?:\{|[\w@.]+=)/.test(header)) return structured(levelIn(stated), line);
+  const other = header.startsWith('{') ? levelIn(OTHER_LEVEL_FIELD.exec(line)) : undefined;
+  if (other !== undefined) return { ...structured(other, line, OTHER_TEXT_FIELDS), isNewFormat: true };
   // The first level counts, because a message may mention another.
   let first = levelIn(stated) === undefined ? null : stated;
   for (const pattern of [GLOG, TORNADO, PYTHON, ...PLAIN_LEVELS]) {
@@ -118,6 +139,8 @@ export function parseLine(line: string): LogLine {
   // Words before the level are a header only if the message follows it.
   return plain(levelIn(first), /\p{L}/u.test(after(first)) ? after(first) : line);
 }
+
+export const isHeaderOnly = (line: string): boolean => DOTNET.exec(line)?.[3] === '';
 
 /** A field, Python's default format, a Rust module, and a class of the JVM. */
 const LOGGERS = [

@@ -1,34 +1,12 @@
 /** Turns the output of one member into messages. A panic or a stack trace is one message of many lines. */
 import { stripVTControlCharacters } from 'node:util';
-import type { LogKind, LogLevel } from '../../model/recorded/run-logs.ts';
-import { quoteOutput } from '../../util/mask.ts';
-import { parseLine } from './log-formats.ts';
+import { continues } from './continuation-lines.ts';
+import { type Entry, refine } from './log-entry.ts';
+import { isHeaderOnly, type LogLine, parseLine } from './log-formats.ts';
 import * as traces from './stack-traces.ts';
-import { templateOf } from './templates.ts';
 
 /** A longer line loses its middle, since its level and its cause may be at either end. */
 const MAX_LINE_LENGTH = 8000;
-/** Wrapped errors end with their cause, so templates are long. */
-const MAX_TEXT_LENGTH = 400;
-const MAX_QUOTED_LINES = 4;
-
-export interface Entry {
-  level: LogLevel;
-  text: string;
-  frame?: string | undefined;
-  readonly lines: string[];
-  /** The lines that it may still get. */
-  awaits?: 'goroutine' | 'other goroutines' | 'frames' | 'exception' | 'message' | 'report' | undefined;
-}
-
-export const kindOf = ({ level, text, frame }: Omit<Entry, 'lines'>): LogKind => ({
-  level,
-  template: templateOf(quoteOutput(text), MAX_TEXT_LENGTH),
-  ...(frame && { frame: quoteOutput(frame, MAX_TEXT_LENGTH) }),
-});
-
-export const quoteOf = ({ lines }: Entry): string[] =>
-  lines.map((line) => quoteOutput(line, MAX_TEXT_LENGTH).replaceAll('\t', ' ').trim());
 
 const withoutMiddle = (line: string): string =>
   line.length <= MAX_LINE_LENGTH
@@ -40,6 +18,7 @@ const printable = (line: string): string =>
 
 export class LogReader {
   lines = 0;
+  hasLevels = false;
   /** The latest message. Only the next line shows whether it is complete. */
   #pending: Entry | undefined;
   readonly #onEntry: (entry: Entry) => void;
@@ -50,13 +29,15 @@ export class LogReader {
     this.#onEntry = onEntry;
   }
 
-  write(text: string): void {
+  write(text: string, recovery?: number): void {
     const lines = `${this.#unfinished}${text}`.split('\n').map(withoutMiddle);
     this.#unfinished = lines.pop() ?? '';
     for (const raw of lines) {
       const line = printable(raw.trimEnd());
       this.lines++;
-      if (this.#pending === undefined || !continues(this.#pending, line)) this.#read(line);
+      const earlier = this.#pending;
+      if (earlier === undefined || !continues(earlier, line)) this.#read(line);
+      if (this.#pending !== undefined && this.#pending !== earlier) this.#pending.recovery = recovery;
       if (line !== '') this.#previous = line;
     }
   }
@@ -77,12 +58,23 @@ export class LogReader {
     const rust = traces.RUST_PANIC.exec(line);
     const report = traces.ERLANG_REPORT.exec(line)?.[1];
     if (report !== undefined) {
+      this.hasLevels = true;
       const level = report === 'CRASH' || report === 'SUPERVISOR' ? 'error' : parseLine(report).level;
       this.#begin(level === undefined || level === 'info' ? undefined : { level, text: '', lines, awaits: 'report' });
-    } else if (line === traces.GO_RACE) this.#begin({ level: 'stack trace', text: line, lines });
-    else if (rust !== null)
-      this.#begin({ level: 'panic', text: rust[1] ?? '', lines, awaits: rust[1] ? undefined : 'message' });
-    else if (traces.GO_PANIC.test(line)) this.#begin({ level: 'panic', text: line, lines, awaits: 'goroutine' });
+    } else if (line === traces.GO_RACE) this.#begin({ level: 'stack trace', text: line, lines, awaits: 'access' });
+    else if (traces.SANITIZER.test(line)) {
+      const entry = entryFor(parseLine(line), line);
+      this.#begin(
+        entry && {
+          ...entry,
+          refined: { level: 'stack trace', text: line.slice(line.indexOf(': ') + 2) },
+          awaits: 'access',
+        },
+      );
+    } else if (rust !== null) {
+      const [text = '', refined] = [rust[1], { frame: traces.rustFile(line) }];
+      this.#begin({ level: 'panic', text, lines, refined, awaits: text ? 'backtrace' : 'message' });
+    } else if (traces.GO_PANIC.test(line)) this.#begin({ level: 'panic', text: line, lines, awaits: 'goroutine' });
     else if (traces.PYTHON_TRACE.test(line))
       this.#begin({ level: 'stack trace', text: line, lines, awaits: 'exception' });
     else if (traces.AT_FRAME.test(line)) continues(this.#beginTrace('frames'), line);
@@ -90,14 +82,16 @@ export class LogReader {
       if (!line.startsWith('goroutine')) this.#begin({ level: 'stack trace', text: parseLine(line).text, lines });
       this.#beginTrace('goroutine');
     } else if (line !== '' && !traces.MARGIN.test(line)) {
-      const { level, text, isInferred } = parseLine(line);
+      const parsed = parseLine(line);
+      const { level, isInferred } = parsed;
+      this.hasLevels ||= !isInferred;
       // Lists of causes, backtraces and the fields of an exception belong to the line above, whatever its level.
       if (isInferred && /^\s*\* |^\s+\D|^\s+\d+: |^stack backtrace:/i.test(line)) return;
       if (isInferred && traces.ERLANG_REPORT.test(this.#previous)) return;
       // The message of a Go panic may have several lines.
       if (isInferred && this.#pending?.awaits === 'goroutine' && this.#pending.lines.length < 3 && level === undefined)
         this.#pending.lines.push(line);
-      else this.#begin(level === undefined || level === 'info' ? undefined : { level, text, lines });
+      else this.#begin(entryFor(parsed, line));
     }
   }
 
@@ -110,44 +104,29 @@ export class LogReader {
   }
 }
 
-/** Adds the line to the entry if it belongs there. */
-function continues(entry: Entry, line: string): boolean {
-  switch (entry.awaits) {
-    case undefined:
-      return false;
-    case 'other goroutines':
-      return traces.GO_STACK_LINE.test(line);
-    case 'goroutine':
-      if (!traces.GO_STACK_LINE.test(line)) return false;
-      // A deferred function that panics again is on top of the stack. The original panic is the lowest one.
-      if (line.startsWith('panic(')) entry.frame = undefined;
-      else entry.frame ??= traces.goFunction(line);
-      if (line === '' && entry.frame !== undefined) entry.awaits = 'other goroutines';
-      break;
-    case 'frames':
-      if (!traces.AT_FRAME.test(line)) return false;
-      entry.frame ??= traces.atFunction(line);
-      break;
-    case 'report':
-      if (entry.text === '') entry.text = line;
-      else if (!/^(?:\s|\*\* )/.test(line)) return false;
-      else if (traces.ERLANG_REASON.test(line)) entry.text = `${entry.lines[1]} ${line.split(',', 1)[0]}`;
-      else return true;
-      break;
-    case 'message':
-      [entry.text, entry.awaits] = [line, undefined];
-      break;
-    case 'exception': {
-      const text = line.replace(traces.MARGIN, '');
-      // Python lists the innermost frame last.
-      const frame = traces.pythonFunction(text);
-      if (frame !== undefined) [entry.frame, entry.lines[1]] = [frame, line];
-      if (text.startsWith(' ')) return true;
-      // A kill or another thread may have cut the traceback short.
-      if (!traces.PYTHON_EXCEPTION.test(text)) return false;
-      [entry.text, entry.awaits] = [text, undefined];
-    }
+function entryFor({ level, text, stack = '', isNewFormat }: LogLine, line: string): Entry | undefined {
+  if (level === undefined || level === 'info') return undefined;
+  const entry: Entry = { level, text, lines: [line], isNewFormat };
+  if (isHeaderOnly(line)) entry.awaits = 'indented text';
+  const exception = stack === '' ? undefined : lastEntryIn(stack);
+  if (exception !== undefined) {
+    const cause = exception.text.replace(/^(?:Caused by: )?([\w.$]+): /, (all, type) =>
+      text.includes(type) ? '' : all,
+    );
+    refine(entry, { text: text.includes(cause) ? text : `${text}: ${cause}`, frame: exception.frame });
   }
-  if (line !== '' && entry.lines.length < MAX_QUOTED_LINES) entry.lines.push(line);
-  return true;
+  // Many loggers add the stack of any error that a warning mentions. Version 1 took that for a stack trace.
+  if (level === 'warning' && stack.includes('\n')) {
+    entry.level = 'stack trace';
+    refine(entry, { level });
+  }
+  return entry;
+}
+
+function lastEntryIn(text: string): Entry | undefined {
+  const entries: Entry[] = [];
+  const reader = new LogReader((entry) => entries.push(entry));
+  reader.write(text);
+  reader.end();
+  return entries.at(-1);
 }

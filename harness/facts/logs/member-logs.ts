@@ -2,7 +2,8 @@
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { describeKind, LOGS_VERSION, type LogLevel, type RunLogs } from '../../model/recorded/run-logs.ts';
 import { sumOf } from '../../util/statistics.ts';
-import { type Entry, kindOf, LogReader, quoteOf } from './log-reader.ts';
+import { type Entry, messageOf, quoteOf } from './log-entry.ts';
+import { LogReader } from './log-reader.ts';
 import { MessageCounts } from './message-counts.ts';
 
 export class MemberLogs {
@@ -11,8 +12,9 @@ export class MemberLogs {
   readonly #counts = new Map<LogLevel, MessageCounts>();
   readonly #panics = new Map<string, string>();
 
-  write(member: string, text: string): void {
-    entryOf(this.#readers, member, () => new LogReader((entry) => this.#add(member, entry))).write(text);
+  /** `recovery` is the index of the recovery during which the text was logged, if any. */
+  write(member: string, text: string, recovery?: number): void {
+    entryOf(this.#readers, member, () => new LogReader((entry) => this.#add(member, entry))).write(text, recovery);
   }
 
   /** Returns the messages so far, and takes each member's last one to be complete. */
@@ -24,6 +26,7 @@ export class MemberLogs {
     return {
       version: LOGS_VERSION,
       lines: sumOf(readers.map(({ lines }) => lines)),
+      hasLevels: readers.some(({ hasLevels }) => hasLevels),
       // Without a copy, each substring would keep its whole chunk of the log in memory.
       messages: structuredClone(counts.flatMap(({ messages }) => messages)),
       ...(omitted > 0 && { omitted }),
@@ -39,8 +42,8 @@ export class MemberLogs {
   }
 
   #add(member: string, entry: Entry): void {
-    const kind = kindOf(entry);
-    if (kind.level === 'panic') this.#panics.set(member, describeKind(kind));
-    entryOf(this.#counts, kind.level, () => new MessageCounts()).add(kind, [member], () => quoteOf(entry));
+    const message = messageOf(entry, member);
+    if (message.level === 'panic') this.#panics.set(member, describeKind(message));
+    entryOf(this.#counts, message.level, () => new MessageCounts()).add(message, () => quoteOf(entry));
   }
 }

@@ -1,5 +1,5 @@
 /** Counts the messages of one level by kind, in bounded memory. */
-import { kindKey, type LogKind, type LogMessage } from '../../model/recorded/run-logs.ts';
+import { kindKey, type LogMessage, mergeMessages } from '../../model/recorded/run-logs.ts';
 import { commonTemplates } from './templates.ts';
 
 const MAX_KINDS = 200;
@@ -10,13 +10,8 @@ const ROOM = 50;
 /** What is left out counts as one kind, so that a flood which only one build has is a new message too. */
 const OTHERS = 'messages of too many kinds';
 
-interface Counted extends LogMessage {
-  count: number;
-  readonly members: string[];
-}
-
 export class MessageCounts {
-  readonly #kinds = new Map<string, Counted>();
+  readonly #kinds = new Map<string, LogMessage>();
 
   get messages(): LogMessage[] {
     return [...this.#kinds.values()];
@@ -26,15 +21,10 @@ export class MessageCounts {
     return this.messages.find(({ template }) => template === OTHERS)?.count ?? 0;
   }
 
-  add(kind: LogKind, members: readonly string[], quote: () => readonly string[], count = 1): void {
-    const key = kindKey(kind);
+  add(message: Omit<LogMessage, 'quote'>, quote: () => readonly string[]): void {
+    const key = kindKey(message);
     const known = this.#kinds.get(key);
-    if (known !== undefined) {
-      known.count += count;
-      for (const member of members) if (!known.members.includes(member)) known.members.push(member);
-      return;
-    }
-    this.#kinds.set(key, { ...kind, count, members: [...members], quote: quote() });
+    this.#kinds.set(key, known === undefined ? { ...message, quote: quote() } : mergeMessages(known, message));
     if (this.#kinds.size > MAX_KINDS) this.#makeRoom();
   }
 
@@ -42,13 +32,12 @@ export class MessageCounts {
   #makeRoom(): void {
     const variants = commonTemplates(this.messages, MIN_VARIANTS);
     for (const message of variants.keys()) this.#kinds.delete(kindKey(message));
-    for (const [{ members, quote, count, ...kind }, template] of variants)
-      this.add({ ...kind, template }, members, () => quote, count);
+    for (const [message, template] of variants) this.add({ ...message, template }, () => message.quote);
     const excess = Math.max(0, this.#kinds.size - (MAX_KINDS - ROOM));
     const rarestFirst = this.messages.slice(ROOM, -ROOM).sort((a, b) => a.count - b.count);
     const evicted = rarestFirst.slice(0, excess);
     for (const message of evicted) this.#kinds.delete(kindKey(message));
     for (const { level, members, quote, count } of evicted)
-      this.add({ level, template: OTHERS }, members, () => quote, count);
+      this.add({ level, template: OTHERS, count, members }, () => quote);
   }
 }

@@ -25,6 +25,15 @@ export function templateOf(text: string, maxLength = MAX_TEMPLATE_LENGTH): strin
   return template.length <= maxLength ? template : `${template.slice(0, maxLength).replace(/ \S*$/, '')} ...`;
 }
 
+const CODE =
+  /(?:(?<![a-z])(?:status|errno|error|signal|http(?:\/[\d.]+)?)|code)["=: (]{1,3}-?\d{1,5}(?![\w/-]|[.:,]\d)/gi;
+
+/** Returns the numbers that name a cause, such as `status 503`. In capitals, `ERROR` is the level. */
+export const codesIn = (text: string): string[] =>
+  (text.match(CODE) ?? []).flatMap((code) =>
+    code.startsWith('ERROR') ? [] : code.replace(/["=: (]+/, ' ').toLowerCase(),
+  );
+
 /** Go numbers the closures of a function, so adding one renames the others. */
 export const withoutClosures = (name: string): string => name.replace(/\.(func|gowrap|deferwrap)\d+(\.\d+)*/g, '');
 

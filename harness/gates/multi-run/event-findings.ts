@@ -1,12 +1,14 @@
-/** What every format says about new log messages and outliers. */
+/** What every format says about log messages, changes of leader and outliers. */
 import type { Change, Finding } from '../../../reports/summary/model.ts';
 import { formatMetric } from '../../facts/metrics/format-metric.ts';
-import type { ComparedMessage, ComparedOutlier } from '../../library/types.ts';
+import type { ComparedLeader, ComparedMessage, ComparedOutlier, ComparedRate } from '../../library/types.ts';
 import { describeKind } from '../../model/recorded/run-logs.ts';
+import type { LeaderRise } from '../../slo/compare-leaders.ts';
+import type { RateRise } from '../../slo/event-rates.ts';
 import { OUTLIER_FACTOR, type Outlier } from '../../slo/outliers.ts';
 import { formatNumber, plural } from '../../util/format.ts';
 import { sumOf } from '../../util/statistics.ts';
-import { type ComparedEvents, MAX_LOG_CHANGES, outlierTitle } from './compare-events.ts';
+import { type ComparedEvents, leaderTitle, MAX_LOG_CHANGES, outlierTitle } from './compare-events.ts';
 
 interface Described {
   readonly title: string;
@@ -28,17 +30,40 @@ function runText({ runs }: ComparedEvents, [index = 0]: readonly number[]): stri
   return `run ${runs[index]?.number}, seed ${runs[index]?.seed}`;
 }
 
-function describeMessage(change: NonNullable<ComparedEvents['logs']>[number], events: ComparedEvents): Described {
-  const { title, status, before, after, example, oldTemplate, reason, isNotable } = change;
-  const was = status === 'reworded' ? '' : ` (was ${before.length} of ${events.selected.before.length})`;
+type TitledChange = NonNullable<ComparedEvents['logs']>[number];
+
+function frequencyText({ status, before, after, rise, flood }: TitledChange, { selected }: ComparedEvents): string {
+  if (rise !== undefined) return `in ${rise.after.join(' of ')} recoveries (was ${rise.before.join(' of ')})`;
+  if (flood !== undefined) return `${formatNumber(flood[1])} times a run (was ${formatNumber(flood[0])})`;
+  const was = status === 'reworded' ? '' : ` (was ${before.length} of ${selected.before.length})`;
+  return `in ${after.length} of ${plural(selected.after.length, 'run')}${was}`;
+}
+
+const shapeLines = (rise: RateRise | undefined): string[] =>
+  rise?.shape === undefined ? [] : [`after: ${rise.shape}`];
+
+function describeLeader(leader: LeaderRise): Described {
+  const [title, { rise }] = [leaderTitle(leader), leader];
+  return {
+    title,
+    text: `${title}: ${rise.after.join(' in ')} recoveries (was ${rise.before.join(' in ')})`,
+    evidence: shapeLines(rise),
+    status: rise.isConfirmed ? 'worse' : 'unclear',
+    isNotable: true,
+  };
+}
+
+function describeMessage(change: TitledChange, events: ComparedEvents): Described {
+  const { title, status, after, example, oldTemplate, reason, isNotable, rise, flood, newCodes } = change;
   const hint = [
     `if it is harmless, add this to hearsay.yaml${events.isScenario ? '' : ', and compare with hearsay test --against'}:`,
     `| acceptLogs: { ${JSON.stringify(describeKind(change))}: "REASON" }`,
   ];
   return {
     title,
-    text: `${title} in ${after.length} of ${plural(events.runs.length, 'run')}${was}`,
+    text: newCodes && !flood ? title : `${title} ${frequencyText(change, events)}`,
     evidence: [
+      ...shapeLines(rise),
       `${example.members[0]} logged in ${runText(events, after)}:`,
       ...example.quote.map((line) => `| ${line}`),
       ...(oldTemplate === undefined ? [] : ['in its place, the old build logged:', `| ${oldTemplate}`]),
@@ -68,6 +93,7 @@ const shownLogs = ({ logs = [] }: ComparedEvents) =>
 
 const describeAll = (events: ComparedEvents): Described[] => [
   ...shownLogs(events).map((change) => describeMessage(change, events)),
+  ...events.leaders.map(describeLeader),
   ...events.outliers.map((outlier) => describeOutlier(outlier, events)),
 ];
 
@@ -108,14 +134,17 @@ export function logNotes({ selected: { before, after }, logs }: ComparedEvents):
   const shown = logs.length > MAX_LOG_CHANGES ? `, of which ${MAX_LOG_CHANGES} are shown` : '';
   const isPartial = total([...before, ...after], 'omitted') > 0;
   return [
-    `logs: ${both('lines', 'line')}, with ${plural(logs.length, 'new kind')} of warning or error${shown}`,
+    `logs: ${both('lines', 'line')}, with ${plural(logs.length, logs.some(({ before }) => before.length > 0) ? 'new or changed kind' : 'new kind')} of warning or error${shown}`,
     ...(isPartial ? [`logs: ${both('omitted', 'message')} were not compared, because they are of too many kinds`] : []),
   ];
 }
 
+const rateJson = ({ shape, before, after }: RateRise): ComparedRate => ({ ...(shape && { shape }), before, after });
+
 /** For JSON and the library. */
 export function eventsJson(events: ComparedEvents | undefined): {
   logs?: ComparedMessage[];
+  leaders?: ComparedLeader[];
   outliers?: ComparedOutlier[];
 } {
   if (events === undefined) return {};
@@ -127,7 +156,18 @@ export function eventsJson(events: ComparedEvents | undefined): {
     runs: numbersOf(change.after),
     runsBefore: change.before.length,
     quote: change.example.quote,
+    ...(change.rise && { rate: rateJson(change.rise) }),
+    ...(change.flood && { messagesPerRun: change.flood }),
+    ...(change.newCodes && { newCodes: change.newCodes }),
   }));
+  const leaders = events.leaders.map(
+    ({ role, event, rise }): ComparedLeader => ({
+      role,
+      event,
+      status: rise.isConfirmed ? 'regression' : 'undecided',
+      rate: rateJson(rise),
+    }),
+  );
   const outliers = events.outliers.map(({ figure, runs, before, after, isRegression }) => ({
     metric: figure.name,
     status: isRegression ? ('regression' as const) : ('undecided' as const),
@@ -135,5 +175,5 @@ export function eventsJson(events: ComparedEvents | undefined): {
     before,
     after,
   }));
-  return { ...(logs && { logs }), ...(outliers.length > 0 && { outliers }) };
+  return { ...(logs && { logs }), ...(leaders.length > 0 && { leaders }), ...(outliers.length > 0 && { outliers }) };
 }

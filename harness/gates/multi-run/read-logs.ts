@@ -5,6 +5,8 @@ import { MemberLogs } from '../../facts/logs/member-logs.ts';
 import type { Plan } from '../../model/plan.ts';
 import { nonMemberNamesOf } from '../../model/plans/non-members.ts';
 import type { RunLogs } from '../../model/recorded/run-logs.ts';
+import type { RunVerdict } from '../../model/verdict.ts';
+import { readLogOffsets } from '../../run/store/log-offsets.ts';
 import { attempt } from '../../util/attempt.ts';
 
 /** Concurrent runs share the event loop, and get it back after each chunk. */
@@ -14,7 +16,7 @@ const CHUNK_BYTES = 16_384;
 export async function readLogs(
   directory: string,
   plan: Pick<Plan, 'members' | 'faults'>,
-  cluster?: string,
+  { cluster, recoveries = [] }: Partial<Pick<RunVerdict, 'cluster' | 'recoveries'>> = {},
 ): Promise<RunLogs | undefined> {
   const pathOf = (member: string): string => join(directory, 'members', `${member}.log`);
   const members = [...plan.members.map(({ name }) => name), ...nonMemberNamesOf(plan)].filter((member) =>
@@ -23,9 +25,20 @@ export async function readLogs(
   // A simulated member gets its file with its first line.
   if (members.length === 0 && cluster !== 'sim') return undefined;
   const logs = new MemberLogs();
+  const checks = readLogOffsets(directory).map(({ atMs, bytes }, index, all) => {
+    const recovery = recoveries.findLastIndex((each) => (all[index - 1]?.atMs ?? 0) <= each.atMs && each.atMs < atMs);
+    return { bytes, recovery: recovery < 0 ? undefined : recovery };
+  });
   for (const member of members) {
-    for await (const chunk of createReadStream(pathOf(member), { encoding: 'utf8', highWaterMark: CHUNK_BYTES }))
-      logs.write(member, chunk);
+    let start = 0;
+    const readUntil = async (end: number, recovery?: number): Promise<void> => {
+      if (end <= start) return;
+      const options = { encoding: 'utf8', highWaterMark: CHUNK_BYTES, start, end: end - 1 } as const;
+      for await (const chunk of createReadStream(pathOf(member), options)) logs.write(member, chunk, recovery);
+      start = end;
+    };
+    for (const { bytes, recovery } of checks) await readUntil(bytes[`${member}.log`] ?? 0, recovery);
+    await readUntil(Infinity);
   }
   return logs.snapshot();
 }

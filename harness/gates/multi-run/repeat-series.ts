@@ -129,7 +129,7 @@ export async function runSeries({ onRun, ...experiment }: SeriesExperiment): Pro
     measure: async ({ plan, verdict, context }, _, run) => ({
       verdict,
       events: eventLines(run, verdict.seed, context),
-      logs: verdict.runDir === null ? undefined : await readLogs(verdict.runDir, plan, verdict.cluster),
+      logs: verdict.runDir === null ? undefined : await readLogs(verdict.runDir, plan, verdict),
     }),
     isConclusive: ({ verdict }) => experiment.arms.every((arm) => standsUnderLoad(verdict, arm)),
     onDiscard: (discarded, { series }) => series.discarded.push(discarded),

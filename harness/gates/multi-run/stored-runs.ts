@@ -95,7 +95,7 @@ export async function recheckStoredRuns(dir: string, options: StoredRunsOptions 
   for (const [index, run] of runs.entries()) {
     const checked = index === 0 ? { plan, verdict } : await recheck(run);
     const kept = stored?.[index]?.logs;
-    const logs = areCurrentLogs(kept) ? kept : await readLogs(run, checked.plan, verdict.cluster);
+    const logs = areCurrentLogs(kept) ? kept : ((await readLogs(run, checked.plan, checked.verdict)) ?? kept);
     const counted = series.add(checked.verdict, logs);
     onRun?.(counted, series.runs.length, runs.length);
   }
@@ -111,7 +111,7 @@ export async function withLogs(summary: Summary, dir: string): Promise<Summary> 
     if (run === undefined || path === undefined || !isDirectory(join(path, 'members'))) continue;
     const plan = attempt((): Plan => JSON.parse(readText(join(path, FILES.plan), 'the plan')));
     // A comparison needs only the summary, so a damaged run costs it no more than the logs.
-    runs[index] = { ...run, logs: plan && (await readLogs(path, plan).catch(() => undefined)) };
+    runs[index] = { ...run, logs: (plan && (await readLogs(path, plan, run).catch(() => undefined))) ?? run.logs };
   }
   return { ...summary, runs };
 }

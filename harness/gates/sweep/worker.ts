@@ -35,6 +35,6 @@ export async function simulate({ plan, run, label, directory }: SimulationTask):
   const options = { ...target, plan, signal, run: label, onChecked, needsReport: () => false };
   const verdict = await runOnce(options, directory).catch(rethrowToParent);
   if (verdict === undefined) throw new InvariantError('a run in a thread was interrupted');
-  const logs = directory === undefined ? undefined : await readLogs(directory, plan, target.cluster);
+  const logs = directory === undefined ? undefined : await readLogs(directory, plan, verdict);
   return { verdict, events, logs, samples: Distribution.exportSamples(verdict) };
 }

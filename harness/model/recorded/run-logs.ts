@@ -1,7 +1,7 @@
 /** What a summary keeps of the members' logs, so that runs can be compared without them. */
 
 /** Raise it when a line gets another level or template, because old messages would then look new. */
-export const LOGS_VERSION = 1;
+export const LOGS_VERSION = 2;
 
 /** The most severe comes first. */
 export const LOG_LEVELS = ['panic', 'stack trace', 'error', 'warning'] as const;
@@ -21,11 +21,19 @@ export interface LogMessage extends LogKind {
   readonly members: readonly string[];
   /** The masked lines of one message, from the log of the first member. */
   readonly quote: readonly string[];
+  /** The indexes of the run's recoveries during which it was logged, if any. */
+  readonly recoveries?: readonly number[] | undefined;
+  /** The status and error codes that the template hides, such as `status 503`. */
+  readonly codes?: readonly string[] | undefined;
+  /** Its kind in version 1, if that differs. It is null if that version could not read the format. */
+  readonly formerKind?: LogKind | null | undefined;
 }
 
 export interface RunLogs {
   readonly version: number;
   readonly lines: number;
+  /** Whether any line stated a level. Undefined in version 1. */
+  readonly hasLevels?: boolean | undefined;
   readonly messages: readonly LogMessage[];
   /** The messages that were left out, because the run had too many kinds. */
   readonly omitted?: number | undefined;
@@ -39,16 +47,47 @@ export const kindKey = ({ level, template, frame = '' }: LogKind): string => `${
 export const describeKind = ({ template, frame }: LogKind): string =>
   frame === undefined ? template : `${template} in ${frame}`;
 
-export const areCurrentLogs = (logs: RunLogs | undefined): logs is RunLogs => logs?.version === LOGS_VERSION;
+export const areCurrentLogs = (logs: RunLogs | undefined): boolean => logs?.version === LOGS_VERSION;
+
+export const areReadableLogs = (logs: RunLogs | undefined): logs is RunLogs =>
+  areCurrentLogs(logs) || logs?.version === 1;
+
+/** Returns what version 1 would have stored, so that a baseline of that version stays comparable. */
+export const downgradeLogs = (logs: RunLogs): RunLogs => ({
+  ...logs,
+  version: 1,
+  messages: logs.messages.flatMap(({ level, template, frame, formerKind, count, members, quote }) =>
+    formerKind === null ? [] : { ...(formerKind ?? { level, template, frame }), count, members, quote },
+  ),
+});
+
+const MAX_CODES = 20;
+
+function union<T>(a: readonly T[] = [], b: readonly T[] = []): readonly T[] {
+  return b.every((each) => a.includes(each)) ? a : [...new Set([...a, ...b])];
+}
+
+/** Adds further messages of the same run to a kind. */
+export const mergeMessages = (known: LogMessage, more: Omit<LogMessage, 'quote'>): LogMessage => ({
+  ...known,
+  count: known.count + more.count,
+  members: union(known.members, more.members),
+  ...(more.recoveries && { recoveries: union(known.recoveries, more.recoveries) }),
+  ...(more.codes && { codes: union(known.codes, more.codes).slice(0, MAX_CODES) }),
+});
 
 const areTexts = (list: unknown): boolean => Array.isArray(list) && list.every((each) => typeof each === 'string');
 
 /** Validates what was read from a file. Other versions are never looked into. */
 export function areIntactLogs(logs: RunLogs | undefined): boolean {
-  if (!areCurrentLogs(logs)) return true;
+  if (!areReadableLogs(logs)) return true;
+  const isKind = (kind: LogKind): boolean =>
+    LOG_LEVELS.includes(kind?.level) && areTexts([kind.template, kind.frame ?? '']);
   const isIntact = (message: LogMessage): boolean =>
-    LOG_LEVELS.includes(message?.level) &&
+    isKind(message) &&
+    isKind(message.formerKind ?? message) &&
     Number.isInteger(message.count) &&
-    [[message.template, message.frame ?? ''], message.members, message.quote].every(areTexts);
+    Array.isArray(message.recoveries ?? []) &&
+    [message.members, message.quote, message.codes ?? []].every(areTexts);
   return Number.isInteger(logs.lines) && Array.isArray(logs.messages) && logs.messages.every(isIntact);
 }

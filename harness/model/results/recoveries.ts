@@ -7,6 +7,14 @@ export type RecoveryMetric = (typeof RECOVERY_METRICS)[number];
 export const isRecoveryMetric = (name: string): name is RecoveryMetric =>
   RECOVERY_METRICS.some((metric) => metric === name);
 
+export interface LeaderChange {
+  readonly role: string;
+  /** How often a member took the role. */
+  readonly elections: number;
+  /** At the end, a member has it that did not at the start. */
+  readonly hasChanged: boolean;
+}
+
 export interface Recovery {
   /** When its first fault began. */
   readonly atMs: number;
@@ -15,6 +23,8 @@ export interface Recovery {
   /** The variant of a plan without steps. */
   readonly variant?: number | undefined;
   readonly victims: readonly string[];
+  /** Only in a run with checks, whose members report roles. */
+  readonly leaders?: readonly LeaderChange[] | undefined;
   /** Of the slowest member. The lower bound leaves out what stalls of the host can explain. */
   readonly times: { readonly [Metric in RecoveryMetric]?: readonly [low: number, high: number | null] | undefined };
 }
@@ -26,12 +36,16 @@ export const shapeLabel = ({ shape = '', variant }: Pick<Recovery, 'shape' | 'va
 export const isBounds = (pair: unknown): boolean =>
   Array.isArray(pair) && Number.isFinite(pair[0]) && (pair[1] === null || Number.isFinite(pair[1]));
 
+const areLeaderChanges = (all: readonly LeaderChange[] = []): boolean =>
+  Array.isArray(all) && all.every((each) => each?.elections >= 0 && typeof each.hasChanged === 'boolean');
+
 /** Validates what was read from a file. */
 export const areIntactRecoveries = (all: readonly (Partial<Recovery> | null)[] = []): boolean =>
   Array.isArray(all) &&
   all.every(
     (each) =>
       Array.isArray(each?.victims) &&
+      areLeaderChanges(each.leaders) &&
       typeof (each.shape ?? '') === 'string' &&
       Object.values(each.times ?? [null]).every(isBounds),
   );

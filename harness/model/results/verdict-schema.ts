@@ -203,6 +203,7 @@ export function createVerdictSchema(z: typeof Zod) {
     shape: z.string().optional(),
     variant: count.optional(),
     victims: z.array(z.string()),
+    leaders: z.array(z.strictObject({ role: z.string(), elections: count, hasChanged: z.boolean() })).optional(),
     times,
   });
   const lag = z.strictObject({ by: z.enum(['adapter', 'host', 'hearsay']), call: z.string().optional() });

@@ -1,7 +1,7 @@
 /** Collects the runs of both sides in which each kind of message occurs. */
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { commonTemplates } from '../../facts/logs/templates.ts';
-import { kindKey, type LogKind, type LogMessage } from '../../model/recorded/run-logs.ts';
+import { kindKey, type LogKind, type LogMessage, mergeMessages } from '../../model/recorded/run-logs.ts';
 import type { SelectedRuns } from '../compared-runs.ts';
 
 /** Each side has its messages by the index of their run. */
@@ -24,11 +24,11 @@ function collect(selected: SelectedRuns, templates: ReadonlyMap<string, string>)
   for (const side of ['before', 'after'] as const) {
     for (const [run, { logs }] of selected[side].entries()) {
       for (const message of logs?.messages ?? []) {
-        const { level, frame, template, count } = message;
+        const { level, frame, template } = message;
         const kind = { level, frame, template: templates.get(kindKey(message)) ?? template };
         const runs = entryOf(all, kindKey(kind), () => ({ ...kind, before: new Map(), after: new Map() }))[side];
         const known = runs.get(run);
-        runs.set(run, known === undefined ? message : { ...known, count: known.count + count });
+        runs.set(run, known === undefined ? message : mergeMessages(known, message));
       }
     }
   }

@@ -125,11 +125,16 @@ const hasOtherLogger = ({ loggers: old }: Profile, { loggers: added }: Profile):
 
 const exceptionOf = ({ template }: LogKind) => /\w+(?:Error|Exception)\b|runtime error: \w+/.exec(template)?.[0];
 
+/** The runtime words these, so an equal text says nothing about their cause. */
+const isCrashOrRace = ({ level, template }: LogKind): boolean =>
+  level === 'panic' || /DATA RACE|Sanitizer:/.test(template);
+
 function canBecome(old: LogKind, added: LogKind, isSimilar: boolean): boolean {
   const hasStack = added.level === 'panic' || added.level === 'stack trace';
   if (old.level !== added.level)
     return isSimilar && (!hasStack || LOG_LEVELS.indexOf(old.level) < LOG_LEVELS.indexOf(added.level));
   if (!hasStack) return true;
+  if (isCrashOrRace(added) && old.frame !== added.frame) return false;
   return (
     exceptionOf(old) === exceptionOf(added) && (isSimilar || (old.frame !== undefined && old.frame === added.frame))
   );

@@ -83,7 +83,7 @@ async function runPath(path: PlannedPath, { scenario, policy }: PlannedUpgrade, 
     replacesOtherBuilds: true,
     measure: async (checked, arm, run): Promise<PathRun> => ({
       ...pathRunOf(checked),
-      logs: await readLogs(arm.directoryOf(run), checked.plan, checked.verdict.cluster),
+      logs: await readLogs(arm.directoryOf(run), checked.plan, checked.verdict),
     }),
     // Both runs of a pair meet the same load, and a failure counts only if it recurs.
     isConclusive: () => true,
