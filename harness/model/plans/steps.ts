@@ -45,6 +45,8 @@ export interface InjectStep extends StepLabel {
   readonly as?: string | undefined;
   /** The step lasts this long, and until its faults are over. If undefined, they stay until a heal. */
   readonly forMs?: number | undefined;
+  /** The position of the outermost `inTurn` around it. */
+  readonly choice?: string | undefined;
   /** Set if it upgrades or rolls back members. With several faults, each takes one member, as long as one is left. */
   readonly phase?: Phase | undefined;
 }

@@ -1,6 +1,6 @@
 /** Refuses steps that make no sense after the ones before them, whichever choices the seed makes. */
 import { UserError, unknownName } from '../../model/errors.ts';
-import { atStep, changesVersions, leavesOf, type RequestedStep } from './requested-steps.ts';
+import { atStep, changesVersions, isChoice, leavesOf, type RequestedStep } from './requested-steps.ts';
 
 type Injection = Extract<RequestedStep, { type: 'inject' }>;
 
@@ -42,7 +42,7 @@ export function checkOrder(steps: readonly RequestedStep[]): void {
           return [...one.steps, ...(one.count > 1 ? one.steps : [])].reduce(visit, active);
         default: {
           const ends = one.steps.map((branch) => visit(active, branch));
-          if (one.type === 'oneOf') return [...new Set(ends.flat())];
+          if (isChoice(one.type)) return [...new Set(ends.flat())];
           checkConcurrent(one.steps);
           const isHealed = (fault: Injection) => active.includes(fault) && ends.some((end) => !end.includes(fault));
           return [...new Set(ends.flat())].filter((fault) => !isHealed(fault));

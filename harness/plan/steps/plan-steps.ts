@@ -32,6 +32,7 @@ export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: n
   const labels = new Set<string>();
   const progress = new UpgradeProgress();
   let checkpoints = 0;
+  const nextBranch = new Map<string, number>();
   const announced = new Map<string, RequestedStep>();
 
   const scheduleOf =
@@ -57,11 +58,14 @@ export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: n
         return sequence(inner(one.steps));
       case 'repeat':
         return repeat(one.count, (index) => sequence(inner(one.steps, [...repetition, index + 1])));
-      case 'oneOf': {
+      case 'oneOf':
+      case 'inTurn': {
+        const index = nextBranch.get(one.step) ?? random.int(one.steps.length);
+        if (one.type === 'inTurn') nextBranch.set(one.step, (index + 1) % one.steps.length);
         const isCertain = (name: string): boolean => one.steps.every((branch) => labelsOf(branch).includes(name));
         const uncertain = labelsOf(one).filter((name) => !labels.has(name) && !isCertain(name));
         return (cursor, planned) => {
-          const end = sequence(inner(random.sample(one.steps, 1)))(cursor, planned);
+          const end = sequence(inner(one.steps.slice(index, index + 1)))(cursor, planned);
           // Whether a later step is valid must not depend on the seed.
           for (const name of uncertain) labels.delete(name);
           return end;
@@ -99,7 +103,8 @@ export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: n
         );
         const lengthMs = own.reduce((ms, { untilMs }) => Math.max(ms, untilMs - atMs), forMs ?? 0);
         const ids = own.map(({ id }) => id);
-        return taking(lengthMs, { type: 'inject', ...label, atMs, faults: ids, select, as: one.as, forMs, phase });
+        const choice = [...nextBranch.keys()].find((outer) => one.step.startsWith(`${outer}.`));
+        return taking(lengthMs, { type: 'inject', ...label, atMs, faults: ids, select, as: one.as, forMs, choice, phase });
       }
     }
   }

@@ -53,7 +53,7 @@ export type StepBody =
   | { readonly type: 'sleep'; readonly length: Range }
   | { readonly type: 'check' | 'checkpoint' }
   | { readonly type: 'repeat'; readonly count: number; readonly steps: readonly RequestedStep[] }
-  | { readonly type: 'sequence' | 'together' | 'oneOf'; readonly steps: readonly RequestedStep[] };
+  | { readonly type: 'sequence' | 'together' | 'oneOf' | 'inTurn'; readonly steps: readonly RequestedStep[] };
 
 export interface StepSource {
   readonly step: string;
@@ -82,6 +82,9 @@ export function atStep<T>({ step, where }: StepSource, action: () => T): T {
     });
   }
 }
+
+/** Whether this kind of step runs only one of its steps. */
+export const isChoice = (type: string): boolean => type === 'oneOf' || type === 'inTurn';
 
 export const leavesOf = (one: RequestedStep): RequestedStep[] => ('steps' in one ? one.steps.flatMap(leavesOf) : [one]);
 

@@ -30,7 +30,7 @@ export function stepsSchema(z: typeof Zod, { name, names, timeMs, howMany }: Par
         kind(
           'inject',
           { atMs: timeMs, faults: z.array(name) },
-          { select, as: name, forMs: timeMs, phase: z.enum(PHASE_NAMES) },
+          { select, as: name, forMs: timeMs, choice: text, phase: z.enum(PHASE_NAMES) },
         ),
         kind('heal', {}, { name }),
         kind('sleep', { forMs: timeMs }),

@@ -29,6 +29,7 @@ import type { RunState } from '../run-state.ts';
 import { ClusterWatch } from './cluster-watch.ts';
 import { type Missing, sleep, waitFor } from './deadline.ts';
 import { type CheckParts, RecoveryCheck } from './recovery-check.ts';
+import { VictimTurns } from './victim-turns.ts';
 import { type Chosen, Victims } from './victims.ts';
 import { awaitCondition, noteFault, nothingRecent, type Recent, type WaitParts } from './waits.ts';
 
@@ -53,6 +54,7 @@ export class StepRunner {
   /** By ID: the name under which a fault waits for its heal. */
   readonly #unhealed = new Map<string, string | undefined>();
   readonly #recent = nothingRecent();
+  readonly #turns = new VictimTurns();
   #onEnd: (() => void) | undefined;
 
   constructor(parts: Omit<CheckParts, 'watch'>, faults: FaultInjector) {
@@ -115,12 +117,12 @@ export class StepRunner {
 
   /** Waits until enough members match, and returns the faults on them. Returns undefined at the deadline. */
   *aim(
-    { select, as }: Pick<InjectStep, 'select' | 'as'>,
+    { select, as, step = '' }: Partial<Pick<InjectStep, 'select' | 'as' | 'step'>>,
     faults: readonly PlannedFault[],
     random: Random,
     recent = this.#recent,
   ): Coroutine<readonly PlannedFault[] | undefined> {
-    const chosen = select && (yield* this.#choose(select, random, faults));
+    const chosen = select && (yield* this.#choose(step, select, random, faults));
     if (select !== undefined && chosen === undefined) return undefined;
     const planned = faults.flatMap((fault) => victimsOf({ ...this.#run.plan, faults: [fault] }));
     const members = chosen?.members ?? [...new Set(planned)];
@@ -206,14 +208,16 @@ export class StepRunner {
     }
   }
 
-  *#choose(select: Selection, random: Random, faults: readonly PlannedFault[]): Coroutine<Chosen | undefined> {
+  *#choose(step: string, select: Selection, random: Random, faults: readonly PlannedFault[]): Coroutine<Chosen | undefined> {
     const mustRun = faults.some((fault) => processOf(fault)?.action === 'leave');
+    const turns = this.#turns.of(step, select);
     let chosen: Chosen | undefined;
     yield* waitFor(this.#run, this.#deadlineMs, () => {
-      chosen = this.#parts.victims.choose(select, random, faults.every(isOperatorFault));
+      chosen = this.#parts.victims.choose(select, random, faults.every(isOperatorFault), turns);
       if (mustRun && !chosen?.members.every((name) => this.#run.members.isRunning(name))) chosen = undefined;
       return chosen === undefined ? 'targets' : undefined;
     });
+    turns.take(chosen?.drawn ?? chosen?.members ?? []);
     return chosen;
   }
 

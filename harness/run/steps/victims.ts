@@ -8,10 +8,13 @@ import type { Version } from '../../model/nemesis.ts';
 import type { Selection, Selector } from '../../model/plans/steps.ts';
 import type { RoleHolders } from '../role-holders.ts';
 import type { RunState } from '../run-state.ts';
+import type { Turns } from './victim-turns.ts';
 
 export interface Chosen {
   readonly members: readonly string[];
   readonly links: readonly LinkBlock[];
+  /** The members whose turn this is, if they are not the victims. */
+  readonly drawn?: readonly string[] | undefined;
 }
 
 export class Victims {
@@ -35,12 +38,12 @@ export class Victims {
   }
 
   /** Returns undefined if too few members match. With `allowsRemoved`, a name may stand for a former member. */
-  choose(selection: Selection, random: Random, allowsRemoved: boolean): Chosen | undefined {
-    if ('shape' in selection) return this.#ofShape(selection.shape as PartitionShape, random);
+  choose(selection: Selection, random: Random, allowsRemoved: boolean, turns: Turns): Chosen | undefined {
+    if ('shape' in selection) return this.#ofShape(selection.shape as PartitionShape, random, turns);
     const { members: own, peers: other, direction } = selection;
     // The more specific end goes first, so that the other cannot take its only candidate.
     const reserved = other && isSpecific(other) && !isSpecific(own) ? this.select(other, random) : undefined;
-    const members = this.select(own, random, reserved, allowsRemoved);
+    const members = this.select(own, random, reserved, allowsRemoved, turns);
     // A member that is added later must not bridge a partition.
     const rest = this.#run.plan.members.flatMap(({ name }) => (members.includes(name) ? [] : name));
     const peers = reserved ?? (other ? this.select(other, random, members) : rest);
@@ -50,7 +53,7 @@ export class Victims {
   }
 
   /** Returns no member if too few match. Those without an active fault are preferred. */
-  select(selector: Selector, random: Random, taken: readonly string[] = [], allowsRemoved = false): string[] {
+  select(selector: Selector, random: Random, taken: readonly string[] = [], allowsRemoved = false, turns?: Turns): string[] {
     const { names, victimsOf, role, howMany, except } = selector;
     const { members, plan, activeFaults } = this.#run;
     const named = (names ?? victimsOf) && [
@@ -70,7 +73,7 @@ export class Victims {
     if (count > candidates.length) return [];
     const faulty = new Set([...activeFaults.keys()].flatMap((id) => this.#byFault.get(id) ?? []));
     const rank = (name: string): number => Number(faulty.has(name)) + Number(!members.isRunning(name));
-    const ranked = random.shuffle([...candidates]).sort((a, b) => rank(a) - rank(b));
+    const ranked = random.shuffle([...candidates]).sort((a, b) => rank(a) - rank(b) || (turns?.compare(a, b) ?? 0));
     const chosen = new Set(ranked.slice(0, count));
     return candidates.filter((name) => chosen.has(name));
   }
@@ -87,16 +90,19 @@ export class Victims {
   }
 
   /** The victims are the smaller side. */
-  #ofShape(shape: PartitionShape, random: Random): Chosen | undefined {
+  #ofShape(shape: PartitionShape, random: Random, turns: Turns): Chosen | undefined {
     const { present } = this.#run.members;
-    const links = supportsShape(shape, present.length) ? blockedLinksOf(shape, present, random) : [];
+    const order = random.shuffle([...present]).sort(turns.compare);
+    const inOrder = { shuffle: () => order, int: (bound: number) => random.int(bound) };
+    const links = supportsShape(shape, present.length) ? blockedLinksOf(shape, present, inOrder) : [];
     const [first] = links;
     if (first === undefined) return undefined;
     const [members, others] = first.from.length <= first.to.length ? [first.from, first.to] : [first.to, first.from];
     // A member that is added later joins the larger side.
     const later = this.#run.members.future;
     const extended = (side: readonly string[]) => (side.includes(others[0] ?? '') ? [...side, ...later] : side);
-    return { members, links: links.map(({ from, to }) => ({ from: extended(from), to: extended(to) })) };
+    const drawn = shape === 'bridge' ? order.slice(0, 1) : first.from;
+    return { members, drawn, links: links.map(({ from, to }) => ({ from: extended(from), to: extended(to) })) };
   }
 }
 

@@ -1,5 +1,6 @@
 /** A short fault may meet no message. Among repetitions that mostly had an effect, that leaves nothing untested. */
 import type { CheckContext } from '../../../harness/facts/checker.ts';
+import { linksOf } from '../../../harness/model/fault.ts';
 import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
 import { stepsByFault } from '../../../harness/model/plans/steps.ts';
 import { groupBy } from '../../../impl/primitives/entries.ts';
@@ -11,6 +12,8 @@ export function idleRepetitions({ plan, facts }: CheckContext): PlannedFault[] {
   const steps = stepsByFault(plan.steps);
   const seriesOf = (fault: PlannedFault): string => {
     const step = steps.get(fault.id);
+    // Each branch has too few repetitions to tell chance from a fault that cannot work.
+    if (step?.choice !== undefined && linksOf(fault) !== undefined) return step.choice;
     if (step !== undefined) return `${step.step} ${step.faults.indexOf(fault.id)}`;
     // The steps of a deployment are no repetitions.
     if (fault.after !== undefined) return fault.id;

@@ -4,7 +4,7 @@ import { UserError, unknownName } from '../../../model/errors.ts';
 import { checkFaultCount } from '../../../model/plans/plan-size.ts';
 import { STEP_LIMITS, TIMEOUT_ACTIONS } from '../../../model/plans/steps.ts';
 import { parseInteger } from '../../../model/units.ts';
-import { atStep, type RequestedStep, type RequestedWait, type StepBody } from '../../../plan/steps/requested-steps.ts';
+import { atStep, isChoice, type RequestedStep, type RequestedWait, type StepBody } from '../../../plan/steps/requested-steps.ts';
 import { sumOf } from '../../../util/statistics.ts';
 import { labelOf, parseInjection } from './parse-injection.ts';
 import { MODIFIERS, STEP_KINDS, type StepKind } from './step-kinds.ts';
@@ -42,7 +42,7 @@ export function parseSteps(given: unknown): readonly RequestedStep[] {
       return atStep(source, () => {
         checkCount(++written);
         const one = { ...parseStep(item, (key, inner) => parseList(key, inner, position)), ...source };
-        total = countOf(one) + (key === 'oneOf' ? 0 : total);
+        total = countOf(one) + (isChoice(key) ? 0 : total);
         checkCount(total);
         checkFaultCount(
           countOf(one, (each) => 'fault' in each && each.fault !== undefined),
@@ -58,7 +58,7 @@ export function parseSteps(given: unknown): readonly RequestedStep[] {
 function countOf(one: StepBody, isCounted = (_: StepBody) => true): number {
   if (!('steps' in one)) return Number(isCounted(one));
   const counts = one.steps.map((each) => countOf(each, isCounted));
-  return one.type === 'oneOf' ? Math.max(...counts) : sumOf(counts) * (one.type === 'repeat' ? one.count : 1);
+  return isChoice(one.type) ? Math.max(...counts) : sumOf(counts) * (one.type === 'repeat' ? one.count : 1);
 }
 
 function checkCount(count: number): void {
@@ -126,6 +126,7 @@ function bodyOf(key: string, kind: StepKind, fields: Fields, parseList: ParseLis
       return { type: 'sequence', steps: parseList(key, value) };
     case 'together':
     case 'oneOf':
+    case 'inTurn':
       return { type: key, steps: parseList(key, value) };
     case 'sleep':
       return { type: key, length: rangeOf(key, value) };

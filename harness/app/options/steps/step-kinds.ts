@@ -134,6 +134,7 @@ export const STEP_KINDS: ReadonlyMap<string, StepKind> = new Map(
     repeat: { summary: 'run steps this many times', keys: ['steps'] },
     together: { summary: 'start these steps at once, and wait for all', keys: [] },
     oneOf: { summary: 'run one of these steps, chosen by the seed', keys: [] },
+    inTurn: { summary: 'run one of these steps, and the next one in the next repetition', keys: [] },
     steps: { summary: 'run these steps in order', keys: [] },
   }),
 );

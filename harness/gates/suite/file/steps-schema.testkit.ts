@@ -14,7 +14,7 @@ const BOOLEAN = { type: 'boolean' };
 
 const VALUES: Readonly<Record<string, object>> = {
   ...Object.fromEntries(['at', 'from', 'to', 'of'].map((key) => [key, ref('targets')])),
-  ...Object.fromEntries(['steps', 'together', 'oneOf'].map((key) => [key, ref('steps')])),
+  ...Object.fromEntries(['steps', 'together', 'oneOf', 'inTurn'].map((key) => [key, ref('steps')])),
   between: { type: 'array', minItems: 2, maxItems: 2, items: ref('targets') },
   transport: oneOf(['tcp', 'udp']),
   onTimeout: oneOf(TIMEOUT_ACTIONS),
