@@ -37,7 +37,10 @@ export function windowCovering(configured: readonly (readonly [AnyDeclaration, P
   return WINDOWS_MS.find((windowMs) => windowMs >= timerMs) ?? Math.ceil(timerMs / MINUTE_MS) * MINUTE_MS;
 }
 
-function timersOf({ name, timers, settings: spec }: AnyDeclaration, settings: PlannedChannel['settings']): number[] {
+export function timersOf(
+  { name, timers, settings: spec }: AnyDeclaration,
+  settings: PlannedChannel['settings'],
+): number[] {
   const keys = Object.keys(spec).filter((key) => spec[key]?.unit === 'ms');
   if (timers === undefined) return keys.map((key) => Number(settings[key])).filter((ms) => ms <= MAX_DERIVED_TIMER_MS);
   const invalid = (given: unknown): UserError => {

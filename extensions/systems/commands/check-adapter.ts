@@ -13,6 +13,7 @@ import { markedProcesses } from '../../../harness/clusters/common/marked-process
 import { writeSuiteFiles } from '../../../harness/gates/suite/output/suite-files.ts';
 import type { PlannedScenario } from '../../../harness/gates/suite/plan-scenario.ts';
 import { planScenario } from '../../../harness/gates/suite/plan-scenario.ts';
+import { firstOf } from '../../../harness/gates/suite/proposal/alternatives.ts';
 import {
   type Options,
   standardScenarios,
@@ -45,7 +46,7 @@ interface Row extends AdapterCheck {
 }
 
 /**
- * Tests an adapter on two of the scenarios that `init` writes, prints a line for each check, and returns the exit code.
+ * Tests an adapter with a crash and a partition, prints a line for each check, and returns the exit code.
  */
 export async function checkSystem(system: SystemSubject, request: AdapterCheckRequest, io: CliIo): Promise<number> {
   const { json, ...given } = request;
@@ -115,9 +116,9 @@ function nextStep({ flags, kind, defaults }: SystemSubject, failed: Row | undefi
 /** Resolves to undefined if interrupted. Rejects with a UserError if the cluster does not start. */
 async function runAll(system: SystemSubject, given: Options, log: (line: string) => void) {
   const shared = await withDefaults(given);
-  const standard = await standardScenarios(shared);
+  const standard = firstOf(await standardScenarios(shared), ({ options }) => options.steps === undefined);
   const scenarios = Object.entries({
-    crash: standard['crash-any'] ?? standard.crash,
+    crash: standard.crash,
     partition: standard.partition,
   }).flatMap(([name, own]) =>
     typeof own === 'object'

@@ -6,7 +6,7 @@ import { needsOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import type { SubjectKind } from '../../clusters/capabilities.ts';
 import type { FaultWithoutId } from '../../model/nemesis.ts';
 import type { SystemWith } from '../../model/systems/system-capabilities.ts';
-import { clientMethodsOf } from '../../subjects/adapter/client-methods.ts';
+import { hasLeave } from '../../subjects/adapter/client-methods.ts';
 import type { ClusterName } from '../cluster-registry.ts';
 import type { SystemSubject } from '../subjects/subject.ts';
 import { supportOn } from './support.ts';
@@ -22,7 +22,7 @@ export function supportedBy(
   kind: SubjectKind = 'system',
 ): FaultFilter {
   const support = supportOn(cluster, kind, [system]);
-  const mayLeave = system.leaveSignal !== undefined || clientMethodsOf(system).has('leave');
+  const mayLeave = hasLeave(system);
   return (fault) =>
     needsOf(withId(fault)).every((need) => support(need) === undefined && (mayLeave || need !== 'leave'));
 }

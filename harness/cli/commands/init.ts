@@ -52,7 +52,7 @@ export function addInitCommand(program: Command, io: CliIo, finish: Finish): voi
     .optionsGroup('Measuring:')
     .option(
       '--runs <n>',
-      `runs of each scenario (default: ${MEASURED_RUNS.processes}; in containers ${MEASURED_RUNS.containers})`,
+      `runs of a scenario that gets SLOs; fewer if it repeats its fault (default: ${MEASURED_RUNS.processes}; in containers ${MEASURED_RUNS.containers})`,
       integerFlag('--runs', MIN_RUNS, 1000),
     )
     .option(...runFlag('seed'))

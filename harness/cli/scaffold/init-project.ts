@@ -5,11 +5,10 @@ import { formatCommand } from '../../app/execution/artifacts.ts';
 import { paragraphs } from '../../app/text/terminal-text.ts';
 import { withBuilds } from '../../gates/suite/builds.ts';
 import { suiteFileIn } from '../../gates/suite/file/find-file.ts';
-import { whyInapplicable, withAdditions, withoutUnmeasured } from '../../gates/suite/proposal/preflight.ts';
+import { firstOf, type StandardScenarios, suitsAnySubject } from '../../gates/suite/proposal/alternatives.ts';
 import {
   checkedWorkloads,
   type Options,
-  type StandardScenarios,
   standardScenarios,
   withDefaults,
 } from '../../gates/suite/proposal/standard-scenarios.ts';
@@ -74,26 +73,20 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
   const { log } = suiteProgress(io);
   return withBuilds({ path: SUITE_FILE, build, scenarios: [] }, { build: true, log }, async (builds) => {
     const options = await withDefaults(given);
-    const supported = { ...(await standardScenarios(options)), ...(await upgradeScenario(options)) };
-    const preflight = { shared: options, given, signal: builds.signal, parallel: measure?.parallel, log };
-    const standard = measure ? await withAdditions(supported, preflight) : withoutUnmeasured(supported);
+    const standard = { ...(await standardScenarios(options, given)), ...(await upgradeScenario(options)) };
+    const unmeasured = firstOf(standard, suitsAnySubject);
     const { subject } = await resolveOptions(options);
     const workloads = options.workload === undefined ? checkedWorkloads(subject) : String(options.workload).split(',');
     const textWith = (scenarios: StandardScenarios) =>
       newSuiteText({ options, build, scenarios, workloads, packageDir: packageDir() });
     const workflow = await workflowFor(subject, options, build);
-    io.stdout.write(leftOutText(standard));
+    if (measure === undefined) io.stdout.write(leftOutText(unmeasured));
     const measured =
-      measure &&
-      (await measureDraft(
-        { path: SUITE_FILE, standard, textWith, whyLeftOut: whyInapplicable },
-        { ...measure, builds },
-        io,
-      ));
+      measure && (await measureDraft({ path: SUITE_FILE, standard, textWith }, { ...measure, builds }, io));
     const hasWorkflow = existsSync(workflow.path);
     writeNewFiles(
       [
-        { path: SUITE_FILE, text: measured?.text ?? textWith(standard) },
+        { path: SUITE_FILE, text: measured?.text ?? textWith(unmeasured) },
         ...(hasWorkflow ? [] : [workflow]),
         ...(await ignoreFiles()),
       ],

@@ -5,22 +5,17 @@ import { withBuilds } from '../../gates/suite/builds.ts';
 import { readSuiteText } from '../../gates/suite/file/find-file.ts';
 import { parseFile, parseSuite } from '../../gates/suite/file/read-suite.ts';
 import { scenariosIn, withScenarios } from '../../gates/suite/proposal/add-scenarios.ts';
+import { type StandardScenarios, supportedOf } from '../../gates/suite/proposal/alternatives.ts';
 import { offeredScenarios } from '../../gates/suite/proposal/offer-scenarios.ts';
-import { whyInapplicable, withAdditions } from '../../gates/suite/proposal/preflight.ts';
 import type { Proposal } from '../../gates/suite/proposal/propose.ts';
-import { type StandardScenarios, supportedOf } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { withoutUnmetSlos, withProposals } from '../../gates/suite/proposal/suite-text.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
 import { listed } from '../../util/format.ts';
 import { shellQuote } from '../../util/shell-quote.ts';
 import type { CliIo } from '../common/io.ts';
 import { suiteProgress } from '../common/suite-progress.ts';
-import { leftOutText, measureDraft } from './measure-scenarios.ts';
+import { measureDraft } from './measure-scenarios.ts';
 import { writeNewFiles } from './write-files.ts';
-
-/** An offer must not make a file fail that passes without it. */
-const whyLeftOut = (name: string, proposal: Proposal): string | undefined =>
-  whyInapplicable(name, proposal) ?? proposal.problem;
 
 /** Resolves to the exit code. */
 export function measureAgain(path: string, measure: Partial<SuiteOptions>, io: CliIo): Promise<number> {
@@ -33,10 +28,8 @@ export function measureAgain(path: string, measure: Partial<SuiteOptions>, io: C
   const { log } = suiteProgress(io);
   return withBuilds(suite, { build: true, log }, async (builds) => {
     const { shared } = parseFile(text, path);
-    const preflight = { shared, given: shared, signal: builds.signal, parallel: measure.parallel, log };
-    const standard = await withAdditions(await offeredScenarios(shared, suite.scenarios), preflight);
-    io.stdout.write(leftOutText(standard));
-    const draft = { path, standard, textWith, whyLeftOut };
+    const standard = await offeredScenarios(shared, suite.scenarios);
+    const draft = { path, standard, textWith, isOffer: true };
     const { exitCode, copy, added, kept } = await measureDraft(draft, { ...measure, builds }, io);
     const names = parseSuite(kept, path)
       .scenarios.map(({ name }) => name)

@@ -5,9 +5,10 @@ import { paragraphs } from '../../app/text/terminal-text.ts';
 import { unfinishedDirectory } from '../../gates/runner/resumable-directory.ts';
 import { parseSuite } from '../../gates/suite/file/read-suite.ts';
 import { writeSuiteFiles } from '../../gates/suite/output/suite-files.ts';
+import { type Alternatives, firstOf, type StandardScenarios } from '../../gates/suite/proposal/alternatives.ts';
 import { measureSuite } from '../../gates/suite/proposal/measure.ts';
 import { type Proposal, REVIEW } from '../../gates/suite/proposal/propose.ts';
-import { type Options, type StandardScenarios, supportedOf } from '../../gates/suite/proposal/standard-scenarios.ts';
+import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { withoutUnmetSlos, withProposals } from '../../gates/suite/proposal/suite-text.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
 import { digestOf } from '../../model/canonical-json.ts';
@@ -23,10 +24,10 @@ import { writeNewFiles } from './write-files.ts';
 interface Draft {
   readonly path: string;
   /** The standard scenarios that the file is to get. */
-  readonly standard: StandardScenarios;
+  readonly standard: Alternatives;
   textWith(standard: StandardScenarios): string;
-  /** Returns why a standard scenario is left out after it was measured, if it is. */
-  whyLeftOut(name: string, proposal: Proposal): string | undefined;
+  /** An offer must not make a file fail that passes without it. */
+  readonly isOffer?: boolean;
 }
 
 export const leftOutText = (scenarios: StandardScenarios): string =>
@@ -36,19 +37,28 @@ export const leftOutText = (scenarios: StandardScenarios): string =>
 
 /** Resolves to the text with the proposals. A copy is stored with the runs. */
 export async function measureDraft(
-  { path, standard, textWith, whyLeftOut }: Draft,
+  { path, standard, textWith, isOffer }: Draft,
   options: Partial<SuiteOptions>,
   io: CliIo,
 ) {
-  // The reasons for what is left out hold measurements, which would keep an interrupted `init` from resuming.
-  const draft = textWith(supportedOf(standard));
+  const draft = textWith(firstOf(standard));
   const suite = parseSuite(draft, path);
-  io.stderr.write('measuring; a real system takes five to fifteen minutes on two idle cores, and less with --runs 3\n');
+  io.stderr.write('measuring; a real system takes five to ten minutes on two idle cores, and less with --runs 3\n');
   // Only the same file with the same flags goes on. Runs of another build are replaced.
   const kind = `init ${digestOf([draft, options.runs ?? null, options.seed ?? null])}`;
   const out = unfinishedDirectory(kind);
   if (out !== undefined) io.stderr.write(`resuming ${out}\n`);
-  const { result, proposals: all, shared } = await measureSuite(suite, { ...options, ...suiteProgress(io), kind, out });
+  const {
+    result,
+    proposals: all,
+    shared,
+    chosen,
+  } = await measureSuite(standard, (each) => parseSuite(textWith(each), path), {
+    ...options,
+    ...suiteProgress(io),
+    kind,
+    out,
+  });
   const [first] = result.scenarios;
   if (first !== undefined && 'error' in first && result.scenarios.every((each) => 'error' in each))
     throw new UserError(
@@ -59,14 +69,14 @@ export async function measureDraft(
     );
   const isStandard = ([name]: readonly [string, Proposal]): boolean => Object.hasOwn(standard, name);
   const leftOut = Object.fromEntries(
-    [...all].filter(isStandard).flatMap(([name, proposal]) => {
-      const reason = whyLeftOut(name, proposal);
+    Object.entries(chosen).flatMap(([name, each]) => {
+      const reason = typeof each === 'string' ? each : isOffer ? all.get(name)?.problem : undefined;
       return reason === undefined ? [] : [[name, reason] as const];
     }),
   );
   const proposals = new Map([...all].filter(([name]) => !Object.hasOwn(leftOut, name)));
   const added = new Map([...proposals].filter(isStandard));
-  const kept = textWith({ ...standard, ...leftOut });
+  const kept = textWith({ ...chosen, ...leftOut });
   const proposed = withProposals(kept, parseSuite(kept, path), proposals, shared);
   const text = withoutUnmetSlos(proposed, parseSuite(proposed, path), added);
   await writeSuiteFiles(result);

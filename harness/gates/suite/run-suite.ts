@@ -35,6 +35,8 @@ export interface SuiteOptions
   /** Changes a scenario's plans before they run. */
   adjust?(planned: PlannedScenario): PlannedScenario;
   onPlanned?(scenarios: readonly PlannedScenario[]): void;
+  /** Returns the scenarios to run after those so far. */
+  moreScenarios?(outcomes: readonly Outcome[]): Suite['scenarios'];
 }
 
 type Planned = PlannedScenario | PlannedUpgrade;
@@ -58,8 +60,12 @@ export async function runSuite(suite: Suite, options: SuiteOptions): Promise<Sui
       .join(', '),
   };
   return inDirectoryOf(out, setup, async ({ path: dir, seal }) => {
-    options.onPlanned?.(planned.filter((each) => 'runs' in each));
-    const scenarios = await runAll(planned, dir, options);
+    const scenarios: Outcome[] = [];
+    for (let next = planned; next.length > 0; ) {
+      options.onPlanned?.(next.filter((each) => 'runs' in each));
+      scenarios.push(...(await runAll(next, dir, options)));
+      next = await planAll({ ...suite, scenarios: options.moreScenarios?.(scenarios) ?? [] }, seed, options);
+    }
     const exitCode = exitCodeOfScenarios(scenarios);
     if (exitCode !== EXIT.interrupted && !scenarios.some((each) => 'error' in each)) seal();
     return { dir, seed, revision, against, notCompared, untestedChanges, scenarios, exitCode };

@@ -104,7 +104,17 @@ export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: n
         const lengthMs = own.reduce((ms, { untilMs }) => Math.max(ms, untilMs - atMs), forMs ?? 0);
         const ids = own.map(({ id }) => id);
         const choice = [...nextBranch.keys()].find((outer) => one.step.startsWith(`${outer}.`));
-        return taking(lengthMs, { type: 'inject', ...label, atMs, faults: ids, select, as: one.as, forMs, choice, phase });
+        return taking(lengthMs, {
+          type: 'inject',
+          ...label,
+          atMs,
+          faults: ids,
+          select,
+          as: one.as,
+          forMs,
+          choice,
+          phase,
+        });
       }
     }
   }

@@ -208,7 +208,12 @@ export class StepRunner {
     }
   }
 
-  *#choose(step: string, select: Selection, random: Random, faults: readonly PlannedFault[]): Coroutine<Chosen | undefined> {
+  *#choose(
+    step: string,
+    select: Selection,
+    random: Random,
+    faults: readonly PlannedFault[],
+  ): Coroutine<Chosen | undefined> {
     const mustRun = faults.some((fault) => processOf(fault)?.action === 'leave');
     const turns = this.#turns.of(step, select);
     let chosen: Chosen | undefined;

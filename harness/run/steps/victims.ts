@@ -53,7 +53,13 @@ export class Victims {
   }
 
   /** Returns no member if too few match. Those without an active fault are preferred. */
-  select(selector: Selector, random: Random, taken: readonly string[] = [], allowsRemoved = false, turns?: Turns): string[] {
+  select(
+    selector: Selector,
+    random: Random,
+    taken: readonly string[] = [],
+    allowsRemoved = false,
+    turns?: Turns,
+  ): string[] {
     const { names, victimsOf, role, howMany, except } = selector;
     const { members, plan, activeFaults } = this.#run;
     const named = (names ?? victimsOf) && [

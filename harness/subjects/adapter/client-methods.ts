@@ -38,5 +38,8 @@ export function clientMethodsOf(
   }
 }
 
+export const hasLeave = (system: SystemWith<'core' | 'configuration' | 'lifecycle'>): boolean =>
+  system.leaveSignal !== undefined || clientMethodsOf(system).has('leave');
+
 export const reportsDeliveries = (methods: ReadonlySet<ClientMethod>): boolean =>
   methods.has('deliveries') || methods.has('onDelivery');

@@ -23,7 +23,7 @@ const {
 const SCENARIOS = [
   'steady',
   'partition',
-  'lossless-partition',
+  'bridge',
   'crash',
   'host-failure',
   'second-fault',

@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
 import { storedSummary } from '../../gates/multi-run/stored-runs.ts';
+import { firstOf } from '../../gates/suite/proposal/alternatives.ts';
 import { standardScenarios } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { hearsay } from '../adoption/adoption.testkit.ts';
 import { retryIfOverloaded } from '../e2e/overload.testkit.ts';
@@ -30,7 +31,7 @@ async function expectFlawsFound(text: string): Promise<void> {
 describe.skipIf((await netnsSkipReason('root')) !== undefined)('the standard scenarios', () => {
   test('find a missing redial, and a member that is ignored after its second return', async () => {
     enterProject({});
-    const all = await standardScenarios({ system });
+    const all = firstOf(await standardScenarios({ system }));
     const scenarios = Object.fromEntries(Object.values(SCENARIO_OF).map((name) => [name, all[name]]));
     await expectFlawsFound(`system: ${JSON.stringify(system)}\nscenarios: ${JSON.stringify(scenarios)}`);
   });
@@ -38,7 +39,7 @@ describe.skipIf((await netnsSkipReason('root')) !== undefined)('the standard sce
   test('as init measures them, pass only the correct service', { tags: ['slow'], timeout: 1_800_000 }, async () => {
     enterProject({});
     expect(await hearsay('init', '--system', system, '--runs', '3', '--seed', '1')).toMatchObject({ code: 0 });
-    const { code, output } = await hearsay('test', 'lossless-partition', ...Object.values(SCENARIO_OF), '--seed', '2');
+    const { code, output } = await hearsay('test', 'partition', ...Object.values(SCENARIO_OF), '--seed', '2');
     expect(code, output).toBe(0);
     await expectFlawsFound(readFileSync('hearsay.yaml', 'utf8'));
   });

@@ -34,6 +34,36 @@ function runPlan(plan: Plan, scenario: SimScenario = {}) {
 const run = (steps: readonly Step[], ...protocols: string[]) =>
   runPlan(planOfSteps(steps, protocols.length > 0 ? { protocols } : {}));
 
+describe('turns', () => {
+  const inTurn = [{ kill: 'one' }, { pause: 'one' }, { partition: 'one-way' }];
+  const steps = [{ repeat: 9, steps: [{ inTurn }, { sleep: '1s' }, 'heal', 'check'] }];
+  const hitsOf = (seed: string, protocols = ['swim']) =>
+    runPlan(planOfSteps(steps, { seed, nodes: 3, protocols })).faults.map(({ kind, targets, links }) => ({
+      kind,
+      victim: `${typeof links === 'object' ? links[0]?.from : targets}`,
+    }));
+
+  it.each(['1', '2', '3'])('give each branch each victim, whatever the subject does (seed %s)', (seed) => {
+    const hits = hitsOf(seed);
+    for (const key of ['kind', 'victim'] as const)
+      expect(new Set(hits.slice(0, 3).map((hit) => hit[key])).size).toBe(3);
+    expect(new Set(hits.map(({ kind, victim }) => kind + victim)).size).toBe(9);
+    expect(hitsOf(seed, ['swim', 'rumor'])).toEqual(hits);
+  });
+
+  it('begin where the seed says', () => {
+    expect(new Set([...'123456789'].map((seed) => planOfSteps(steps, { seed }).faults[0]?.type)).size).toBe(3);
+  });
+
+  it.each([
+    ['2s', 'valid'],
+    ['1ms', 'unknown'],
+  ])('count together for their effect: faults of 1ms, %s and 2s are %s', (length, verdict) => {
+    const inTurn = ['1ms', length, '2s'].map((each) => ({ loss: each === '1ms' ? '0.01%' : '90%', for: each }));
+    expect(propertyOf(run([{ repeat: 3, steps: [{ inTurn }] }]).properties, 'fault-effect')).toMatchObject({ verdict });
+  });
+});
+
 describe('targets', () => {
   const OTHERS = ['n2', 'n3', 'n4', 'n5'];
   it.each<[Step, object[]]>([

@@ -4,7 +4,13 @@ import { UserError, unknownName } from '../../../model/errors.ts';
 import { checkFaultCount } from '../../../model/plans/plan-size.ts';
 import { STEP_LIMITS, TIMEOUT_ACTIONS } from '../../../model/plans/steps.ts';
 import { parseInteger } from '../../../model/units.ts';
-import { atStep, isChoice, type RequestedStep, type RequestedWait, type StepBody } from '../../../plan/steps/requested-steps.ts';
+import {
+  atStep,
+  isChoice,
+  type RequestedStep,
+  type RequestedWait,
+  type StepBody,
+} from '../../../plan/steps/requested-steps.ts';
 import { sumOf } from '../../../util/statistics.ts';
 import { labelOf, parseInjection } from './parse-injection.ts';
 import { MODIFIERS, STEP_KINDS, type StepKind } from './step-kinds.ts';

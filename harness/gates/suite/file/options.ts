@@ -29,6 +29,9 @@ const MAX_HINT_LENGTH = 1000;
 /** At the top of the file, these are for the scenarios without steps. */
 const TIMING = REPLACED_BY_STEPS.filter((name) => name !== 'plan' && name !== 'scenario');
 
+export const withoutTiming = (options: Options): Options =>
+  Object.fromEntries(Object.entries(options).filter(([name]) => !TIMING.includes(name)));
+
 /** Throws a UserError, also for any key that does not belong in this place. */
 export function optionsOf(entries: readonly Entry[], place: Place, inherited: Options = {}): Options {
   const options = { ...inheritedBy(entries, place, inherited) };
@@ -62,7 +65,7 @@ export function optionsOf(entries: readonly Entry[], place: Place, inherited: Op
 /** A saved plan has its own members, load and faults, so those at the top of the file are for the other scenarios. */
 function inheritedBy(entries: readonly Entry[], place: Place, all: Options): Options {
   const has = (name: string): boolean => entries.some(({ key, value }) => key === name && !isOff(value));
-  if (has('steps')) return Object.fromEntries(Object.entries(all).filter(([name]) => !TIMING.includes(name)));
+  if (has('steps')) return withoutTiming(all);
   if (!has('plan')) return all;
   // Without its protocol, a project's plan could test the built-in ones instead.
   const fixed = new Set<string>(FIXED_BY_PLAN.filter((name) => name !== 'protocol'));

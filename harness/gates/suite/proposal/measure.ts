@@ -3,16 +3,16 @@
 import { addTo } from '../../../../impl/primitives/entries.ts';
 import { InterruptedError } from '../../../model/errors.ts';
 import type { Plan } from '../../../model/plan.ts';
-import { sawNoTcp } from '../../../model/results/no-tcp.ts';
 import { EXIT, type RunVerdict } from '../../../model/verdict.ts';
 import { withDefaultReadBack } from '../../../plan/read-back.ts';
-import { hasVariants, VARIANT_COUNT } from '../../../plan/variants.ts';
-import { plural } from '../../../util/format.ts';
 import type { PlannedScenario } from '../plan-scenario.ts';
+import { repeatsFault } from '../run-counts.ts';
 import { runSuite, type SuiteOptions } from '../run-suite.ts';
-import type { Scenario, Suite, SuiteResult } from '../suite.ts';
-import { type Proposal, propose, proposeShared, unmetSlos } from './propose.ts';
-import { candidatesFor, type ProposedSlo } from './propose-slos.ts';
+import type { Outcome, Scenario, Suite, SuiteResult } from '../suite.ts';
+import { type Alternative, type Alternatives, firstOf, rejectionOf, type StandardScenarios } from './alternatives.ts';
+import { boundsOf } from './pace.ts';
+import { type MeasuredScenario, type Proposal, propose, proposeShared, unmetSlos } from './propose.ts';
+import { kindOfScenario, type ProposedSlo } from './propose-slos.ts';
 
 /** A host carries far fewer clusters of containers at once. */
 export const MEASURED_RUNS = { processes: 10, containers: 5 } as const;
@@ -22,69 +22,140 @@ export interface Measured {
   readonly proposals: ReadonlyMap<string, Proposal>;
   /** The thresholds for all scenarios. */
   readonly shared: readonly ProposedSlo[];
+  readonly chosen: StandardScenarios;
 }
 
-/** A test must not be the first to meet a variant, or to break a connection that matters. */
-const fewestRuns = (options: Scenario['options']): number =>
-  hasVariants(options) || options.tcpFault !== undefined ? VARIANT_COUNT : 0;
+/** A scenario of the user's, or one alternative of a standard scenario. */
+interface Attempt {
+  readonly scenario: Scenario;
+  /** This alternative and the later ones. */
+  readonly alternatives: readonly Alternative[];
+  /** Why each earlier one was rejected. */
+  readonly rejections: readonly string[];
+}
 
-export async function measureSuite(suite: Suite, options: SuiteOptions): Promise<Measured> {
-  const [plans, runs] = [new Map<string, Plan>(), new Map<string, RunVerdict[]>()];
-  const measurable = suite.scenarios.filter(({ upgrade }) => upgrade === undefined);
-  const hasContainers = measurable.some(
+const labelOf = ({ scenario: { name }, rejections: { length } }: Attempt): string =>
+  length === 0 ? name : `${name}.${length + 1}`;
+
+const getsSlos = ({ alternatives: [first] }: Attempt): boolean => first === undefined || first.getsSlos === true;
+
+const wasInterrupted = (outcome: Outcome): boolean =>
+  'series' in outcome ? outcome.series.runs.interruptedOf !== undefined : outcome.exitCode === EXIT.interrupted;
+
+/** `suiteWith` returns the user's scenarios together with these standard ones. */
+export async function measureSuite(
+  standard: Alternatives,
+  suiteWith: (chosen: StandardScenarios) => Suite,
+  options: SuiteOptions,
+): Promise<Measured> {
+  const chosen = { ...firstOf(standard) };
+  const suite = suiteWith(chosen);
+  const [sides, runs] = [new Map<string, PlannedScenario['after']>(), new Map<string, RunVerdict[]>()];
+  const errors = new Map<string, string>();
+  let attempts = suite.scenarios
+    .filter(({ upgrade }) => upgrade === undefined)
+    .map((scenario): Attempt => {
+      const own = standard[scenario.name];
+      return { scenario, alternatives: Array.isArray(own) ? own : [], rejections: [] };
+    });
+  const hasContainers = suite.scenarios.some(
     ({ options: { image, cluster } }) => image !== undefined || cluster === 'docker',
   );
   const count = options.runs ?? MEASURED_RUNS[hasContainers ? 'containers' : 'processes'];
-  const scenarios = measurable.map((scenario) => ({
-    ...scenario,
-    options: { ...scenario.options, runs: Math.max(count, fewestRuns(scenario.options)) },
-    slos: [],
-    sharedSlos: [],
-  }));
+  const sideOf = (attempt: Attempt) => sides.get(labelOf(attempt)) as PlannedScenario['after'];
+  const measuredOf = (attempt: Attempt): MeasuredScenario => ({
+    runs: runs.get(labelOf(attempt)) ?? [],
+    plan: sideOf(attempt).planOf(1),
+  });
+
+  /** Returns the attempt itself, the one that replaces it, or none. */
+  function judge(attempt: Attempt): Attempt[] {
+    const {
+      alternatives,
+      scenario: { name },
+    } = attempt;
+    const rejection = rejectionOf(alternatives, measuredOf(attempt), errors.get(labelOf(attempt)));
+    if (rejection === undefined) return [attempt];
+    const rejections = [...attempt.rejections, rejection.reason];
+    chosen[name] = rejection.rest[0]?.options ?? rejections.join('; ');
+    const next = suiteWith(chosen).scenarios.filter((each) => each.name === name);
+    return next.map((scenario) => ({ scenario, alternatives: rejection.rest, rejections }));
+  }
+  const pending = (): Scenario[] =>
+    attempts
+      .filter((each) => !sides.has(labelOf(each)))
+      .map((each) => ({ ...each.scenario, name: labelOf(each), slos: [], sharedSlos: [] }));
+
   const result = await runSuite(
-    { ...suite, scenarios },
+    { ...suite, scenarios: pending() },
     {
       ...options,
-      runs: undefined,
-      adjust: withTimedWrites,
+      runs: count,
+      adjust(planned) {
+        const attempt = attempts.find((each) => labelOf(each) === planned.scenario.name) as Attempt;
+        const adjusted = withTimedWrites(attempt.alternatives.length > 0 ? withStrictWaits(planned) : planned);
+        const runs = runsOf(attempt, planned.after.planOf(1), count);
+        return { ...adjusted, runs, maxRuns: runs };
+      },
       onPlanned(planned) {
-        for (const { scenario, after } of planned) plans.set(scenario.name, after.planOf(1));
+        for (const { scenario, after } of planned) sides.set(scenario.name, after);
         options.onPlanned?.(planned);
       },
       onRun(verdict, position) {
         addTo(runs, position.scenario, verdict);
         options.onRun(verdict, position);
       },
+      moreScenarios(outcomes) {
+        if (outcomes.some(wasInterrupted))
+          throw Object.assign(new InterruptedError(), { message: 'interrupted; repeat the command to resume' });
+        for (const each of outcomes) if ('error' in each) errors.set(each.name, each.error);
+        if (errors.size < outcomes.length) attempts = attempts.flatMap(judge);
+        return pending();
+      },
     },
   );
-  const isCutShort = result.scenarios.some((each) =>
-    'series' in each ? each.series.runs.interruptedOf !== undefined : each.exitCode === EXIT.interrupted,
-  );
-  if (isCutShort || result.exitCode === EXIT.interrupted)
-    throw Object.assign(new InterruptedError(), { message: 'interrupted; repeat the command to resume' });
-  const shared = proposeShared([...plans].map(([name, plan]) => ({ plan, runs: runs.get(name) ?? [] })));
-  const proposals = result.scenarios.map((each, index): [string, Proposal] => {
-    if ('error' in each) return [each.name, { slos: [], expect: [], notes: [], problem: each.error }];
-    const own = { runs: runs.get(each.name) ?? [], plan: plans.get(each.name) as Plan };
-    const proposal = propose(own.runs, own.plan, shared);
-    const unmet = unmetSlos(measurable[index]?.sharedSlos ?? [], own, proposal);
-    return [each.name, { ...proposal, unmet, inapplicable: whyNoConnections(own.runs) }];
-  });
-  return { result, proposals: new Map(proposals), shared };
+  const proposals = new Map<string, Proposal>();
+  for (const attempt of attempts) {
+    const { name, slos, sharedSlos } = attempt.scenario;
+    const own = measuredOf(attempt);
+    // A threshold that a scenario already has is measured again.
+    const stated = [...proposals.values()]
+      .flatMap((earlier) => earlier.slos.map((slo) => slo.name))
+      .filter((metric) => slos.every((slo) => slo.name !== metric));
+    const proposal = propose(own.runs, own.plan, {
+      getsSlos: getsSlos(attempt),
+      bounds: boundsOf(sideOf(attempt)),
+      stated,
+    });
+    proposals.set(name, {
+      ...proposal,
+      problem: errors.get(labelOf(attempt)) ?? proposal.problem,
+      notes: [...attempt.rejections.map((reason) => `simplified: ${reason}`), ...proposal.notes],
+      unmet: unmetSlos(sharedSlos, own, proposal),
+    });
+  }
+  return { result, proposals, shared: proposeShared(attempts.map(measuredOf)), chosen };
 }
 
-function whyNoConnections(runs: readonly RunVerdict[]): string | undefined {
-  const { length } = runs.filter(({ properties }) => sawNoTcp(properties));
-  return length === 0
-    ? undefined
-    : `members had no TCP connection to break in ${length} of ${plural(runs.length, 'run')}`;
+/** A cluster that repeats its fault is worth several runs, and a scenario without SLOs must only show that it works. */
+function runsOf(attempt: Attempt, plan: Plan, count: number): number {
+  if (!getsSlos(attempt)) return Math.ceil(count / 5);
+  return repeatsFault(plan) ? Math.max(2, Math.ceil(count / 3)) : count;
+}
+
+/** Ends a run at the first fault that the subject does not detect, instead of waiting in vain in each repetition. */
+function withStrictWaits(planned: PlannedScenario): PlannedScenario {
+  const strict = (plan: Plan): Plan =>
+    plan.steps === undefined
+      ? plan
+      : { ...plan, steps: plan.steps.map((step) => (step.type === 'wait' ? { ...step, onTimeout: 'stop' } : step)) };
+  return { ...planned, after: { ...planned.after, planOf: (run) => strict(planned.after.planOf(run)) } };
 }
 
 /** A simulated store is read back only for an SLO on write propagation, which is yet to be proposed. */
 function withTimedWrites(planned: PlannedScenario): PlannedScenario {
   const { target, planOf } = planned.after;
-  const isCandidate = candidatesFor(planOf(1)).some(({ name }) => name.startsWith('write_all_ms'));
-  if (target.cluster !== 'sim' || !isCandidate) return planned;
+  if (target.cluster !== 'sim' || kindOfScenario(planOf(1)) !== 'steady') return planned;
   const { protocols } = target.subject.choices;
   return { ...planned, after: { target, planOf: (run) => withDefaultReadBack(planOf(run), protocols) } };
 }

@@ -1,28 +1,26 @@
 /** Chooses the standard scenarios that `init` offers to an existing file. */
 import { UserError } from '../../../model/errors.ts';
 import type { Scenario } from '../suite.ts';
-import {
-  BACKPRESSURE,
-  LARGE_VALUES,
-  type Options,
-  type StandardScenarios,
-  standardScenarios,
-} from './standard-scenarios.ts';
+import type { Alternatives } from './alternatives.ts';
+import { type Options, standardScenarios } from './standard-scenarios.ts';
 import { upgradeScenario } from './upgrade-scenario.ts';
 
 /** Each is offered unless a scenario has its name, or already does its job. */
 const OFFERED: Readonly<Record<string, (options: Options, scenario: Scenario) => boolean>> = {
-  'lossless-partition': ({ partition, loss, vary }) =>
-    partition !== undefined && loss === undefined && vary !== undefined,
+  'repeated-partition': ({ steps }, { name }) => name === 'partition' && steps !== undefined,
+  'repeated-crash': ({ steps }, { name }) => name === 'crash' && steps !== undefined,
+  bridge: ({ partition }) => partition === 'bridge',
+  'brief-isolation': () => false,
+  'join-leave': ({ scale, churn }) => (scale ?? churn) !== undefined,
   connections: ({ tcpFault }) => tcpFault !== undefined,
   'second-fault': ({ secondFault }) => secondFault !== undefined,
-  [LARGE_VALUES]: ({ messageSize }) => messageSize !== undefined,
-  [BACKPRESSURE]: ({ messageSize, partition }) => messageSize !== undefined && partition !== undefined,
+  'large-values': ({ messageSize }) => messageSize !== undefined,
+  backpressure: ({ messageSize, partition }) => messageSize !== undefined && partition !== undefined,
   upgrade: (_, { upgrade }) => upgrade !== undefined,
 };
 
 /** `shared` has the options at the top of the file. */
-export async function offeredScenarios(shared: Options, own: readonly Scenario[]): Promise<StandardScenarios> {
+export async function offeredScenarios(shared: Options, own: readonly Scenario[]): Promise<Alternatives> {
   const missing = Object.keys(OFFERED).filter(
     (name) => !own.some((each) => each.name.toLowerCase() === name || OFFERED[name]?.(each.options, each)),
   );
@@ -30,8 +28,12 @@ export async function offeredScenarios(shared: Options, own: readonly Scenario[]
   if (missing.length === 0 || shared.attach !== undefined) return {};
   if (shared.loss !== undefined) return { 'new scenarios': 'the loss at the top of the file would apply' };
   try {
-    const standard = { ...(await standardScenarios(shared)), ...(await upgradeScenario(shared)) };
-    return Object.fromEntries(Object.entries(standard).filter(([name]) => missing.includes(name)));
+    const standard = Object.entries({ ...(await standardScenarios(shared)), ...(await upgradeScenario(shared)) });
+    const repeated = standard.flatMap(([name, each]) => {
+      const withSteps = typeof each === 'string' ? [] : each.filter(({ options }) => options.steps !== undefined);
+      return withSteps.length === 0 ? [] : [[`repeated-${name}`, withSteps] as const];
+    });
+    return Object.fromEntries([...repeated, ...standard].filter(([name]) => missing.includes(name)));
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     return { 'new scenarios': `the options at the top of the file are no scenario: ${error.message}` };

@@ -1,57 +1,29 @@
 // @module-tag slow
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { runOnce } from '../../../app/execution/run-once.ts';
-import type { RunVerdict } from '../../../model/verdict.ts';
+import { enterProject } from '../../../app/subjects/project.testkit.ts';
+import { callCli } from '../../../cli/call-cli.testkit.ts';
 import { seedCount } from '../../../test/e2e/scenario.testkit.ts';
-import { planScenario } from '../plan-scenario.ts';
-import { failedTrials, type Pools } from './resample.testkit.ts';
-import { type Options, standardScenarios, supportedOf, withDefaults } from './standard-scenarios.ts';
+import { parseSuite } from '../file/read-suite.ts';
+import { runSuite } from '../run-suite.ts';
 
-const SEEDS = seedCount(20);
-const TRIALS = 10 * SEEDS;
+const SEEDS = Array.from({ length: seedCount(2, 5) }, (_, index) => `${index + 1}`);
 
-async function poolsOf(runs: number, set?: Options['set']): Promise<Pools[]> {
-  const shared = await withDefaults({ protocol: 'swim,rumor', members: 5, set });
-  const pools: Pools[] = [];
-  for (const [name, own] of Object.entries(supportedOf(await standardScenarios(shared)))) {
-    const scenario = {
-      name,
-      source: name,
-      options: { ...shared, ...(own as Options) },
-      slos: [],
-      sharedSlos: [],
-      expect: [],
+test.each(SEEDS)(
+  'the proposed SLOs pass the same build, and fail one that is three times slower (seed %s)',
+  async (seed) => {
+    enterProject({});
+    expect(await callCli('init', '--protocol', 'swim,rumor', '--members', '5', '--seed', seed)).toMatchObject({
+      code: 0,
+    });
+    const exitCodeWith = async (settings: string, ...names: string[]): Promise<number> => {
+      const suite = parseSuite(`${readFileSync('hearsay.yaml', 'utf8')}\nset: { ${settings} }\n`, 'hearsay.yaml');
+      const scenarios = suite.scenarios.filter(({ name }) => names.includes(name));
+      const options = { seed: `test-${seed}`, log: () => undefined, onRun: () => undefined };
+      return (await runSuite({ ...suite, scenarios }, options)).exitCode;
     };
-    const { target, planOf } = (await planScenario(scenario, { runs, seed: `rates-${runs}`, log: () => undefined }))
-      .after;
-    const measured: RunVerdict[] = [];
-    for (let run = 1; run <= runs; run++)
-      measured.push(
-        (await runOnce(
-          { ...target, plan: planOf(run), signal: new AbortController().signal },
-          undefined,
-        )) as RunVerdict,
-      );
-    pools.push({ plan: planOf(1), measured, tested: measured });
-  }
-  return pools;
-}
-
-test('a proposed suite passes the same build, and fails one whose detection or propagation is three times slower', async ({
-  annotate,
-}) => {
-  const same = await poolsOf(SEEDS);
-  const rate = async (label: string, pools: readonly Pools[], runs?: number): Promise<number> => {
-    const failed = failedTrials(pools, TRIALS, runs);
-    await annotate(`${label}: ${failed.length} of ${TRIALS} failed: ${[...new Set(failed.flat())].join(', ')}`);
-    return failed.length / TRIALS;
-  };
-  expect.soft(await rate('same', same)).toBeLessThanOrEqual(0.01);
-  expect.soft(await rate('same, 10 runs', same, 10)).toBeLessThanOrEqual(0.01);
-  const slowdowns = { detection: { 'swim.probeIntervalMs': 600 }, propagation: { 'rumor.intervalMs': 600 } };
-  for (const [label, set] of Object.entries(slowdowns)) {
-    const slower = await poolsOf(Math.ceil(SEEDS / 5), set);
-    const pools = same.map((each, index) => ({ ...each, tested: slower[index]?.tested ?? [] }));
-    expect.soft(await rate(label, pools)).toBeGreaterThanOrEqual(0.99);
-  }
-});
+    expect(await exitCodeWith('', 'steady', 'partition', 'crash')).toBe(0);
+    expect(await exitCodeWith('swim.probeIntervalMs: 600', 'crash')).toBe(3);
+    expect(await exitCodeWith('rumor.intervalMs: 600', 'steady')).toBe(3);
+  },
+);

@@ -4,7 +4,7 @@ import type { PropertyName } from '../../../../impl/properties/catalogue.ts';
 import type { Plan } from '../../../model/plan.ts';
 import type { PropertyResult, RunVerdict } from '../../../model/verdict.ts';
 import { sampled } from '../../../slo/measured.testkit.ts';
-import { evaluateProposed, propose, proposeShared } from './propose.ts';
+import { evaluateProposed, propose } from './propose.ts';
 
 const PLAN = {
   faults: [{ id: 'kill-1', type: 'kill' }],
@@ -20,9 +20,9 @@ function violated(name: PropertyName, form: string): PropertyResult {
 }
 
 function run(ms: number, ...violations: PropertyResult[]): RunVerdict {
-  const [detection, rejoin, merge] = ['detection_ms', 'return_ms', 'merge_ms'].map((key) => sampled(key, [ms]).metrics);
+  const [detection, rejoin] = ['detection_ms', 'return_ms'].map((key) => sampled(key, [ms]).metrics);
   return {
-    metrics: { ...detection, ...rejoin, ...merge },
+    metrics: { ...detection, ...rejoin },
     cluster: 'netns',
     verdict: violations.length === 0 ? 'valid' : 'invalid',
     properties: violations.length === 0 ? [HOLDS] : violations,
@@ -38,27 +38,12 @@ test('no proposed threshold is met if most runs miss it', () => {
         measured.map((ms) => run(ms)),
         PLAN,
       );
-      expect(slos.length).toBeGreaterThanOrEqual(3);
+      expect(slos).toHaveLength(2);
       const statuses = evaluateProposed(slos, [run(1), run(1e6), run(1e6)], PLAN).map(({ status }) => status);
       expect(statuses).toEqual(slos.map(() => 'missed'));
     }),
     { seed: 1, numRuns: 50 },
   );
-});
-
-test('a crash may take the broadcasts in flight with it, but no more in any run', () => {
-  const plan = { ...PLAN, members: [{}, {}, {}], operations: [{ f: 'broadcast' }] } as unknown as Plan;
-  const missing = (count: number, wasDown = true): RunVerdict => ({
-    ...run(900),
-    metrics: { missed_deliveries: count },
-    amounts: { missed_deliveries: [count, 200], ...(wasDown && { missed_while_down: [9, 9] }) },
-  });
-  const ownSlos = (runs: RunVerdict[]) => propose(runs, plan, proposeShared([{ runs, plan }])).slos;
-  const slos = ownSlos(Array(3).fill(missing(0)));
-  const statusWith = (count: number) =>
-    evaluateProposed(slos, [missing(0), missing(0), missing(count)], plan)[0]?.status;
-  expect([4, 5].map(statusWith)).toEqual(['met', 'missed']);
-  expect(ownSlos(Array(3).fill(missing(0, false)))).toEqual([]);
 });
 
 const LATE = violated('convergence', 'late');

@@ -2,10 +2,11 @@
  * Derives thresholds from measured runs, such that the same build meets them and one that is three times slower does
  * not.
  */
+
+import type { Bounds } from '../../../../impl/protocol.ts';
 import { CPU, MEMORY } from '../../../facts/metrics/declarations/resources.ts';
 import { formatReading, specOfName } from '../../../facts/metrics/format-metric.ts';
-import { isSecondFault } from '../../../model/fault.ts';
-import type { Plan } from '../../../model/plan.ts';
+import { nominalTimes, type Plan } from '../../../model/plan.ts';
 import { type Measurements, type Reading, readMetric } from '../../../model/results/measurements.ts';
 import { HOST_SPEED_FACTOR } from '../../../slo/compare.ts';
 import { plural } from '../../../util/format.ts';
@@ -20,7 +21,7 @@ const tailHeadroom = (runs: number): number => Math.max(1.25, 1 + 3 / runs);
 /** What a busier host adds to a time, through scheduling and slower polls. */
 const HOST_DELAY_MS = 150;
 /** Recovery is polled, and includes the start of a process. */
-const MIN_RECOVERY_MS = 2000;
+export const MIN_RECOVERY_MS = 2000;
 /**
  * Bounds that are this much more than a factor of two apart limit the gaps between observations, and not the recovery.
  */
@@ -38,6 +39,7 @@ export interface Candidate {
    * a retry or a full sync, which a few runs need not show.
    */
   readonly kind: 'typical' | 'tail' | 'recovery' | 'resource';
+  readonly bound?: keyof Bounds;
 }
 
 export interface ProposedSlo {
@@ -53,48 +55,45 @@ export interface OmittedSlo {
 
 const resources = (...names: string[]): Candidate[] => names.map((name) => ({ name, kind: 'resource' }));
 
-const STEADY: readonly Candidate[] = [
-  { name: 'write_all_ms.p50', kind: 'tail' },
-  { name: 'write_all_ms.p90', kind: 'tail' },
-  { name: 'delivery_ms.p50', kind: 'typical' },
-  { name: 'broadcast_all_ms.p50', kind: 'tail' },
-  { name: 'operation_ms.p50', kind: 'typical' },
-];
-const DETECTION: Candidate = { name: 'detection_ms.p50', kind: 'typical' };
-const RECOVERY: readonly Candidate[] = [
-  { name: 'write_outage_ms', kind: 'recovery' },
-  // Without data, only this shows how fast news spreads.
-  { name: 'return_ms.p50', kind: 'tail' },
-  { name: 'merge_ms.max', kind: 'recovery' },
-  { name: 'convergence_ms.max', kind: 'recovery' },
-];
-
-/** Under a fault, propagation mostly tells how long the fault lasted. A quick restart is detected only by chance. */
-export function candidatesFor({ faults }: Pick<Plan, 'faults'>): Candidate[] {
-  const isSteady = faults.every(({ type }) => type.startsWith('clock-'));
-  const times = [
-    ...(faults.some(({ type }) => type === 'kill' || type === 'host-failure') ? [DETECTION] : []),
-    ...(isSteady ? STEADY : RECOVERY),
-  ];
-  return [
-    // A recovery includes the whole second fault if that happens to interrupt it, and depends on which
-    // connections were broken.
-    ...(faults.some((fault) => isSecondFault(fault) || fault.type === 'tcp-fault') ? [] : times),
+export const CANDIDATES = {
+  steady: [
+    { name: 'write_all_ms.p50', kind: 'tail' },
+    { name: 'delivery_ms.p50', kind: 'typical' },
+    { name: 'operation_ms.p50', kind: 'typical' },
     { name: 'bytes_per_member_second', kind: 'typical' },
     // The number of open files depends on the host: an event loop for each core has several.
-    ...resources(CPU.name, MEMORY.level.name),
-    ...(isSteady
-      ? resources(MEMORY.growth.name, 'open_files_growth_per_second', 'disk_growth_bytes_per_second')
-      : resources('retained_open_files')),
-  ];
+    ...resources(CPU.name, MEMORY.level.name, MEMORY.growth.name, 'open_files_growth_per_second'),
+  ],
+  partition: [{ name: 'convergence_ms.max', kind: 'recovery', bound: 'convergenceMs' }],
+  crash: [
+    { name: 'detection_ms.p50', kind: 'typical', bound: 'detectionMs' },
+    { name: 'return_ms.p50', kind: 'recovery', bound: 'convergenceMs' },
+  ],
+} satisfies Record<string, readonly Candidate[]>;
+
+const BURST = { minValueBytes: 50_000, maxMs: 5000 };
+
+/** Returns which SLOs suit a scenario, if any do. */
+export function kindOfScenario(plan: Plan): keyof typeof CANDIDATES | undefined {
+  const { faults, channels, variant } = plan;
+  const has = (...types: string[]): boolean => faults.some(({ type }) => types.includes(type));
+  // The times and costs of a burst mostly tell how many writes its seed drew, and when TCP retransmitted them.
+  const isBurst =
+    channels.some(({ messageBytes = 0 }) => messageBytes >= BURST.minValueBytes) &&
+    nominalTimes(plan).healAtMs <= BURST.maxMs;
+  // A few runs that differ by design say little about the next one.
+  if (isBurst || variant !== undefined || has('tcp-fault')) return undefined;
+  if (has('kill', 'host-failure')) return 'crash';
+  if (has('partition')) return 'partition';
+  return faults.length === 0 ? 'steady' : undefined;
 }
 
 /** Undefined if the runs do not have the metric. */
 export function proposeSlo(
-  { name, kind }: Candidate,
+  { name, kind, bound }: Candidate,
   runs: readonly Measurements[],
   isSimulated: boolean,
-  hasVariants = false,
+  bounds: Bounds = {},
 ): ProposedSlo | OmittedSlo | undefined {
   const readings = runs.flatMap((run) => readMetric(run, name) ?? []);
   if (readings.length === 0) return undefined;
@@ -122,15 +121,16 @@ export function proposeSlo(
   // One slow run must not loosen a threshold so much that a slower build meets it.
   const tail = isRecovery || runs.length < 2 * MIN_RUNS ? highest : second;
   const least = kind === 'resource' ? resourceFloor(name, typical, runs) : isTime ? floor : 0;
-  // The slowest run may be typical of its variant.
-  const needed = Math.max(MEDIAN_HEADROOM * (hasVariants ? highest : typical), tailHeadroom(runs.length) * tail, least);
+  const needed = Math.max(MEDIAN_HEADROOM * typical, tailHeadroom(runs.length) * tail, least);
   if (needed === 0) return undefined;
-  const limit = roundUp(kind === 'resource' ? needed : Math.ceil(needed));
-  const [unit, thousand] = isTime ? ['ms', 's'] : [' B/s', ' kB/s'];
-  const text = limit < 1000 ? limit + unit : limit / 1000 + thousand;
+  const limit = Math.min(
+    (bound && bounds[bound]) ?? Infinity,
+    roundUp(kind === 'resource' ? needed : Math.ceil(needed)),
+  );
+  const text = isTime ? timeText(limit) : valueText(name, limit).replaceAll(',', '');
   return {
     name,
-    threshold: `< ${kind === 'resource' ? valueText(name, limit).replaceAll(',', '') : text} in 2 of 3 runs`,
+    threshold: `< ${text} in 2 of 3 runs`,
     comment: `measured ${rangeOf(name, readings)} in ${plural(runs.length, 'run')}; ${headroomOf(name, limit, typical)}`,
   };
 }
@@ -144,14 +144,16 @@ function resourceFloor(name: string, typical: number, runs: readonly Measurement
 }
 
 /** Keeps two significant digits. */
-function roundUp(value: number): number {
+export function roundUp(value: number): number {
   const step = 10 ** (Math.floor(Math.log10(value)) - 1);
   return Number((Math.ceil(value / step - 1e-9) * step).toPrecision(2));
 }
 
 const valueText = (name: string, value: number): string => formatReading(name, { low: value, high: value });
 
-const rangeOf = (name: string, readings: readonly Reading[]): string =>
+export const timeText = (ms: number): string => (ms < 1000 ? `${Math.floor(ms)}ms` : `${Math.floor(ms) / 1000}s`);
+
+export const rangeOf = (name: string, readings: readonly Pick<Reading, 'low' | 'high'>[]): string =>
   formatReading(name, {
     low: Math.min(...readings.map(({ low }) => low)),
     high: Math.max(...readings.map(({ high }) => high)),

@@ -4,8 +4,8 @@ import type { PropertyResult, RunVerdict } from '../../../model/verdict.ts';
 import { sampled } from '../../../slo/measured.testkit.ts';
 import { TIGHT_MS } from '../../runner/arm.ts';
 import { parseSuite } from '../file/read-suite.ts';
-import type { Scenario } from '../suite.ts';
 import { evaluateProposed, propose, proposeShared } from './propose.ts';
+import { proposeRecoveries } from './propose-recoveries.ts';
 import { proposeSlo } from './propose-slos.ts';
 import { withProposals } from './suite-text.ts';
 
@@ -116,54 +116,52 @@ scenarios:
   expect(withProposals(written, suite, proposals).match(/remark/g)).toHaveLength(3);
 });
 
-const counting = (lost: number, stale: number, ghosts = 0): RunVerdict => {
-  const amounts = { lost_keys: [lost, 80], stale_reads: [stale, 40], remaining_ghosts: [ghosts, 2] } as const;
-  const { metrics, ...rest } = run(1000);
-  return { ...rest, amounts, metrics: { ...metrics, lost_keys: lost, stale_reads: stale, remaining_ghosts: ghosts } };
-};
-const LOADED = { ...PLAN, operations: [{ f: 'write' }, { f: 'read' }] } as unknown as Plan;
+const losing = (lost: number, diverged = 0): RunVerdict => ({
+  ...run(1000),
+  amounts: { lost_keys: [lost, 80], diverged_keys: [diverged, 80], missed_deliveries: [0, 40] },
+  metrics: { lost_keys: lost, diverged_keys: diverged, missed_deliveries: 0 },
+});
+const LOADED = { ...PLAN, operations: [{ f: 'write' }, { f: 'broadcast' }] } as unknown as Plan;
 
-test('an amount gets a threshold if it was stable, and can be exceeded', () => {
-  const { slos, notes } = propose([counting(0, 3, 2), counting(0, 4, 2), counting(30, 5, 2)], LOADED);
-  expect(slos.map(({ name, threshold }) => `${name} ${threshold}`)).toEqual([
-    'stale_reads <= 10 in 2 of 3 runs',
-    'detection_ms.p50 < 2s in 2 of 3 runs',
+test('a loss that many runs did not have is stated once, and may still be rare', () => {
+  const [steady, crash] = [0, 4].map((diverged) => [{ plan: LOADED, runs: Array(5).fill(losing(0, diverged)) }]);
+  expect(proposeShared(steady ?? [])).toEqual([]);
+  const shared = proposeShared([...(steady ?? []), ...(crash ?? [])]);
+  const statusAfter = (...lost: number[]) =>
+    evaluateProposed(
+      shared,
+      lost.map((count) => losing(count)),
+      LOADED,
+    )[0]?.status;
+  expect([statusAfter(0, 0, 1), statusAfter(1, 0, 1)]).toEqual(['met', 'missed']);
+  const suiteOf = (text: string) => parseSuite(text, 'hearsay.yaml');
+  const text = 'scenarios:\n  steady:\n';
+  const written = withProposals(text, suiteOf(text), new Map(), shared);
+  expect(suiteOf(written).scenarios).toMatchObject([{ sharedSlos: [{ name: 'lost_keys' }], slos: [] }]);
+  expect(suiteOf(withProposals(written, suiteOf(written), new Map(), [])).scenarios).toMatchObject([
+    { sharedSlos: [] },
   ]);
-  expect(notes).toEqual([expect.stringContaining('lost_keys')]);
 });
 
-test('with variants, thresholds hold if a gate repeats the worst one', () => {
-  const plan = { ...LOADED, variant: { number: 1 } };
-  const hold = (measured: RunVerdict[], repeated: RunVerdict) =>
-    new Set(evaluateProposed(propose(measured, plan).slos, Array(3).fill(repeated), plan).map(({ met }) => met));
-  expect(hold([...USUAL, run(4000)], run(6000))).toEqual(new Set([true]));
-  expect(
-    hold(
-      [1, 2, 6].map((stale) => counting(0, stale, 0)),
-      counting(0, 9, 0),
-    ),
-  ).toEqual(new Set([true]));
-});
-
-test('with broken connections, a count that happened to be 0 gets some slack', () => {
-  const plan = { ...LOADED, faults: [{ id: 'tcp-fault-1', type: 'tcp-fault' }] } as unknown as Plan;
-  const { slos } = propose(Array(3).fill(counting(0, 0, 0)), plan);
-  expect(slos.find(({ name }) => name === 'stale_reads')?.threshold).toBe('<= 2 in 2 of 3 runs');
-});
-
-test('a failure that no scenario had is ruled out in all of them', () => {
-  const [steady, crash] = [0, 4].map((stale) => ({ plan: LOADED, runs: Array(3).fill(counting(0, stale, 2)) }));
-  const shared = proposeShared([steady, crash].flatMap((each) => each ?? []));
-  const own = propose(steady?.runs ?? [], LOADED, shared);
-  const text = 'scenarios:\n  steady:\n  crash: { kill: one }\n';
-  const written = withProposals(text, parseSuite(text, 'hearsay.yaml'), new Map([['steady', own]]), shared);
-  const slosOf = ({ sharedSlos, slos }: Scenario) =>
-    [...sharedSlos, ...slos].map(({ name, text }) => `${name} ${text}`);
-  expect(parseSuite(written, 'hearsay.yaml').scenarios.map(slosOf)).toEqual([
-    ['lost_keys <= 0', 'stale_reads <= 0 in 2 of 3 runs', 'detection_ms.p50 < 2s in 2 of 3 runs'],
-    ['lost_keys <= 0'],
+test('no threshold exceeds its bound, or is stated twice', () => {
+  expect(propose(USUAL, PLAN, { bounds: { detectionMs: 1500 } }).slos).toMatchObject([
+    { threshold: '< 1.5s in 2 of 3 runs' },
   ]);
-  const remeasured = withProposals(written, parseSuite(written, 'hearsay.yaml'), new Map(), []);
-  expect(parseSuite(remeasured, 'hearsay.yaml').scenarios.flatMap(({ sharedSlos }) => sharedSlos)).toEqual([]);
-  expect(evaluateProposed(shared, [counting(0, 0), counting(1, 0)], LOADED)).toMatchObject([{ status: 'missed' }]);
+  expect(propose(USUAL, PLAN, { stated: ['detection_ms.p50'] }).slos).toEqual([]);
+});
+
+test.each([
+  [30, 300, 'convergence_ms < 2s in 95% of recoveries'],
+  [30, 1800, 'convergence_ms < 3.6s in 95% of recoveries'],
+  [30, 3000, 'convergence_ms < 5s in 95% of recoveries'],
+  [30, 0, 'recovery_ms < 2s in 95% of recoveries'],
+  [30, 6000, 'none'],
+  [10, 300, 'none'],
+])('%i recoveries that converged within %i ms get the SLO %s', (length, slowestMs, expected) => {
+  const recoveries = Array.from({ length }, (_, index) => {
+    const ms = slowestMs / (index + 1);
+    return { atMs: 0, victims: [], times: { convergence_ms: [ms, ms], recovery_ms: [700, 700] } } as const;
+  });
+  const slos = proposeRecoveries('partition', [{ metrics: {}, recoveries }], { convergenceMs: 5000 });
+  expect(slos.map((slo) => ('reason' in slo ? 'none' : `${slo.name} ${slo.threshold}`))).toEqual([expected]);
 });

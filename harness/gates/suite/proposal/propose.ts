@@ -1,6 +1,7 @@
 /** What the measured runs of a scenario suggest for its entry in hearsay.yaml. Pure. */
 
-import { nominalTimes, type Plan } from '../../../model/plan.ts';
+import type { Bounds } from '../../../../impl/protocol.ts';
+import type { Plan } from '../../../model/plan.ts';
 import { type Expectation, expectationLabel } from '../../../model/results/expectation.ts';
 import { causesFirst, evidenceOf } from '../../../model/results/harm.ts';
 import type { RunVerdict } from '../../../model/verdict.ts';
@@ -9,8 +10,10 @@ import { expectableViolationsOf, verdictExpecting } from '../../../slo/expectati
 import { MultiRunEvaluator, type SloOverRuns } from '../../../slo/over-runs.ts';
 import { parseSlo, type Slo, UNKNOWN_RUNS } from '../../../slo/slo-file.ts';
 import { plural } from '../../../util/format.ts';
-import { proposeAmounts, proposeInFlight, proposeZeros } from './propose-amounts.ts';
-import { candidatesFor, MIN_RUNS, type ProposedSlo, proposeSlo } from './propose-slos.ts';
+import { repeatsFault } from '../run-counts.ts';
+import { proposeZeros } from './propose-amounts.ts';
+import { proposeRecoveries } from './propose-recoveries.ts';
+import { CANDIDATES, kindOfScenario, MIN_RUNS, type OmittedSlo, type ProposedSlo, proposeSlo } from './propose-slos.ts';
 
 /** Marks what a person must decide. */
 export const REVIEW = 'REVIEW';
@@ -22,8 +25,6 @@ export interface Proposal {
   readonly notes: readonly string[];
   /** Why `test` would not pass reliably, or would pass without thresholds. */
   readonly problem?: string | undefined;
-  /** Why the scenario's faults do not apply to the subject. */
-  readonly inapplicable?: string | undefined;
   /** The names of the SLOs that the scenario inherits from its file, and that not every run met. */
   readonly unmet?: readonly string[] | undefined;
 }
@@ -33,7 +34,7 @@ export interface MeasuredScenario {
   readonly plan: Plan;
 }
 
-/** Returns the thresholds for all scenarios: a failure that no run of any scenario had must stay absent. */
+/** Returns the thresholds for all scenarios: a failure that no run of any scenario had must stay rare. */
 export function proposeShared(scenarios: readonly MeasuredScenario[]): ProposedSlo[] {
   const all = scenarios.flatMap(({ runs }) => runs);
   const isDecided = (slo: ProposedSlo, { runs, plan }: MeasuredScenario): boolean =>
@@ -41,13 +42,20 @@ export function proposeShared(scenarios: readonly MeasuredScenario[]): ProposedS
       (run) =>
         run.verdict !== 'valid' || evaluateProposed([slo], [run], plan).every((one) => one.met || one.runs === 0),
     );
-  return all.length < MIN_RUNS
-    ? []
-    : proposeZeros(all).filter((slo) => scenarios.every((each) => isDecided(slo, each)));
+  return proposeZeros(all).filter((slo) => scenarios.every((each) => isDecided(slo, each)));
 }
 
-/** `plan` is that of any of the runs. The `shared` SLOs apply to it too. */
-export function propose(measured: readonly RunVerdict[], plan: Plan, shared: readonly ProposedSlo[] = []): Proposal {
+interface Wanted {
+  readonly getsSlos?: boolean;
+  /** No threshold exceeds these. */
+  readonly bounds?: Bounds;
+  /** The metrics that another scenario has an SLO on. */
+  readonly stated?: readonly string[];
+}
+
+/** `plan` is that of any of the runs. */
+export function propose(measured: readonly RunVerdict[], plan: Plan, wanted: Wanted = {}): Proposal {
+  const { getsSlos = true, bounds = {}, stated = [] } = wanted;
   const expect = expectationsFor(measured);
   const runs = measured.map((run) => verdictExpecting(run, expect));
   const counted = runs.filter((run) => run.isOverloaded !== true);
@@ -55,25 +63,15 @@ export function propose(measured: readonly RunVerdict[], plan: Plan, shared: rea
   const unknown = describeRuns('unknown', counted);
   const overloaded = `the machine was overloaded in ${runs.length - counted.length} of ${plural(runs.length, 'run')}`;
   const invalid = describeRuns('invalid', runs);
-  if (valid.length < MIN_RUNS) return { slos: [], expect, notes: [], problem: invalid ?? unknown ?? overloaded };
+  if (valid.length < (getsSlos && !repeatsFault(plan) ? MIN_RUNS : 1))
+    return { slos: [], expect, notes: [], problem: invalid ?? unknown ?? overloaded };
 
-  const isSimulated = valid.every(({ cluster }) => cluster === 'sim');
-  const hasVariants = plan.variant !== undefined;
   const slos: ProposedSlo[] = [];
   const notes = counted.length < runs.length ? [`${overloaded}, which are left out`] : [];
-  // Whether a broken connection has a message in flight is chance.
-  const areUneven = hasVariants || isBurstOfLargeValues(plan) || plan.faults.some(({ type }) => type === 'tcp-fault');
-  const amounts = proposeAmounts(valid, areUneven).filter(({ name }) => shared.every((slo) => slo.name !== name));
-  for (const slo of [
-    ...amounts,
-    ...proposeInFlight(shared, valid, plan),
-    ...(isBurstOfLargeValues(plan) ? [] : candidatesFor(plan)).map((each) =>
-      proposeSlo(each, valid, isSimulated, hasVariants),
-    ),
-  ]) {
-    if (slo === undefined) continue;
+  for (const slo of getsSlos ? thresholdsFor(valid, plan, bounds) : []) {
+    if (stated.includes(slo.name)) continue;
     if ('reason' in slo) notes.push(`no SLO on ${slo.name}: ${slo.reason}`);
-    else if (evaluateProposed([slo], valid, plan).every(({ met }) => met)) slos.push(slo);
+    else slos.push(slo);
   }
   const isUnknownRare = counted.length - valid.length <= counted.length / 5;
   if (unknown !== undefined && isUnknownRare)
@@ -81,12 +79,14 @@ export function propose(measured: readonly RunVerdict[], plan: Plan, shared: rea
   return { slos, expect, notes, problem: invalid ?? (isUnknownRare ? undefined : unknown) };
 }
 
-const BURST = { minValueBytes: 50_000, maxMs: 5000 };
-
-/** The times and costs of such a run mostly tell how many writes its seed drew, and when TCP retransmitted them. */
-function isBurstOfLargeValues(plan: Plan): boolean {
-  const bytes = Math.max(0, ...plan.channels.map(({ messageBytes = 0 }) => messageBytes));
-  return bytes >= BURST.minValueBytes && nominalTimes(plan).healAtMs <= BURST.maxMs;
+function thresholdsFor(valid: readonly RunVerdict[], plan: Plan, bounds: Bounds): (ProposedSlo | OmittedSlo)[] {
+  const kind = kindOfScenario(plan);
+  if (kind === undefined) return [];
+  if (kind !== 'steady' && repeatsFault(plan)) return proposeRecoveries(kind, valid, bounds);
+  const isSimulated = valid.every(({ cluster }) => cluster === 'sim');
+  return CANDIDATES[kind]
+    .flatMap((each) => proposeSlo(each, valid, isSimulated, bounds) ?? [])
+    .filter((slo) => 'reason' in slo || evaluateProposed([slo], valid, plan).every(({ met }) => met));
 }
 
 /** Evaluates the thresholds as `test` would. */
@@ -99,7 +99,7 @@ export function evaluateProposed(
   return evaluateSlos(slos, runs, plan);
 }
 
-/** Each run counts, because a test may have few runs of each variant. */
+/** Each run counts, because there are few. */
 export function unmetSlos(slos: readonly Slo[], { runs, plan }: MeasuredScenario, { expect }: Proposal): string[] {
   const valid = runs
     .map((run) => verdictExpecting(run, expect))

@@ -5,34 +5,25 @@ import { isAdapter, isBuiltIn } from '../../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../../app/subjects/subject.ts';
 import type { Requirement } from '../../../clusters/requirements.ts';
 import { resolveOptions } from '../../../library/resolve-options.ts';
+import type { Step } from '../../../library/types.ts';
 import { UserError } from '../../../model/errors.ts';
-import { hasVariants, SECOND_FAULTS, VARIANT_COUNT } from '../../../plan/variants.ts';
 import { AdapterSupport, whyUnsupported } from '../../../subjects/adapter/adapter-support.ts';
+import { withoutTiming } from '../file/options.ts';
 import { type PlannedScenario, planScenario } from '../plan-scenario.ts';
 import { type Scenario, SUITE_FILE } from '../suite.ts';
+import type { Alternative, Alternatives } from './alternatives.ts';
+import { MIN_PERIOD_MS, type Pace, paceOf } from './pace.ts';
+import * as steps from './standard-steps.ts';
 
 export type Options = Scenario['options'];
 
-/** The options of a scenario, or why it is left out. */
-export type StandardScenarios = Readonly<Record<string, Options | string>>;
-
-/** A rollout's default length allows 8 s for each restart. Most processes need less than this fraction. */
-const ROLLOUT_SHARE = 0.4;
-
-/** A few values that take many fragments. */
-export const LARGE_VALUES = 'large-values';
-/** Enough data to fill the send buffers during partitions that are too brief to be detected. */
-export const BACKPRESSURE = 'backpressure';
-/** A correct service may refuse the values of these scenarios. */
-export const SIZED_SCENARIOS: readonly string[] = [LARGE_VALUES, BACKPRESSURE];
-
-export const supportedOf = (scenarios: StandardScenarios): StandardScenarios =>
-  Object.fromEntries(Object.entries(scenarios).filter(([, each]) => typeof each !== 'string'));
+/** Three members have few shapes, and no majority without two of them. Five in all scenarios would double a gate. */
+const LARGER_CLUSTER = 5;
 
 export const planOptions = (options: Options) =>
   planScenario(
     { name: 'standard', options, source: SUITE_FILE, sharedSlos: [], slos: [], expect: [] },
-    { seed: 'init', runs: hasVariants(options) ? VARIANT_COUNT : 1, log: () => undefined },
+    { seed: 'init', runs: 1, log: () => undefined },
   );
 
 /** Adds what keeps a suite short: the simulator for protocols, and shortened timeouts for real processes. */
@@ -70,64 +61,112 @@ export function fullLoad(shared: Options, { target, planOf }: PlannedScenario['a
 export const containerGrace = ({ image, cluster }: Options): Options | undefined =>
   image !== undefined || cluster === 'docker' ? { grace: '3s' } : undefined;
 
-export async function standardScenarios(shared: Options): Promise<StandardScenarios> {
-  const { target, planOf } = (await planOptions(shared)).after;
-  const { only } = target.subject;
-  // An adapter names its most important role first.
-  const [victim = 'one'] = Object.keys((isAdapter(only) && only.memberRoles) || {});
-  const all = checkedWorkloads(target.subject) ?? [];
-  const load = fullLoad(shared, { target, planOf });
-  // A new adapter claims nothing, so even a write that is lost without any fault would be excused.
-  const strict = isAdapter(only) && !isBuiltIn(only) ? { strict: true } : {};
-  const sized = ['broadcast', 'register'].filter(
-    (name) => target.cluster !== 'sim' && all.includes(name) && String(shared.workload ?? all).includes(name),
-  );
-  const stalls = { partition: 'one', faultEvery: '2500ms', faultFor: '1s', faultShift: '0s', time: '5s' };
-  const loaded = (options: Options): Options[] => [{ ...options, ...load }, options];
-  const secondFault = (kinds: readonly string[]) =>
-    loaded({ kill: 'one', secondFault: kinds, vary: ['duration', 'idle'] });
-  /** The first choice that is supported is taken. */
-  const choices: Record<string, readonly Options[]> = {
-    steady: [{ ...load, ...strict }, strict],
-    partition: [...loaded({ partition: true, loss: '10%' }), { partition: true }],
-    // Loss causes retries and reconnections, which can repair what a partition alone would leave broken.
-    'lossless-partition': loaded({ partition: true, vary: ['shape', 'duration', 'idle'] }),
-    // Each run breaks only some of the connections.
-    connections: loaded({ tcpFault: true, runs: VARIANT_COUNT }),
-    crash: [{ kill: victim }, { kill: 'one' }],
-    // The runs take turns among the members, so this also covers the seed and the other roles.
-    ...(victim !== 'one' && { 'crash-any': [{ kill: 'one' }] }),
-    'host-failure': [{ hostFailure: victim }, { hostFailure: 'one' }],
-    'second-fault': [...secondFault(SECOND_FAULTS), ...secondFault(['same', 'other'])],
-    'clock-skew': loaded({ clockSkew: '500ms' }),
-    'rolling-restart': [await rollingRestart(shared, planOf(1).closing.healAtMs)],
-    ...(sized.includes('register') && {
-      [LARGE_VALUES]: [{ workload: 'register', messageSize: '4MB', rate: '4/s', time: '4s' }],
-    }),
-    ...(sized.length > 0 && { [BACKPRESSURE]: [{ workload: sized, messageSize: '50kB', rate: '40/s', ...stalls }] }),
-  };
-  const requirements =
-    target.cluster === 'kubernetes'
-      ? []
-      : await clusterOf(target.cluster).requirements(process.env, target.subject.kind);
+/** `shared` has the options at the top of the file, and `given` those of them that the user chose. */
+export async function standardScenarios(shared: Options, given = shared): Promise<Alternatives> {
+  const { after } = await planOptions(shared);
+  const { cluster, subject } = after.target;
+  const requirements = cluster === 'kubernetes' ? [] : await clusterOf(cluster).requirements(process.env, subject.kind);
   const unmet = requirements.filter(({ found }) => !found);
-  const scenarios: Record<string, Options | string> = {};
-  for (const [name, each] of Object.entries(choices)) scenarios[name] = await firstSupported(shared, each, unmet);
+  const scenarios: Record<string, Alternatives[string]> = {};
+  for (const [name, all] of Object.entries(alternativesFor(shared, given, after))) {
+    const supported: Alternative[] = [];
+    let refusal = '';
+    for (const each of all) {
+      const load = WITH_FULL_LOAD.includes(name) ? [fullLoad(shared, after), {}] : [{}];
+      const options = await firstSupported(
+        shared,
+        load.map((own) => ({ ...own, ...each.options })),
+        unmet,
+      );
+      if (typeof options === 'string') refusal = options;
+      else supported.push({ ...each, options, ...(WITH_SLOS.includes(name) && { getsSlos: true }) });
+    }
+    if (all.length > 0) scenarios[name] = supported.length > 0 ? supported : refusal;
+  }
   return scenarios;
 }
 
-async function rollingRestart(shared: Options, usualMs: number): Promise<Options> {
-  const options = { rollout: 'same-address' };
-  const grace = containerGrace(shared);
-  if (grace !== undefined) return { ...options, ...grace };
-  if (shared.cluster === 'sim') return options;
-  return planOptions({ ...shared, ...options }).then(
-    ({ after }) => ({
-      rollout: `${options.rollout},extend`,
-      time: `${Math.round(Math.max(usualMs, ROLLOUT_SHARE * after.planOf(1).closing.healAtMs) / 1000)}s`,
-    }),
-    () => options,
+const WITH_FULL_LOAD = ['steady', 'partition', 'connections', 'second-fault', 'clock-skew'];
+const WITH_SLOS = ['steady', 'partition', 'crash'];
+
+const onlyIf = (condition: boolean, ...alternatives: Alternative[]): Alternative[] => (condition ? alternatives : []);
+
+/** The last alternative of most scenarios has one fault and no steps. */
+function alternativesFor(
+  shared: Options,
+  given: Options,
+  side: PlannedScenario['after'],
+): Record<string, Alternative[]> {
+  const { only } = side.target.subject;
+  const [pace, grace] = [paceOf(side), containerGrace(shared)];
+  const detects = pace.detectionMs !== undefined;
+  const plain = (options: Options): Alternative => ({ options });
+  // The steps vary the phases themselves, so a later start would only cost time.
+  const shift = pace.longestPeriodMs > MIN_PERIOD_MS && { faultShift: '0s' };
+  const repeated = (steps: Step[], options?: Options): Alternative => plain({ ...options, ...shift, steps });
+  const paced = (stepsAt: (pace: Pace) => Step[]): Alternative[] => [
+    ...onlyIf(detects, repeated(stepsAt(pace))),
+    repeated(stepsAt({ ...pace, detectionMs: undefined })),
+  ];
+  return {
+    // A new adapter claims nothing, so even a write that is lost without any fault would be excused.
+    steady: [plain(isAdapter(only) && !isBuiltIn(only) ? { strict: true } : {})],
+    partition: [...paced(steps.partitions), plain({ partition: true, loss: '10%' }), plain({ partition: true })],
+    bridge: [repeated(steps.bridges(pace))],
+    'brief-isolation': onlyIf(pace.role !== undefined, repeated(steps.isolations(pace))),
+    connections: [repeated(steps.brokenConnections(pace)), plain({ tcpFault: true })].map((each) => ({
+      ...each,
+      needsTcp: true,
+    })),
+    crash: [...paced(steps.crashes), plain({ kill: 'one' })],
+    'host-failure': [...paced(steps.hostFailures), plain({ hostFailure: 'one' })],
+    'second-fault': [
+      ...onlyIf(given.members === undefined && Number(shared.members) < LARGER_CLUSTER, {
+        ...repeated(steps.secondFaults(pace), { members: LARGER_CLUSTER }),
+        needs: `${LARGER_CLUSTER} members`,
+        isExpensive: true,
+      }),
+      ...paced(steps.secondFaults),
+      plain({ kill: 'one', secondFault: ['same', 'other'] }),
+    ],
+    'clock-skew': [repeated(steps.clockSkews(pace)), plain({ clockSkew: '500ms' })],
+    'rolling-restart': [
+      ...onlyIf(shared.system !== undefined, {
+        ...repeated(steps.restarts(pace, true), grace),
+        needs: 'new addresses',
+      }),
+      repeated(steps.restarts(pace, false), grace),
+      plain({ rollout: 'same-address', ...grace }),
+    ],
+    'join-leave': [
+      // Without a failure detector, a member that was only stopped stays in the views.
+      ...onlyIf(detects && !pace.expiresSlowly, { ...repeated(steps.resizes(pace), grace), needs: 'an added member' }),
+      ...onlyIf(pace.canLeave, { ...repeated(steps.rejoins(pace)), needs: 'a member that rejoins' }),
+    ],
+    ...withLargeValues(shared, side),
+  };
+}
+
+function withLargeValues(shared: Options, { target }: PlannedScenario['after']): Record<string, Alternative[]> {
+  const all = checkedWorkloads(target.subject) ?? [];
+  const workload = ['broadcast', 'register'].filter(
+    (name) => target.cluster !== 'sim' && all.includes(name) && String(shared.workload ?? all).includes(name),
   );
+  const sized = (options: Options): Alternative => ({
+    options,
+    needs: `values of ${options.messageSize}`,
+    isExpensive: true,
+  });
+  const stalls = { partition: 'one', faultEvery: '2500ms', faultFor: '1s', faultShift: '0s', time: '5s' };
+  return {
+    // A few values that take many fragments.
+    'large-values': onlyIf(
+      workload.includes('register'),
+      sized({ workload: 'register', messageSize: '4MB', rate: '4/s', time: '4s' }),
+    ),
+    // Enough data to fill the send buffers during partitions that are too brief to be detected.
+    backpressure: onlyIf(workload.length > 0, sized({ workload, messageSize: '50kB', rate: '40/s', ...stalls })),
+  };
 }
 
 async function firstSupported(
@@ -138,14 +177,16 @@ async function firstSupported(
   let refusal = '';
   for (const options of choices) {
     try {
-      const { faults } = (await planOptions({ ...shared, ...options })).after.planOf(1);
+      const { faults } = (
+        await planOptions({ ...(options.steps ? withoutTiming(shared) : shared), ...options })
+      ).after.planOf(1);
       const missing = unmet.find(({ brings }) => faults.some(({ type }) => brings?.includes(type)));
       if (missing === undefined) return options;
       refusal = `this machine lacks ${missing.name}`;
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
       // The user gave no flag that could be left out.
-      refusal = error.message.replace(/ \(given: --[^)]*\); leave out --[\w-]+$/, '');
+      refusal = error.message.replace(/^step [\d.]+: /, '').replace(/ \(given: --[^)]*\); leave out --[\w-]+$/, '');
     }
   }
   return refusal;

@@ -3,11 +3,12 @@ import { Document, isMap, isScalar, Pair, parseDocument, Scalar, YAMLMap } from 
 import { installedPrefix } from '../../../app/execution/self-command.ts';
 import { wrapped } from '../../../app/text/terminal-text.ts';
 import type { Scenario, Suite } from '../suite.ts';
+import { type StandardScenarios, supportedOf } from './alternatives.ts';
 import { layOut } from './lay-out.ts';
 import { type Proposal, REVIEW } from './propose.ts';
 import { ZERO_COMMENT } from './propose-amounts.ts';
 import type { ProposedSlo } from './propose-slos.ts';
-import { type Options, type StandardScenarios, supportedOf } from './standard-scenarios.ts';
+import type { Options } from './standard-scenarios.ts';
 
 /** Small enough for two cores. `members` is among the sizes that run, so that no value is declined. */
 function firstEstimate({ image, rate = '10/s', messageSize }: Options, workloads: readonly string[]) {

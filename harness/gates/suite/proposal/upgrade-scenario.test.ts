@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { parseFile, parseSuite } from '../file/read-suite.ts';
 import { STANDARD_PATHS } from '../upgrade/standard-paths.ts';
 import { scenariosIn, withScenarios } from './add-scenarios.ts';
+import { firstOf } from './alternatives.ts';
 import { offeredScenarios } from './offer-scenarios.ts';
 import { newSuiteText, withProposals } from './suite-text.ts';
 import { upgradeScenario } from './upgrade-scenario.ts';
@@ -11,7 +12,12 @@ const suiteOf = (text: string) => parseSuite(text, 'hearsay.yaml');
 
 test('the scenario has three members, and a hint that is valid in a new and in an existing file', async () => {
   const options = { protocol: 'swim', cluster: 'sim', members: 2 } as const;
-  const draft = newSuiteText({ options, build: undefined, scenarios: await upgradeScenario(options), packageDir: '.' });
+  const draft = newSuiteText({
+    options,
+    build: undefined,
+    scenarios: firstOf(await upgradeScenario(options)),
+    packageDir: '.',
+  });
   const written = withProposals(draft, suiteOf(draft), new Map());
   const extended = `${withScenarios(Buffer.from(`${TOP}    own: {}\n`), scenariosIn(written, ['upgrade']))}`;
   for (const text of [draft, written, extended]) {
@@ -29,5 +35,5 @@ test.each([
   ['release: { steps: [checkpoint, upgrade: one, checkpoint] }', undefined],
 ])('the offer to a file with %s', async (scenario, expected) => {
   const { shared, scenarios } = parseFile(`${TOP}  ${scenario}\n`, 'hearsay.yaml');
-  expect((await offeredScenarios(shared, scenarios)).upgrade).toEqual(expected);
+  expect(firstOf(await offeredScenarios(shared, scenarios)).upgrade).toEqual(expected);
 });

@@ -1,0 +1,44 @@
+/** Derives the SLOs of a scenario that repeats its fault. */
+import type { Bounds } from '../../../../impl/protocol.ts';
+import type { Measurements } from '../../../model/results/measurements.ts';
+import type { RecoveryMetric } from '../../../model/results/recoveries.ts';
+import { MIN_RECOVERY_MS, type OmittedSlo, type ProposedSlo, rangeOf, roundUp, timeText } from './propose-slos.ts';
+
+/** Fewer say too little about the slowest tenth. */
+const MIN_RECOVERIES = 20;
+/** Above the slowest recovery, because a single miss doubles the clusters that a test needs. */
+const HEADROOM = 2;
+
+/** Convergence after a partition gets the higher percentage, which takes more clusters to show. */
+export function proposeRecoveries(
+  fault: 'partition' | 'crash',
+  runs: readonly Measurements[],
+  { convergenceMs, detectionMs }: Bounds,
+): (ProposedSlo | OmittedSlo)[] {
+  if (fault === 'crash')
+    return [
+      ...proposeOne('detection_ms', 90, runs, detectionMs),
+      ...proposeOne('recovery_ms', 90, runs, convergenceMs),
+    ];
+  // Views that never change, and data that only a leader serves, always agree.
+  const hasDiverged = timesOf('convergence_ms', runs).some(({ low }) => low > 0);
+  return proposeOne(hasDiverged ? 'convergence_ms' : 'recovery_ms', 95, runs, convergenceMs);
+}
+
+const timesOf = (name: RecoveryMetric, runs: readonly Measurements[]) =>
+  runs
+    .flatMap(({ recoveries = [] }) => recoveries.map(({ times }) => times[name]))
+    .flatMap((time) => (time === undefined ? [] : { low: time[0], high: time[1] ?? Infinity }));
+
+function proposeOne(name: RecoveryMetric, percent: number, runs: readonly Measurements[], boundMs = Infinity) {
+  const times = timesOf(name, runs).filter(({ high }) => Number.isFinite(high));
+  if (times.length === 0) return [];
+  if (times.length < MIN_RECOVERIES)
+    return [{ name, reason: `it was measured in only ${times.length} of the recoveries` }];
+  const slowestMs = Math.max(...times.map(({ high }) => high));
+  const measured = `measured ${rangeOf(name, times)} in ${times.length} recoveries`;
+  const limitMs = Math.min(boundMs, roundUp(Math.max(MIN_RECOVERY_MS, HEADROOM * slowestMs)));
+  if (slowestMs >= limitMs) return [{ name, reason: `${measured}, and its bound is ${timeText(boundMs)}` }];
+  const comment = limitMs === boundMs ? `${measured}; the bound` : measured;
+  return [{ name, threshold: `< ${timeText(limitMs)} in ${percent}% of recoveries`, comment }];
+}

@@ -1,0 +1,101 @@
+/** The steps of the standard scenarios. Each repeats one kind of fault, since weak signals drown in a mix. Pure. */
+import type { FaultStep, Step } from '../../../library/types.ts';
+import type { Pace } from './pace.ts';
+
+const time = (ms: number): string => (ms > 0 && ms < 1000 ? `${Math.ceil(ms)}ms` : `${Math.round(ms / 100) / 10}s`);
+const range = (unitMs: number, from: number, to: number): string => `${time(from * unitMs)}..${time(to * unitMs)}`;
+
+/** The random sleep keeps the faults from meeting the same phase of the members' timers each time. */
+const repeated = (repeat: number, maxSleepMs: number, ...steps: Step[]): Step => ({
+  repeat,
+  steps: [{ sleep: range(maxSleepMs, 0, 1) }, ...steps, 'check'],
+});
+
+const inTurn = (...branches: Step[]): Step => ({ inTurn: branches });
+
+/** Lets a fault last until the others have noticed it. The deadline leaves room for a build that is much slower. */
+const noticed = ({ detectionMs, periodMs }: Pace): Step =>
+  detectionMs === undefined
+    ? { sleep: range(periodMs, 1.5, 2.5) }
+    : { until: 'detected', within: `${Math.ceil((2 * detectionMs) / 1000)}s`, onTimeout: 'continue' };
+
+export function partitions(pace: Pace): Step[] {
+  const shapes = inTurn(
+    [{ partition: 'one' }, noticed(pace)],
+    [{ partition: 'halves' }, { loss: '10%' }, noticed(pace)],
+    [{ partition: 'one-way' }, noticed(pace)],
+    { partition: 'one', for: range(pace.periodMs, 0.3, 1) },
+    // An isolated member can take longer to give up on all others than they take to give up on it.
+    [{ partition: 'one' }, noticed(pace), { sleep: range(pace.periodMs, 1, 3) }],
+  );
+  return [repeated(15, pace.longestPeriodMs, shapes, 'heal')];
+}
+
+/** Followers may send nothing to each other, so the link that is cut is one of the leader's. */
+export function bridges({ periodMs, role }: Pace): Step[] {
+  const partition = role === undefined ? 'bridge' : { between: [role, 'one'] as const };
+  return [repeated(3, periodMs / 2, { partition, for: time(5 * periodMs) })];
+}
+
+export const isolations = ({ role, shortestTimeoutMs }: Pace): Step[] => [
+  repeated(12, shortestTimeoutMs, { partition: role, for: range(shortestTimeoutMs, 0.6, 1.2) }),
+];
+
+export function brokenConnections({ periodMs }: Pace): Step[] {
+  const brief = (tcpFault: string): Step => ({ tcpFault, for: time(periodMs / 2) });
+  return [
+    repeated(6, periodMs / 2, inTurn({ tcpFault: true, for: time(4 * periodMs) }, brief('reset,3'), brief('flap'))),
+  ];
+}
+
+export function crashes(pace: Pace): Step[] {
+  const { periodMs, role = 'one' } = pace;
+  const kinds = inTurn(
+    [{ kill: role }, noticed(pace)],
+    [{ kill: 'one' }, noticed(pace), { sleep: range(periodMs, 0, 0.5) }],
+    // Peers back off from a member that stays down.
+    [{ kill: 'one' }, noticed(pace), { sleep: range(periodMs, 1, 3) }],
+  );
+  return [repeated(12, periodMs, kinds, 'heal')];
+}
+
+export const hostFailures = (pace: Pace): Step[] => [
+  repeated(3, pace.periodMs / 2, { hostFailure: pace.role ?? 'one' }, noticed(pace), 'heal'),
+];
+
+export function secondFaults(pace: Pace): Step[] {
+  const { periodMs } = pace;
+  const length = range(periodMs, 0.2, 2);
+  const second = inTurn(
+    { kill: 'first', for: length },
+    { kill: 'one except first', for: length },
+    { partition: 'first', for: length },
+    [{ partition: 'halves' }, noticed(pace), 'heal'],
+  );
+  const first = { kill: 'one', as: 'first', for: length };
+  return [repeated(4, periodMs / 2, first, { until: 'ready', of: 'first' }, second)];
+}
+
+export function clockSkews({ periodMs }: Pace): Step[] {
+  const skews = ['+500ms', '-500ms'].map((clockSkew) => ({ clockSkew, at: 'one', for: range(periodMs, 0.5, 1) }));
+  return [repeated(6, periodMs / 2, inTurn(...skews))];
+}
+
+/** The holder of a role has more to do when it stops. Only the rollout goes on as soon as a member is ready. */
+export function restarts({ periodMs, role }: Pace, hasNewAddresses: boolean): Step[] {
+  const stop = (kind: keyof FaultStep): Step => ({ [kind]: role ?? 'one', for: range(periodMs, 0.1, 0.5) });
+  const each = hasNewAddresses ? inTurn(stop('restart'), stop('replace')) : stop('restart');
+  return [repeated(role === undefined ? 4 : 12, periodMs / 2, each), { rollout: 'same-address' }, 'check'];
+}
+
+const leaves = ({ periodMs }: Pace): Step =>
+  repeated(4, periodMs / 2, { leave: 'guest', for: range(periodMs, 0.1, 1) });
+
+export const rejoins = (pace: Pace): Step[] => [{ pick: `one except ${pace.firstMember}`, as: 'guest' }, leaves(pace)];
+
+export function resizes(pace: Pace): Step[] {
+  const [add, remove] = [{ add: 1, as: 'guest' }, { remove: 'guest' }];
+  return pace.canLeave
+    ? [add, 'check', leaves(pace), remove, 'check']
+    : [repeated(2, pace.periodMs / 2, add, 'check', remove)];
+}
