@@ -16,7 +16,9 @@ function layOutSteps(steps: unknown): void {
 }
 
 function layOutUpgrade(scenario: YAMLMap): void {
-  scenario.commentBefore = ' Runs only with --against, and upgrades a cluster from that revision to this one.';
-  scenario.comment = ' upgradePolicy: {rolling: false, rollback: never} # rollback is always, mixed or never';
+  scenario.commentBefore = [
+    ' Runs only with --against, and upgrades a cluster from that revision to this one.',
+    ' upgradePolicy: {rolling: false, rollback: never} # rollback is always, mixed or never',
+  ].join('\n');
   for (const { value } of (scenario.get('upgradePaths') as YAMLMap).items) layOutSteps(value);
 }
