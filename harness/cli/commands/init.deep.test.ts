@@ -13,7 +13,11 @@ test('the written file passes with other seeds, and results stay out of git', { 
   const root = enterProject({});
   commit(root);
   expect(await init('--protocol swim --members 4 --runs 3 --seed 1')).toMatchObject({ code: 0 });
-  expect(readSuite().scenarios.filter(({ slos }) => slos.length > 0)).toHaveLength(8);
+  expect(
+    readSuite()
+      .scenarios.filter(({ slos }) => slos.length > 0)
+      .map(({ name }) => name),
+  ).toEqual(['steady', 'partition', 'crash']);
   expect(readSuite().scenarios.at(-1)).toMatchObject({ name: 'upgrade', slos: [], expect: [] });
   expect(readSection('capacity').options).toHaveProperty('members');
   const quiet = { log: () => undefined, onRun: () => undefined };
@@ -40,14 +44,21 @@ test('an existing file is measured and left alone, and its failure is proposed f
 
 test('an existing file is offered what it lacks, keeps its bytes, and passes with the offer', async () => {
   const text =
-    '\ufeffprotocol:  swim # ours\r\ncluster: sim\r\nmembers: 3\r\nslo: { convergence_ms.max: "< 1ms" }\r\nscenarios:\r\n    Lossless-Partition: { slo: false }\r\n';
+    '\ufeffprotocol:  swim # ours\r\ncluster: sim\r\nmembers: 3\r\nslo: { convergence_ms.max: "< 1ms" }\r\nscenarios:\r\n    Bridge: { slo: false }\r\n';
   enterProject({ 'hearsay.yaml': text });
   const { stdout, code } = await init('--runs 3 --seed 1');
   expect([code, read('hearsay.yaml')]).toEqual([0, text]);
   const [extended = ''] = /\S+extended\.yaml/.exec(stdout) ?? [];
   expect(read(extended).slice(0, text.length)).toBe(text);
   const suite = readSuite(extended);
-  expect(suite.scenarios.map(({ name }) => name)).toEqual(['Lossless-Partition', 'second-fault', 'upgrade']);
+  expect(suite.scenarios.map(({ name }) => name)).toEqual([
+    'Bridge',
+    'repeated-partition',
+    'repeated-crash',
+    'second-fault',
+    'join-leave',
+    'upgrade',
+  ]);
   expect(await runSuite(suite, { seed: '2', log: () => undefined, onRun: () => undefined })).toMatchObject({
     exitCode: 0,
   });

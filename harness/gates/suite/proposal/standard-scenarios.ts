@@ -118,7 +118,11 @@ function alternativesFor(
       ...each,
       needsTcp: true,
     })),
-    crash: [...paced(steps.crashes), plain({ kill: 'one' })],
+    crash: [
+      ...onlyIf(pace.role !== undefined, repeated(steps.crashes(pace, true))),
+      ...paced(steps.crashes),
+      plain({ kill: 'one' }),
+    ],
     'host-failure': [...paced(steps.hostFailures), plain({ hostFailure: 'one' })],
     'second-fault': [
       ...onlyIf(given.members === undefined && Number(shared.members) < LARGER_CLUSTER, {

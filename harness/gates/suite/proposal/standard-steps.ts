@@ -2,6 +2,9 @@
 import type { FaultStep, Step } from '../../../library/types.ts';
 import type { Pace } from './pace.ts';
 
+/** Enough for several rounds of an election. */
+const FAILOVER_PERIODS = 20;
+
 const time = (ms: number): string => (ms > 0 && ms < 1000 ? `${Math.ceil(ms)}ms` : `${Math.round(ms / 100) / 10}s`);
 const range = (unitMs: number, from: number, to: number): string => `${time(from * unitMs)}..${time(to * unitMs)}`;
 
@@ -48,10 +51,14 @@ export function brokenConnections({ periodMs }: Pace): Step[] {
   ];
 }
 
-export function crashes(pace: Pace): Step[] {
-  const { periodMs, role = 'one' } = pace;
+export function crashes(pace: Pace, awaitsFailover = false): Step[] {
+  const { detectionMs, periodMs, role = 'one' } = pace;
+  const failover: Step[] = [
+    ...(detectionMs === undefined ? [] : [noticed(pace)]),
+    { until: `new ${role}`, within: time(FAILOVER_PERIODS * periodMs), onTimeout: 'continue' },
+  ];
   const kinds = inTurn(
-    [{ kill: role }, noticed(pace)],
+    [{ kill: role }, ...(awaitsFailover ? failover : [noticed(pace)])],
     [{ kill: 'one' }, noticed(pace), { sleep: range(periodMs, 0, 0.5) }],
     // Peers back off from a member that stays down.
     [{ kill: 'one' }, noticed(pace), { sleep: range(periodMs, 1, 3) }],
