@@ -5,6 +5,7 @@ import { InterruptedError } from '../../../model/errors.ts';
 import type { Plan } from '../../../model/plan.ts';
 import { EXIT, type RunVerdict } from '../../../model/verdict.ts';
 import { withDefaultReadBack } from '../../../plan/read-back.ts';
+import { VARIANT_COUNT } from '../../../plan/variants.ts';
 import type { PlannedScenario } from '../plan-scenario.ts';
 import { repeatsFault } from '../run-counts.ts';
 import { runSuite, type SuiteOptions } from '../run-suite.ts';
@@ -139,6 +140,9 @@ export async function measureSuite(
 
 /** A cluster that repeats its fault is worth several runs, and a scenario without SLOs must only show that it works. */
 function runsOf(attempt: Attempt, plan: Plan, count: number): number {
+  // A test must not be the first to meet a variant, or a form of the violation that ended the steps.
+  if (plan.variant !== undefined) return Math.max(count, VARIANT_COUNT);
+  if (plan.steps === undefined && attempt.rejections.length > 0) return count;
   if (!getsSlos(attempt)) return Math.ceil(count / 5);
   return repeatsFault(plan) ? Math.max(2, Math.ceil(count / 3)) : count;
 }
