@@ -19,6 +19,8 @@ export interface Alternative {
   readonly needs?: string;
   readonly needsTcp?: true;
   readonly isExpensive?: true;
+  /** It may overload the host, and so must not run beside the scenarios that get SLOs. */
+  readonly runsLast?: true;
   readonly getsSlos?: true;
 }
 

@@ -75,6 +75,7 @@ export async function measureSuite(
       alternatives,
       scenario: { name },
     } = attempt;
+    if (!sides.has(labelOf(attempt))) return [attempt];
     const rejection = rejectionOf(alternatives, measuredOf(attempt), errors.get(labelOf(attempt)));
     if (rejection === undefined) return [attempt];
     const rejections = [...attempt.rejections, rejection.reason];
@@ -82,13 +83,13 @@ export async function measureSuite(
     const next = suiteWith(chosen).scenarios.filter((each) => each.name === name);
     return next.map((scenario) => ({ scenario, alternatives: rejection.rest, rejections }));
   }
-  const pending = (): Scenario[] =>
-    attempts
+  const pending = (among: readonly Attempt[]): Scenario[] =>
+    among
       .filter((each) => !sides.has(labelOf(each)))
       .map((each) => ({ ...each.scenario, name: labelOf(each), slos: [], sharedSlos: [] }));
 
   const result = await runSuite(
-    { ...suite, scenarios: pending() },
+    { ...suite, scenarios: pending(attempts.filter(({ alternatives }) => !alternatives[0]?.runsLast)) },
     {
       ...options,
       runs: count,
@@ -110,8 +111,9 @@ export async function measureSuite(
         if (outcomes.some(wasInterrupted))
           throw Object.assign(new InterruptedError(), { message: 'interrupted; repeat the command to resume' });
         for (const each of outcomes) if ('error' in each) errors.set(each.name, each.error);
-        if (errors.size < outcomes.length) attempts = attempts.flatMap(judge);
-        return pending();
+        // If no cluster has started, a simpler scenario would not help.
+        attempts = errors.size < outcomes.length ? attempts.flatMap(judge) : [];
+        return pending(attempts);
       },
     },
   );

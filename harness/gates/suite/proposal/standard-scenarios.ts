@@ -159,6 +159,7 @@ function withLargeValues(shared: Options, { target }: PlannedScenario['after']):
   const sized = (options: Options): Alternative => ({
     options,
     needs: `values of ${options.messageSize}`,
+    runsLast: true,
     isExpensive: true,
   });
   const stalls = { partition: 'one', faultEvery: '2500ms', faultFor: '1s', faultShift: '0s', time: '5s' };

@@ -84,15 +84,15 @@ export function secondFaults(pace: Pace): Step[] {
 }
 
 export function clockSkews({ periodMs }: Pace): Step[] {
-  const skews = ['+500ms', '-500ms'].map((clockSkew) => ({ clockSkew, at: 'one', for: range(periodMs, 0.5, 1) }));
-  return [repeated(6, periodMs / 2, inTurn(...skews))];
+  const skews = ['+500ms', '-500ms'].map((clockSkew) => ({ clockSkew, at: 'one', for: range(periodMs, 0.2, 1) }));
+  return [repeated(12, periodMs / 4, inTurn(...skews))];
 }
 
 /** The holder of a role has more to do when it stops. Only the rollout goes on as soon as a member is ready. */
 export function restarts({ periodMs, role }: Pace, hasNewAddresses: boolean): Step[] {
   const stop = (kind: keyof FaultStep): Step => ({ [kind]: role ?? 'one', for: range(periodMs, 0.1, 0.5) });
   const each = hasNewAddresses ? inTurn(stop('restart'), stop('replace')) : stop('restart');
-  return [repeated(role === undefined ? 4 : 12, periodMs / 2, each), { rollout: 'same-address' }, 'check'];
+  return [repeated(role === undefined ? 6 : 12, periodMs / 2, each), { rollout: 'same-address' }, 'check'];
 }
 
 const leaves = ({ periodMs }: Pace): Step =>
