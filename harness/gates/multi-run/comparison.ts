@@ -35,6 +35,7 @@ import { undecidedEvent } from './event-findings.ts';
 import { doublingDoubts, exclusionText, mayHaveDoubled } from './exclusions.ts';
 
 const MAX_CHANGES_SHOWN = 5;
+export const NO_REGRESSION = 'no regression';
 
 export interface ComparedRuns extends RunComparison {
   /** The evidence still needed to conclude that there is no regression. Undefined if there is enough. */
@@ -291,7 +292,7 @@ export function conclusion(comparison: ComparedRuns, maxNamed = Number.POSITIVE_
   const uncompared = skipped.filter(({ figure }) => figure.property !== undefined).length;
   const lacksResources = skipped.some(isResourceRow) && !rows.some(isResourceRow);
   return [
-    passText([comparison]) ?? 'no regression',
+    passTextOf(comparison),
     ...atRisk.slice(0, 1).map(describeChange),
     ...(uncompared === 0 ? [] : [`${plural(uncompared, 'count')} of failures not compared`]),
     ...(lacksResources ? ['resources not compared'] : []),
@@ -332,6 +333,12 @@ export function passText(comparisons: readonly ComparedRuns[], isBrief = false):
   const metrics = exclusionText(comparisons.flatMap(({ primary }) => primary)) ?? undecidedText(rows, isBrief);
   if (event === undefined) return metrics;
   return `undecided: ${event}${isBrief || metrics === undefined ? '' : `; ${metrics}`}`;
+}
+
+/** `no regression` says more than any exclusion: every change beyond its margin is ruled out. */
+export function passTextOf(comparison: ComparedRuns, isBrief = false): string {
+  const isOpen = passText([{ ...comparison, primary: comparison.primary.filter(mayHaveDoubled) }]) !== undefined;
+  return (isOpen && passText([comparison], isBrief)) || NO_REGRESSION;
 }
 
 const isResourceRow = ({ figure }: Pick<ComparedRow, 'figure'>): boolean => figure.isResource === true;

@@ -85,7 +85,7 @@ it('gives equal totals the interval of a paired t-test, and calls them undecided
   ]);
 });
 
-it('says "no regression" only if each is ruled out, and otherwise names the possible harm in every last line', () => {
+it('says "no regression" only if each is ruled out, and otherwise says what is excluded in every last line', () => {
   const alternating =
     (a: number, b: number) =>
     (i: number): Pair => [timed(1000), timed(i % 2 ? a : b)];
@@ -93,7 +93,7 @@ it('says "no regression" only if each is ruled out, and otherwise names the poss
     expect(conclusion(pairedGate(pairOf).comparison)).toBe('no regression');
   const { result, rows } = suiteOf(alternating(500, 2000));
   for (const line of [result.line, rows[0]?.series?.model.result.line])
-    expect(line).toMatch(/undecided..failure detection p50 up to \+99.9 %.*exit code 0$/);
+    expect(line).toMatch(/no doubling of detection.*exit code 0$/);
 });
 
 it('does not pass a change that is not significant, if its whole interval is far beyond the margin', () => {

@@ -17,7 +17,8 @@ import {
   exitCodeOf,
   farWorseText,
   medianText,
-  passText,
+  NO_REGRESSION,
+  passTextOf,
 } from './comparison.ts';
 import { eventFindings } from './event-findings.ts';
 
@@ -45,9 +46,8 @@ export function comparisonOutcome(
   }
   const exitCode = exitCodeOf(comparison);
   const regressions = comparison.rows.filter(({ change }) => change === 'worse').map(({ figure }) => figure.doc);
-  const undecided = passText([comparison], true);
   const passed =
-    exitCode === EXIT.ok ? (undecided ?? 'no regression') : (farWorseText(comparison) ?? 'the comparison is undecided');
+    exitCode === EXIT.ok ? passTextOf(comparison, true) : (farWorseText(comparison) ?? 'the comparison is undecided');
   const brief = (detail: Detail): string =>
     regressions.length > 0 ? plural(regressions.length, 'regression') + inBrackets(regressions, detail) : passed;
   const [text = ''] = conclusion(comparison, MAX_NAMED_METRICS).split('\n');
@@ -58,7 +58,7 @@ export function comparisonOutcome(
   ];
   const { discardedBefore, missedBefore } = comparison;
   if (!acceptsRegressions || exitCode === EXIT.ok)
-    return { exitCode, text, brief, findings, discardedBefore, missedBefore, isUndecided: undecided !== undefined };
+    return { exitCode, text, brief, findings, discardedBefore, missedBefore, isUndecided: passed !== NO_REGRESSION };
   return {
     exitCode: exitCodeFor({}),
     text: `accepted: ${text}`,
