@@ -3,17 +3,12 @@
  * Otherwise each group of overlapping faults that ended is one. Times are in ns.
  */
 import { isPartitionFault, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
-import type { Recovery } from '../model/results/recoveries.ts';
 import type { CheckContext } from './checker.ts';
 import { withLeaderChanges } from './leader-changes.ts';
+import type { RecoveryWindow } from './metrics/recovery-times.ts';
 import { victimsOfFault } from './step-totals.ts';
 import type { StepRun } from './steps.ts';
 import { mergeIntervals } from './timeline/intervals.ts';
-
-export interface RecoveryWindow extends Pick<Recovery, 'shape' | 'variant' | 'victims' | 'leaders'> {
-  readonly from: number;
-  readonly until: number;
-}
 
 type Source = Pick<CheckContext, 'plan' | 'timeline' | 'facts'>;
 

@@ -2,7 +2,12 @@
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Recovery, RecoveryMetric } from '../../model/results/recoveries.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
-import type { RecoveryWindow } from '../recoveries.ts';
+
+/** Times are in ns. */
+export interface RecoveryWindow extends Pick<Recovery, 'shape' | 'variant' | 'victims' | 'leaders'> {
+  readonly from: number;
+  readonly until: number;
+}
 
 /** `at` is when its clock started. All three are in ns. */
 interface Sample {

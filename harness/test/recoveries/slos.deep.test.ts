@@ -38,7 +38,7 @@ test('an SLO on recoveries is met with its confidence, also from the stored runs
     expect.stringMatching(/only: convergence +< 3 s in 90% +(\d+) of \1 .* 95 %/),
   ]);
   expect(readFileSync('out/report.html', 'utf8')).toContain('SLO: &lt; 3s in 90% of recoveries');
-  expect((await hearsay('check', 'out/only')).exitCode).toBe(0);
+  expect((await hearsay('check', 'out/only', '--protocol', './new.mjs')).exitCode).toBe(0);
   const { recoveries } = JSON.parse(readFileSync('out/only/run-1/verdict.json', 'utf8'));
   expect(recoveries).toHaveLength(12);
   // The backoff, and up to three rounds of gossip.
