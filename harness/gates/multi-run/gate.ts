@@ -55,7 +55,7 @@ export async function planSides(before: GateSide, after: GateSide, runs: number)
 
 export interface Gate
   extends LookRules,
-    Pick<SeriesExperiment, 'runs' | 'parallel' | 'host' | 'signal' | 'onRun' | 'log'> {
+    Pick<SeriesExperiment, 'runs' | 'parallel' | 'runMs' | 'host' | 'signal' | 'onRun' | 'log'> {
   readonly before: Pick<SeriesRequest, 'target' | 'planOf' | 'scenario'>;
   /** Only this side is held to SLOs. */
   readonly after: Pick<SeriesRequest, 'target' | 'planOf' | 'scenario' | 'acceptedLogs'>;

@@ -62,8 +62,10 @@ it.each([
 ])('counts a cluster twice until its repeated faults show: CPUs %f busy', (cpuBusy, expected) => {
   const admission = new Admission(() => ({ ...IDLE(), cpuBusy }));
   const cluster = admission.watch();
-  cluster.repeatsFaults();
-  cluster.line(waited(0));
+  for (const each of [cluster, admission.watch(), admission.watch()]) {
+    each.repeatsFaults();
+    each.line(waited(0));
+  }
   vi.advanceTimersByTime(5000);
   expect(admission.hasRoom()).toBe(expected);
   cluster.line({ type: 'fault', time: 5e9, fault: 'kill-1', kind: 'kill', event: 'start' });

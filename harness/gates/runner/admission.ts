@@ -18,6 +18,8 @@ const MAX_SHARE_OF_OVERLOAD = 0.5;
 const MIN_FREE_MEMORY = 0.25;
 /** Above this, the next cluster waits until those that are warming up show their load. */
 const MAX_EXPECTED_CPU_BUSY = 0.9;
+/** So many do not hold back the next, or other work on the host would leave it one pair at a time. */
+const ALWAYS_WARMING_UP = 2;
 
 /** Fractions, over the time since the previous reading. */
 export interface HostUsage {
@@ -91,7 +93,8 @@ export class Admission {
       return false;
     // The load of a cluster about doubles after its warm-up.
     const warmingUp = [...this.#warmingUp.values()].filter((untilMs) => untilMs > performance.now()).length;
-    if (warmingUp > 0 && cpuBusy * (1 + warmingUp / this.#clusters.size) > MAX_EXPECTED_CPU_BUSY) return false;
+    if (warmingUp > ALWAYS_WARMING_UP && cpuBusy * (1 + warmingUp / this.#clusters.size) > MAX_EXPECTED_CPU_BUSY)
+      return false;
     // Members that mostly sleep are scheduled promptly beside busy processes, but only a cluster that has started shows
     // that.
     return this.#starting.size < (cpuBusy > MAX_CPU_BUSY ? 1 : 3 * availableParallelism());

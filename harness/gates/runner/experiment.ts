@@ -42,6 +42,8 @@ export interface Experiment<A extends Arm, Result> {
   moreRuns?(): number | undefined;
   /** Whether the runs that were reported so far make the others unnecessary. */
   readonly isDecided?: (() => boolean) | undefined;
+  /** How long a run takes at least, if experiments share the host. The longest start first. */
+  readonly runMs?: number | undefined;
   /** Reorders the numbers of the runs, which ascend by default. */
   order?(runs: readonly number[]): readonly number[];
   /** The user's limit on concurrent runs. */
@@ -151,6 +153,7 @@ class Runner<A extends Arm, Result> {
         signal: this.#signal,
         host: this.#host,
         staggerMs: STAGGER_MS,
+        runMs: this.#experiment.runMs ?? 0,
         concurrencyOf: ({ target }) => executor?.threads ?? concurrencyOf(target, parallel),
         hasRoom: ({ target }) => target.cluster === 'sim' || this.#host.admission.hasRoom(),
         reuse: (arm, run) => reused.get(arm)?.get(run),

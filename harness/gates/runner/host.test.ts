@@ -10,7 +10,7 @@ afterEach(() => void vi.useRealTimers());
  * Runs one schedule for each limit. Returns the most runs that each saw at once, and how many were under way when it
  * settled.
  */
-async function share(limits: readonly number[], failing?: number) {
+async function share(limits: readonly number[], failing?: number, started?: number[]) {
   const host = new Host();
   const peaks = limits.map(() => 0);
   const running: number[] = [];
@@ -19,6 +19,7 @@ async function share(limits: readonly number[], failing?: number) {
       host,
       arms: [arm],
       rounds: [1, 2, 3],
+      runMs: started ? arm : 0,
       deadlineMs: Number.POSITIVE_INFINITY,
       signal: new AbortController().signal,
       concurrencyOf: () => limit,
@@ -27,6 +28,7 @@ async function share(limits: readonly number[], failing?: number) {
       async run() {
         if (arm === failing) throw new Error('failed');
         running.push(arm);
+        started?.push(arm);
         for (const each of running) peaks[each] = Math.max(peaks[each] ?? 0, running.length);
         await new Promise((resolve) => setTimeout(resolve, 1000 * (arm + 1)));
         running.splice(running.indexOf(arm), 1);
@@ -52,4 +54,10 @@ it('keeps every other run away from one that must be alone', async () => {
 
 it('lets the others finish if one fails', async () => {
   expect((await share([4, 4], 0)).ended).toEqual(['failed 0', 'all 0']);
+});
+
+it('starts the longest of the waiting runs first', async () => {
+  const started: number[] = [];
+  await share([1, 1, 1], undefined, started);
+  expect(started).toEqual([0, 2, 2, 2, 1, 1, 1, 0, 0]);
 });

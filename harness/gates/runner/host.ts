@@ -12,6 +12,8 @@ export class Host {
   decreases = 0;
   /** For each schedule, how many of its runs have no result yet. */
   readonly remaining = new Map<object, number>();
+  /** The schedules with rounds that have yet to start, and the length of their runs. */
+  readonly waiting = new Map<object, number>();
   #hasWarned = false;
   readonly #schedules = new Set<Promise<unknown>>();
 

@@ -14,6 +14,8 @@ const MAX_FUTILE_RETRIES = 3;
 /** Up to this many arms start together, so that they meet the same noise. */
 const MAX_SIDE_BY_SIDE = 3;
 const POLL_MS = 100;
+/** How much a run without overload raises the concurrency. A long one is more evidence, and ends less often. */
+const INCREASE = { min: 0.5, max: 2, msPerRun: 25_000 };
 
 export interface Attempt {
   readonly isOverloaded: boolean;
@@ -41,6 +43,8 @@ export interface Schedule<Arm, Result extends Attempt> {
    * coincide.
    */
   readonly staggerMs?: number;
+  /** How long a run takes at least. Of concurrent schedules, the one with the longest runs starts them first. */
+  readonly runMs?: number;
   /** Once this holds, no further round starts. Those that have started are finished. */
   readonly isDecided?: (() => boolean) | undefined;
   /** Returns the result of a run that need not be executed. */
@@ -78,7 +82,10 @@ interface Task<Arm, Result> {
 export function runSchedule<Arm, Result extends Attempt>(schedule: Schedule<Arm, Result>): Promise<StopReason> {
   const { host, arms, rounds } = schedule;
   host.remaining.set(schedule, arms.length * rounds.length);
-  return new Scheduler(schedule).run().finally(() => host.remaining.delete(schedule));
+  return new Scheduler(schedule).run().finally(() => {
+    host.remaining.delete(schedule);
+    host.waiting.delete(schedule);
+  });
 }
 
 class Scheduler<Arm, Result extends Attempt> {
@@ -105,12 +112,14 @@ class Scheduler<Arm, Result extends Attempt> {
   async run(): Promise<StopReason> {
     let ended: StopReason = 'all';
     let turn = 0;
+    this.#host.waiting.set(this.#schedule, this.#schedule.runMs ?? 0);
     for (const round of this.#schedule.rounds) {
       if (!(await this.#startRound(round, turn++))) {
         ended = this.#signal.aborted ? 'interrupted' : this.#schedule.isDecided?.() ? 'all' : 'budget';
         break;
       }
     }
+    this.#host.waiting.delete(this.#schedule);
     while (this.#running.size > 0 || (this.#queue.length > 0 && !this.#signal.aborted)) {
       if (!this.#startSome()) await this.#nextEvent();
     }
@@ -170,9 +179,10 @@ class Scheduler<Arm, Result extends Attempt> {
     const [next] = this.#queue;
     if (next === undefined || this.#signal.aborted) return false;
     const peers = this.#queue.slice(0, this.#groupSize).filter(({ round }) => round === next.round);
-    const { running } = this.#host;
+    const { running, waiting } = this.#host;
     const limit = Math.min(this.#host.limit, ...running.values(), ...peers.map(({ arm }) => concurrencyOf(arm)));
     const group = peers.slice(0, limit);
+    if (Math.max(...waiting.values()) > (this.#schedule.runMs ?? 0)) return false;
     // A retry is queued just before its attempt ends.
     if (group.some((task) => this.#running.has(task))) return false;
     if (running.size > 0 && (running.size + group.length > limit || !hasRoom(next.arm))) return false;
@@ -210,7 +220,11 @@ class Scheduler<Arm, Result extends Attempt> {
     // Among the first runs, a failed start is the subject's fault. Later, the runs that were added may have caused it.
     const mayBeLoad = this.#hasResult || task.retries > 0 || task.round !== this.#unreported[0]?.round;
     const isOverloaded = result?.isOverloaded === true || (mayBeLoad && isStartFailure(error));
-    if (!isOverloaded) this.#host.limit += 0.5;
+    if (!isOverloaded)
+      this.#host.limit += Math.min(
+        INCREASE.max,
+        Math.max(INCREASE.min, (performance.now() - startMs) / INCREASE.msPerRun),
+      );
     else if (decreases === this.#host.decreases) {
       // Arms whose results stand under load stay side by side.
       const floor = result?.isConclusive === true ? this.#groupSize : 1;

@@ -29,7 +29,7 @@ export interface RunPosition {
 }
 
 export interface ScenarioContext
-  extends Pick<SeriesExperiment, 'host' | 'signal' | 'parallel' | 'log'>,
+  extends Pick<SeriesExperiment, 'host' | 'runMs' | 'signal' | 'parallel' | 'log'>,
     Pick<SuiteResult, 'notCompared'> {
   readonly dir: string;
   readonly allowRegression?: boolean | undefined;
@@ -38,8 +38,10 @@ export interface ScenarioContext
   progressOf?(scenario: string, run: number): RunTarget['onProgress'];
 }
 
-export function runScenario(planned: PlannedScenario, context: ScenarioContext): Promise<SeriesSummary> {
-  const { before, after } = planned;
+export function runScenario(planned: PlannedScenario, shared: ScenarioContext): Promise<SeriesSummary> {
+  const { before, after, isRepeated } = planned;
+  const isLong = isRepeated && after.target.cluster !== 'sim';
+  const context = { ...shared, runMs: isLong ? after.planOf(1).closing.healAtMs : 0 };
   return restoredAfter(after.target.subject, () =>
     before === undefined ? runAlone(planned, context) : runAgainst(before, planned, context),
   );

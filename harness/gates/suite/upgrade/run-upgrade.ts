@@ -80,6 +80,8 @@ async function runPath(path: PlannedPath, { scenario, policy }: PlannedUpgrade, 
     arms,
     log,
     runs: 1,
+    // A failure is confirmed by further runs, one after another, so these start first.
+    runMs: Infinity,
     replacesOtherBuilds: true,
     measure: async (checked, arm, run): Promise<PathRun> => ({
       ...pathRunOf(checked),
