@@ -66,13 +66,13 @@ export class StepLog {
     return this.begun[this.#indexAt(time)];
   }
 
-  /** Returns the check that follows this moment, unless a sleep or a new fault comes first. */
+  /** Returns the check that follows this moment, unless a sleep, a wait or a new fault comes first. */
   checkAfter(time: number): StepRun | undefined {
     for (let index = this.#indexAt(time); ; index++) {
       const run = this.begun[index];
       if (run === undefined) return undefined;
       if (run.step.type === 'check') return time < (run.end?.time ?? 0) || time === run.from ? run : undefined;
-      if (run.step.type === 'sleep' || (run.step.type === 'inject' && run.from >= time)) return undefined;
+      if (['sleep', 'wait'].includes(run.step.type) || (run.step.type === 'inject' && run.from >= time)) return undefined;
     }
   }
 

@@ -1,11 +1,14 @@
 /** An SLO such as `in 2 of 3 runs` allows for chance, and not for a variant that misses it nearly every time. */
 
+import { twoPointP } from './trimmed-t.ts';
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import { type RunVerdict, type SloResult, sloStatus } from '../model/verdict.ts';
 import { plural } from '../util/format.ts';
 import type { Slo } from './slo-file.ts';
 
+/** From this many misses, a variant keeps the SLO from being met. They fail it once they are significant. */
 const MIN_MISSES = 3;
+const LEVEL = 0.005;
 const MIN_FRACTION = 0.8;
 
 export class VariantMisses {
@@ -35,8 +38,9 @@ export class VariantMisses {
       .sort((a, b) => b.misses - a.misses);
     if (worst === undefined) return result;
     const reason = `variant ${worst.variant} missed it in ${worst.misses} of its ${plural(worst.runs, 'run')}`;
-    return worst.misses < MIN_MISSES
-      ? { ...result, reason, suspectVariant: worst.variant }
-      : { ...result, reason, met: false, status: 'missed' };
+    if (twoPointP(worst.misses, worst.runs, 1 - threshold.runs) <= LEVEL)
+      return { ...result, reason, met: false, status: 'missed' };
+    const doubt = worst.misses >= MIN_MISSES && { met: false, status: 'unknown' as const };
+    return { ...result, reason, suspectVariant: worst.variant, ...doubt };
   }
 }

@@ -136,7 +136,7 @@ export interface SloRow {
   readonly caveat: string | undefined;
   /** The sample is too small for the percentile, so the value is its maximum. */
   readonly isMaximum: boolean;
-  /** For a percentile with too few samples: `4 samples show no p99`. */
+  /** Why a met SLO says little: `4 samples show no p99`. */
   readonly tooFew?: string | undefined;
   readonly overRuns?: SloRuns | undefined;
 }

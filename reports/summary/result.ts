@@ -81,14 +81,14 @@ export function sloPhrases(slos: readonly SloRow[], detail: Detail): string[] {
   }
   const isPassing = phrases.length === 0;
   if (isPassing && met.length > 0)
-    phrases.push(`${plural(met.length, 'SLO')} met`, ...(detail === 'counts' ? [] : thinPercentilesPhrase(met)));
+    phrases.push(`${plural(met.length, 'SLO')} met`, ...(detail === 'counts' ? [] : thinEvidencePhrase(met)));
   if (notDue.length === 0) return phrases;
   if (phrases.length === 0) return [`no SLO was due${named(notDue)}`];
   return [...phrases, `${notDue.length} not due${isPassing ? named(notDue) : ''}`];
 }
 
-/** A percentile of too few samples is judged as their maximum, which says little about the tail. */
-export const thinPercentilesPhrase = (slos: readonly SloRow[]): string[] =>
+/** Names the first SLO that was met on too little evidence. */
+export const thinEvidencePhrase = (slos: readonly SloRow[]): string[] =>
   slos.flatMap(({ status, tooFew }) => (status === 'met' && tooFew ? `but ${tooFew}` : [])).slice(0, 1);
 
 function explained({ status, name, measured, threshold, reason, overRuns }: SloRow): string {

@@ -45,8 +45,8 @@ export class RecoveryTimes {
       const index = countBefore(windows.length, (each) => (windows[each]?.from ?? 0) <= at) - 1;
       if (at > (windows[index]?.until ?? -Infinity)) continue;
       const known = all[index]?.get(metric);
-      // A cluster converges after the last of several faults, but must detect each.
-      const other = known === undefined || (metric === 'convergence_ms' && known.at < at) ? sample : known;
+      // A convergence that a later fault interrupted is replaced by the one after that fault.
+      const other = known === undefined || (metric === 'convergence_ms' && known.at < at && known.at + known.high > at) ? sample : known;
       all[index]?.set(metric, { at, low: Math.max(low, other.low), high: Math.max(high, other.high) });
     }
     return all;

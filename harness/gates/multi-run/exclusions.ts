@@ -12,7 +12,11 @@ const notExcludedText = (open: readonly PrimaryResult[]): string =>
 /** A metric is named as excluded only if it is in every comparison that has it. */
 export function exclusionText(results: readonly PrimaryResult[]): string | undefined {
   const open = results.filter(mayHaveDoubled);
-  const excluded = titlesOf(results).filter((title) => !titlesOf(open).includes(title));
+  const untested = results.filter(({ doubling }) => doubling === 'untested');
+  const tested = results.filter((each) => !untested.includes(each));
+  // A scenario whose faults are too brief to be detected leaves that to the others.
+  const gaps = untested.filter(({ metric }) => !metric.endsWith('detection_ms') || tested.every((each) => each.metric !== metric));
+  const excluded = titlesOf(tested).filter((title) => !titlesOf([...open, ...gaps]).includes(title));
   const parts = [
     excluded.length > 0 && `no doubling of ${excluded.join(', ')}`,
     open.length > 0 && notExcludedText(open),

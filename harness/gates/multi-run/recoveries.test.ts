@@ -1,3 +1,4 @@
+import { exclusionText } from './exclusions.ts';
 import { expect, test } from 'vitest';
 import type { SloOverRuns } from '../../slo/over-runs.ts';
 import { missedByBaseline } from './baseline-slos.ts';
@@ -119,4 +120,11 @@ test('further runs at most double the runs, and end with the budget', () => {
   expect(sloRuns(summary)).toBe(6);
   nowMs += 1000;
   expect([sloRuns(summary), lines]).toEqual([undefined, [expect.stringContaining('raise sloBudget')]]);
+});
+
+test('a metric that could not be tested is not named as excluded', () => {
+  const result = (metric: string, doubling: 'excluded' | 'untested') => ({ metric, title: metric, doubling });
+  const both = (metric: string) => [result(metric, 'excluded'), result(metric, 'untested')];
+  expect(exclusionText([...both('convergence_ms'), ...both('detection_ms')])).toBe('no doubling of detection_ms');
+  expect(exclusionText([result('detection_ms', 'untested')])).toBeUndefined();
 });

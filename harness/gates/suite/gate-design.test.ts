@@ -109,3 +109,8 @@ test('the file names the primary metrics and the budget', async () => {
   });
   expect(() => gateOf('primary: [convergence_ms.max]')).toThrow('cannot be primary');
 });
+
+test('the runs that an SLO adds have seeds of their own', async () => {
+  const { after } = await gateOf('partition: one, members: 3', { against: undefined });
+  expect(new Set(plansOf(after, 1, 65).map(({ seed }) => seed)).size).toBe(65);
+});

@@ -33,8 +33,7 @@ export function withRotatedVictims<Planned extends Sides>(planned: Planned): Pla
     return { ...planned, before: before && renumber(before), after: renumber(after) };
   };
   // Steps choose their victims during the run.
-  if (first.steps !== undefined) return planned;
-  if (names.length > MAX_MEMBERS || victimsOf(first).length === 0) return renumbered(inOrder);
+  if (first.steps !== undefined || names.length > MAX_MEMBERS || victimsOf(first).length === 0) return renumbered(inOrder);
   const stride = runs * Math.ceil(maxRuns / runs) * (first.variant === undefined ? 1 : VARIANT_COUNT);
   // In a fixed order, a variant could get the same victim in every round. The first member still comes early.
   const random = first.variant && split(first.seed, 'victims');
@@ -48,8 +47,11 @@ export function withRotatedVictims<Planned extends Sides>(planned: Planned): Pla
   const draw = (run: number): number => {
     const [wanted = ''] = waiting;
     const seen = new Set<string>();
-    for (let count = 0; count < DRAWS_PER_MEMBER * names.length && !isFixed; count++) {
+    for (let count = 0, draws = 0; draws < DRAWS_PER_MEMBER * names.length && !isFixed; count++) {
+      // An SLO can add runs beyond the stride, and each needs a seed of its own.
+      if (numbers.includes(run + count * stride)) continue;
       const victims = victimsOf(after.planOf(run + count * stride));
+      draws++;
       seen.add(victims.join());
       if (!victims.includes(wanted)) continue;
       waiting = waiting.filter((name) => !victims.includes(name));
@@ -58,7 +60,9 @@ export function withRotatedVictims<Planned extends Sides>(planned: Planned): Pla
     // The scenario names its victims, or never hits this member.
     isFixed = seen.size <= 1;
     waiting.shift();
-    return run;
+    let unused = run;
+    while (numbers.includes(unused)) unused += stride;
+    return unused;
   };
   const numberOf = (run: number): number => {
     while (numbers.length < run) {

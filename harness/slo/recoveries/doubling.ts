@@ -10,9 +10,10 @@ import { type MetricSamples, ofSide, type Sample } from './samples.ts';
 
 /**
  * `open`: the runs do not exclude it. `likely`: they also fit it better than no change. `negligible`: the new values
- * are so small that a doubling would be below the metric's smallest change.
+ * are so small that a doubling would be below the metric's smallest change. `untested`: the event often never completed
+ * in the old build, or only one build has it.
  */
-export type Doubling = 'excluded' | 'negligible' | 'open' | 'likely';
+export type Doubling = 'excluded' | 'negligible' | 'untested' | 'open' | 'likely';
 
 /** A doubling seldom gets to the last look without being found, so that look can have the higher level. */
 const LEVELS = { earlier: 0.01, last: 0.05, likely: 0.025 };
@@ -30,6 +31,7 @@ function ranksOf(samples: readonly Sample[], factor: number): Value[] {
 }
 
 export function testDoubling({ figure, shapes, isByRecovery }: MetricSamples, look: Look): Doubling {
+  if (shapes.length === 0) return 'untested';
   const relevant = shapes.filter((all) => median(ofSide(all, 1).map(({ value }) => value)) > 2 * figure.least);
   if (relevant.length === 0) return 'negligible';
   const test = (factor: number, sign: 1 | -1) =>

@@ -113,3 +113,9 @@ test('the permutation test agrees with an enumeration', () => {
   const expected = totals.filter((total) => total >= 13).length / totals.length;
   expect(permutationP(counts.slice(0, 4), counts.slice(4))).toBeCloseTo(expected, 10);
 });
+
+test('one miss in a shape that is sometimes too brief is not taken for all of its recoveries', () => {
+  const times: Time[] = [[500, null], 5000];
+  const clusters = clustersOf(12, 15, (cluster, turn) => (turn === 0 && times[cluster]) || 300);
+  expect(judge(clusters, 90, 'detection_ms').status).toBe('met');
+});

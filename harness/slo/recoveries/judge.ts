@@ -14,6 +14,7 @@ import { intraclassCorrelation } from './miss-counts.ts';
 const GROUP = { minMisses: 3, level: 0.001 };
 /** With so many times the clusters that would have sufficed without a miss, the observed fraction decides a miss. */
 const AMPLE_FACTOR = 2;
+const NEAR_THRESHOLD = 0.75;
 
 interface Sample {
   readonly cluster: number;
@@ -24,6 +25,8 @@ interface Sample {
   /** It is neither if the threshold lies between the bounds. It then counts against a pass, but not for a miss. */
   readonly isMet: boolean;
   readonly isMissed: boolean;
+  /** It may count for a pass. The others only put the misses beside them into proportion. */
+  readonly isEvidence: boolean;
 }
 
 export interface JudgedCluster {
@@ -35,6 +38,9 @@ export interface JudgedCluster {
 const recoveriesText = (count: number): string => plural(count, 'recovery', 'recoveries');
 const missesIn = (samples: readonly Sample[]): number => samples.filter(({ isMissed }) => isMissed).length;
 
+const byCluster = (samples: readonly Sample[]) => [...groupBy(samples, ({ cluster }) => cluster).values()];
+const sizesOf = (samples: readonly Sample[]): number[] => byCluster(samples).map(({ length }) => length);
+
 function samplesOf({ metric, threshold }: Slo, clusters: readonly JudgedCluster[]): Sample[] {
   const all = clusters.flatMap(({ recoveries = [], verdict }, cluster) =>
     recoveries.flatMap((recovery) => {
@@ -42,23 +48,23 @@ function samplesOf({ metric, threshold }: Slo, clusters: readonly JudgedCluster[
       if (bounds === undefined) return [];
       const [low, high] = [bounds[0], bounds[1] ?? Infinity];
       const [isMet, isMissed] = [meetsThreshold(threshold, high), !meetsThreshold(threshold, low)];
-      if (verdict === 'unknown' && !isMissed) return [];
-      return { cluster, shape: shapeLabel(recovery), victims: recovery.victims, low, high, isMet, isMissed };
+      const isEvidence = isMissed || verdict !== 'unknown';
+      return { cluster, shape: shapeLabel(recovery), victims: recovery.victims, low, high, isMet, isMissed, isEvidence };
     }),
   );
   if (!metric.endsWith('detection_ms')) return all;
   // A fault that ends before the threshold shows only the fast detections, so its shape is no evidence for a pass.
   const brief = new Set(all.flatMap(({ shape, high, isMissed }) => (high === Infinity && !isMissed ? shape : [])));
-  return all.filter(({ shape, isMissed }) => isMissed || !brief.has(shape));
+  return all.map((each) => (each.isMissed || !brief.has(each.shape) ? each : { ...each, isEvidence: false }));
 }
 
 /** Returns the correlation of misses within a cluster, as far as the samples show one. */
 function observedCorrelation(samples: readonly Sample[], limit: number): number {
-  const clusters = [...groupBy(samples, ({ cluster }) => cluster).values()];
+  const clusters = byCluster(samples);
   const of = (read: (sample: Sample) => number) => intraclassCorrelation(clusters.map((each) => each.map(read)));
   const ofMisses = of(({ isMet }) => Number(isMet));
   // Clusters that differ only far below the threshold do not differ in their misses.
-  if (samples.every(({ high }) => high < limit / 2)) return ofMisses;
+  if (samples.every(({ high }) => high < NEAR_THRESHOLD * limit)) return ofMisses;
   const logOf = ({ high }: Sample): number => Math.log(Math.min(high, limit) + limit / 20);
   const shapes = [...groupBy(samples, ({ shape }) => shape)];
   const means = new Map(shapes.map(([shape, each]) => [shape, meanOf(each.map(logOf))]));
@@ -85,20 +91,21 @@ function worstGroups(samples: readonly Sample[], rate: number) {
 export function judgeRecoveries(slo: Slo, clusters: readonly JudgedCluster[]): SloResult {
   const { recoveries: fraction = 1, value: limit } = slo.threshold;
   const named = { metric: slo.name, threshold: slo.text };
-  const samples = samplesOf(slo, clusters);
+  const all = samplesOf(slo, clusters);
+  const samples = all.filter(({ isEvidence }) => isEvidence);
   if (samples.length === 0) {
     const advice = 'a fault must have an effect, and last until it is detected or for longer than the threshold';
     const reason = slo.unsupported ?? `no recovery shows it; ${advice}`;
     return { ...named, measured: null, met: false, status: 'unknown', reason };
   }
-  const sizes = [...groupBy(samples, ({ cluster }) => cluster).values()].map(({ length }) => length);
+  const sizes = sizesOf(samples);
   const [count, size] = [samples.length, Math.round(meanOf(sizes))];
   const [met, misses] = [samples.filter(({ isMet }) => isMet).length, missesIn(samples)];
   const model = borderlineModel(fraction, observedCorrelation(samples, limit));
-  const groups = worstGroups(samples, model.rate);
+  const groups = worstGroups(all, model.rate);
   const failing = groups.find((group) => group.misses >= GROUP.minMisses && group.p <= GROUP.level);
   const isAmple = sizes.length >= AMPLE_FACTOR * furtherClusters(borderlineModel(fraction), size);
-  const isBelow = (count - misses) / count < fraction && (isAmple || areTooMany(misses, model, sizes));
+  const isBelow = (all.length - misses) / all.length < fraction && (isAmple || areTooMany(misses, model, sizesOf(all)));
   const isMissed = isBelow || failing !== undefined;
   const more = isMissed ? 0 : Math.max(Math.sign(groups.length), furtherClusters(model, size, sizes, count - met));
   const status = isMissed ? 'missed' : more === 0 ? 'met' : 'unknown';

@@ -22,17 +22,17 @@ export interface MetricSamples {
   readonly figure: ComparedMetric;
   /** A run has a sample for each recovery, and not only one. */
   readonly isByRecovery: boolean;
-  /** Each shape has samples of both builds. */
+  /** The shapes that can be compared, which may be none. */
   readonly shapes: readonly (readonly Sample[])[];
 }
 
 /** If more of the old build's events never completed, the fault is too brief for them, or the failure is expected. */
-const MAX_CENSORED = 0.1;
+const MAX_CENSORED = 0.25;
 
 export const ofSide = <Each extends Pick<Sample, 'side'>>(samples: readonly Each[], wanted: 0 | 1): Each[] =>
   samples.filter(({ side }) => side === wanted);
 
-/** `key` is a metric without its statistic. Returns undefined if the builds have nothing to compare. */
+/** `key` is a metric without its statistic. Returns undefined if no run has it. */
 export function samplesOf(key: string, { before, after, look }: SelectedRuns): MetricSamples | undefined {
   const metric = look?.isRepeated === true && isRecoveryMetric(key) ? key : undefined;
   const figure = metric
@@ -52,11 +52,12 @@ export function samplesOf(key: string, { before, after, look }: SelectedRuns): M
   };
   const sideOf = (runs: readonly SummarizedRun[], side: 0 | 1): Sample[] =>
     runs.flatMap((run, pair) => valuesOf(run).map((each) => ({ ...each, side, pair })));
-  const shapes = [...groupBy([...sideOf(before, 0), ...sideOf(after, 1)], ({ shape }) => shape).values()].filter(
+  const samples = [...sideOf(before, 0), ...sideOf(after, 1)];
+  const shapes = [...groupBy(samples, ({ shape }) => shape).values()].filter(
     (all) => {
       const old = ofSide(all, 0);
       return old.length < all.length && old.filter(({ isCensored }) => isCensored).length < MAX_CENSORED * old.length;
     },
   );
-  return shapes.length === 0 ? undefined : { figure, isByRecovery: metric !== undefined, shapes };
+  return samples.length === 0 ? undefined : { figure, isByRecovery: metric !== undefined, shapes };
 }

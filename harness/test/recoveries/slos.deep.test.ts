@@ -47,7 +47,7 @@ test('an SLO on recoveries is met with its confidence, also from the stored runs
 
 test.each([
   [REPEATED, 'recoveries after partition one-way'],
-  [VARIED, 'variant 3 missed it in 3 of its 3 runs'],
+  [VARIED, 'variant 3 missed it in 5 of its 5 runs'],
 ])('a shape that keeps missing fails the SLO: %#', async (fields, text) => {
   const { exitCode, stdout } = await testWith(fields, 8000);
   expect([exitCode, stdout]).toEqual([3, expect.stringContaining(text)]);

@@ -29,7 +29,7 @@ export const CONVERGENCE_METRICS: readonly MetricSpec[] = [
         'which the views of all running members stayed equal. The data of a real system, or of a membership protocol, counts in this way, and ' +
         'only after the load. After faults too, the writes that were acknowledged by the start and read back count with the bounds of ' +
         'write_all_ms, except those that a receiver never got if the last poll was equal. If a `check` step follows the fault without a ' +
-        'sleep, its last unequal poll and the next one give these bounds instead',
+        'sleep or wait, its last unequal poll and the next one give these bounds instead',
       absolute: 100,
     },
     changed:

@@ -9,7 +9,7 @@ import {
   type Detail,
   fitResult,
   inBrackets,
-  thinPercentilesPhrase,
+  thinEvidencePhrase,
   withWarning,
   wordOf,
 } from '../../../../reports/summary/result.ts';
@@ -154,7 +154,7 @@ function resultOf(
       red.length === 0 && met > 0 && !(detail === 'counts' && passText(compared)) && `${plural(met, 'SLO')} met`,
       ...(red.length > 0 || detail === 'counts'
         ? []
-        : thinPercentilesPhrase(rows.flatMap(({ series }) => series?.model.slos ?? []))),
+        : thinEvidencePhrase(rows.flatMap(({ series }) => series?.model.slos ?? []))),
       passText(compared, detail !== 'values'),
       notCompared !== undefined && (detail === 'counts' ? 'not compared' : notCompared),
       untestedChanges && sameBuildPhrase(untestedChanges, detail),

@@ -33,7 +33,7 @@ const timesOf = (name: RecoveryMetric, runs: readonly Measurements[]) =>
 function proposeOne(name: RecoveryMetric, percent: number, runs: readonly Measurements[], boundMs = Infinity) {
   const times = timesOf(name, runs).filter(({ high }) => Number.isFinite(high));
   if (times.length === 0) return [];
-  if (times.length < MIN_RECOVERIES)
+  if (times.length < Math.max(MIN_RECOVERIES, timesOf(name, runs).length))
     return [{ name, reason: `it was measured in only ${times.length} of the recoveries` }];
   const slowestMs = Math.max(...times.map(({ high }) => high));
   const measured = `measured ${rangeOf(name, times)} in ${times.length} recoveries`;

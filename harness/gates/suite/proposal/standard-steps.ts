@@ -37,7 +37,9 @@ export function partitions(pace: Pace): Step[] {
 /** Followers may send nothing to each other, so the link that is cut is one of the leader's. */
 export function bridges({ periodMs, role }: Pace): Step[] {
   const partition = role === undefined ? 'bridge' : { between: [role, 'one'] as const };
-  return [repeated(3, periodMs / 2, { partition, for: time(5 * periodMs) })];
+  // Only the warnings that the old build logs at all are compared by rate, so one isolation shows them.
+  const isolation: Step[] = [{ partition: 'one', for: time(periodMs) }, 'check'];
+  return [repeated(5, periodMs / 2, { partition, for: time(5 * periodMs) }), ...isolation];
 }
 
 export const isolations = ({ role, shortestTimeoutMs }: Pace): Step[] => [
