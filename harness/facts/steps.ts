@@ -72,7 +72,8 @@ export class StepLog {
       const run = this.begun[index];
       if (run === undefined) return undefined;
       if (run.step.type === 'check') return time < (run.end?.time ?? 0) || time === run.from ? run : undefined;
-      if (['sleep', 'wait'].includes(run.step.type) || (run.step.type === 'inject' && run.from >= time)) return undefined;
+      if (['sleep', 'wait'].includes(run.step.type) || (run.step.type === 'inject' && run.from >= time))
+        return undefined;
     }
   }
 

@@ -1,10 +1,10 @@
 /** An SLO such as `in 2 of 3 runs` allows for chance, and not for a variant that misses it nearly every time. */
 
-import { twoPointP } from './trimmed-t.ts';
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import { type RunVerdict, type SloResult, sloStatus } from '../model/verdict.ts';
 import { plural } from '../util/format.ts';
 import type { Slo } from './slo-file.ts';
+import { twoPointP } from './trimmed-t.ts';
 
 /** From this many misses, a variant keeps the SLO from being met. They fail it once they are significant. */
 const MIN_MISSES = 3;

@@ -84,7 +84,12 @@ export function sloRowOverRuns(slo: SloOverRuns, inRuns: readonly (SloInRun | nu
   const allowance = row.status === 'met' && missed > 0 && `missed in ${plural(missed, 'run')}, which the SLO allows`;
   // The latency table counts the samples of all runs.
   const caveat = [row.caveat && `${row.caveat} in one run`, allowance].filter(Boolean).join('; ') || undefined;
-  return { ...row, caveat, ...(slo.suspectVariant && { tooFew: slo.reason }), overRuns: { required, tally: { due, met }, each } };
+  return {
+    ...row,
+    caveat,
+    ...(slo.suspectVariant && { tooFew: slo.reason }),
+    overRuns: { required, tally: { due, met }, each },
+  };
 }
 
 /** Returns the bounds of the worst value of any run. Undefined if none has a value. */

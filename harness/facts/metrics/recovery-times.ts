@@ -46,7 +46,10 @@ export class RecoveryTimes {
       if (at > (windows[index]?.until ?? -Infinity)) continue;
       const known = all[index]?.get(metric);
       // A convergence that a later fault interrupted is replaced by the one after that fault.
-      const other = known === undefined || (metric === 'convergence_ms' && known.at < at && known.at + known.high > at) ? sample : known;
+      const other =
+        known === undefined || (metric === 'convergence_ms' && known.at < at && known.at + known.high > at)
+          ? sample
+          : known;
       all[index]?.set(metric, { at, low: Math.max(low, other.low), high: Math.max(high, other.high) });
     }
     return all;

@@ -15,7 +15,9 @@ export function exclusionText(results: readonly PrimaryResult[]): string | undef
   const untested = results.filter(({ doubling }) => doubling === 'untested');
   const tested = results.filter((each) => !untested.includes(each));
   // A scenario whose faults are too brief to be detected leaves that to the others.
-  const gaps = untested.filter(({ metric }) => !metric.endsWith('detection_ms') || tested.every((each) => each.metric !== metric));
+  const gaps = untested.filter(
+    ({ metric }) => !metric.endsWith('detection_ms') || tested.every((each) => each.metric !== metric),
+  );
   const excluded = titlesOf(tested).filter((title) => !titlesOf([...open, ...gaps]).includes(title));
   const parts = [
     excluded.length > 0 && `no doubling of ${excluded.join(', ')}`,

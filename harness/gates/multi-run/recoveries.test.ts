@@ -1,8 +1,8 @@
-import { exclusionText } from './exclusions.ts';
 import { expect, test } from 'vitest';
 import type { SloOverRuns } from '../../slo/over-runs.ts';
 import { missedByBaseline } from './baseline-slos.ts';
 import { amountText, compareRuns, conclusion, exitCodeOf } from './comparison.ts';
+import { exclusionText } from './exclusions.ts';
 import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
 import { createSimulation } from './recovery-rates.testkit.ts';
 import { createSloRuns } from './slo-runs.ts';

@@ -33,7 +33,8 @@ export function withRotatedVictims<Planned extends Sides>(planned: Planned): Pla
     return { ...planned, before: before && renumber(before), after: renumber(after) };
   };
   // Steps choose their victims during the run.
-  if (first.steps !== undefined || names.length > MAX_MEMBERS || victimsOf(first).length === 0) return renumbered(inOrder);
+  if (first.steps !== undefined || names.length > MAX_MEMBERS || victimsOf(first).length === 0)
+    return renumbered(inOrder);
   const stride = runs * Math.ceil(maxRuns / runs) * (first.variant === undefined ? 1 : VARIANT_COUNT);
   // In a fixed order, a variant could get the same victim in every round. The first member still comes early.
   const random = first.variant && split(first.seed, 'victims');

@@ -49,7 +49,16 @@ function samplesOf({ metric, threshold }: Slo, clusters: readonly JudgedCluster[
       const [low, high] = [bounds[0], bounds[1] ?? Infinity];
       const [isMet, isMissed] = [meetsThreshold(threshold, high), !meetsThreshold(threshold, low)];
       const isEvidence = isMissed || verdict !== 'unknown';
-      return { cluster, shape: shapeLabel(recovery), victims: recovery.victims, low, high, isMet, isMissed, isEvidence };
+      return {
+        cluster,
+        shape: shapeLabel(recovery),
+        victims: recovery.victims,
+        low,
+        high,
+        isMet,
+        isMissed,
+        isEvidence,
+      };
     }),
   );
   if (!metric.endsWith('detection_ms')) return all;

@@ -53,11 +53,9 @@ export function samplesOf(key: string, { before, after, look }: SelectedRuns): M
   const sideOf = (runs: readonly SummarizedRun[], side: 0 | 1): Sample[] =>
     runs.flatMap((run, pair) => valuesOf(run).map((each) => ({ ...each, side, pair })));
   const samples = [...sideOf(before, 0), ...sideOf(after, 1)];
-  const shapes = [...groupBy(samples, ({ shape }) => shape).values()].filter(
-    (all) => {
-      const old = ofSide(all, 0);
-      return old.length < all.length && old.filter(({ isCensored }) => isCensored).length < MAX_CENSORED * old.length;
-    },
-  );
+  const shapes = [...groupBy(samples, ({ shape }) => shape).values()].filter((all) => {
+    const old = ofSide(all, 0);
+    return old.length < all.length && old.filter(({ isCensored }) => isCensored).length < MAX_CENSORED * old.length;
+  });
   return samples.length === 0 ? undefined : { figure, isByRecovery: metric !== undefined, shapes };
 }

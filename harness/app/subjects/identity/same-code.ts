@@ -15,8 +15,10 @@ interface Ignored {
 }
 
 export function isSameCode(a: LocatedBuild | undefined, b: LocatedBuild | undefined, ignored: Ignored = {}): boolean {
+  const isShared = ({ digest }: LocatedPart): boolean =>
+    [a, b].every((build) => build?.parts.some((part) => part.digest === digest));
   const unstamped = (build: LocatedBuild | undefined) =>
-    build && { ...build, parts: build.parts.map((part) => withoutStamps(part, ignored)) };
+    build && { ...build, parts: build.parts.map((part) => (isShared(part) ? part : withoutStamps(part, ignored))) };
   return isSameBuild(a, b) || attempt(() => isSameBuild(unstamped(a), unstamped(b))) === true;
 }
 
