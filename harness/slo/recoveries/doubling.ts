@@ -30,14 +30,14 @@ function ranksOf(samples: readonly Sample[], factor: number): Value[] {
     });
 }
 
-export function testDoubling({ figure, shapes, isByRecovery }: MetricSamples, look: Look): Doubling {
+export function testDoubling({ figure, shapes }: MetricSamples, look: Look): Doubling {
   if (shapes.length === 0) return 'untested';
   const relevant = shapes.filter((all) => median(ofSide(all, 1).map(({ value }) => value)) > 2 * figure.least);
   if (relevant.length === 0) return 'negligible';
   const test = (factor: number, sign: 1 | -1) =>
     testRise(
       relevant.flatMap((all) => ranksOf(all, factor)).map((rank) => ({ ...rank, value: sign * rank.value })),
-      !isByRecovery,
+      !look.isRepeated,
     );
   const [below, above] = [test(2, -1), test(1, 1)];
   const isLikely = above.rise > below.rise && above.p <= LEVELS.likely;

@@ -13,7 +13,7 @@ export interface Sample {
   readonly side: 0 | 1;
   readonly pair: number;
   readonly shape: string;
-  /** If the event never completed, this is how long it was awaited. */
+  /** Of a recovery, the middle of its bounds. If the event never completed, this is how long it was awaited. */
   readonly value: number;
   readonly isCensored: boolean;
 }
@@ -47,7 +47,9 @@ export function samplesOf(key: string, { before, after, look }: SelectedRuns): M
     }
     return recoveries.flatMap((recovery) => {
       const [low, high] = recovery.times[metric] ?? [];
-      return low === undefined ? [] : { shape: shapeLabel(recovery), value: high ?? low, isCensored: high === null };
+      return low === undefined
+        ? []
+        : { shape: shapeLabel(recovery), value: (low + (high ?? low)) / 2, isCensored: high === null };
     });
   };
   const sideOf = (runs: readonly SummarizedRun[], side: 0 | 1): Sample[] =>

@@ -38,7 +38,9 @@ function proposeOne(name: RecoveryMetric, percent: number, runs: readonly Measur
   const slowestMs = Math.max(...times.map(({ high }) => high));
   const measured = `measured ${rangeOf(name, times)} in ${times.length} recoveries`;
   const limitMs = Math.min(boundMs, roundUp(Math.max(MIN_RECOVERY_MS, HEADROOM * slowestMs)));
-  if (slowestMs >= limitMs) return [{ name, reason: `${measured}, and its bound is ${timeText(boundMs)}` }];
+  // A detection follows a timer, but a recovery waits for a process to start, which a busy host delays.
+  if ((name === 'recovery_ms' ? HEADROOM : 1) * slowestMs >= boundMs)
+    return [{ name, reason: `${measured}, and its bound is ${timeText(boundMs)}` }];
   const comment = limitMs === boundMs ? `${measured}; the bound` : measured;
   return [{ name, threshold: `< ${timeText(limitMs)} in ${percent}% of recoveries`, comment }];
 }
