@@ -1,7 +1,7 @@
 /** A user's protocol resumes a link 1 s after a partition, and a change delays that after one-way partitions. */
 import { readFileSync } from 'node:fs';
 import { execa } from 'execa';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
 import { Host } from '../../gates/runner/host.ts';
 import { parseSuite } from '../../gates/suite/file/read-suite.ts';
@@ -38,7 +38,9 @@ test('an SLO on recoveries is met with its confidence, also from the stored runs
     expect.stringMatching(/only: convergence +< 3 s in 90% +(\d+) of \1 .* 95 %/),
   ]);
   expect(readFileSync('out/report.html', 'utf8')).toContain('SLO: &lt; 3s in 90% of recoveries');
-  expect((await hearsay('check', 'out/only', '--protocol', './new.mjs')).exitCode).toBe(0);
+  vi.stubEnv('HEARSAY_PROTOCOLS', './new.mjs');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect((await hearsay('check', 'out/only')).exitCode).toBe(0);
   const { recoveries } = JSON.parse(readFileSync('out/only/run-1/verdict.json', 'utf8'));
   expect(recoveries).toHaveLength(12);
   // The backoff, and up to three rounds of gossip.
@@ -68,7 +70,7 @@ test('a percentile of a few samples is met, and says that they do not show it', 
 });
 
 test.each([
-  [REPEATED, 1001, 0, 'no doubling of convergence, bandwidth'],
+  [REPEATED, 1001, 0, 'no regression'],
   [REPEATED, 2200, 3, 'convergence'],
   [VARIED, 2200, 3, 'convergence'],
 ])('a comparison finds a doubling in one shape that meets the SLO: %#', async (fields, oneWayMs, exitCode, text) => {
