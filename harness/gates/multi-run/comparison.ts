@@ -33,6 +33,7 @@ import { type ComparedEvents, compareEvents, LOGS } from './compare-events.ts';
 import { compareFailures, OUTDATED, whySampledApart } from './compare-failures.ts';
 import { undecidedEvent } from './event-findings.ts';
 import { doublingDoubts, exclusionText, mayHaveDoubled } from './exclusions.ts';
+import { hasMissedRecoveries } from './slo-runs.ts';
 
 const MAX_CHANGES_SHOWN = 5;
 export const NO_REGRESSION = 'no regression';
@@ -177,7 +178,8 @@ export function compareRuns(
     const nextLook = a.length < look.runs ? look.runs : isUndecided ? look.next : undefined;
     if (nextLook !== undefined) {
       const isInvalid = b.some(({ verdict }) => verdict === 'invalid');
-      const hint = isInvalid ? 'fix or expect the violation first' : 'repeat its command to resume it';
+      const ifValid = hasMissedRecoveries(after) ? 'meet the missed SLO first' : 'repeat its command to resume it';
+      const hint = isInvalid ? 'fix or expect the violation first' : ifValid;
       const missing = `the gate has ${a.length} of the ${nextLook} runs per side that it needs: ${hint}`;
       return { ...comparison, missing, nextLook };
     }
