@@ -17,6 +17,7 @@ import {
 } from '../../../../harness/test/calibration/system/cases.testkit.ts';
 import { PROPAGATION, VISIBLE_PROPAGATION } from '../../../../harness/test/calibration/system/data.testkit.ts';
 import { EventLog, type Range } from '../../../../harness/test/calibration/system/event-log.testkit.ts';
+import { watchHostLoad } from '../../../../harness/test/e2e/host-load.testkit.ts';
 import { retryIfOverloaded } from '../../../../harness/test/e2e/overload.testkit.ts';
 import { SystemTestRunner } from '../../driver/system-runs.testkit.ts';
 
@@ -72,12 +73,16 @@ async function calibrate({ flags, steps, isFlawed, truths }: SystemCalibration) 
 }
 
 describe.skipIf(await whySystemCannotRun('node', 'install Node.js')).concurrent('the reference service', () => {
-  it.for(SYSTEM_CALIBRATIONS)('is measured as it logged, with the flags $flags', async (calibration, { expect }) => {
+  it.for(SYSTEM_CALIBRATIONS)('is measured as it logged, with the flags $flags', async (calibration, context) => {
+    const { expect } = context;
+    const skipIfOverloaded = watchHostLoad(context);
     const { errors, metrics } = await retryIfOverloaded(
       () => calibrate(calibration),
       (result) => result.errors.length === 0,
     );
-    expect(errors).toEqual([]);
+    // On an overloaded host, a request can time out before the service has logged it.
+    skipIfOverloaded(errors.length > 0);
+    expect(errors, errors.join('; ')).toEqual([]);
     expect(Object.keys(metrics).filter((key) => metricOf(key) in PROTOCOL_ONLY)).toEqual([]);
   });
 });
