@@ -56,6 +56,8 @@ export function runsPage(input: RunsPage, draw: ChartRenderer): string {
     ...(baseline === undefined ? [setup.build] : comparedBuildLines(baseline.build, summary.build)),
   ];
   const recoveries = recoveryCharts(charted);
+  // The page of a gate's comparison has these charts for both sides.
+  const isSide = summary.pairing !== undefined && baseline === undefined;
   const links = [
     ...(recoveries === undefined ? [] : [['recoveries', 'Recoveries'] as const]),
     ...(comparison === undefined ? [] : [['comparison', 'Comparison'] as const]),
@@ -63,7 +65,7 @@ export function runsPage(input: RunsPage, draw: ChartRenderer): string {
     ['slos', 'SLOs'],
     ['latency', 'Latency'],
     ['bandwidth', 'Bandwidth'],
-    ['figures', 'Metrics by run'],
+    ...(isSide ? [] : [['figures', 'Metrics by run'] as const]),
     ['runs', 'Runs'],
   ] as const;
   const header = resultHeader(
@@ -74,7 +76,7 @@ export function runsPage(input: RunsPage, draw: ChartRenderer): string {
   );
   const body = html`${navigation(links)}${header}
 <main>${recoveries && html`<section id="recoveries"><h2>Recoveries</h2>${recoveries}</section>`}${comparison && comparisonSection({ comparison, before: baseline, after: summary, change }, regressionCharts(charted))}
-${stepsSection(model.steps)}${overview(model, summary, charts)}${metricsSection(charted)}
+${stepsSection(model.steps)}${overview(model, summary, charts)}${!isSide && metricsSection(charted)}
 <div id="details"><details class="fold" id="runs"${runs.length <= 20 && ' open'}><summary>Runs</summary>${runsTable(input)}</details>
 ${model.latency.length > 0 && html`<details class="fold"><summary>Latency in detail</summary>${latencyTable(model.latency)}</details>`}
 <details class="fold" id="all-figures"><summary>All metrics</summary>${allMetricsTable(summary, baseline)}</details></div>
