@@ -16,6 +16,8 @@ const MAX_SIDE_BY_SIDE = 3;
 const POLL_MS = 100;
 /** How much a run without overload raises the concurrency. A long one is more evidence, and ends less often. */
 const INCREASE = { min: 0.5, max: 2, msPerRun: 25_000 };
+/** What an overloaded run multiplies the concurrency by. One that is kept has wasted no time. */
+const DECREASE = { repeated: 0.5, kept: 0.7 };
 
 export interface Attempt {
   readonly isOverloaded: boolean;
@@ -227,8 +229,8 @@ class Scheduler<Arm, Result extends Attempt> {
       );
     else if (decreases === this.#host.decreases) {
       // Arms whose results stand under load stay side by side.
-      const floor = result?.isConclusive === true ? this.#groupSize : 1;
-      this.#host.limit = Math.max(floor, Math.ceil(Math.min(this.#host.limit, this.#host.running.size) / 2));
+      const [floor, factor] = result?.isConclusive === true ? [this.#groupSize, DECREASE.kept] : [1, DECREASE.repeated];
+      this.#host.limit = Math.max(floor, Math.ceil(Math.min(this.#host.limit, this.#host.running.size) * factor));
       this.#host.decreases++;
     }
     const isDiscarded = isOverloaded && result?.isConclusive !== true;
