@@ -9,6 +9,8 @@ export interface WorkloadContext {
   readonly ratePerSecond: number;
   /** The load lasts from 0 to this time. */
   readonly timeMs: number;
+  /** There are as many keys as a load of this length would have. Defaults to `timeMs`. */
+  readonly keysForMs?: number | undefined;
   readonly random: Random;
   /** Unique values are numbered from here, so that a load can follow another. Defaults to 0. */
   readonly firstSerial?: number | undefined;

@@ -15,6 +15,7 @@ interface Flaws {
   readonly hasKeyPerMember?: boolean;
   readonly holdsAllData?: boolean;
   readonly hasSteps?: true;
+  readonly isRepeated?: true;
   readonly lagMs?: number;
   readonly ackMs?: number;
   readonly isCompared?: boolean;
@@ -30,10 +31,15 @@ function createStore({
   healAtMs = 0,
   read,
   hasSteps,
+  isRepeated,
   hasKeyPerMember,
   holdsAllData = false,
 }: Flaws) {
-  const checks = createDataChecks({ isCompared, readsPerSecond: RATE, healAtMs, hasSteps }, now, hasKeyPerMember);
+  const checks = createDataChecks(
+    { isCompared, readsPerSecond: RATE, healAtMs, hasSteps, isRepeated },
+    now,
+    hasKeyPerMember,
+  );
   const written = { keys: new Set<string>(), hasNumbers: false, firstNumber: 0 };
   const tables = [0, 1, 2].map(() => new Map<string, { value: Data; stamp: number }>());
   const arrivals = new Map<string, readonly [low: number, high: number]>();
@@ -111,6 +117,15 @@ describe('read-back in a run with steps', () => {
     expect(reads[4]).toBeLessThan((reads[0] ?? 0) / 2);
     const [low = 0, high = 0] = store.arrivals.get('4 2') ?? [];
     expect([low <= 4151, high >= 4151, high - low <= 75]).toEqual([true, true, true]);
+  });
+
+  it('times every fifth write if checks are repeated', async () => {
+    const store = createStore({ lagMs: 150, hasSteps: true, isRepeated: true });
+    for (let index = 0; index < 11; index++) {
+      store.send(0, 'write', { key: `k${index}`, value: index });
+      await pass(1000);
+    }
+    expect([...store.arrivals.keys()].filter((key) => key.endsWith(' 2'))).toEqual(['0 2', '5 2', '10 2']);
   });
 
   it('seldom reads across a partition, and times the arrival after the heal', async () => {

@@ -33,7 +33,11 @@ export interface WrittenData {
   stored?: StoredKeyReads | undefined;
 }
 
-export type DataPlan = PlannedSystemData & { readonly healAtMs: number; readonly hasSteps?: true | undefined };
+export interface DataPlan extends PlannedSystemData {
+  readonly healAtMs: number;
+  readonly hasSteps?: true | undefined;
+  readonly isRepeated?: boolean | undefined;
+}
 
 /** What all members share in a plan with `systemData`. */
 export interface DataChecks {
@@ -47,7 +51,7 @@ export interface DataChecks {
 }
 
 export const createDataChecks = (
-  { isCompared, readsPerSecond, readsFromMs, healAtMs, timesCatchUp, hasSteps }: DataPlan,
+  { isCompared, readsPerSecond, readsFromMs, healAtMs, timesCatchUp, hasSteps, isRepeated }: DataPlan,
   now: () => number,
   hasKeyPerMember = false,
 ): DataChecks => ({
@@ -56,7 +60,7 @@ export const createDataChecks = (
   readBack:
     readsPerSecond === undefined
       ? undefined
-      : new ReadBack(readsPerSecond, now, readsFromMs, hasSteps && new ReadPacing()),
+      : new ReadBack(readsPerSecond, now, readsFromMs, hasSteps && new ReadPacing(isRepeated)),
   timesCatchUp,
   comparesFrom: (healAtMs - HEAL_MARGIN_MS) * 1e6,
 });

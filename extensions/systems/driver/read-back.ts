@@ -104,7 +104,7 @@ export class ReadBack {
   }
 
   #sample(write: Write): void {
-    if (write.invokedAt < this.#from) return;
+    if (write.invokedAt < this.#from || this.#pacing?.timesNextWrite() === false) return;
     const perSecond = this.#readsPerSecond / (READS_PER_ARRIVAL * this.#members.size);
     if (!this.#writes.take(this.#now(), perSecond, perSecond)) return;
     this.tracker.track(write, this.#members);

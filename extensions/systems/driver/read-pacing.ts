@@ -1,4 +1,4 @@
-/** Spares the read-back of a run with steps those reads that are almost certain to miss. Times are in ns. */
+/** Thins out the read-back of a run with steps, and skips reads that are almost certain to miss. Times are in ns. */
 import type { LinkBlock } from '../../../harness/model/fault.ts';
 import { median } from '../../../harness/util/statistics.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
@@ -9,6 +9,8 @@ import type { Replica } from './write-tracker.ts';
 const PARTITIONED_MS = 500;
 const MAX_INTERVAL_MS = 50;
 const [MIN_ARRIVALS, MAX_ARRIVALS] = [5, 31];
+/** Repeated checks compare all keys and time convergence, so read-back needs only a sample of a long run's writes. */
+const TIMED_ONE_IN = 5;
 
 export class ReadPacing {
   /** A quarter of the time that a write usually takes. */
@@ -17,6 +19,17 @@ export class ReadPacing {
   #partitions = { ids: '', since: 0, cuts: [] as readonly LinkBlock[] };
   /** By writer, the members to which a path leads. */
   readonly #reachable = new Map<string, ReadonlySet<string>>();
+  readonly #timedOneIn: number;
+  #writes = 0;
+
+  constructor(isRepeated = false) {
+    this.#timedOneIn = isRepeated ? TIMED_ONE_IN : 1;
+  }
+
+  /** Call once for each write. */
+  timesNextWrite(): boolean {
+    return this.#writes++ % this.#timedOneIn === 0;
+  }
 
   /** Takes the age at which a write was found that an earlier read had missed. */
   arrived(ageMs: number): void {

@@ -14,6 +14,7 @@ import { addedMembers } from '../../../harness/model/plans/added-members.ts';
 import { isShaped, regionByMember } from '../../../harness/model/plans/network.ts';
 import { type NonMember, nonMembersOf } from '../../../harness/model/plans/non-members.ts';
 import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
+import { repeatsFault } from '../../../harness/model/plans/steps.ts';
 import { channelAt, declarationAt, ownSettings, type Upgradable } from '../../../harness/model/plans/upgrade.ts';
 import { formatExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import type { Access, AnySystem, Member, MemberCommand } from '../../../harness/model/system.ts';
@@ -49,6 +50,7 @@ export interface MemberStart {
 export class SystemMembers {
   readonly seeds: SystemSeeds;
   readonly #plan: Plan;
+  readonly #isRepeated: boolean;
   readonly #isReal: boolean;
   readonly #system: Upgradable<Adapter>;
   readonly #addresses: Addresses;
@@ -72,6 +74,7 @@ export class SystemMembers {
     { isReal = false, isAlwaysByName = false } = {},
   ) {
     this.#plan = plan;
+    this.#isRepeated = repeatsFault(plan);
     this.#isReal = isReal;
     this.#system = system;
     this.#addresses = addresses;
@@ -128,6 +131,7 @@ export class SystemMembers {
         ...this.#plan.systemData,
         healAtMs: this.#plan.closing.healAtMs,
         hasSteps: this.#plan.steps && true,
+        isRepeated: this.#isRepeated,
       },
       ...(this.#plan.workloads.some((load) => BROADCAST_WORKLOADS.includes(load.name)) && { hasBroadcasts: true }),
       ...(this.#plan.steps && this.#plan.network.regions === undefined && { needsOnlyPairTotals: true }),

@@ -60,6 +60,8 @@ export interface ComparedRuns extends RunComparison {
 const ANOMALY_LEVEL = 0.5;
 /** So are resources, which therefore cost the other metrics no power, and never make the runs too few. */
 const RESOURCE_LEVEL = 0.5;
+/** If the fault is repeated, the metrics of whole runs leave the rest of their level to the tests of the recoveries. */
+const REPEATED_LEVEL = 0.5;
 
 export type ComparedSummary = Pick<
   Summary,
@@ -102,9 +104,10 @@ export function compareRuns(
     look,
   });
   const withFloors = { ...scope, floorsOf: look && waitedAlike(a, b) ? undefined : floorsOf(a, b) };
-  const counted = compareMetrics(a, b, change, withFloors);
+  const ofRuns = { ...withFloors, comparisons: look?.isRepeated ? comparisons / REPEATED_LEVEL : comparisons };
+  const counted = compareMetrics(a, b, change, ofRuns);
   const isLate = b.some(({ fromPlan }) => fromPlan !== undefined);
-  const planned = isLate ? compareMetrics(a.map(asPlanned), b.map(asPlanned), change, withFloors).rows : [];
+  const planned = isLate ? compareMetrics(a.map(asPlanned), b.map(asPlanned), change, ofRuns).rows : [];
   const hidden = hiddenRegressions(counted.rows, planned, b);
   const isShown = ({ figure }: ComparedRow) => hidden.skipped.every((each) => each.figure.name !== figure.name);
   const { skipped, isConclusive } = counted;

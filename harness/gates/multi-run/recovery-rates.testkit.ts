@@ -89,7 +89,7 @@ export function createSimulation(seed: string) {
 
   function gate(old: Service, next: Service, design: Design) {
     const { toFail: runs } = REPEATED_PAIRS;
-    const counts = { runs, minRuns: design.clusters, maxRuns: GATE_DEFAULTS.budgetFactor * runs };
+    const counts = { runs, minRuns: design.clusters, maxRuns: GATE_DEFAULTS.budgetFactor * GATE_DEFAULTS.runs };
     const pairing = { id: 'gate', ...counts, comparisons: SCENARIOS, isRepeated: true, primary: DEFAULT_PRIMARY };
     const [oldAt, nextAt] = [sideOf(old, { repetitions: design.repetitions }), sideOf(next, design)];
     const nextLook = createNextLook(pairing, { sloBudget }, () => undefined);

@@ -97,7 +97,7 @@ test.each([3, 6, 7])('each of %i members is crashed before a gate can pass', asy
 test('a scenario that repeats its fault begins with few clusters, and with as many as its SLO needs', async () => {
   const steps = 'steps: [{ repeat: 15, steps: [{ kill: one, for: 1s }, check] }]';
   const withSlo = `${steps}, slo: { convergence_ms: "< 2s in 95% of recoveries" }`;
-  expect(await gateOf(steps)).toMatchObject({ minRuns: 4, runs: 8, maxRuns: 24, isRepeated: true });
+  expect(await gateOf(steps)).toMatchObject({ minRuns: 4, runs: 8, maxRuns: 30, isRepeated: true });
   expect(await gateOf(withSlo)).toMatchObject({ minRuns: 6 });
   expect(await gateOf(withSlo, { against: undefined })).toMatchObject({ runs: 6 });
 });

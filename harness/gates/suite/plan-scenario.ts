@@ -7,13 +7,14 @@ import { subjectOf } from '../../app/subjects/choose-subject.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
 import { UserError } from '../../model/errors.ts';
+import { repeatsFault } from '../../model/plans/steps.ts';
 import { hasVariants, VARIANT_COUNT } from '../../plan/variants.ts';
 import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
 import type { Gate, GateSide } from '../multi-run/gate.ts';
 import { type GateFlags, type PlannedGate, planGate } from '../multi-run/plan-gate.ts';
 import { withFollowUps } from './follow-up.ts';
 import { withRotatedVictims } from './rotate-victims.ts';
-import { repeatsFault, runCountsOf } from './run-counts.ts';
+import { runCountsOf } from './run-counts.ts';
 import type { Scenario } from './suite.ts';
 
 export const DEFAULT_RUNS = 3;
@@ -68,7 +69,7 @@ export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Pr
     notes: [...planned.notes, ...slos.flatMap(({ remark }) => (remark === undefined ? [] : `note: ${remark}`))],
   };
   const counted = flags.runs === undefined && {
-    ...runCountsOf(drawn, { runs: request.runs, maxRuns }),
+    ...runCountsOf(drawn, request.runs),
     stopsAtViolation: target.cluster !== 'sim',
     sloBudget: { ms: scenario.sloBudgetMs ?? DEFAULT_SLO_BUDGET_MS, maxRuns },
   };

@@ -89,6 +89,19 @@ export const LOAD_PERIOD_MS = 20_000;
 export const singleSteps = (steps: readonly PlannedStep[] = []): SingleStep[] =>
   steps.flatMap((step) => (step.type === 'together' ? step.branches.flatMap((one) => singleSteps(one)) : step));
 
+type WithSteps = { readonly steps?: readonly PlannedStep[] | undefined };
+
+const MIN_CHECKS = 3;
+/** Each check reads all keys at all members, so repeated checks get only the keys of this much load. */
+const REPEATED_KEYS_MS = 7000;
+
+export const checksIn = ({ steps }: WithSteps): number =>
+  singleSteps(steps).filter(({ type, step }) => type === 'check' && step !== WARM_UP).length;
+
+export const repeatsFault = (plan: WithSteps): boolean => checksIn(plan) >= MIN_CHECKS;
+
+export const keysForMsOf = (plan: WithSteps): number | undefined => (repeatsFault(plan) ? REPEATED_KEYS_MS : undefined);
+
 /** Returns the step of each fault, by ID. */
 export const stepsByFault = (steps: readonly PlannedStep[] | undefined): Map<string, InjectStep> =>
   new Map(singleSteps(steps).flatMap((step) => (step.type === 'inject' ? step.faults.map((id) => [id, step]) : [])));

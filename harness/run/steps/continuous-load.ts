@@ -3,7 +3,7 @@
 import { fieldsOf } from '../../facts/data-fields.ts';
 import type { Declarations } from '../../model/claims/channel-claims.ts';
 import type { PlannedOperation, PlannedWorkload } from '../../model/plan.ts';
-import { LOAD_PERIOD_MS } from '../../model/plans/steps.ts';
+import { keysForMsOf, LOAD_PERIOD_MS } from '../../model/plans/steps.ts';
 import { MAX_VALUES_PER_OPERATION } from '../../model/workload.ts';
 import { moreOperations } from '../../plan/steps/more-operations.ts';
 import { split } from '../../util/rng.ts';
@@ -22,6 +22,7 @@ export class ContinuousLoad {
   readonly #run: RunState;
   readonly #clients: ClientPool;
   readonly #protocols: Declarations;
+  readonly #keysForMs: number | undefined;
   /** The rest of the period, the next operation last. */
   #queue: UnplannedOperation[];
   /** When the period began, plus the time for which it was paused. */
@@ -37,6 +38,7 @@ export class ContinuousLoad {
     this.#run = run;
     this.#clients = clients;
     this.#protocols = protocols;
+    this.#keysForMs = keysForMsOf(run.plan);
     this.#queue = run.plan.operations.toSorted((a, b) => b.atMs - a.atMs || b.id - a.id);
     this.#members = run.members.present;
     this.serial = MAX_VALUES_PER_OPERATION * this.#queue.reduce((next, { id = 0 }) => Math.max(next, id + 1), 1);
@@ -110,6 +112,7 @@ export class ContinuousLoad {
       channel,
       ratePerSecond,
       timeMs,
+      keysForMs: this.#keysForMs,
       random,
       firstSerial: this.serial,
       lastInstance: this.#lastInstance,

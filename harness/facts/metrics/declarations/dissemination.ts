@@ -35,7 +35,7 @@ function writePropagation(
     sample:
       `a write or delete that a non-Byzantine member acknowledged with a version. ${RECEIVERS}. The writer is a receiver. There are no ` +
       'samples for a protocol that reports no applies or whose final views hold a write that it did not report. For a real system: an ' +
-      'acknowledged write, delete or addition to a set that was read back, which at most 30 / members are per second. Its receivers are ' +
+      'acknowledged write, delete or addition to a set that was read back, which at most 30 / members are per second, and only every fifth with three or more checks. Its receivers are ' +
       'only those with a read-back line, so not those that fail every read of the key',
     clock: {
       from: FROM,

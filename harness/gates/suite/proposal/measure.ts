@@ -3,11 +3,11 @@
 import { addTo } from '../../../../impl/primitives/entries.ts';
 import { InterruptedError } from '../../../model/errors.ts';
 import type { Plan } from '../../../model/plan.ts';
+import { repeatsFault } from '../../../model/plans/steps.ts';
 import { EXIT, type RunVerdict } from '../../../model/verdict.ts';
 import { withDefaultReadBack } from '../../../plan/read-back.ts';
 import { VARIANT_COUNT } from '../../../plan/variants.ts';
 import type { PlannedScenario } from '../plan-scenario.ts';
-import { repeatsFault } from '../run-counts.ts';
 import { runSuite, type SuiteOptions } from '../run-suite.ts';
 import type { Outcome, Scenario, Suite, SuiteResult } from '../suite.ts';
 import { type Alternative, type Alternatives, firstOf, rejectionOf, type StandardScenarios } from './alternatives.ts';

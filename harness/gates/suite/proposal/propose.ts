@@ -2,6 +2,7 @@
 
 import type { Bounds } from '../../../../impl/protocol.ts';
 import type { Plan } from '../../../model/plan.ts';
+import { repeatsFault } from '../../../model/plans/steps.ts';
 import { type Expectation, expectationLabel } from '../../../model/results/expectation.ts';
 import { causesFirst, evidenceOf } from '../../../model/results/harm.ts';
 import type { RunVerdict } from '../../../model/verdict.ts';
@@ -10,7 +11,6 @@ import { expectableViolationsOf, verdictExpecting } from '../../../slo/expectati
 import { MultiRunEvaluator, type SloOverRuns } from '../../../slo/over-runs.ts';
 import { parseSlo, type Slo, UNKNOWN_RUNS } from '../../../slo/slo-file.ts';
 import { plural } from '../../../util/format.ts';
-import { repeatsFault } from '../run-counts.ts';
 import { proposeZeros } from './propose-amounts.ts';
 import { proposeRecoveries } from './propose-recoveries.ts';
 import { CANDIDATES, kindOfScenario, MIN_RUNS, type OmittedSlo, type ProposedSlo, proposeSlo } from './propose-slos.ts';
