@@ -17,6 +17,7 @@ const gateOf = (pairOf: (index: number) => Pair, minRuns?: number) => pairedGate
 
 const LOST = 'ERROR lost contact with n2\n';
 const CHECKSUM = 'ERROR bad checksum in block 7\n';
+const CAUSES = 'ERROR cannot append: refused\nERROR cannot vote: reset\nERROR cannot sync: refused\n';
 const trace = (head: string, frame = 'clean (/a/b.js:1:2)') => `${head}\n    at ${frame}\n`;
 
 describe('logs', () => {
@@ -27,6 +28,11 @@ describe('logs', () => {
     ['an added cause', LOST + LOST, 'ERROR lost contact with n2: reset\nERROR lost contact with n2: timeout'],
     ['a raised level', 'WARN lost contact with n2', LOST],
     ['a renamed function', trace('TypeError: no entry'), trace('TypeError: no entry', 'sweep (/c/d.js:8:9)')],
+    [
+      'a statement that has taken the words of another',
+      `${CAUSES}ERROR no copy: reset`,
+      `${CAUSES}ERROR cannot sync: reset`,
+    ],
     ['a removed error', LOST, ''],
     ['a new warning', '', 'WARN slow disk'],
   ] as const)('pass at the first look with %s', ([, old, now]) => {
@@ -42,6 +48,10 @@ describe('logs', () => {
         logging('ERROR failed to push the state: timeout'),
         logging('ERROR failed to push the state: corrupt', 'n2'),
       ],
+    ],
+    [
+      'that joins a known statement and a known cause, in place of another such pair',
+      () => [logging(`${CAUSES}ERROR cannot append: reset`), logging(`${CAUSES}ERROR cannot vote: refused`)],
     ],
     ['in place of a rare one', (i) => [logging(i < 3 && LOST), logging(CHECKSUM)]],
     ['in place of a warning', () => [logging('WARN slow disk'), logging(CHECKSUM)]],

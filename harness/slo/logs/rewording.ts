@@ -31,19 +31,28 @@ export interface Rewording {
   readonly isSimilar: boolean;
 }
 
-function profileOf(kind: Occurrences, runs: ReadonlyMap<number, LogMessage>, allRuns: number) {
+/** The words of a message's statement, and of each of its causes. */
+const partsOf = ({ template }: LogKind): string[][] =>
+  template
+    .split(': ')
+    .map(wordsOf)
+    .filter(({ length }) => length > 0);
+
+function profileOf(
+  kind: Occurrences,
+  runs: ReadonlyMap<number, LogMessage>,
+  allRuns: number,
+  partsOfOtherBuild: ReadonlySet<string>,
+) {
   const logCounts = [...runs.values()].map(({ count }) => Math.log(count));
   const logCount = meanOf(logCounts);
   const variance = meanOf(logCounts.map((each) => (each - logCount) ** 2));
-  const cause =
-    kind.template
-      .split(': ')
-      .map(wordsOf)
-      .findLast(({ length }) => length > 0) ?? [];
+  const parts = partsOf(kind);
   return {
     kind,
     runs,
-    cause,
+    cause: parts.at(-1) ?? [],
+    hasOwnText: parts.some((part) => !partsOfOtherBuild.has(String(part))),
     fraction: runs.size / allRuns,
     words: new Set(wordsOf(kind.template)),
     loggers: [...new Set([...runs.values()].flatMap(({ quote: [line = ''] }) => loggerOf(line) ?? []))],
@@ -55,12 +64,14 @@ type Profile = ReturnType<typeof profileOf>;
 
 /** Returns the old wording of each kind that has one. */
 export function findRewordings(kinds: readonly Occurrences[], selected: SelectedRuns): Map<Occurrences, Rewording> {
-  const onlyOn = (side: 'before' | 'after', other: typeof side): Profile[] =>
-    kinds
+  const onlyOn = (side: 'before' | 'after', other: typeof side): Profile[] => {
+    const parts = new Set(kinds.flatMap((kind) => (kind[other].size > 0 ? partsOf(kind).map(String) : [])));
+    return kinds
       .filter((kind) => kind[other].size === 0)
       .sort((a, b) => b[side].size - a[side].size)
       .slice(0, MAX_KINDS)
-      .map((kind) => profileOf(kind, kind[side], selected[side].length));
+      .map((kind) => profileOf(kind, kind[side], selected[side].length, parts));
+  };
   const gone = onlyOn('before', 'after');
   const allAdded = onlyOn('after', 'before');
   const matches = allAdded
@@ -99,6 +110,8 @@ function largestMatching(matches: readonly { old: Profile; added: Profile }[]): 
 function matchOf(old: Profile, added: Profile, { look }: SelectedRuns) {
   const shared = [...old.words].filter((word) => added.words.has(word)).length;
   const similarity = (2 * shared) / Math.max(1, old.words.size + added.words.size);
+  // If both builds log each statement and each cause, no text has changed: another operation fails, or fails otherwise.
+  if (similarity < 1 && !old.hasOwnText && !added.hasOwnText) return undefined;
   const isExtended = shared > 1 && shared === old.words.size && added.words.size > shared;
   // A long prefix must not make two causes look alike.
   const isSimilar = isExtended || (similarity >= SIMILAR && added.cause.some((word) => old.words.has(word)));
