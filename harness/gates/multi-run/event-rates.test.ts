@@ -8,7 +8,7 @@ import { type Pair, sidesOf } from './paired-gate.testkit.ts';
 
 function gateOf(eventsOf: (pair: number) => Event[], acceptedLogs = {}) {
   const [random, pairs] = [split('rates'), [] as Pair[]];
-  for (let look = PAIRING.minRuns; ; ) {
+  for (let look: number = PAIRING.minRuns; ; ) {
     const runOn = (side: 1 | 2) => clusterOf(eventsOf(pairs.length), side, 0, random);
     while (pairs.length < look) pairs.push([runOn(1), runOn(2)]);
     const [before, after] = sidesOf(pairs);

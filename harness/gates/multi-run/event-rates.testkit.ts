@@ -2,13 +2,22 @@
 import { logsOf, randomWord } from '../../facts/logs/logs.testkit.ts';
 import type { LogLevel } from '../../model/recorded/run-logs.ts';
 import { lookAt } from '../../slo/looks.ts';
+import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
 import type { SummarizedRun } from '../../slo/summary.ts';
 import { split } from '../../util/rng.ts';
+import { REPEATED_PAIRS } from '../suite/run-counts.ts';
 import { compareEvents } from './compare-events.ts';
 
 type Random = ReturnType<typeof split>;
 
-export const PAIRING = { id: 'gate', minRuns: 4, runs: 8, maxRuns: 24, comparisons: 10, isRepeated: true };
+export const PAIRING = {
+  id: 'gate',
+  minRuns: REPEATED_PAIRS.toPass,
+  runs: REPEATED_PAIRS.toFail,
+  maxRuns: GATE_DEFAULTS.budgetFactor * GATE_DEFAULTS.runs,
+  comparisons: 10,
+  isRepeated: true,
+};
 const QUIET = logsOf({ n1: 'INFO up' });
 const SHAPES = ['partition bridge', 'partition halves', 'partition one-way'];
 const RECOVERIES = Array.from({ length: 12 }, (_, index) => index);
