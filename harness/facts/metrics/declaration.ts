@@ -76,6 +76,8 @@ interface ComparisonSpec {
   readonly mayLackBaseline?: true;
   /** The same build gives another value while the host is faster or slower, so a change must be larger to count. */
   readonly dependsOnSpeed?: true;
+  /** It is a mean over the whole load, so it rises if the same faults follow each other more quickly. */
+  readonly dependsOnPace?: true;
 }
 
 type MetricDetails = Omit<MetricSpec, 'name' | 'unit' | 'shape' | 'scopes'>;

@@ -95,7 +95,8 @@ function sideText(row: ComparedRow, side: 0 | 1): string {
 }
 
 /** Says which runs a row leaves out or ranks last. */
-function caveatsOf({ figure, sides, change, isBelowLeast, isWithinWait }: ComparedRow, margin: number): string[] {
+function caveatsOf(row: ComparedRow, margin: number): string[] {
+  const { figure, sides, change, isBelowLeast, isWithinWait, marginAtPace } = row;
   const counted = (field: 'notDue' | 'unmeasured' | 'never', what: string): string[] => {
     const [a, b] = sides.map((side) => side[field]);
     return a === 0 && b === 0 ? [] : [`${plural(a ?? 0, 'run')} before and ${b} after ${what}`];
@@ -109,7 +110,10 @@ function caveatsOf({ figure, sides, change, isBelowLeast, isWithinWait }: Compar
     ...(figure.isBetterWhenHigher && change !== 'same'
       ? [`the ${percent(margin)} threshold applies to the change in failures, not in successes`]
       : []),
-    ...(figure.dependsOnSpeed ? [`a change must exceed ${percent(marginOf(figure, margin))}`] : []),
+    ...(marginAtPace
+      ? [`the new build finished its steps sooner, so a rise must exceed ${percent(marginAtPace)}`]
+      : []),
+    ...(figure.dependsOnSpeed && !marginAtPace ? [`a change must exceed ${percent(marginOf(figure, margin))}`] : []),
     ...(isWithinWait ? [`${cause}, which can explain the change; use nemesis --against`] : []),
     ...(isBelowLeast ? [`a change below ${formatMetric(figure.name, figure.least)} does not count`] : []),
   ];

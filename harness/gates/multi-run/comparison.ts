@@ -23,6 +23,7 @@ import { DEFINITIONS, isComparable, isEstimatedTraffic, mixesUsage } from '../..
 import { discardedLines, type OneSidedDiscards, oneSidedDiscards } from '../../slo/discarded-runs.ts';
 import { asPlanned, blockedRunDoubts, hiddenRegressions } from '../../slo/hidden-regressions.ts';
 import { changesByInjector, injectorDoubts } from '../../slo/injector-limit.ts';
+import { paceOf } from '../../slo/pace.ts';
 import { difference } from '../../slo/rank-tests.ts';
 import { compareRecoveries, type PrimaryResult } from '../../slo/recoveries/compare-recoveries.ts';
 import { type Summary, uncountedLines } from '../../slo/summary.ts';
@@ -97,11 +98,12 @@ export function compareRuns(
     return reason ? { figure, reason, isDue: false } : [];
   });
   const comparable = current.filter((metric) => sampledApart.every(({ figure }) => figure !== metric));
-  const scope = { metrics: comparable.flatMap(({ name, isResource }) => (isResource ? [] : name)), comparisons, look };
+  const metrics = comparable.flatMap(({ name, isResource }) => (isResource ? [] : name));
+  const scope = { metrics, comparisons, look, pace: paceOf(a, b) };
   const resources = compareMetrics(a, b, change, {
+    ...scope,
     metrics: comparable.flatMap(({ name, isResource }) => (isResource ? name : [])),
     comparisons: comparisons / RESOURCE_LEVEL,
-    look,
   });
   const withFloors = { ...scope, floorsOf: look && waitedAlike(a, b) ? undefined : floorsOf(a, b) };
   const ofRuns = { ...withFloors, comparisons: look?.isRepeated ? comparisons / REPEATED_LEVEL : comparisons };

@@ -74,7 +74,7 @@ function variantsOf(count: ByteCount): MetricSpec[] {
       resolution: { text: `${INTERVAL}${limits}${PROBES}`, relative: 0.1 },
       ...(isReleased && {
         changed: `${WHOLE_LOAD}; \`load/\` and \`idle/\` exclude both.`,
-        compared: [{ least: 10 }],
+        compared: [{ least: 10, dependsOnPace: true }],
       }),
     }),
     number(busiestKey(count), 'bytes/s', SCOPES, {
@@ -140,7 +140,7 @@ export const BANDWIDTH_METRICS: readonly MetricSpec[] = [
     sample: `the messages in \`sent\`, divided by the total duration of the lines. ${SAME_LINES}`,
     resolution: { text: INTERVAL + PROBES, relative: 0.1 },
     changed: `${WHOLE_LOAD}.`,
-    compared: [{ least: 0.1 }],
+    compared: [{ least: 0.1, dependsOnPace: true }],
   }),
   number(SETTLED_KEY, 'messages/s', [], {
     title: 'message rate after the heal',

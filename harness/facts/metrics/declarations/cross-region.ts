@@ -18,7 +18,7 @@ export const CROSS_REGION_METRICS: readonly MetricSpec[] = [
       'chosen by their interval as the lines of `bytes_per_member_second` are, and end less than 0.5 s after the load. A twin or a clone ' +
       'receives in the region of its original. Not due without regions, and not measured in a history without `sentTo`',
     resolution,
-    compared: [{ least: 10, mayLackBaseline: true }],
+    compared: [{ least: 10, mayLackBaseline: true, dependsOnPace: true }],
   }),
   number(CROSS_REGION.wireBytes, 'bytes/s', ['during', 'phase'], {
     title: 'cross-region wire bandwidth',

@@ -70,7 +70,7 @@ export const DISSEMINATION_METRICS: readonly MetricSpec[] = [
       { statistic: 'p50', least: 5, mayLackBaseline: true },
       { statistic: 'p95', least: 5, mayLackBaseline: true },
       { statistic: 'p99', least: 5, mayLackBaseline: true },
-      { statistic: NEVER_SHARE, least: 0.005, mayLackBaseline: true },
+      { statistic: NEVER_SHARE, least: 0.005, mayLackBaseline: true, dependsOnPace: true },
     ],
   }),
   number('broadcasts_complete_share', 'share', ['channel'], {
@@ -80,7 +80,7 @@ export const DISSEMINATION_METRICS: readonly MetricSpec[] = [
     sample: `the fraction that all receivers delivered, in any life, of ${COVERAGE_SAMPLE}`,
     resolution: COUNTED,
     changed: 'A member that restarts now has to get what was sent while it was up, so the value may fall.',
-    compared: [{ isBetterWhenHigher: true, least: 0.01 }],
+    compared: [{ isBetterWhenHigher: true, least: 0.01, dependsOnPace: true }],
   }),
   number('broadcasts_missing', 'count', ['channel'], {
     title: 'incomplete broadcasts',
@@ -129,7 +129,7 @@ export const DISSEMINATION_METRICS: readonly MetricSpec[] = [
     compared: [
       { statistic: 'p95', least: 5 },
       { statistic: 'p99', least: 5 },
-      { statistic: NEVER_SHARE, least: 0.005 },
+      { statistic: NEVER_SHARE, least: 0.005, dependsOnPace: true },
     ],
     changed:
       "The origin's own delivery no longer counts, and lost deliveries now do and rank last, so the value rises.",

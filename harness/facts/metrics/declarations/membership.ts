@@ -136,7 +136,7 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
     resolution: RATE_RESOLUTION,
     changed:
       'Overlapping suspicions of a member count once and those caused by a partition or pause not at all, which lowers it; only the load counts as time.',
-    compared: [{ least: 0.5 }],
+    compared: [{ least: 0.5, dependsOnPace: true }],
   }),
   number('false_deaths_per_member_hour', '1/h', ['channel'], {
     title: 'false positives',
@@ -148,7 +148,7 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
     resolution: RATE_RESOLUTION,
     changed:
       'A false positive counts once instead of once per observer, and not at all if a partition or pause caused it, which lowers it; only the load counts as time.',
-    compared: [{ least: 0.5 }],
+    compared: [{ least: 0.5, dependsOnPace: true }],
   }),
   distribution('merge_ms', 'ms', ['channel'], {
     title: 'partition recovery',

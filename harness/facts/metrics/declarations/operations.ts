@@ -65,7 +65,7 @@ export const OPERATIONS_METRICS: readonly MetricSpec[] = [
       'the fraction that ended as ok, of the client operations that ended. Left out: operations on Byzantine members, those whose ' +
       'member was paused before they ended, and failed ones whose member was down or leaving by then',
     resolution: { text: 'one operation' },
-    compared: [{ isBetterWhenHigher: true, least: 0.001, mayLackBaseline: true }],
+    compared: [{ isBetterWhenHigher: true, least: 0.001, mayLackBaseline: true, dependsOnPace: true }],
   }),
   number('impaired_operations_share', 'share', ['during'], {
     title: 'degraded operations',

@@ -51,7 +51,7 @@ export const OUTAGES_METRICS: readonly MetricSpec[] = [
       'begun, else the latest fault (all of them, if several began together); of several faults of one type, the highest rate. Not due if ' +
       'clients only read membership',
     resolution: { text: 'One operation.', absolute: 0.03 },
-    compared: [{ least: 0.01 }],
+    compared: [{ least: 0.01, dependsOnPace: true }],
   }),
   number('write_outage_ms', 'ms', ['during'], {
     title: 'write outage',

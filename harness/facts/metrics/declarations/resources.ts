@@ -24,7 +24,7 @@ function resource(
     ...texts,
     resource: field,
     resolution: { text: RESOLUTION, relative: 0.1 },
-    compared: [{ least, mayLackBaseline: true, ...(!isLevel && { dependsOnSpeed: true }) }],
+    compared: [{ least, mayLackBaseline: true, ...(!isLevel && { dependsOnSpeed: true, dependsOnPace: true }) }],
   });
 }
 
