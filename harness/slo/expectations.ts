@@ -1,5 +1,6 @@
 /** Applies expected failures to the results of a run. Stored verdicts never depend on them. */
 
+import { describeStep } from '../model/plans/steps.ts';
 import { exitCode } from '../model/results/exit-code.ts';
 import { type Expectation, type ExpectationResult, expectationLabel } from '../model/results/expectation.ts';
 import { formsOf } from '../model/results/violation-forms.ts';
@@ -90,10 +91,32 @@ function withoutExpected(result: PropertyResult, run: CheckedRun, expect: readon
 /** Like `applyExpectations`, and decides the run's verdict and exit code again. */
 export function verdictExpecting(run: RunVerdict, expect: readonly Expectation[] | undefined): RunVerdict {
   if (expect === undefined || run.verdict !== 'invalid') return run;
-  const { properties, slos, slosLeftOut = [] } = applyExpectations(run, expect);
+  return decidedAgain(applyExpectations(run, expect));
+}
+
+/**
+ * Makes `steps` valid if the step that ended them gave up on a recovery that is an expected failure. The caller must
+ * have other evidence of the steps that did not run.
+ */
+export function withoutExpectedStop(run: RunVerdict): RunVerdict {
+  const stop = run.steps?.stop;
+  const isCause = ({ expected = [], isLate, reason }: PropertyResult): boolean =>
+    stop !== undefined && expected.length > 0 && isLate === true && reason.endsWith(`; in ${describeStep(stop)}`);
+  if (run.verdict !== 'unknown' || !run.properties.some(isCause)) return run;
+  const properties = run.properties.map(
+    (result): PropertyResult =>
+      result.name === 'steps'
+        ? { ...result, verdict: 'valid', reason: `an expected failure ended the steps: ${result.reason}` }
+        : result,
+  );
+  return decidedAgain({ ...run, properties });
+}
+
+function decidedAgain(run: RunVerdict): RunVerdict {
+  const { properties, slos, slosLeftOut = [] } = run;
   const verdict = combineVerdicts(properties);
   const code = run.exitCode === EXIT.interrupted ? run.exitCode : exitCode(verdict, { slos, slosLeftOut });
-  return { ...run, properties, verdict, exitCode: code };
+  return { ...run, verdict, exitCode: code };
 }
 
 /** Returns what a run shows about each of the expectations that were applied to it. */

@@ -1,7 +1,7 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { sloRowOverRuns } from '../../../reports/summary/slos.ts';
 import { testPlan } from '../../facts/metrics/metrics.testkit.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
+import type { PropertyResult, RunVerdict } from '../../model/verdict.ts';
 import { prepareSlos } from '../../slo/evaluate.ts';
 import { sampled } from '../../slo/measured.testkit.ts';
 import { sloKey } from '../../slo/run-totals.ts';
@@ -25,4 +25,42 @@ it('shows the further runs of a variant only in the SLOs for which they count', 
     { measured: '2 s', overRuns: { tally: { due: 3, met: 1 } } },
     { measured: '9 s', overRuns: { tally: { due: 7, met: 4 } } },
   ]);
+});
+
+describe('steps that a failure ended', () => {
+  const stop = { step: '1.5', repetition: [3], text: 'check', reason: 'n3 listed n2 as dead' };
+  const runOf = (verdict: RunVerdict['verdict'], properties: Partial<PropertyResult>[], steps?: object) =>
+    ({ ...sampled('detection_ms', []), slos: [], verdict, properties, steps }) as unknown as RunVerdict;
+  const complete = runOf('valid', [{ name: 'steps', verdict: 'valid' }]);
+  function stopped({ form = 'missing-member', repetition = 3, isLate = true } = {}): RunVerdict {
+    const reason = `views still differed; in step 1.5 (check) of repetition ${repetition}`;
+    const forms = [{ form, count: 1, witness: { summary: 'n2 is missing', lines: [] } }];
+    const violation = { name: 'convergence', channel: 'a', verdict: 'invalid', violations: 1, reason, forms } as const;
+    const properties = [{ ...violation, ...(isLate && { isLate }) }, { name: 'steps', verdict: 'unknown' } as const];
+    return runOf('invalid', properties, { loadMs: 0, totals: [], stop });
+  }
+
+  it.each<[string, RunVerdict[], string]>([
+    ['pass after a complete run', [complete, stopped()], 'valid valid'],
+    ['pass before a complete run', [stopped(), stopped(), complete], 'valid valid valid'],
+    ['are unknown if no run is complete', [stopped(), stopped()], 'unknown unknown'],
+    [
+      'are unknown if the expected failure is in another step',
+      [complete, stopped({ repetition: 30 })],
+      'valid unknown',
+    ],
+    ['are unknown if the expected failure is no missed bound', [complete, stopped({ isLate: false })], 'valid unknown'],
+    ['fail if it is not expected', [complete, stopped({ form: 'ghost-member' })], 'valid invalid'],
+  ])('%s', (_, runs, verdicts) => {
+    const series = new RunSeries({
+      plan: testPlan([], []),
+      cluster: 'sim',
+      version: undefined,
+      slos: undefined,
+      pairing: { id: 'a', runs: 3, maxRuns: 9 },
+      expect: [{ property: 'convergence', form: 'missing-member', reason: 'known' }],
+    });
+    for (const run of runs) series.add(run);
+    expect(series.runs.map(({ verdict }) => verdict).join(' ')).toBe(verdicts);
+  });
 });

@@ -6,7 +6,7 @@ import { type Expectation, expectationLabel, sumExpectationResults } from '../..
 import type { Measurements } from '../../model/results/measurements.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import type { DiscardedRun } from '../../slo/discarded-runs.ts';
-import { expectationResults, verdictExpecting } from '../../slo/expectations.ts';
+import { expectationResults, verdictExpecting, withoutExpectedStop } from '../../slo/expectations.ts';
 import { MultiRunEvaluator } from '../../slo/over-runs.ts';
 import { PooledMetrics } from '../../slo/pooled.ts';
 import { RunTotalsRecorder } from '../../slo/run-totals.ts';
@@ -30,12 +30,17 @@ const talliesFor = ({ plan, slos, expect = [] }: SeriesSetup) => ({
   expectations: expectationResults([], expect),
 });
 
+const ranAllSteps = ({ properties }: RunVerdict): boolean =>
+  properties.some(({ name, verdict }) => name === 'steps' && verdict === 'valid');
+
 export class RunSeries {
   readonly discarded: DiscardedRun[] = [];
   /** The verdicts without any expectation applied. Only the sides of a gate keep them. */
   readonly verdicts: RunVerdict[] = [];
   #setup: SeriesSetup;
   #tallies: ReturnType<typeof talliesFor>;
+  /** The other runs of a gate's side may then end at an expected failure, whose frequency the gate compares. */
+  #hasRunAllSteps = false;
 
   constructor(setup: SeriesSetup) {
     this.#setup = setup;
@@ -47,8 +52,12 @@ export class RunSeries {
     const { expect = [] } = this.#setup;
     const added = expectations.filter((each) => !expect.map(expectationLabel).includes(expectationLabel(each)));
     if (added.length === 0) return;
-    const { runs } = this;
     this.#setup = { ...this.#setup, expect: [...expect, ...added] };
+    this.#countAgain();
+  }
+
+  #countAgain(): void {
+    const { runs } = this;
     this.#tallies = talliesFor(this.#setup);
     for (const [index, verdict] of this.verdicts.splice(0).entries()) this.add(verdict, runs[index]?.logs);
   }
@@ -56,8 +65,13 @@ export class RunSeries {
   /** Returns the verdict as the series counts it: without the expected failures. */
   add(run: RunVerdict, logs?: SummarizedRun['logs']): RunVerdict {
     const { expect, pairing, plan } = this.#setup;
+    if (pairing !== undefined && !this.#hasRunAllSteps && ranAllSteps(run)) {
+      this.#hasRunAllSteps = true;
+      this.#countAgain();
+    }
     if (pairing !== undefined) this.verdicts.push(run);
-    const verdict = verdictExpecting(run, expect);
+    const expecting = verdictExpecting(run, expect);
+    const verdict = this.#hasRunAllSteps ? withoutExpectedStop(expecting) : expecting;
     const results = expectationResults(verdict.properties, expect ?? []);
     this.#tallies.expectations = sumExpectationResults([...this.#tallies.expectations, ...results]);
     this.#tallies.runs.push({ ...summarize(verdict), ...(logs && { logs }) });

@@ -75,6 +75,22 @@ describe('detection', () => {
     expect(checkWithRestartAfter(5000, 'kubernetes').verdict).toBe('invalid');
   });
 
+  it('is not applicable if the fault of a step was long only because the member was slow to exit', () => {
+    const checkWithExitAt = (exitMs: number) => {
+      const history = new TestHistory(swim([{ ...KILL, restart: 'with-state' }]));
+      for (const observer of ['n1', 'n2']) reportStatus(history, 10, observer, 'n3', 'alive');
+      history.fault(1000, 'k', 'kill', 'start').member('n3', exitMs, 'crash');
+      finish(history.up('n3', 10_000, 1, 2));
+      return history.property(
+        (context) => createDetectionChecker({ ...context, plan: { ...context.plan, steps: [] } }),
+        'detection',
+      );
+    };
+    const reason = 'the detection bound is 2 s, and every member was back within 500 ms';
+    expect(checkWithExitAt(9500)).toMatchObject({ verdict: 'not-applicable', reason });
+    expect(checkWithExitAt(1000).verdict).toBe('invalid');
+  });
+
   it('flags an observer that never detects the crash', () => {
     const result = check(finish(crash({ n1: 2500 })));
     expect(result).toMatchObject({ verdict: 'invalid', judged: 2, violations: 1 });

@@ -168,8 +168,7 @@ function checkDetection(context: CheckContext, channel: CheckedChannel, input: D
   const isLong = longestMs >= plan.closing.healAtMs * LONG_OUTAGE_FRACTION;
   const detectedNothing = noneChecked && detected.length === 0 && undetected.length > 0 && isLong;
   const notRequiredReason = noneChecked
-    ? (whyNoDetectionRequired(context, channel, views.reportsLives) ??
-      whyRestartedTooSoon(context.cluster, crashes, boundMs))
+    ? (whyNoDetectionRequired(context, channel, views.reportsLives) ?? whyRestartedTooSoon(context, crashes, boundMs))
     : undefined;
   const unobserved = 'no observer ran fault-free for the length of the detection bound';
   const boundText = formatDuration(missedBoundMs ?? boundMs);
@@ -229,14 +228,16 @@ function observerClocks(
 }
 
 /**
- * Returns a reason if Kubernetes restarted every crashed member within the bound. It restarts pods on its own schedule,
- * not the plan's.
+ * Returns a reason if every crashed member was back within the bound, where the plan does not say how long it is down.
+ * Kubernetes restarts pods on its own schedule, and the fault of a step lasts for as long as its member takes to exit.
  */
-function whyRestartedTooSoon(cluster: string, crashes: readonly Crash[], boundMs: number): string | undefined {
-  if (cluster !== 'kubernetes' || crashes.length === 0) return undefined;
+function whyRestartedTooSoon(context: CheckContext, crashes: readonly Crash[], boundMs: number): string | undefined {
+  const isKubernetes = context.cluster === 'kubernetes';
+  if ((!isKubernetes && context.plan.steps === undefined) || crashes.length === 0) return undefined;
   const longestMs = crashes.reduce((max, { at, until }) => Math.max(max, (until - at) / NS_PER_MS), 0);
   if (longestMs >= boundMs) return undefined;
-  return `the detection bound is ${formatDuration(boundMs)}, and Kubernetes restarted every member within ${formatDuration(longestMs)}`;
+  const what = isKubernetes ? 'Kubernetes restarted every member' : 'every member was back';
+  return `the detection bound is ${formatDuration(boundMs)}, and ${what} within ${formatDuration(longestMs)}`;
 }
 
 /**

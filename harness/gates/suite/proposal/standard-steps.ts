@@ -37,9 +37,10 @@ export function partitions(pace: Pace): Step[] {
 /** Followers may send nothing to each other, so the link that is cut is one of the leader's. */
 export function bridges({ periodMs, role }: Pace): Step[] {
   const partition = role === undefined ? 'bridge' : { between: [role, 'one'] as const };
-  // Only the warnings that the old build logs at all are compared by rate, so one isolation shows them.
-  const isolation: Step[] = [{ partition: 'one', for: time(periodMs) }, 'check'];
-  return [repeated(5, periodMs / 2, { partition, for: time(5 * periodMs) }), ...isolation];
+  // Only the warnings that the old build logs at all are compared by rate, so one isolation shows them. It has no
+  // `check`, since one recovery in each cluster would take many clusters to compare.
+  const isolation = { partition: 'one', for: time(periodMs) };
+  return [repeated(5, periodMs / 2, { partition, for: time(5 * periodMs) }), isolation];
 }
 
 export const isolations = ({ role, shortestTimeoutMs }: Pace): Step[] => [
