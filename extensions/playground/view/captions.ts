@@ -38,13 +38,19 @@ function activeFaultTexts(playback: PlaybackState, partition: PartitionLine | un
   const who = (list: readonly number[], singular: string, plural: string): string[] =>
     list.length === 0 ? [] : [`${namesOf(run.members, list)} ${list.length === 1 ? singular : plural}.`];
   const byzantine = Array.from(playback.truth.keys()).filter((member) => isByzantineAt(run, member, ms));
+  const hung = (run.hungSinceMs ?? []).flatMap((sinceMs, member) => (ms >= sinceMs ? member : []));
   const clocks = run.faults.filter(
     (fault) => fault.kind === 'clock-skew' && fault.members.length > 0 && isActiveAt(fault, ms),
   );
   return [
     ...clocks.map((fault) => `${capitalize(clocksText(run.members, fault))}.`),
     ...(partition === undefined ? [] : [partitionText(run.members, partition)]),
-    ...who(playback.membersIn(DOWN), 'is down', 'are down'),
+    ...who(
+      playback.membersIn(DOWN).filter((member) => !hung.includes(member)),
+      'is down',
+      'are down',
+    ),
+    ...who(hung, 'is running, not responding', 'are running, not responding'),
     ...who(playback.membersIn(PAUSED), 'is paused', 'are paused'),
     ...who(byzantine, 'is spreading false suspicions', 'are spreading false suspicions'),
   ];

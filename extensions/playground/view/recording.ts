@@ -91,6 +91,8 @@ export interface Recording extends RecordingColumns {
   /** The planned message latency. */
   readonly latencyMs: number;
   readonly faults: readonly PlaybackFault[];
+  /** For a stored run, by member: since when it ran without responding again, or Infinity. */
+  readonly hungSinceMs?: readonly number[] | undefined;
   /** For a stored run: a description of what ran, and where. */
   readonly description?: string | undefined;
   /**

@@ -56,6 +56,25 @@ describe('a stored run of Serf', () => {
     );
   });
 
+  const captionWith = (edited: HistoryLine[], ms: number): string => {
+    const state = new PlaybackState(recordingOf({ lines: edited, plan, verdict }));
+    state.seek(ms);
+    return captionOf(state);
+  };
+
+  it('dates a crash by its kill, since peers can notice it before hearsay does', () => {
+    const late = lines.map((line) => (line.event === 'crash' ? { ...line, time: 9e9 } : line));
+    expect(captionWith(late, 8500)).toMatch(/^n1 is down/);
+  });
+
+  it('does not call a member down that restarts and never responds', () => {
+    const start = { type: 'process', time: 32.01e9, member: 'n1', life: 1, event: 'start' };
+    const hung = [...lines.filter(({ member, time }) => member !== 'n1' || time < 32e9), start];
+    hung.sort((a, b) => a.time - b.time);
+    expect(captionWith(hung, 20_000)).toMatch(/^n1 is down/);
+    expect(captionWith(hung, 35_000)).toMatch(/^n1 is running, not responding/);
+  });
+
   it('plays back from the history alone', () => {
     const alone = recordingOf({ lines });
     expect(alone.members).toEqual(['n1', 'n2', 'n3']);

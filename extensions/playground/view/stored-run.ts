@@ -41,6 +41,7 @@ export class PlaybackLineFilter {
   }
 
   #isNeeded(line: HistoryLine): boolean {
+    if (line.type === 'process') return line.event !== 'error' && line.event !== 'state';
     if (line.type !== 'observe') return STRUCTURAL_LINE_TYPES.includes(line.type);
     if (isViewChange(line)) return true;
     const itemId = itemIdOf(line);
@@ -57,7 +58,10 @@ export function recordingOf({ lines, plan: planned, verdict }: StoredPlayback): 
   const plan = planned && executedPlan(planned, lines);
   const faults = (plan?.faults ?? []) as readonly PlannedFault[];
   const members = orderBySide(plan?.members.map(({ name }) => name) ?? namesIn(lines), faults);
-  const timed = lines.filter((line) => line.type !== 'environment');
+  const timed = withPromptCrashes(
+    lines.filter((line) => line.type !== 'environment'),
+    faults,
+  );
   // Lines from real members arrive late and out of order.
   timed.sort((a, b) => a.time - b.time);
   const tracksRumor = !timed.some(isViewChange);
@@ -73,9 +77,39 @@ export function recordingOf({ lines, plan: planned, verdict }: StoredPlayback): 
     loadMs,
     latencyMs: 1,
     faults: faultIntervalsOf(timed, faults, members, loadMs),
+    hungSinceMs: hangsIn(timed, members),
     description: descriptionText(lines, members, planned === undefined),
     analysis: verdict && { ...verdict, properties: verdict.properties.map(upgradeResult) },
   };
+}
+
+type TimedLine = Exclude<HistoryLine, { type: 'environment' }>;
+
+/** Dates a crash by its kill. Peers can notice a closed connection before hearsay notices the exit. */
+function withPromptCrashes(lines: readonly TimedLine[], faults: readonly PlannedFault[]): TimedLine[] {
+  const kills = new Map(faults.filter(({ type }) => type === 'kill').map(({ id, targets = [] }) => [id, targets]));
+  const killedAt = new Map<string, number>();
+  return lines.map((line) => {
+    if (line.type === 'fault' && line.event === 'start')
+      for (const member of kills.get(line.fault) ?? []) killedAt.set(member, line.time);
+    if (line.type !== 'member') return line;
+    const time = killedAt.get(line.member);
+    killedAt.delete(line.member);
+    return line.event === 'crash' && time !== undefined ? { ...line, time: Math.min(time, line.time) } : line;
+  });
+}
+
+/** Returns since when each member's process ran without ever responding again. */
+function hangsIn(lines: readonly TimedLine[], members: readonly string[]): number[] {
+  const since = new Map<string, number>();
+  const finalAt = lines.find((line) => line.type === 'phase' && line.phase === 'final')?.time ?? Infinity;
+  for (const line of lines) {
+    if (line.type !== 'process' && (line.type !== 'member' || line.time >= finalAt)) continue;
+    if (line.event === 'start' || line.event === 'unresponsive')
+      since.set(line.member, 'since' in line ? line.since : line.time);
+    else if (['up', 'responsive', 'crash', 'stop'].includes(line.event)) since.delete(line.member);
+  }
+  return members.map((name) => (since.get(name) ?? Infinity) / 1e6);
 }
 
 export function namesIn(lines: readonly HistoryLine[]): string[] {
