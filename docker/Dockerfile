@@ -26,7 +26,7 @@ RUN set -e; \
     for library in /usr/lib/*/faketime/libfaketime.so.1 /usr/lib/faketime/libfaketime.so.1; do \
       if [ -e "$library" ]; then ln -sf "$library" /hearsay/libfaketime.so.1; fi; \
     done
-COPY dist/member.js dist/driver.js dist/queue.js dist/queue.pl dist/THIRD-PARTY-LICENSES.txt /hearsay/
+COPY dist/member.js dist/driver.js dist/inspector.js dist/queue.js dist/queue.pl dist/THIRD-PARTY-LICENSES.txt /hearsay/
 
 LABEL hearsay.version=${HEARSAY_VERSION}
 USER 10001:10001

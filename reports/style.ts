@@ -62,6 +62,20 @@ const MATRIX_STYLE = `${[1, 0.68, 0.44, 0.26, 0.12].map((opacity, shade) => `.sh
 .heat-map path{fill:none;stroke:rgb(30 130 210/var(--shade));shape-rendering:crispEdges}.heat-map .borders{stroke:var(--soft);vector-effect:non-scaling-stroke}
 `;
 
+/** The list of events/section.ts. */
+const EVENTS_STYLE = `.event-lanes{display:grid;grid-template-columns:max-content minmax(0,1fr);gap:2px 8px;align-items:center;font-size:12px;line-height:1.2;color:var(--soft);user-select:none}
+.event-lanes svg{width:100%;height:16px;background:var(--panel);cursor:crosshair;touch-action:pan-y}.event-lanes path{stroke:var(--soft);vector-effect:non-scaling-stroke}
+.event-lanes .loud{stroke:${PALETTE.suspect};stroke-width:2}.event-lanes .violated{stroke:var(--bad);stroke-width:3}.event-lanes .range{fill:${PALETTE.new};opacity:.3}.event-lanes .axis{display:flex;justify-content:space-between}
+#events .note{max-width:none;margin:6px 0}.event-filters:not([hidden]),.event-filters fieldset{display:flex;flex-wrap:wrap;align-items:center;gap:6px 16px;margin:0 0 6px;padding:0;border:0;font-size:13px}
+.event-filters fieldset{flex-basis:100%;margin:0}.event-filters legend{float:left;padding:0}.event-filters [type=number]{width:6em}
+.event-list{position:relative;max-height:min(70vh,560px);overflow:auto;overflow-anchor:none;border:1px solid var(--line);border-radius:5px}.event-list button:not([hidden]){display:block;margin:6px auto}
+.event-list table{margin:0;font:12px/1.45 ui-monospace,SFMono-Regular,Menlo,Consolas,monospace}.event-list :is(th,td){padding:1px 6px;border:0;white-space:nowrap}.event-list tr>:first-child{text-align:right}
+.event-list thead th{position:sticky;top:0;background:var(--page)}.event-list td:last-child{width:100%;white-space:pre-wrap;overflow-wrap:anywhere}
+.event-list tbody tr:not(.log){background:var(--panel)}.event-list .warning{color:var(--doubt);font-weight:400}.event-list .error{color:var(--bad)}.event-list .gap{color:var(--soft);font-style:italic}.event-list :is(.fault,.violation){font-weight:700}
+#diagnostics pre{max-height:420px;overflow:auto}.event-list .new td:nth-child(3)::after{content:" new";font-weight:700}
+@media(max-width:640px){.event-list tr{display:flex;flex-wrap:wrap;border-bottom:1px solid var(--line)}.event-list thead{position:absolute;clip-path:inset(50%)}}
+`;
+
 /** The report's only style sheet. The Content Security Policy allows it by hash. */
 export const STYLE = `
 ${COLOURS}*{box-sizing:border-box}
@@ -120,5 +134,5 @@ figure{margin:10px 0 18px}
 footer{margin-top:40px;padding-bottom:30px;color:var(--soft);font-size:13px}
 @media(prefers-color-scheme:dark){.chart{background:var(--chart);border-radius:4px}.chart path[stroke="#000000"],.chart line[stroke="#000000"]{stroke:#fff}.dot[fill="#000000"]{fill:#fff}.chart path[fill="#000000"],.swatch rect[fill="#000000"]{fill:#ccd2d8}.chart path[fill="#34495e"],.swatch rect[fill="#34495e"]{fill:#9fb4c9}.chart line[stroke="#d8d8d8"]{stroke:#40464d}.swatch line[stroke="#000000"]{stroke:#fff}}
 @media(max-width:640px){.stills{grid-template-columns:repeat(2,minmax(0,1fr));gap:4px 8px;font-size:13px}.wide{display:none}.narrow-screen{display:block}.scroll table:not(.stack):not(.pairs) tbody th{position:sticky;left:0;background:var(--page);min-width:10.5em;max-width:44vw;overflow-wrap:anywhere}main,.headline,nav,footer{padding-left:14px;padding-right:14px}.why{font-size:17px}.headline p{margin:6px 0;line-height:1.4}.word{font-size:24px;padding:2px 12px}nav ul{gap:6px 14px}.brand{float:none}.stack thead{position:absolute;clip-path:inset(50%)}.stack tr{display:block;padding:8px 0;border-bottom:1px solid var(--line)}.stack th,.stack td{display:block;border:0;padding:2px 0;text-align:left}.stack .prose{min-width:0}.stack .number{display:inline-block;margin-right:14px;color:var(--soft);font-size:13px}.stack .number:nth-last-child(2)::before{content:"checked "}.stack .number:last-child::before{content:"violations "}}
-${OVERVIEW_STYLE}${MATRIX_STYLE}@media print{:root{--ink:#000;--soft:#444;--page:#fff;--panel:#fff;--chart:#fff;--line:#bbb;--grid:#ddd}body{font-size:11px}nav{display:none}.chart{overflow:visible}.wide svg{min-width:0}figure,tr{break-inside:avoid}h2,h3{break-after:avoid}.scroll{overflow:visible}.word{border:2px solid #000;print-color-adjust:exact;-webkit-print-color-adjust:exact}}
+${OVERVIEW_STYLE}${MATRIX_STYLE}${EVENTS_STYLE}@media print{:root{--ink:#000;--soft:#444;--page:#fff;--panel:#fff;--chart:#fff;--line:#bbb;--grid:#ddd}body{font-size:11px}nav{display:none}.chart{overflow:visible}.wide svg{min-width:0}figure,tr{break-inside:avoid}h2,h3{break-after:avoid}.scroll{overflow:visible}.word{border:2px solid #000;print-color-adjust:exact;-webkit-print-color-adjust:exact}}
 `;

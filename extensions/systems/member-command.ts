@@ -32,19 +32,31 @@ export function commandOf(
   checkKeys(system.name, 'command()', command, owner === 'protocol' ? 'refuse' : 'warn');
   addSecrets(command.environment ?? {});
   addSecretArguments(command.args);
-  const { args, files, initialFiles, copies, environment } = command;
+  const { args, files, initialFiles, copies, logFiles, environment } = command;
   if (initialFiles === undefined) return command;
-  return { args, files: { ...(!member.isBack && initialFiles), ...files }, copies, environment };
+  return { args, files: { ...(!member.isBack && initialFiles), ...files }, copies, logFiles, environment };
 }
 
 function commandProblem(command: unknown): [what: string, given: string | undefined, hint: string] | undefined {
   if (command instanceof Promise) return ['returns a Promise', undefined, 'make it synchronous'];
-  const { args, files: rewritten, initialFiles, copies = {} } = (command ?? {}) as Partial<MemberCommand>;
+  const {
+    args,
+    files: rewritten,
+    initialFiles,
+    copies = {},
+    logFiles = [],
+  } = (command ?? {}) as Partial<MemberCommand>;
   const files = { ...initialFiles, ...rewritten };
   if (!Array.isArray(args) || !args.every((arg) => ['string', 'number', 'boolean'].includes(typeof arg))) {
     const given = JSON.stringify(args) ?? 'nothing';
     return ['must return an array of strings as args', given, "for example, args: ['--flag', 'value']"];
   }
+  if (!Array.isArray(logFiles) || logFiles.some((name) => typeof name !== 'string'))
+    return [
+      'must return an array of strings as logFiles',
+      JSON.stringify(logFiles),
+      "for example, ['logs/server.log']",
+    ];
   const invalidFile = Object.entries(files).find(([, text]) => typeof text !== 'string' && !isUint8Array(text));
   if (invalidFile !== undefined)
     return ['returns a file whose content is not a string', invalidFile[0], 'use JSON.stringify(...)'];
@@ -55,7 +67,7 @@ function commandProblem(command: unknown): [what: string, given: string | undefi
     .map(String)
     .find((path) => !(existsSync(path) && statSync(path).isFile()));
   if (missing !== undefined) return ['copies a file that does not exist', missing, 'give the absolute path of a file'];
-  const outside = [...Object.keys(files), ...Object.keys(copies)].find((name) => !isInside(name));
+  const outside = [...Object.keys(files), ...Object.keys(copies), ...logFiles].find((name) => !isInside(name));
   if (outside === undefined) return undefined;
   return ["returns a file outside the member's directory", outside, 'use a relative path such as data/settings.json'];
 }

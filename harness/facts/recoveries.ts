@@ -3,6 +3,7 @@
  * Otherwise each group of overlapping faults that ended is one. Times are in ns.
  */
 import { isPartitionFault, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 import type { CheckContext } from './checker.ts';
 import { withLeaderChanges } from './leader-changes.ts';
 import type { RecoveryWindow } from './metrics/recovery-times.ts';
@@ -45,7 +46,8 @@ function byChecks(source: Source): RecoveryWindow[] {
     const first = steps.find((each) => each.step.type === 'inject' && each.step.faults.length > 0);
     if (first !== undefined && end !== undefined) {
       const shape = steps.map((each) => each.step.text.replace(/ (within|onTimeout) \S+/g, '')).join(', ');
-      windows.push({ from: first.from, until: end.time, shape, victims: [...new Set(steps.flatMap(victimsOf))] });
+      const victims = [...new Set(steps.flatMap(victimsOf))];
+      windows.push({ from: first.from, until: end.time, checkedAtMs: Math.ceil(end.time / NS_PER_MS), shape, victims });
     }
     steps = [];
   }

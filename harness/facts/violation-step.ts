@@ -10,10 +10,14 @@ export function stepOfWitness({ facts: { steps }, timeline }: CheckContext, witn
   return time < (timeline.healedAt ?? Infinity) ? steps.at(time) : steps.stoppedAt;
 }
 
-function endOf(witness: Witness | undefined): number {
-  const times = (witness?.lines ?? []).map((line) => Number(fieldsOf(line).time)).filter(Number.isFinite);
-  return times.length === 0 ? Infinity : Math.max(...times);
-}
+/** Returns the times of its lines in order, in ns. */
+export const timesOfWitness = (witness: Witness | undefined): number[] =>
+  (witness?.lines ?? [])
+    .map((line) => Number(fieldsOf(line).time))
+    .filter(Number.isFinite)
+    .sort((a, b) => a - b);
+
+const endOf = (witness: Witness | undefined): number => timesOfWitness(witness).at(-1) ?? Infinity;
 
 export const isAboutSteps = ({ name }: PropertyResult): boolean => name === 'steps' || name === 'checkpoints';
 

@@ -2,36 +2,21 @@
  * Members write their data and logs to a private directory outside the results, so that even a run that is killed leaves
  * neither in what CI uploads. The results get a masked copy of the logs.
  */
-import {
-  accessSync,
-  appendFileSync,
-  closeSync,
-  constants,
-  existsSync,
-  lstatSync,
-  openSync,
-  readdirSync,
-  readSync,
-  renameSync,
-  symlinkSync,
-} from 'node:fs';
+import { accessSync, constants, lstatSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { UserError } from '../model/errors.ts';
 import { attempt } from '../util/attempt.ts';
-import { quoteOutput } from '../util/mask.ts';
-import { sumOf } from '../util/statistics.ts';
 import { adoptDirectory, createDirectory, createNewDirectory, removeDirectory } from './directories.ts';
+import { LogCopier } from './log-copier.ts';
 import { Scratch } from './scratch.ts';
 
-const COPY_EVERY_MS = 500;
-const CHUNK_BYTES = 1 << 20;
 const KEPT_NAME = /^hearsay-state-\d{13}-[0-9a-f]{6}$/;
 /** For all failed runs of this user together. */
 const KEPT = { runs: 10, bytes: 1e9 };
 
 /** /tmp is often in memory, where a database would fill the RAM and `fsync` would take no time. */
-function diskTemporaryDirectory(): string {
+export function diskTemporaryDirectory(): string {
   const isWritable = (path = ''): unknown => attempt(() => accessSync(path, constants.W_OK) ?? true);
   const found = [process.env.TMPDIR, '/var/tmp', '/tmp'].find(isWritable);
   if (found !== undefined) return found;
@@ -42,15 +27,12 @@ export class MemberFiles {
   readonly #scratch = new Scratch(diskTemporaryDirectory());
   /** Has the subdirectories `members/`, for logs, and `state/`. */
   readonly path = this.#scratch.path;
-  readonly #results: string | undefined;
-  /** By log: the bytes that have been copied. */
-  readonly #copied = new Map<string, number>();
-  readonly #buffer = Buffer.allocUnsafe(CHUNK_BYTES);
-  readonly #timer = setInterval(() => this.#copyLogs(false), COPY_EVERY_MS).unref();
+  /** Undefined unless the run is stored. */
+  readonly logs: LogCopier | undefined;
 
   /** `results` is the absolute path of the run's directory, if it has one. */
   constructor(results: string | undefined) {
-    this.#results = results;
+    this.logs = results === undefined ? undefined : new LogCopier(join(this.path, 'members'), join(results, 'members'));
     try {
       for (const parent of [this.path, results ?? this.path]) createDirectory(join(parent, 'members'));
       const state = join(this.path, 'state');
@@ -63,26 +45,15 @@ export class MemberFiles {
     }
   }
 
-  /** Copies the latest lines without waiting for the timer. */
-  flush(): void {
-    this.#copyLogs(false);
-  }
-
-  /** Copies what a member logged faster than the timer copies, without stalling concurrent runs as `remove` would. */
+  /** Completes the copy of the logs, without stalling concurrent runs as `remove` would. Later lines are left out. */
   async catchUp(): Promise<void> {
-    // The count is fixed, in case a stray process still writes.
-    for (
-      let chunks = (2 * bytesIn(join(this.path, 'members'))) / CHUNK_BYTES;
-      chunks >= 1 && this.#copyLogs(false);
-      chunks--
-    )
-      await setImmediate();
+    this.logs?.end();
+    while (this.logs?.copy(true)) await setImmediate();
   }
 
   /** Completes the copy of the logs, and removes the directory. Call once the members have exited. */
   remove(): void {
-    clearInterval(this.#timer);
-    this.#copyLogs(true);
+    this.logs?.close();
     // This must not cost the run its verdict. The watchdog tries again when hearsay exits.
     attempt(() => this.#scratch.remove());
   }
@@ -112,34 +83,6 @@ export class MemberFiles {
     const kept = join(parent, `hearsay-state-${Date.now()}-${basename(this.path).slice(-6)}`);
     renameSync(state, kept);
     return `${kept}\nThis directory has the members' data, until that of later failures replaces it. ${hint}`;
-  }
-
-  /** Returns whether there was anything to copy. */
-  #copyLogs(isFinal: boolean): boolean {
-    const [logs, results] = [join(this.path, 'members'), this.#results];
-    if (results === undefined || !existsSync(logs)) return false;
-    const before = sumOf([...this.#copied.values()]);
-    for (const name of readdirSync(logs)) {
-      // A full disk is reported by the run, and one that is interrupted at its start has removed its directory.
-      attempt(() => {
-        while (this.#copyChunk(join(logs, name), join(results, 'members', name), isFinal) && isFinal);
-      });
-    }
-    return sumOf([...this.#copied.values()]) > before;
-  }
-
-  /** Returns whether there was anything to copy. An unfinished line may end within a secret, so it waits. */
-  #copyChunk(from: string, to: string, isFinal: boolean): boolean {
-    const offset = this.#copied.get(from);
-    const file = openSync(from, 'r');
-    const read = this.#buffer.subarray(0, readSync(file, this.#buffer, 0, CHUNK_BYTES, offset ?? 0));
-    closeSync(file);
-    const endOf = (separator: string): number => read.lastIndexOf(separator) + 1;
-    const rest = read.length === CHUNK_BYTES ? endOf(' ') || read.length : isFinal ? read.length : 0;
-    const end = endOf('\n') || rest;
-    if (end > 0 || offset === undefined) appendFileSync(to, quoteOutput(read.toString('utf8', 0, end)));
-    this.#copied.set(from, (offset ?? 0) + end);
-    return end > 0;
   }
 }
 

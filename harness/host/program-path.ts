@@ -15,6 +15,7 @@ type DistProgram =
   | 'sidecar.cjs'
   | 'queue.js'
   | 'driver.js'
+  | 'inspector.js'
   | 'sim-driver.cjs'
   | 'dockerode.cjs'
   | 'worker.js'

@@ -10,10 +10,14 @@ import { didYouMean } from '../util/did-you-mean.ts';
 import { warnOnce } from '../util/warn-once.ts';
 
 const KEYS = {
-  'command()': { args: true, environment: true, files: true, initialFiles: true, copies: true } satisfies Record<
-    keyof MemberCommand,
-    true
-  >,
+  'command()': {
+    args: true,
+    environment: true,
+    files: true,
+    initialFiles: true,
+    copies: true,
+    logFiles: true,
+  } satisfies Record<keyof MemberCommand, true>,
   'bounds()': {
     convergenceMs: true,
     detectionMs: true,

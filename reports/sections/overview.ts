@@ -67,7 +67,11 @@ function findingItem(
     slo === undefined
       ? runs
           .slice(0, MAX_EXAMPLES)
-          .map((run) => line(html`${runLink(run)}, seed ${run.seed}${run.detail !== '' && `: ${brief(run.detail)}`}`))
+          .map((run) =>
+            line(
+              html`${runLink(run)}${run.report && html` (<a href="${run.report}#events">logs</a>)`}, seed ${run.seed}${run.detail !== '' && `: ${brief(run.detail)}`}`,
+            ),
+          )
       : [values.length > 0 && html`<ul class="by-run">${values}</ul>`];
   const hidden = candidates.length - shown.length;
   const details = [

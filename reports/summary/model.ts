@@ -167,7 +167,7 @@ export interface Note {
 }
 
 export interface NextStep {
-  readonly label: 'report' | 'replay' | 'shrink' | 'next' | 'adapter' | 'claims' | 'runs';
+  readonly label: 'report' | 'stacks' | 'packets' | 'replay' | 'shrink' | 'next' | 'adapter' | 'claims' | 'runs';
   /** A path, or a shell command. */
   readonly text: string;
 }

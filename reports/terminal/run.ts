@@ -20,8 +20,13 @@ import {
 const MAX_FAULTS = 8;
 const BANDWIDTH_LEGEND = "Payload, unless on the wire. Mean: over the load. Peak: the busiest member's busiest second.";
 
-/** `remarks` are the caller's own lines, such as a similar known failure. They follow the failures. */
-export function runText(summary: RunSummary, terminal: Terminal, remarks: readonly string[] = []): string {
+/** `remarks` are the caller's own lines, such as a similar known failure. They follow the failures and `logs`. */
+export function runText(
+  summary: RunSummary,
+  terminal: Terminal,
+  remarks: readonly string[] = [],
+  logs: readonly string[] = [],
+): string {
   // With --verbose, the list of properties has the reasons of the others.
   const findings = summary.findings.filter(({ harm }) => !terminal.isVerbose || harm === 'data' || harm === 'recovery');
   const { first, setup, slos } = summary;
@@ -46,6 +51,7 @@ export function runText(summary: RunSummary, terminal: Terminal, remarks: readon
     ...measurements,
     terminal.isVerbose || slos.length > 0 ? sloLines(slos, terminal) : [],
     ...findingSections(findings, terminal),
+    logs,
     remarks.flatMap((text) => wrap('', text, terminal, 2)),
     closingLines(summary.next, summary.result, terminal),
   ]);

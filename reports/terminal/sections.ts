@@ -137,7 +137,13 @@ export function closingLines(next: readonly NextStep[], result: Result, terminal
         ...wrap(prefix, 'this tells whether the adapter or the service is wrong:', terminal),
         ...wrapCommand(' '.repeat(8), text, terminal),
       ];
-    return label === 'report' || label === 'runs' ? [printable(prefix + text)] : wrapCommand(prefix, text, terminal);
+    if (label === 'packets') {
+      const [path = '', ...remarks] = text.split('\n');
+      return [printable(prefix + path), ...wrap(' '.repeat(8), remarks.join(' '), terminal)];
+    }
+    return ['report', 'runs', 'stacks'].includes(label)
+      ? [printable(prefix + text)]
+      : wrapCommand(prefix, text, terminal);
   });
   return [...steps, resultLine(result, terminal)];
 }

@@ -6,6 +6,7 @@ import { readText } from '../../../harness/app/execution/files.ts';
 import { checkUpgradeTarget, withUpgrade } from '../../../harness/app/options/plan-upgrade.ts';
 import { readPlanOrRun } from '../../../harness/app/options/read-plan-argument.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
+import { isAdapter } from '../../../harness/app/subjects/builtin-systems.ts';
 import { subjectOf } from '../../../harness/app/subjects/choose-subject.ts';
 import { protocolSubject } from '../../../harness/app/subjects/protocols.ts';
 import type { Subject } from '../../../harness/app/subjects/subject.ts';
@@ -53,9 +54,11 @@ export async function shrinkTarget(path: string, flags: ShrinkTargetFlags, loade
   const target = await readTarget(path, flags, loaded);
   if (target.plan.steps === undefined) return target;
   throw new UserError(
-    'a plan with steps cannot be shrunk',
+    'a plan with steps cannot be shrunk in the simulator',
     path,
-    'shorten the scenario to the step that the violation names',
+    isAdapter(target.subject.only)
+      ? 'use --cluster netns'
+      : 'shorten the scenario to the step that the violation names',
   );
 }
 
@@ -140,11 +143,13 @@ async function systemTarget(
 function notSimulatedError(name: string, path: string): UserError {
   const isNodes = name === nodes.name;
   return new UserError(
-    `a plan that runs ${isNodes ? 'a custom program' : name} cannot be shrunk, because shrinking takes thousands of runs in the simulator`,
+    isNodes
+      ? 'a plan that runs a custom program cannot be shrunk, because shrinking takes thousands of runs in the simulator'
+      : `${name} does not run in the simulator`,
     path,
     isNodes
       ? 'add --program with a program that the simulator can run: Go, Rust or JavaScript source'
-      : 'remove faults from the plan by hand, and use hearsay replay',
+      : 'use --cluster netns or docker',
   );
 }
 

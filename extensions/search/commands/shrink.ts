@@ -41,17 +41,18 @@ import { formatDuration, plural } from '../../../harness/util/format.ts';
 import { definitionOf, type PropertyName, uncheckedName } from '../../../impl/properties/catalogue.ts';
 import { describePlan, type SpaceTimeInput } from '../../../reports/space-time/diagram.ts';
 import { shrink } from '../shrink/shrink.ts';
+import { shrinkReal } from './shrink-real.ts';
 import { expectationsBeside, type ShrinkTargetFlags, shrinkTarget } from './shrink-target.ts';
 
 const HELP: CommandHelp = {
   description:
-    'Reduce a failing plan to the few faults and operations that still violate the property. Prints the plan, a report with a space-time diagram, and the command that replays it. Shrinking uses the simulator, so it cannot reduce plans of systems other than Go services, or failures that occur only on real clusters.',
+    'Reduce a failing plan to the few faults and operations that still violate the property. Prints the plan, a report, and the command that replays it. Protocols, programs and Go services are shrunk in the simulator. Other systems run on real clusters, where only faults are removed, and the result is also printed as steps.',
   examples: [
     ['shrink runs/latest'],
     ['shrink found/convergence-1.plan.json --property convergence --out small'],
     ['shrink found/broadcast-safety-2.plan.json --witness Totality:'],
     ['shrink runs/latest --confirm-on local'],
-    ['shrink runs/latest --system ./my-service.mjs --cluster sim'],
+    ['shrink runs/latest --system ./my-service.mjs --cluster netns'],
   ],
   notes: { 'Exit codes': ['0 shrunk', '64 usage error, or the plan violates nothing'] },
 };
@@ -61,10 +62,16 @@ export function addShrinkCommand(program: Command, io: CliIo, finish: Finish, lo
     .argument('<plan>', 'a plan file, a file in corpus/, or the directory of a run')
     .option(...runFlag('program', 'the program, if the plan runs one'))
     .option(...ADAPTER_OPTION)
-    .option('--cluster <kind>', 'where to shrink: only sim, the default', choiceFlag('--cluster', ['sim']))
+    .option(
+      '--cluster <kind>',
+      'sim, or for a system netns or docker (default: sim for what runs there)',
+      choiceFlag('--cluster', ['sim', 'netns', 'docker']),
+    )
+    .option(...runFlag('dockerHost', 'the Docker engine (default: as docker)'))
+    .option(...runFlag('image'))
     .option(...runFlag('binary'))
     .option(...runFlag('strict'))
-    .option(...runFlag('upgradeTo', "the new Go source, if a system's plan upgrades to another build"))
+    .option(...runFlag('upgradeTo', "the new build, if a system's plan upgrades to another; in sim, its Go source"))
     .option(
       '--property <name>',
       'the property that must stay violated (default: the first one)',
@@ -75,10 +82,10 @@ export function addShrinkCommand(program: Command, io: CliIo, finish: Finish, lo
       'text that the violation must contain, such as "Totality:"',
       once('--witness', parseWitness),
     )
-    .option('--max-runs <n>', 'maximum simulator runs (default: 5000)', integerFlag('--max-runs', 1, 10_000_000))
+    .option('--max-runs <n>', 'maximum runs (default: 5000 in the simulator)', integerFlag('--max-runs', 1, 10_000_000))
     .option(
       '--for <duration>',
-      'stop after this time, with the smallest plan so far (default: 2m; with --max-runs, no limit)',
+      'stop after this time, with the smallest plan so far (default: 2m, or no limit with --max-runs; 30m on a real cluster)',
       durationFlag('--for'),
     )
     .option(
@@ -93,6 +100,9 @@ export function addShrinkCommand(program: Command, io: CliIo, finish: Finish, lo
     )
     .option(...runFlag('json'))
     .action(async (path, options) => {
+      if (await shrinkReal(path, options, loaded, io)) return finish(EXIT.ok);
+      if ((options.image ?? options.dockerHost) !== undefined)
+        throw new UserError('--image and --docker-host need a system on docker', undefined, 'add --cluster docker');
       const expect = await expectationsBeside(path);
       if (expect !== undefined) io.stderr.write('note: the expected failures of the search do not count\n');
       const target = await shrinkTarget(path, { ...options, expect }, loaded);

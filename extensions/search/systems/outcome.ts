@@ -10,8 +10,6 @@ import { DEPLOYMENT_FLAGS } from '../generate/deployment.ts';
 export type SystemRun = Pick<RunVerdict, 'properties' | 'isOverloaded'> & {
   /** The run's directory; null if it was not kept. */
   readonly runDir: string | null;
-  /** Wall-clock time of the run's start, in ms since the Unix epoch. */
-  readonly zeroMs?: number | undefined;
   readonly expectations?: readonly ExpectationResult[] | undefined;
 };
 
@@ -20,7 +18,6 @@ export interface ViolationOccurrence {
   /** Human-readable description of the violation. */
   readonly summary: string;
   readonly runDir: string | null;
-  readonly zeroMs?: number | undefined;
   /** Interval of the violation, relative to the run's start. */
   readonly fromMs: number;
   readonly untilMs: number;
@@ -41,7 +38,6 @@ export function occurrenceIn(run: SystemRun, property: PropertyName): ViolationO
   return {
     summary: forms === undefined ? summary : `Unexpected form ${forms}: ${summary}`,
     runDir: run.runDir,
-    zeroMs: run.zeroMs,
     // Cap the interval: a witness may start with views from long before the violation.
     fromMs: Math.max(Math.min(...times, untilMs), untilMs - MAX_OCCURRENCE_MS),
     untilMs,

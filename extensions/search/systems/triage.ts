@@ -10,13 +10,14 @@ import type { AdaptiveLimiter } from '../../../harness/run/adaptive-limiter.ts';
 import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import { addedBy, type PlannedFault } from '../../../nemesis/registry.ts';
 import { withFaults, withMembers } from '../shrink/smaller-plan.ts';
+import { recoveryRemovals, stepsWithout } from './fewer-steps.ts';
 import { deploymentOf, isOverload, occurrenceIn, outcomeOf, type SystemRun } from './outcome.ts';
 import { addRates, binomialTestFor, failureRateOf, type Rate, runsToExclude } from './rates.ts';
 import type { SystemSearchEnv } from './search-environment.ts';
 import type { SearchFinding, SearchRecord } from './search-record.ts';
 
 export interface TriageContext {
-  readonly env: SystemSearchEnv;
+  readonly env: Omit<SystemSearchEnv, 'generate' | 'atDefaults'>;
   readonly record: SearchRecord;
   readonly limiter: AdaptiveLimiter;
 }
@@ -59,7 +60,7 @@ export async function triage(finding: SearchFinding, context: TriageContext): Pr
   for (const [name, ids] of removalsOf(finding.plan)) {
     const { runs, needed } = binomialTestFor(failureRateOf(best.rate));
     const without = withoutFaults(best.plan, ids);
-    if (without.faults.length === best.plan.faults.length) continue;
+    if (without.faults.length === best.plan.faults.length || rateOf(without).runs > 0) continue;
     const counted = await rerun(without, runs, needed, `is ${name} needed?`);
     if (counted.rate.broken >= needed) keep(without, counted);
     else if (counted.witness !== undefined) env.drop(counted.witness);
@@ -93,7 +94,10 @@ const MAX_RUNS_AT_DEFAULTS = 6;
  * Reruns the finding's plan at the system's default settings until it fails twice. These runs are long, so there are
  * few. Returns the finding unchanged if the plan already has these settings or no time is left.
  */
-export async function retryAtDefaults(finding: SearchFinding, context: TriageContext): Promise<SearchFinding> {
+export async function retryAtDefaults(
+  finding: SearchFinding,
+  context: TriageContext & { readonly env: SystemSearchEnv },
+): Promise<SearchFinding> {
   const { property } = finding;
   const { env } = context;
   const plan = env.atDefaults(finding.plan);
@@ -109,21 +113,22 @@ const idsOf = ({ faults }: Plan): string => faults.map(({ id }) => id).join();
 
 /**
  * Returns the sets of faults to try without, each with a name: every deployment as a whole, which saves many long runs,
- * then each fault.
+ * or several recoveries of its steps, then each fault.
  */
-function removalsOf({ faults }: Plan): [name: string, ids: string[]][] {
+function removalsOf({ faults, steps = [] }: Plan): [name: string, ids: string[]][] {
   const deployments = [...new Set(faults.flatMap((fault) => deploymentOf(fault) ?? []))].map(
     (name): [string, string[]] => [name, faults.filter((fault) => deploymentOf(fault) === name).map(({ id }) => id)],
   );
   const singles = faults.map(({ id }): [string, string[]] => [id, [id]]);
-  return [...deployments.filter(([, ids]) => ids.length > 1), ...singles];
+  return [...recoveryRemovals(steps), ...deployments.filter(([, ids]) => ids.length > 1), ...singles];
 }
 
 /** Also removes the members that these faults add. If they started with the run instead, they would get other roles. */
 export function withoutFaults(plan: Plan, ids: readonly string[]): Plan {
   const added = addedBy(plan.faults.filter(({ id }) => ids.includes(id)));
   const kept = plan.faults.filter(({ id }) => !ids.includes(id));
-  const smaller = withFaults(plan, kept.map(withoutUnfreedAddresses));
+  const steps = plan.steps && { steps: stepsWithout(plan.steps, ids) };
+  const smaller = withFaults({ ...plan, ...steps }, kept.map(withoutUnfreedAddresses));
   if (added.size === 0) return smaller;
   return withMembers(smaller, new Set(plan.members.map(({ name }) => name).filter((name) => !added.has(name))));
 }

@@ -20,10 +20,10 @@ import {
   withDefaults,
 } from '../../../harness/gates/suite/proposal/standard-scenarios.ts';
 import { runSuite } from '../../../harness/gates/suite/run-suite.ts';
-import { SUITE_FILE } from '../../../harness/gates/suite/suite.ts';
+import { SUITE_FILE, type SuiteResult } from '../../../harness/gates/suite/suite.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import { exitCodeOfVerdicts } from '../../../harness/model/results/exit-code.ts';
+import { exitCodeFor, exitCodeOfVerdicts } from '../../../harness/model/results/exit-code.ts';
 import { evidenceOf } from '../../../harness/model/results/harm.ts';
 import { EXIT, type PropertyResult } from '../../../harness/model/verdict.ts';
 import { FILES } from '../../../harness/run/store/store.ts';
@@ -71,19 +71,22 @@ export async function checkSystem(system: SystemSubject, request: AdapterCheckRe
     resultRow('does not crash', all, 'no-crash'),
     resultRow('keeps responding', all, 'responsiveness'),
   ];
+  const exitCode = exitCodeOfVerdicts(checks.map(({ verdict }) => verdict));
+  await writeSuiteFiles(withFailedChecks(suite, [cleanup, ...controls], system));
   const { properties, metrics } = new AdapterSupport(system.only);
   stream.write(`\n${describeSupport('Properties', properties)}\n${describeSupport('Metrics', metrics)}`);
   for (const [party, heading] of Object.entries({ adapter: 'The adapter', service: 'The service' })) {
     stream.write(`\n${heading}\n`);
-    for (const { check, verdict, reason } of checks.filter((each) => each.party === party)) {
+    for (const { check, verdict, reason, report } of checks.filter((each) => each.party === party)) {
       const badge = { valid: 'ok  ', invalid: 'FAIL', unknown: '?   ', 'not-applicable': '-   ' }[verdict];
       stream.write(paragraphs(`${badge} ${check}: ${reason}`));
+      if (report !== undefined) stream.write(`     its run: ${report}\n`);
     }
   }
   if (json) io.stdout.write(jsonLine({ system: system.only.name, checks, properties, metrics, runs: suite.dir }));
   const verdicts = checks.map(({ verdict }) => verdict);
-  const exitCode = exitCodeOfVerdicts(verdicts);
-  const failed = checks.find(({ verdict }) => verdict === 'invalid');
+  const failures = checks.filter(({ verdict }) => verdict === 'invalid');
+  const failed = failures.find(({ party, mayBeService }) => party === 'adapter' && !mayBeService) ?? failures[0];
   stream.write(`\nreport: ${join(suite.dir, FILES.report)}\n${nextStep(system, failed, exitCode)}`);
   const passed = verdicts.filter((verdict) => verdict === 'valid').length;
   const applicable = verdicts.filter((verdict) => verdict !== 'not-applicable').length;
@@ -92,10 +95,29 @@ export async function checkSystem(system: SystemSubject, request: AdapterCheckRe
   return exitCode;
 }
 
+/** Puts the adapter's checks that did not pass before the scenarios, so that the page agrees with the terminal. */
+function withFailedChecks(suite: SuiteResult, checks: readonly AdapterCheck[], { flags }: SystemSubject): SuiteResult {
+  const command = formatCommand(`doctor ${flags.map(shellQuote).join(' ')}`);
+  const failed = checks
+    .filter(({ verdict }) => verdict === 'invalid' || verdict === 'unknown')
+    .map(({ check, verdict, reason, report }) => ({
+      name: check,
+      error: reason,
+      exitCode: exitCodeOfVerdicts([verdict]),
+      check: { report, command },
+    }));
+  const codes = [suite.exitCode, ...failed.map(({ exitCode }) => exitCode)];
+  const exitCode =
+    failed.length === 0
+      ? suite.exitCode
+      : exitCodeFor({ invalid: codes.some((code) => code === EXIT.invalid), unknown: true });
+  return { ...suite, scenarios: [...failed, ...suite.scenarios], exitCode };
+}
+
 /** A member that does not respond may be either's fault; its witness says which. */
-const blameOf = ({ party, check }: Row): string =>
+const blameOf = ({ party, check, mayBeService }: Row): string =>
   party === 'adapter'
-    ? 'the adapter is wrong'
+    ? `the adapter ${mayBeService ? 'or the service ' : ''}is wrong`
     : check === 'keeps responding'
       ? 'a member did not respond'
       : 'the service failed';
@@ -106,6 +128,10 @@ function nextStep({ flags, kind, defaults }: SystemSubject, failed: Row | undefi
   if (exitCode === EXIT.ok)
     return `next: ${nemesis} --partition --loss 0.1\nor, if init wrote the adapter, repeat that command\n`;
   if (failed === undefined) return '';
+  if (failed.mayBeService)
+    return paragraphs(
+      'The logs in the report of that run show whether the service did what the adapter did not report.',
+    );
   return paragraphs(
     failed.party === 'adapter'
       ? "Fix the adapter first: until then, the service's results may be wrong too."
@@ -146,7 +172,6 @@ async function runAll(system: SystemSubject, given: Options, log: (line: string)
   const failure = ran.scenarios.find((each) => 'error' in each);
   if (failure !== undefined)
     throw Object.assign(new UserError('', undefined, '', failure.exitCode), { message: failure.error });
-  await writeSuiteFiles(ran);
   return { suite: ran, controls, crash: results.get('crash') ?? [], partition: results.get('partition') ?? [] };
 }
 

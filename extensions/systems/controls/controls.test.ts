@@ -80,3 +80,16 @@ it('views must differ, which they do not if one member answers for all', () => {
     ),
   ).toBe('invalid at the bound');
 });
+
+it.each([
+  ['may be to blame if no member suspected another', false, true],
+  ['is not to blame if the views agreed on a suspicion', true, undefined],
+])('the service %s', (_, hasSuspicion, mayBeService) => {
+  const evidence = new ControlEvidence();
+  if (hasSuspicion) {
+    evidence.add({ type: 'fault', event: 'start', time: 0 } as HistoryLine);
+    evidence.add({ type: 'observe', kind: 'status', status: 'dead', time: 1 } as HistoryLine);
+  }
+  const decision = viewControl(evidence, true);
+  expect([decision?.verdict, decision?.mayBeService]).toEqual(['invalid', mayBeService]);
+});

@@ -20,6 +20,8 @@ const MAX_TIMED_VALUES = 20;
 export interface Decision extends Pick<PropertyResult, 'verdict' | 'reason'> {
   /** It failed because no value reached a second member, for which the network may be to blame. */
   readonly isUnreached?: true;
+  /** A correct adapter would fail too, if its service had the weakness that the reason names. */
+  readonly mayBeService?: true;
 }
 
 /** Returns undefined while the evidence does not decide. `isOver`: the adapter's time bound has passed. */
@@ -33,6 +35,7 @@ export interface ControlledWorkload {
 
 const valid = (reason: string): Decision => ({ verdict: 'valid', reason });
 const invalid = (reason: string): Decision => ({ verdict: 'invalid', reason });
+const either = (reason: string): Decision => ({ ...invalid(reason), mayBeService: true });
 export const skipped = (reason: string): Decision => ({ verdict: 'not-applicable', reason });
 
 /** Infinity until two members have the value. */
@@ -60,8 +63,11 @@ function bypassed({ name, isLocal }: ControlledWorkload, what: string): Decision
 export const viewControl: Control = ({ hasSuspicion, viewsDifferSinceMs, faultAtMs, nowMs }, isOver) => {
   if (hasSuspicion && nowMs - viewsDifferSinceMs >= SETTLE_MS) return valid(`they differed with ${ISOLATED} cut off`);
   if (!isOver) return undefined;
-  const hint = "view() must return its own member's current list, and detectionMs must cover a silent member";
-  return invalid(`they agreed although ${ISOLATED} was cut off for ${formatDuration(nowMs - faultAtMs)}; ${hint}`);
+  const what = `they agreed although ${ISOLATED} was cut off for ${formatDuration(nowMs - faultAtMs)}`;
+  const hint = "view() must return its own member's current list";
+  // No member of a service reports itself dead just as the others do.
+  if (hasSuspicion) return invalid(`${what}; ${hint}`);
+  return either(`${what}; either the service does not notice a silent member within detectionMs, or ${hint}`);
 };
 
 export const isolationControl =
@@ -97,7 +103,7 @@ export const delayControl =
     if (!isOver && after.length < MAX_TIMED_VALUES) return undefined;
     const isSteady = before.length >= MIN_VALUES && Math.max(...before) - Math.min(...before) < DELAY_MS / 2;
     return isSteady
-      ? invalid(`${change}; report a value when the member has it`)
+      ? either(`${change}; report a value when the member has it`)
       : skipped(`${change}, but it varies too much to show the delay`);
   };
 
@@ -109,5 +115,6 @@ function withoutArrivals(values: readonly SentValue[]): Decision {
   if (acknowledged.filter(({ wasMissed }) => wasMissed).length < acknowledged.length / 2)
     return skipped('no second member serves a key');
   const what = `none of ${plural(acknowledged.length, 'value')} reached a second member`;
-  return { ...invalid(`${what}; report what each member received, not what it sent`), isUnreached: true };
+  const hint = 'either the service does not spread them, or the adapter must report what each member received';
+  return { ...either(`${what}; ${hint}`), isUnreached: true };
 }

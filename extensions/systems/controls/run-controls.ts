@@ -1,13 +1,15 @@
-/** Runs the negative controls of an adapter. A run ends as soon as all its controls are decided. */
+/** Runs the negative controls of an adapter. A run ends as soon as all its controls have passed. */
 
+import { join } from 'node:path';
+import { executePlan } from '../../../harness/app/execution/execute.ts';
+import { createRunDirectory } from '../../../harness/app/execution/run-directory.ts';
 import type { BatchRunOptions } from '../../../harness/app/execution/run-once.ts';
-import { openerOf } from '../../../harness/app/subjects/choose-subject.ts';
 import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
 import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
-import { UnavailableError } from '../../../harness/model/errors.ts';
+import { InterruptedError, UnavailableError } from '../../../harness/model/errors.ts';
 import type { HistorySink } from '../../../harness/model/history.ts';
 import { MULTICAST_HINT } from '../../../harness/model/recorded/multicast.ts';
-import { runPlan } from '../../../harness/run/run-plan.ts';
+import { FILES } from '../../../harness/run/store/store.ts';
 import { formatDuration } from '../../../harness/util/format.ts';
 import { type ControlRun, controlRuns } from './control-plans.ts';
 import type { Decision } from './controls.ts';
@@ -15,6 +17,8 @@ import { ControlEvidence } from './evidence.ts';
 
 export interface AdapterCheck extends Decision {
   readonly check: string;
+  /** The page of its run, which is kept if the check failed. */
+  readonly report?: string | undefined;
 }
 
 async function execute(
@@ -26,6 +30,8 @@ async function execute(
   const decisions = new Map<string, Decision>();
   const decided = new AbortController();
   let hasTimedOut = false;
+  const hasFailed = (): boolean => [...decisions.values()].some(({ verdict }) => verdict === 'invalid');
+  let report: string | undefined;
   const decide = (isOver: boolean): void => {
     hasTimedOut ||= isOver && decisions.size < controls.size;
     for (const [check, control] of controls) {
@@ -35,7 +41,7 @@ async function execute(
       if (decision.verdict !== 'not-applicable') log(`negative control: decided whether ${check}`);
     }
     // Deferred, because ending a run records lines.
-    if (decisions.size === controls.size) queueMicrotask(() => decided.abort());
+    if (decisions.size === controls.size && !hasFailed()) queueMicrotask(() => decided.abort());
   };
   const record: HistorySink = (line) => {
     onLine?.(line);
@@ -50,27 +56,25 @@ async function execute(
   if (decisions.size < controls.size) {
     const signal = AbortSignal.any([interrupt, decided.signal]);
     log(`negative control: a ${plan.faults[0]?.type}, for at most ${formatDuration(plan.closing.healAtMs)}`);
+    const directory = createRunDirectory(undefined, `control ${plan.faults[0]?.type}`, new Date());
     try {
-      const open = await openerOf(plan, cluster, subject, {});
-      ({ isOverloaded, multicastCause } = await runPlan({
-        plan,
-        cluster,
-        open,
-        deps: subject.registry.analyzerDeps,
-        signal,
-        record,
-        pollLoad: true,
-      }));
+      const request = { plan, cluster, subject, directory, signal, onLine: record, needsReport: hasFailed };
+      ({ isOverloaded, multicastCause } = await executePlan(request));
+      if (hasFailed() && !interrupt.aborted) report = join(directory.path, FILES.report);
     } catch (error) {
+      if (error instanceof InterruptedError) return undefined;
       if (!(error instanceof UnavailableError)) throw error;
       // Thrown from here, it would be taken for overload, and the run repeated.
       if (evidence.nowMs === 0) startError = error;
       undecided = { verdict: 'unknown', reason: error.message };
+    } finally {
+      if (report === undefined) directory.discard();
     }
   }
   const checks = [...controls.keys()].map((check): AdapterCheck => {
     const { isUnreached, ...decision } = decisions.get(check) ?? undecided;
-    if (!isUnreached || multicastCause === undefined) return { check, ...decision };
+    if (!isUnreached || multicastCause === undefined)
+      return { check, ...decision, ...(decision.verdict === 'invalid' && { report }) };
     return { check, verdict: 'unknown', reason: `${multicastCause}; ${MULTICAST_HINT}` };
   });
   return interrupt.aborted ? undefined : { result: { checks, hasTimedOut, startError }, isOverloaded };

@@ -29,6 +29,7 @@ import { LineSplitter } from '../../../harness/util/line-splitter.ts';
 import { addSecrets } from '../../../harness/util/mask.ts';
 import { localShell } from '../../../nemesis/linux/shell.ts';
 import { loadSystem, systems } from '../registry.ts';
+import { type DiagnosticsCommand, type DiagnosticsResponse, readDiagnostics } from './adapter-diagnostics.ts';
 import { awaitDependency, type DependencyCommand, type DependencyReport } from './await-dependency.ts';
 import { BlockingMonitor } from './blocking-monitor.ts';
 import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts';
@@ -74,6 +75,7 @@ type ClusterCommand =
   | DataDirectoriesCommand
   | ClientCheckCommand
   | DependencyCommand
+  | DiagnosticsCommand
   | ProxyCommand
   | RejoinCommand
   | NameServerCommand
@@ -148,6 +150,7 @@ function send(
     | PreloadResponse
     | StopResponse
     | DependencyReport
+    | DiagnosticsResponse
     | NameServerReport,
 ): void {
   writer.add(line);
@@ -177,6 +180,10 @@ async function reportSettings(all: readonly Member[]): Promise<void> {
 async function reportDataDirectories(all: readonly Member[]): Promise<void> {
   const read = async (member: Member) => [member.name, await system.readDataDirectory?.(member).catch(() => undefined)];
   send({ dataDirectories: Object.fromEntries(await Promise.all(all.map(read))) });
+}
+
+async function reportDiagnostics({ diagnose: member, isNewVersion }: DiagnosticsCommand): Promise<void> {
+  send({ diagnosed: member.name, sections: await readDiagnostics((isNewVersion && newSystem) || system, member) });
 }
 
 async function rejoinAndReport(all: readonly Member[]): Promise<void> {
@@ -247,6 +254,7 @@ process.stdin.on('data', (chunk: string) => {
         command.awaitDependency,
         send,
       );
+    else if ('diagnose' in command) void reportDiagnostics(command);
     else if ('rejoin' in command) void rejoinAndReport(command.rejoin);
     else if ('checkClients' in command) void driver.checkClients(command.checkClients).then(send);
     else if ('preload' in command) void driver.preload(command.preload);

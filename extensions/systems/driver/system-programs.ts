@@ -16,6 +16,7 @@ import type { Plan } from '../../../harness/model/plan.ts';
 import type { Discovery } from '../../../harness/model/plans/seeds.ts';
 import { hasStoredKeys, plannedStoredKeys } from '../../../harness/model/plans/stored-keys.ts';
 import { declarationAt, type Upgradable } from '../../../harness/model/plans/upgrade.ts';
+import type { Sections } from '../../../harness/model/recorded/diagnostics.ts';
 import { formatExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import { describePorts } from '../../../harness/model/results/harm.ts';
 import type { Access, AnySystem } from '../../../harness/model/system.ts';
@@ -25,6 +26,12 @@ import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { toUserError } from '../adapter-errors.ts';
 import type { Prepared } from '../prepare-cluster.ts';
 import { systems } from '../registry.ts';
+import {
+  DIAGNOSTICS_TIMEOUT_MS,
+  type DiagnosticsCommand,
+  type DiagnosticsResponse,
+  noDiagnostics,
+} from './adapter-diagnostics.ts';
 import type { DependencyReport } from './await-dependency.ts';
 import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts';
 import { DependencyLauncher, dependencySettings } from './dependency-launcher.ts';
@@ -41,6 +48,7 @@ import { explainExit, SystemMembers } from './system-members.ts';
 type DriverMessage =
   | DriverReport
   | DependencyReport
+  | DiagnosticsResponse
   | PreloadResponse
   | NameServerReport
   | ClientCheckResponse
@@ -83,6 +91,9 @@ export class SystemLauncher implements Launcher {
   readonly #dependencies: DependencyLauncher;
   /** The events of each member's latest boot. */
   readonly #latestEvents = new Map<string, MemberEvents>();
+  /** By member, if the adapter of its latest boot has `diagnostics`. */
+  readonly #diagnosable = new Map<string, DiagnosticsCommand | undefined>();
+  readonly #onDiagnosed = new Map<string, (sections: Sections) => void>();
   #onServingNames: () => void = () => undefined;
   #onPreloaded: () => void = () => undefined;
   #onClientsChecked: (response: ClientCheckResponse) => void = () => undefined;
@@ -103,6 +114,7 @@ export class SystemLauncher implements Launcher {
       if ('boot' in message) return this.#onBootReport(message);
       if ('dependency' in message) return this.#dependencies.onReport(message);
       if ('stopped' in message) return this.#exited.get(message.stopped)?.done();
+      if ('diagnosed' in message) return this.#onDiagnosed.get(message.diagnosed)?.(message.sections);
       if ('servesNames' in message) return this.#onServingNames();
       if ('lookedUp' in message)
         return this.#countLookup(this.#members.seeds.memberNamed(message.lookedUp), message.fault, true);
@@ -193,6 +205,7 @@ export class SystemLauncher implements Launcher {
       },
     };
     this.#latestEvents.set(name, events);
+    this.#diagnosable.set(name, system.diagnostics && { diagnose: member, isNewVersion: launch.version === 'new' });
     if (seedFault !== undefined) this.#countLookup(name, seedFault.id, seedFault.isAffected);
     this.#publishSeeds();
     const state = join(directory, 'state', name);
@@ -245,6 +258,14 @@ export class SystemLauncher implements Launcher {
     const hasExited = (): boolean => !this.#listeners.has(id);
     const ended = started.ended.then(() => exitReported);
     return new SystemMember(started, { sendCommand, beforeStop, ended, hasExited }, gracefulStopOf(system), probe);
+  }
+
+  async diagnostics(member: string): Promise<Sections> {
+    const command = this.#diagnosable.get(member);
+    if (command === undefined) return {};
+    const response = new Promise<Sections>((resolve) => this.#onDiagnosed.set(member, resolve));
+    this.#driver.write(JSON.stringify(command));
+    return withTimeout(response, 2 * DIAGNOSTICS_TIMEOUT_MS, noDiagnostics('They blocked the driver.'));
   }
 
   /** Resolves once the driver answers the members' name lookups, if they make any. */

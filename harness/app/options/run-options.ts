@@ -222,6 +222,18 @@ export const OPTION_GROUPS = {
     markdown: toggle('print a summary for CI or a pull request', DISPLAY),
     verbose: toggle('also print the details that the summary leaves out', DISPLAY),
   },
+  'Debugging, on netns or docker:': {
+    capture: toggle("write the members' packets to pcap files, outside the results", ['backend', 'cliOnly']),
+    break: toggle('if the run of a system fails, keep its members running until Ctrl-C', ['output', 'cliOnly']),
+    breakAt: text('<step|fault>', 'end the run there, and keep its members and faults until Ctrl-C', [
+      'output',
+      'cliOnly',
+    ]),
+    breakFor: parsed('<duration>', parsers.parseBreakFor, 'the longest that they are kept (default: 30m)', [
+      'output',
+      'cliOnly',
+    ]),
+  },
   'With --system:': {
     binary: text('<file>', 'run this build; in sim, a Go checkout or version, also for a Go --protocol', [
       'subject',

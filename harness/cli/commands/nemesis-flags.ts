@@ -8,6 +8,7 @@ import { UserError } from '../../model/errors.ts';
 import type { RequestedFault } from '../../plan/plan-request.ts';
 import { addFaultFlags, FAULT_NOTES } from '../common/fault-flags.ts';
 import { type CommandHelp, EXIT_CODES } from '../common/help.ts';
+import { checkBreak } from '../common/hold-cluster.ts';
 import { runFlag } from '../common/run-flags.ts';
 
 export const NEMESIS_HELP: CommandHelp = {
@@ -45,7 +46,8 @@ export function addNemesisFlags(command: Command): () => RequestedFault[] {
 export function checkRepetitionFlags(options: ParsedOptions, sweep: Sweep | undefined): void {
   if (sweep !== undefined) checkSweepFlags(options);
   const { against, maxRuns, parallel, runs, baseline } = options;
-  const conflict = against && (['baseline', 'attach'] as const).find((name) => options[name] !== undefined);
+  checkBreak(options, (runs ?? against ?? baseline ?? sweep) !== undefined);
+  const conflict = against && (['baseline', 'attach', 'capture'] as const).find((name) => options[name] !== undefined);
   if (conflict)
     throw new UserError('--against cannot be combined with this flag', flagOf(conflict), 'leave one of them out');
   if (maxRuns !== undefined && against === undefined)
@@ -56,7 +58,7 @@ export function checkRepetitionFlags(options: ParsedOptions, sweep: Sweep | unde
 
 function checkSweepFlags(options: ParsedOptions): void {
   // A sweep cannot change the settings of an attached cluster, and its concurrent runs would share the members.
-  const excluded = ['plan', 'planOnly', 'baseline', 'against', 'config', 'attach', 'markdown'] as const;
+  const excluded = ['plan', 'planOnly', 'baseline', 'against', 'config', 'attach', 'markdown', 'capture'] as const;
   const conflict = excluded.find((name) => options[name] !== undefined);
   if (conflict === undefined) return;
   const flag = flagOf(conflict);

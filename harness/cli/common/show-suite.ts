@@ -36,6 +36,7 @@ import { FILES } from '../../run/store/store.ts';
 import { plural } from '../../util/format.ts';
 import { type CliIo, terminalOf, textStreamOf } from './io.ts';
 import type { ShowFlags } from './show-runs.ts';
+import { storedLogLines } from './stored-log-lines.ts';
 
 /** `shownDir` may be a link to the suite's directory. */
 export function showSuite(suite: SuiteResult, flags: ShowFlags, io: CliIo, shownDir = suite.dir): void {
@@ -44,6 +45,7 @@ export function showSuite(suite: SuiteResult, flags: ShowFlags, io: CliIo, shown
   const stream = textStreamOf(io, flags);
   const terminal = terminalOf(io, stream, flags.verbose);
   const lines = rows.map((row) => ({ status: row.status, title: row.name, cells: [row.word, ...cellsOf(row)] }));
+  const failed = findingsOf(summary).find(({ status }) => status === 'invalid')?.scenario;
   stream.write(
     joinSections([
       wrap('', facts.join(' · '), terminal),
@@ -66,6 +68,7 @@ export function showSuite(suite: SuiteResult, flags: ShowFlags, io: CliIo, shown
       ...findingSections(findingsOf(summary), terminal, ({ scenario }, next) =>
         next?.scenario === scenario ? [] : wrapCommand('    replay  ', scenario.command, terminal),
       ),
+      storedLogLines(failed?.series?.model.findings ?? [], terminal, failed?.name),
       closingLines([{ label: 'report', text: join(shownDir, FILES.report) }], result, terminal),
     ]),
   );

@@ -1,6 +1,7 @@
 /** The state that all parts of a real cluster share during one run, and the ways in which the run ends. */
 
 import type { PlannedFault } from '../../../nemesis/registry.ts';
+import type { LogCopier } from '../../host/log-copier.ts';
 import type { ClusterEvents, ClusterOptions } from '../../model/cluster.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Dependencies } from '../../model/plans/non-members.ts';
@@ -23,6 +24,11 @@ export interface RealSetup {
   readonly onCounters?: ClusterOptions['onCounters'];
   /** Throws if a disk that members write to is full, which aborts the run. */
   checkDisks?(): void;
+  readonly logs?: Pick<LogCopier, 'begin'> | undefined;
+  /** Called once the run has seen the members exit. It ends what records them beside the history. */
+  endRecording?(): Promise<void>;
+  /** Set if members can outlast the history. `handOver` gets the teardown instead of running it. */
+  readonly keeper?: { keep(): void; handOver(tearDown: () => Promise<void>): void } | undefined;
   /** Final cleanup step of `RealCluster.close`. */
   dispose(): void;
 }

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import type Docker from 'dockerode';
 import type { MemberCommand } from '../../model/system.ts';
 import { directoriesOf } from '../common/backend.ts';
+import { FOR_STACKS } from '../diagnostics/take-stacks.ts';
 import { throwStartFailure } from './engine/engine.ts';
 import { labelsOf, volumeMount } from './engine/labels.ts';
 import { CONTAINER_NAME_VARIABLE } from './engine/sidecar.ts';
@@ -18,7 +19,7 @@ import { type Placement, withStaticAddress } from './member-container.ts';
  * Mount point of the volume. Each life (incarnation with its own state) gets a subdirectory, so one without state
  * starts empty.
  */
-const STATE_DIRECTORY = '/hearsay-state';
+export const STATE_DIRECTORY = '/hearsay-state';
 
 export const workingDirectoryOf = (life: number): string => `${STATE_DIRECTORY}/${life}`;
 
@@ -51,7 +52,9 @@ export function systemContainerSettings(spec: SystemContainerSpec): Docker.Conta
           WorkingDir: workingDirectoryOf(life),
         }),
     Labels: labelsOf(run, 'member', member),
-    Env: Object.entries({ ...environment, [CONTAINER_NAME_VARIABLE]: name }).map(([key, value]) => `${key}=${value}`),
+    Env: Object.entries({ ...FOR_STACKS, ...environment, [CONTAINER_NAME_VARIABLE]: name }).map(
+      ([key, value]) => `${key}=${value}`,
+    ),
     Tty: false,
     OpenStdin: false,
     AttachStdout: true,

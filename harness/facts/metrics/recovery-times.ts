@@ -4,7 +4,7 @@ import type { Recovery, RecoveryMetric } from '../../model/results/recoveries.ts
 import { NS_PER_MS } from '../../util/time-units.ts';
 
 /** Times are in ns. */
-export interface RecoveryWindow extends Pick<Recovery, 'shape' | 'variant' | 'victims' | 'leaders'> {
+export interface RecoveryWindow extends Pick<Recovery, 'checkedAtMs' | 'shape' | 'variant' | 'victims' | 'leaders'> {
   readonly from: number;
   readonly until: number;
 }

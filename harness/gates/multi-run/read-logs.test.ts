@@ -1,9 +1,8 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { MemberFiles } from '../../host/member-files.ts';
 import { Scratch } from '../../host/scratch.ts';
-import { recordLogOffsets } from '../../run/store/log-offsets.ts';
 import { planOfSteps } from '../../test/steps/steps.testkit.ts';
 import { addSecrets } from '../../util/mask.ts';
 import { readLogs } from './read-logs.ts';
@@ -13,27 +12,28 @@ it('attributes messages to recoveries, although masking changes the size of the 
   addSecrets({ API_TOKEN: secret });
   const results = new Scratch();
   onTestFinished(() => results.remove());
+  vi.useFakeTimers();
   const files = new MemberFiles(results.path);
-  const log = (text: string) => appendFileSync(join(files.path, 'members', 'n1.log'), `${text}\n`);
-  for (const [check, text] of [
+  files.logs?.begin();
+  for (const text of [
     `INFO ${secret}\nWARN start`,
     'WARN slow\nWARN slow',
-    'WARN idle',
+    'WARN late',
     '',
     'WARN slow',
-  ].entries()) {
-    log(text);
-    files.flush();
-    recordLogOffsets(results.path, { type: 'step', kind: 'check', event: 'end', step: '1', time: (check + 1) * 1e9 });
+    'WARN stop',
+  ]) {
+    appendFileSync(join(files.path, 'members', 'n1.log'), `${text}\n`);
+    vi.advanceTimersByTime(1000);
   }
-  log('WARN stop');
   files.remove();
-  const recoveries = [1000, 3200, 4000].map((atMs) => ({ atMs, victims: [], times: {} }));
+  vi.useRealTimers();
+  const recoveries = [1000, 3000, 4000].map((atMs) => ({ atMs, checkedAtMs: atMs + 500, victims: [], times: {} }));
   const logs = await readLogs(results.path, planOfSteps([{ pause: 'one', for: '1s' }]), { recoveries });
   expect(logs?.messages.map((each) => [each.template, each.recoveries])).toEqual([
     ['start', undefined],
     ['slow', [0, 2]],
-    ['idle', undefined],
+    ['late', [0]],
     ['stop', undefined],
   ]);
 });

@@ -2,11 +2,11 @@
 import { createReadStream, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { MemberLogs } from '../../facts/logs/member-logs.ts';
+import { readTimedLogs } from '../../host/log-times.ts';
 import type { Plan } from '../../model/plan.ts';
 import { nonMemberNamesOf } from '../../model/plans/non-members.ts';
 import type { RunLogs } from '../../model/recorded/run-logs.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
-import { readLogOffsets } from '../../run/store/log-offsets.ts';
 import { attempt } from '../../util/attempt.ts';
 
 /** Concurrent runs share the event loop, and get it back after each chunk. */
@@ -25,10 +25,7 @@ export async function readLogs(
   // A simulated member gets its file with its first line.
   if (members.length === 0 && cluster !== 'sim') return undefined;
   const logs = new MemberLogs();
-  const checks = readLogOffsets(directory).map(({ atMs, bytes }, index, all) => {
-    const recovery = recoveries.findLastIndex((each) => (all[index - 1]?.atMs ?? 0) <= each.atMs && each.atMs < atMs);
-    return { bytes, recovery: recovery < 0 ? undefined : recovery };
-  });
+  const timed = readTimedLogs(directory).logs;
   for (const member of members) {
     let start = 0;
     const readUntil = async (end: number, recovery?: number): Promise<void> => {
@@ -37,7 +34,13 @@ export async function readLogs(
       for await (const chunk of createReadStream(pathOf(member), options)) logs.write(member, chunk, recovery);
       start = end;
     };
-    for (const { bytes, recovery } of checks) await readUntil(bytes[`${member}.log`] ?? 0, recovery);
+    const log = timed.find((each) => each.member === member);
+    for (const [index, { atMs, checkedAtMs }] of recoveries.entries()) {
+      if (log === undefined || checkedAtMs === undefined) break;
+      // What a fault causes may be logged until the next one begins.
+      await readUntil(log.offsetAt(atMs));
+      await readUntil(log.offsetAt(recoveries[index + 1]?.atMs ?? checkedAtMs), index);
+    }
     await readUntil(Infinity);
   }
   return logs.snapshot();

@@ -53,6 +53,8 @@ export interface ScenarioError {
   readonly name: string;
   readonly error: string;
   readonly exitCode: number;
+  /** Set if it is a check of `doctor` that did not pass: its run's page, and the command that repeats it. */
+  readonly check?: { readonly report: string | undefined; readonly command: string } | undefined;
 }
 
 export interface UpgradeOutcome {

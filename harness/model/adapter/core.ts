@@ -35,6 +35,8 @@ export interface MemberCommand {
   readonly initialFiles?: { readonly [name: string]: string } | undefined;
   /** Paths of local files to copy before each start, keyed by destination in the working directory. */
   readonly copies?: { readonly [name: string]: string } | undefined;
+  /** Files in the working directory to which the member logs. Their lines are added to its stored log. */
+  readonly logFiles?: readonly string[] | undefined;
   /** Additional environment variables. */
   readonly environment?: { readonly [name: string]: string } | undefined;
 }

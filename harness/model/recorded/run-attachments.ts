@@ -9,6 +9,8 @@ import { COUNTERS_FORMAT, COUNTERS_VERSION, type KernelCounters } from './counte
 
 export interface RunAttachments {
   readonly counters?: KernelCounters | undefined;
+  /** See diagnostics.ts. */
+  readonly diagnostics?: string | undefined;
   /** The messages around a property violation, if the run recorded them. */
   readonly messages?: ViolationMessages | undefined;
 }

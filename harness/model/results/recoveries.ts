@@ -18,6 +18,8 @@ export interface LeaderChange {
 export interface Recovery {
   /** When its first fault began. */
   readonly atMs: number;
+  /** When the `check` after it ended, if the run has checks. */
+  readonly checkedAtMs?: number | undefined;
   /** The steps that injected its faults, as they were written. */
   readonly shape?: string | undefined;
   /** The variant of a plan without steps. */

@@ -200,6 +200,7 @@ export function createVerdictSchema(z: typeof Zod) {
   const metricBounds = times.optional();
   const recovery = z.strictObject({
     atMs: z.number(),
+    checkedAtMs: z.number().optional(),
     shape: z.string().optional(),
     variant: count.optional(),
     victims: z.array(z.string()),

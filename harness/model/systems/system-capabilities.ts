@@ -44,7 +44,7 @@ export const CAPABILITY_FIELDS = {
     'isReplicated',
     'isStateless',
   ],
-  reporting: ['readyWhen', 'unlistedBecause', 'summary', 'source', 'caveat', 'assistance', 'words'],
+  reporting: ['readyWhen', 'diagnostics', 'unlistedBecause', 'summary', 'source', 'caveat', 'assistance', 'words'],
 } as const satisfies { [Name in keyof Capabilities<unknown>]: readonly (keyof Capabilities<unknown>[Name])[] };
 
 const FIELDS = {

@@ -182,7 +182,6 @@ export class StepRunner {
   }
 
   #record({ type: kind, step, repetition }: SingleStep, event: StepLine['event'], result?: Result): void {
-    if (kind === 'check' && event !== 'start') this.#run.cluster?.flushLogs?.();
     this.#run.record({ type: 'step', time: this.#run.now(), step, repetition, kind, event, ...result });
   }
 

@@ -46,7 +46,9 @@ describe('a run that fails after many repetitions', () => {
   });
 
   test('has a small page, with details only of the last repetitions', () => {
-    const page = run.read('one/run-1/report.html');
+    const whole = run.read('one/run-1/report.html');
+    expect(Buffer.byteLength(whole)).toBeLessThan(2_500_000);
+    const page = whole.replace(/<section id="events">.*?<\/section>/s, '');
     expect(Buffer.byteLength(page)).toBeLessThan(600_000);
     for (const text of ['id="recoveries"', 'around the violation', 'step 1.1, repetition 160', 'operations sent'])
       expect(page.includes(text), text).toBe(true);

@@ -1,15 +1,16 @@
 /** Formats a finding as a bug report for the system's maintainers. */
 import { release, type } from 'node:os';
 import { relative } from 'node:path';
+import { readTimedLogs } from '../../../../harness/host/log-times.ts';
 import { HEARSAY_VERSION } from '../../../../harness/model/version.ts';
 import type { SearchFinding } from '../../systems/search-record.ts';
-import { logsAround } from './log-excerpt.ts';
 import { FINDING_FILES, findingDirectory } from './search-files.ts';
 import { defaultsText, faultLines, rateText, rerunCommand, type SearchSummaryContext } from './summary.ts';
 
 /** The window of log lines shown around the violation. */
 const BEFORE_MS = 1000;
 const AFTER_MS = 2000;
+const [MAX_LINES, MAX_BYTES] = [15, 100_000];
 
 /** `context.description` is the system's version and settings, in one line. */
 export function failureText(
@@ -44,15 +45,13 @@ export function failureText(
   return `${lines.join('\n').trimEnd()}\n`;
 }
 
-function logLines({ seen: occurrence, plan }: SearchFinding): string[] {
-  const { runDir, zeroMs, fromMs, untilMs } = occurrence;
-  if (runDir === null || zeroMs === undefined || untilMs === 0) return [];
-  const window = { zeroMs, fromMs: fromMs - BEFORE_MS, untilMs: untilMs + AFTER_MS };
-  const logs = [...logsAround(runDir, plan, window)];
-  if (logs.length === 0) return [];
-  return [
-    '## Member logs around the violation',
-    '',
-    ...logs.flatMap(([member, lines]) => [`${member}:`, '', ...lines.map((line) => `    ${line}`), '']),
-  ];
+function logLines({ seen: { runDir, fromMs, untilMs } }: SearchFinding): string[] {
+  if (runDir === null || untilMs === 0) return [];
+  const excerpts = readTimedLogs(runDir).logs.flatMap((log) => {
+    const [from, until] = [log.offsetAt(fromMs - BEFORE_MS), log.offsetAt(untilMs + AFTER_MS)];
+    const lines = log.lines(from, Math.min(until, from + MAX_BYTES)).slice(0, MAX_LINES);
+    const texts = [...lines.map(({ text }) => text), ...((lines.at(-1)?.end ?? until) < until ? ['...'] : [])];
+    return texts.length === 0 ? [] : [`${log.member}:`, '', ...texts.map((text) => `    ${text}`), ''];
+  });
+  return excerpts.length === 0 ? [] : ['## Member logs around the violation', '', ...excerpts];
 }

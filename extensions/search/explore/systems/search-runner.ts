@@ -21,6 +21,7 @@ export interface SearchRunnerOptions {
   readonly directory: Pick<SearchDirectory, 'newRun'>;
   readonly chosen: SystemSubject;
   readonly cluster: ClusterName;
+  readonly dockerHosts?: readonly string[] | undefined;
   readonly signal: AbortSignal;
   readonly expect?: readonly ScopedExpectation[] | undefined;
 }
@@ -90,19 +91,17 @@ export class SystemSearchRunner implements Pick<SystemSearchEnv, 'run' | 'drop'>
   }
 
   async #runOn(plan: Plan, reusable: ReusableCluster | undefined): Promise<SearchRunResult> {
-    const { directory, chosen: system, cluster, signal } = this.#options;
+    const { directory, chosen: system, cluster, dockerHosts, signal } = this.#options;
     const runDir = directory.newRun();
-    let zeroMs: number | undefined;
     const onProgress = (): void => {
       // A run's first progress report comes as soon as its members have started.
-      zeroMs ??= Date.now();
       this.#hasStarted = true;
     };
     try {
       const needsReport = (verdict: Pick<SystemRun, 'properties'>): boolean => violatedIn(verdict).length > 0;
-      const request = { plan, cluster, subject: system, reusable, needsReport, signal, onProgress };
+      const request = { plan, cluster, dockerHosts, subject: system, reusable, needsReport, signal, onProgress };
       const verdict = await runIntoDirectory(request, runDir);
-      if (verdict !== undefined) return { ...verdict, runDir, zeroMs };
+      if (verdict !== undefined) return { ...verdict, runDir };
     } catch (error) {
       this.drop({ runDir });
       if (!this.#hasStarted || !isStartFailure(error)) throw error;

@@ -79,9 +79,12 @@ describe.skipIf(process.platform !== 'linux')("the image's files", () => {
   });
 });
 
-it.each(['member.js', 'driver.js', 'queue.js'])('%s imports no other file, which an image may lack', (name) => {
-  expect(readFileSync(join(ROOT, 'dist', name), 'utf8').match(/(import\(|from )"\.\/[^"]+"/g)).toBeNull();
-});
+it.each(['member.js', 'driver.js', 'inspector.js', 'queue.js'])(
+  '%s imports no other file, which an image may lack',
+  (name) => {
+    expect(readFileSync(join(ROOT, 'dist', name), 'utf8').match(/(import\(|from )"\.\/[^"]+"/g)).toBeNull();
+  },
+);
 
 it('each image label gets its own instruction, because Podman parses two in one as a single label', async () => {
   let labels: readonly string[] = [];

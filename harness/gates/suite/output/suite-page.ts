@@ -38,8 +38,8 @@ export function suitePage(summary: SuiteSummary, draw: ChartRenderer): string {
         findingsOf(summary),
         notesOf(summary),
         [],
-        ({ scenario, report }) =>
-          html`<p class="witness">${report && html`<a href="${report}">report</a> · `}<code>${scenario.command}</code></p>`,
+        ({ scenario, report, runReport }) =>
+          html`<p class="witness">${report && html`<a href="${report}">report</a> · `}${runReport && html`<a href="${runReport}#events">events and logs</a> · `}<code>${scenario.command}</code></p>`,
       ),
     ],
   );

@@ -29,6 +29,8 @@ import { gapsOf, isDue, phaseChanges, phaseFindings, reasonOf } from './upgrade-
 
 export interface ScenarioRow {
   readonly name: string;
+  /** That of the suite. */
+  readonly directory: string;
   readonly status: 'valid' | 'allowed' | 'invalid' | 'unknown' | 'not-due';
   readonly word: Result['word'] | 'error' | 'interrupted' | 'not due';
   readonly outcome: Outcome;
@@ -69,7 +71,7 @@ const COLUMNS: Readonly<Record<string, (series: SeriesSummary, outcome: Outcome)
 
 export function summarizeSuite(suite: SuiteResult): SuiteSummary {
   const { revision, against, notCompared, seed } = suite;
-  const rows = suite.scenarios.map((scenario) => rowOf(scenario, suite));
+  const rows = suite.scenarios.map((scenario) => ({ ...rowOf(scenario, suite), directory: suite.dir }));
   const columns = Object.entries(COLUMNS).filter(([, read]) =>
     rows.some(({ series, outcome }) => series && read(series, outcome) !== undefined),
   );
@@ -89,7 +91,7 @@ export function summarizeSuite(suite: SuiteResult): SuiteSummary {
   };
 }
 
-function rowOf(scenario: SuiteResult['scenarios'][number], suite: SuiteResult): ScenarioRow {
+function rowOf(scenario: SuiteResult['scenarios'][number], suite: SuiteResult): Omit<ScenarioRow, 'directory'> {
   const { dir, notCompared, flags = [] } = suite;
   const { name } = scenario;
   const { runs, next } = 'series' in scenario ? scenario.series.model : { runs: [], next: [] };
@@ -100,6 +102,11 @@ function rowOf(scenario: SuiteResult['scenarios'][number], suite: SuiteResult): 
   if ('error' in scenario) {
     const { exitCode, error: reason } = scenario;
     const outcome = { name, subject: '', result: { exitCode, reason }, changes: [], notCompared, caveats: [] };
+    if (scenario.check !== undefined) {
+      const { command, report } = scenario.check;
+      const word = exitCode === EXIT.invalid ? 'invalid' : 'unknown';
+      return { name, status: word, word, outcome, command, report: report && relative(dir, report) };
+    }
     return { name, status: 'unknown', word: exitCode === EXIT.interrupted ? 'interrupted' : 'error', outcome, command };
   }
   if ('upgrade' in scenario) return { ...upgradeRow(scenario, suite), command };
@@ -110,7 +117,10 @@ function rowOf(scenario: SuiteResult['scenarios'][number], suite: SuiteResult): 
   return { name, status, word, outcome: outcomeOf(series), series, report, command };
 }
 
-function upgradeRow({ name, upgrade, exitCode }: UpgradeOutcome, suite: SuiteResult): Omit<ScenarioRow, 'command'> {
+function upgradeRow(
+  { name, upgrade, exitCode }: UpgradeOutcome,
+  suite: SuiteResult,
+): Omit<ScenarioRow, 'command' | 'directory'> {
   const notCompared = isDue(upgrade) ? undefined : (suite.notCompared ?? 'not due without --against');
   const result = { exitCode, reason: notCompared ?? reasonOf(upgrade) };
   const outcome = { name, subject: '', result, changes: phaseChanges(upgrade), notCompared, caveats: [] };
@@ -209,6 +219,8 @@ export interface SuiteFinding extends Finding {
   readonly scenario: ScenarioRow;
   /** The page that shows it, relative to the suite's directory. */
   readonly report: string | undefined;
+  /** The page of the run that it shows, likewise. */
+  readonly runReport: string | undefined;
 }
 
 /**
@@ -221,6 +233,10 @@ export function findingsOf({ rows }: Pick<SuiteSummary, 'rows'>): SuiteFinding[]
         ...finding,
         scenario,
         report: report === undefined ? scenario.report : `${scenario.name}/${report}`,
+        runReport:
+          report === undefined
+            ? runs[0]?.report && relative(scenario.directory, runs[0].report)
+            : `${scenario.name}/${report}`,
         text: `${scenario.name}: ${finding.text}`,
         runs: slo === undefined ? runs.slice(0, 1).map((run) => ({ ...run, report: undefined })) : [],
         evidence: slo === undefined ? finding.evidence : [`worst run: ${sloDetail(slo)}`, ...finding.evidence],
@@ -239,7 +255,7 @@ function findingsIn({
   // A scenario can pass with unknown runs.
   if (result.exitCode === EXIT.ok) return all.filter(({ status }) => status === 'allowed');
   if (all.some(({ status }) => status !== 'allowed')) return all;
-  const isError = word === 'error';
+  const isError = word === 'error' || ((series ?? upgrade) === undefined && word === 'invalid');
   const far = series?.compared && farWorseText(series.compared.comparison);
   const brief = isError
     ? ([result.reason.replace(/[:;(].*/s, '').trim(), result.reason] as const)
@@ -247,7 +263,18 @@ function findingsIn({
       ? ([far, far] as const)
       : undefined;
   const harm = isError ? 'recovery' : 'evidence';
-  return [...all, { harm, status: 'unknown', text: result.reason, brief, evidence: [], effects: [], runs: [] }];
+  return [
+    ...all,
+    {
+      harm,
+      status: isError && word === 'invalid' ? word : 'unknown',
+      text: result.reason,
+      brief,
+      evidence: [],
+      effects: [],
+      runs: [],
+    },
+  ];
 }
 
 export const WARNING_LEGEND =
