@@ -11,6 +11,7 @@ import { type Proposal, REVIEW } from '../../gates/suite/proposal/propose.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { withoutUnmetSlos, withProposals } from '../../gates/suite/proposal/suite-text.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
+import type { SuiteResult } from '../../gates/suite/suite.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import { UserError } from '../../model/errors.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
@@ -82,7 +83,7 @@ export async function measureDraft(
   await writeSuiteFiles(result);
   const copy = join(result.dir, 'proposed.yaml');
   io.stdout.write(
-    `\n${proposalsText(new Map([['all scenarios', { slos: shared, expect: [], notes: [] }], ...proposals]))}${leftOutText(leftOut)}report: ${join(result.dir, FILES.report)}\n`,
+    `\n${discoveriesText(result)}${proposalsText(new Map([['all scenarios', { slos: shared, expect: [], notes: [] }], ...proposals]))}${leftOutText(leftOut)}report: ${join(result.dir, FILES.report)}\n`,
   );
   writeNewFiles([{ path: copy, text }], io);
   const isReady = [...proposals.values()].every(({ problem }) => problem === undefined);
@@ -101,6 +102,20 @@ export function checkCommand({ system, protocol, program, image, binary, cluster
     ...((!isReal || cluster === 'docker') && { cluster }),
   }).flatMap(([name, value]) => (value === undefined ? [] : `--${name} ${shellQuote(String(value))}`));
   return formatCommand(`${isReal ? 'doctor' : 'nemesis'} ${flags.join(' ')}`);
+}
+
+/** Lists each scenario with an invalid run, also those that were then simplified or left out. */
+function discoveriesText({ scenarios }: SuiteResult): string {
+  const found = scenarios.flatMap((scenario) => {
+    const { findings = [], next = [] } = 'series' in scenario ? scenario.series.model : {};
+    const finding = findings.find(({ status }) => status === 'invalid');
+    if (finding === undefined) return [];
+    const [run] = finding.runs;
+    const pointers = { report: run?.report, replay: next.find(({ label }) => label === 'replay')?.text };
+    const lines = Object.entries(pointers).map(([label, text]) => (text ? `    ${label}  ${text}\n` : ''));
+    return paragraphs(`  ${scenario.name}: ${finding.text}${run?.detail ? `: ${run.detail}` : ''}`) + lines.join('');
+  });
+  return found.length === 0 ? '' : `Failures that the runs met\n${found.join('')}\n`;
 }
 
 /** Prints what `init` has measured, with what needs a decision last. */

@@ -24,7 +24,7 @@ const TIMED = { steps: [{ delay: '1ms at n1', for: '2s' }] };
 const DIVERGING = { protocol: 'textbook/swim', steps: [{ partition: 'one', for: '20s' }, 'check'] } as const;
 const PLAIN = { time: '3s' };
 
-test('each scenario gets its first alternative that works, and only a promise that is broken is for review', async () => {
+test('each scenario gets its first alternative that works, and only a violation is for review', async () => {
   enterProject({});
   const standard = {
     works: [{ options: TIMED, needs: 'luck' }, { options: PLAIN }],
@@ -43,7 +43,7 @@ test('each scenario gets its first alternative that works, and only a promise th
     works: TIMED,
     undetected: TIMED,
     broken: PLAIN,
-    optional: expect.stringMatching(/luck.*convergence/),
+    optional: expect.stringMatching(/luck.*convergence.*REVIEW/),
   });
   expect([...proposals].filter(([, { notes }]) => notes.join().includes('REVIEW'))).toMatchObject([['broken', {}]]);
 });

@@ -15,7 +15,7 @@ const MAX_HOST_FRACTION = 0.25;
 
 export interface Alternative {
   readonly options: Scenario['options'];
-  /** What it needs that a correct service may lack, such as new addresses. A failure is then no finding. */
+  /** What it needs that a correct service may lack, such as new addresses. A failure is then not expected, but left for review. */
   readonly needs?: string;
   readonly needsTcp?: true;
   readonly isExpensive?: true;
@@ -63,7 +63,7 @@ export function rejectionOf(
   if (needs !== undefined) {
     const host = { cores: availableParallelism(), bytes: hostMemory() };
     const cost = isExpensive && runs.map((run) => whyNotCarried(run, plan.members.length, host)).find(Boolean);
-    const why = error ?? cost ?? invalid ?? describeRuns('unknown', runs);
+    const why = error ?? cost ?? (invalid && `${invalid} (${REVIEW})`) ?? describeRuns('unknown', runs);
     return why === undefined ? undefined : { reason: `with ${needs}, ${why}`, rest };
   }
   // Steps that end early leave a run unknown, even if the failure is expected.
