@@ -3,9 +3,9 @@
  * count as disturbances: nothing is required of a member that is down, and the others stay connected.
  */
 
+import { downAt } from '../../../harness/facts/membership/durations.ts';
 import { isEmptyExtent } from '../../../harness/facts/timeline/fault-extents.ts';
 import { type Intervals, mergeIntervals, overlaps } from '../../../harness/facts/timeline/intervals.ts';
-import { endOf } from '../../../harness/facts/timeline/uptimes.ts';
 import type { Timeline } from '../../../harness/facts/timeline.ts';
 import { hasExactTimes, plannedAbsences } from '../../../harness/model/claims/conditions.ts';
 import { linksOf, targetsOf, withLinks } from '../../../harness/model/fault.ts';
@@ -120,7 +120,7 @@ export function downtimes(timeline: Timeline, members: ReadonlySet<string>): Int
     let downFrom = Number.NEGATIVE_INFINITY;
     for (const uptime of uptimes) {
       if (uptime.from > downFrom) intervals.push([downFrom, uptime.from]);
-      downFrom = Math.min(endOf(uptime), uptime.leftAt ?? Number.POSITIVE_INFINITY);
+      downFrom = downAt(uptime);
     }
     if (downFrom < Number.POSITIVE_INFINITY) intervals.push([downFrom, Number.POSITIVE_INFINITY]);
   }

@@ -65,6 +65,26 @@ describe('accuracy', () => {
   });
 
   it.each([
+    ['after the kill, but before its exit is recorded', 1040, 'valid'],
+    ['just before the kill', 990, 'invalid'],
+  ])('a member is declared dead %s', (_, atMs, verdict) => {
+    const channels = [
+      { name: 'swim', role: 'membership', claims: [claim('accuracy')], bounds: { refutationMs: 1000 } },
+    ];
+    const history = new TestHistory({ channels, faults: [KILL] });
+    history.fault(1000, 'k', 'kill', 'start').member('n3', 1070, 'crash').up('n3', 3000, 1, 2);
+    history.observe(atMs, 'n1', 'swim', {
+      kind: 'status',
+      subject: 'n3',
+      subjectLife: 0,
+      status: 'dead',
+      incarnation: 0,
+    });
+    history.fault(3000, 'k', 'kill', 'end').phase(10_000, 'heal').phase(11_000, 'final').end(12_000);
+    expect(history.property(createAccuracyChecker, 'accuracy').verdict).toBe(verdict);
+  });
+
+  it.each([
     ['saw it leave and return', ['left', 'alive'], 'invalid'],
     ['missed its leave', ['suspect', 'alive'], 'valid'],
     ['has not seen it return', ['left', 'suspect'], 'valid'],
