@@ -5,6 +5,7 @@
  * - `follow` reads paths from stdin, and prints what is appended to these files. Both are JSON lines.
  */
 import { execFileSync } from 'node:child_process';
+import { statSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Sections } from '../../model/recorded/diagnostics.ts';
@@ -62,7 +63,10 @@ async function abort(): Promise<void> {
   // The exit of a parent ends its children.
   for (const { pid } of dumping(memberProcesses(), 'SIGABRT').slice(0, MAX_PROCESSES).reverse()) {
     // A limit of one byte also keeps the kernel from piping a core dump to the host's crash reporter.
-    attempt(() => execFileSync('prlimit', [`--pid=${pid}`, '--core=1'], { stdio: 'ignore' }));
+    attempt(() => {
+      const { uid, gid } = statSync(`/proc/${pid}`);
+      execFileSync('prlimit', [`--pid=${pid}`, '--core=1'], { stdio: 'ignore', uid, gid });
+    });
     attempt(() => process.kill(pid, 'SIGABRT'));
     await sleep(100);
   }

@@ -5,11 +5,13 @@ import { readLogEnd } from '../../host/log-end.ts';
 import type { Sections } from '../../model/recorded/diagnostics.ts';
 import type { MemberAccess } from '../common/backend.ts';
 import { withTimeout } from '../common/timeout.ts';
+import { groupGoroutines } from './goroutines.ts';
 import type { Description } from './inspector.ts';
 
 const TIMEOUT_MS = 30_000;
 /** A dump is complete once the log has not grown for `QUIET_MS`. */
 const [QUIET_MS, MAX_WAITS] = [250, 20];
+const [MAX_DUMP_BYTES, MAX_SHOWN_LENGTH] = [1 << 25, 1 << 20];
 const NOT_ABORTED = 'Go and Python print them only as they exit. Send the process SIGABRT, and read its log.';
 
 /** The members' environment. Python prints its stacks on SIGABRT only with this. */
@@ -52,10 +54,12 @@ export async function takeStacks(targets: readonly Target[], mayEnd: boolean): P
   );
 }
 
-async function dumpIn(log: string, offset: number): Promise<string | undefined> {
+async function dumpIn(log: string, offset: number): Promise<string> {
   for (let [size, waits] = [offset, MAX_WAITS]; waits > 0 && (size === offset || size !== sizeOf(log)); waits--) {
     size = sizeOf(log);
     await sleep(QUIET_MS);
   }
-  return readLogEnd(log, offset);
+  const dump = groupGoroutines(readLogEnd(log, offset, MAX_DUMP_BYTES) ?? '');
+  if (dump.length <= MAX_SHOWN_LENGTH) return dump;
+  return `${dump.slice(0, dump.lastIndexOf('\n', MAX_SHOWN_LENGTH) + 1)}The rest is left out.`;
 }

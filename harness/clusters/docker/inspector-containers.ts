@@ -17,7 +17,7 @@ export async function inspectContainer(
   life: number,
 ): Promise<MemberAccess> {
   const [name, shared] = [`${container}-inspector`, `container:${container}`];
-  const capabilities = [...PROCESS_CAPABILITIES, 'KILL', 'NET_ADMIN', 'NET_RAW', 'SYS_RESOURCE'];
+  const capabilities = [...PROCESS_CAPABILITIES, 'KILL', 'NET_ADMIN', 'NET_RAW', 'SETUID', 'SETGID'];
   const helper = await startHelper(engine, { image, run, name, network: shared, processes: shared, capabilities });
   const shell = new ExecShell(engine, helper.container);
   return {
