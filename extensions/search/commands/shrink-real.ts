@@ -52,14 +52,15 @@ export async function shrinkReal(path: string, flags: Flags, loaded: ProtocolSet
   if (flags.cluster === 'sim' || flags.program !== undefined) return false;
   const request = toRunRequest({ ...flags, plan: path });
   // `--binary` may name Go source, which only the simulator takes.
-  const { only } = await subjectOfRequest(toRunRequest({ system: flags.system, plan: path }), loaded);
+  const named = await subjectOfRequest(toRunRequest({ system: flags.system, plan: path }), loaded);
+  const { only } = named;
   if (flags.cluster === undefined && (!isAdapter(only) || only.go !== undefined)) return false;
-  if (!isAdapter(only))
-    throw new UserError(
-      'only a system can be shrunk on a real cluster',
-      flags.cluster,
-      'use --confirm-on instead of --cluster',
-    );
+  if (!isAdapter(only)) {
+    // This asks for the adapter, if the plan needs one.
+    await readPlanOrRun(path, named.registry.catalog);
+    const hint = 'use --confirm-on instead of --cluster';
+    throw new UserError('only a system can be shrunk on a real cluster', flags.cluster, hint);
+  }
   const unused = flags.witness === undefined ? flags.confirmOn && '--confirm-on' : '--witness';
   if (unused) throw new UserError('this flag needs the simulator', unused, 'leave it out');
   const subject = (await subjectOfRequest(request, loaded)) as SystemSubject;

@@ -9,8 +9,9 @@ import { hearsay } from '../adoption/adoption.testkit.ts';
 
 const ADAPTER = fileURLToPath(new URL('adapter.mjs', import.meta.url));
 
-const printed = (output: string, command: string): string[] =>
-  RegExp(`hearsay (${command} .*)`)
+/** Returns the arguments of the command that follows the label. */
+const printed = (output: string, label: string): string[] =>
+  RegExp(`^${label} +\\S+ \\S+cli.js (.*)`, 'm')
     .exec(output.replace(/ \\\n +/g, ' '))?.[1]
     ?.split(' ') ?? [];
 
@@ -26,7 +27,7 @@ test.skipIf((await netnsSkipReason('root')) !== undefined)(
     for (const args of [['shrink'], ['shrink', '--cluster', 'netns'], ['replay', '--break']])
       expect(await hearsay(...args, 'red')).toEqual({ code: 64, output: expect.stringContaining('--system') });
 
-    const held = await hearsay(...printed(red.output, 'replay').slice(0, 4), '--break', '--break-for', '1s');
+    const held = await hearsay(...printed(red.output, 'replay'), '--break', '--break-for', '1s');
     expect(held).toEqual({ code: 1, output: expect.stringContaining('Holding the cluster for 1 s') });
 
     const { code, output } = await hearsay(...printed(red.output, 'shrink'));
