@@ -11,7 +11,7 @@ import { printable, type Terminal } from './layout.ts';
 const [MAX_LINES, MAX_LENGTH] = [6, 240];
 const RANKS = { error: 0, warning: 1, gap: 2 };
 
-/** A log line is not wrapped, so that it can be searched for. Errors come first if there are too many. */
+/** A log line is not wrapped, so that it can be searched for. Of too many, the latest errors and warnings are shown. */
 export function newLogLines(
   plan: Plan,
   verdict: RunVerdict,
@@ -28,7 +28,7 @@ export function newLogLines(
   if (kinds.length === 0)
     return [`${heading}  until the violation, members logged only what they had logged ${healthy}`];
   const shown = kinds
-    .toSorted((a, b) => RANKS[a.first.tone ?? 'gap'] - RANKS[b.first.tone ?? 'gap'])
+    .toSorted((a, b) => RANKS[a.first.tone ?? 'gap'] - RANKS[b.first.tone ?? 'gap'] || b.first.ms - a.first.ms)
     .slice(0, MAX_LINES)
     .sort((a, b) => a.first.ms - b.first.ms);
   const times = shown.map(({ first }) => `${(first.ms / 1000).toFixed(3)} s`);

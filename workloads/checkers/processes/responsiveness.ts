@@ -115,7 +115,7 @@ function whatPeersSaw(
   if (state?.event === 'state' && state.ports?.length === 0 && entries.length > 0)
     return `It has no open port, ${inService}.`;
   const rejoined = entries.filter(({ entry }) => entry?.status === 'alive' && entry.time >= since);
-  const how = `To tell the adapter from the service, replay the run and send the request of view() to ${member} by hand: if the response is right, fix the adapter.`;
+  const how = `To tell the adapter from the service, read its stacks, or replay with --break and send it the request of view(): if the response is right, fix the adapter.`;
   if (rejoined.length === 0) return how;
   return `${names(rejoined.map(({ peer }) => peer))} saw it rejoin, so only its client API or the adapter failed. ${how}`;
 }
