@@ -25,8 +25,7 @@ export function sanitize(text: string): string {
   });
 }
 
-export const unicodeEscape = (character: string): string =>
-  `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+const unicodeEscape = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
 /** Truncates text to at most `length` characters, ending in an ellipsis if it was too long. */
 export function shorten(text: string, length: number): string {
@@ -106,3 +105,6 @@ export function htmlTable({ title, columns, rows }: Table<HtmlValue>, className?
   const lines = rows.map((row) => html`<tr><th scope="row">${row.title}</th>${tableCells(columns, row.cells)}</tr>`);
   return tableFrame([{ text: title }, ...columns], html`<tbody>${lines}</tbody>`, className);
 }
+
+/** JSON that can stand in a script element. */
+export const inertJson = (value: unknown): string => JSON.stringify(value).replace(/[<\u2028\u2029]/g, unicodeEscape);

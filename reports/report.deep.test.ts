@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { OVERLOADED } from '../harness/model/recorded/overload.ts';
 import { EXIT, type RunVerdict } from '../harness/model/verdict.ts';
 import type { Data } from '../impl/protocol.ts';
+import { EVENTS_SCRIPT } from './events/section.ts';
 import { createReport, type Report } from './report.ts';
 import { stubRenderer } from './stub-renderer.testkit.ts';
 import { renderChart, renderReport, type SyntheticOptions, syntheticRun } from './synthetic-run.testkit.ts';
@@ -339,18 +340,24 @@ test('flags a fault that affected nothing, and does not show an uncounted fault 
   `);
 });
 
-test('the Content Security Policy allows only the style sheet, and the page loads nothing', () => {
+/** Removes the script of the list of events, and its data if that has no markup. */
+const withoutScripts = (page: string): string =>
+  page
+    .replace(`<script id="code">${EVENTS_SCRIPT}</script>`, '')
+    .replace(/<script type="application\/json">[^<]*<\/script>/, '');
+
+test('the Content Security Policy allows only the style sheet and the list of events, and the page loads nothing', () => {
   const { html } = plainReport;
   const policy = /<meta http-equiv="Content-Security-Policy" content="([^"]+)">/.exec(html)?.[1] ?? '';
   const style = /<style>([\s\S]*?)<\/style>/.exec(html)?.[1] ?? '';
-  const hash = createHash('sha256').update(style).digest('base64');
-  expect(policy).toBe(`default-src 'none'; style-src 'sha256-${hash}'; base-uri 'none'; form-action 'none'`);
+  const hashOf = (text: string): string => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
+  expect(policy).toBe(
+    `default-src 'none'; style-src ${hashOf(style)}; script-src ${hashOf(EVENTS_SCRIPT)}; worker-src blob:; base-uri 'none'; form-action 'none'`,
+  );
   expect(html.indexOf('Content-Security-Policy')).toBeLessThan(html.indexOf('<style>'));
-  for (const page of [html, hostileReport.html]) {
+  for (const page of [html, hostileReport.html].map(withoutScripts)) {
     const tags = page.match(/<[^>]+>/g) ?? [];
-    expect(tags.filter((tag) => /^<(?:script|img|link|iframe|object|embed|base|form|use|image)\b/i.test(tag))).toEqual(
-      [],
-    );
+    expect(tags.filter((tag) => /^<(?:script|img|link|iframe|object|embed|base|use|image)\b/i.test(tag))).toEqual([]);
     expect(
       tags.filter((tag) => / (?:src|style|srcdoc|action|on[a-z]+)=(?![^"]*&gt;)/.test(tag.replace(/"[^"]*"/g, '""'))),
     ).toEqual([]);
@@ -363,7 +370,7 @@ test('the Content Security Policy allows only the style sheet, and the page load
 
 test('escapes hostile text everywhere', () => {
   const { html, json } = hostileReport;
-  expect(html).not.toMatch(/<img|<!--|<\/script/i);
+  expect(withoutScripts(html)).not.toMatch(/<img|<!--|<\/script/i);
   // biome-ignore lint/suspicious/noControlCharactersInRegex: none of these may reach the page
   expect(html).not.toMatch(/[\u0000-\u0009\u000b-\u001f\u2028\u2029]/);
   expect(html).toContain('&lt;img src=x onerror=alert(1)&gt;');
@@ -448,7 +455,7 @@ test('renders a page for an empty or truncated history', () => {
       "14 of 14 wrong views lasted until the end of the run.",
     ]
   `);
-  expect(html).not.toMatch(/NaN|Infinity/);
+  expect(withoutScripts(html)).not.toMatch(/NaN|Infinity/);
 });
 
 test('omits dissemination if no member reports it, and titles the section "Convergence"', () => {

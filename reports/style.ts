@@ -69,7 +69,7 @@ const EVENTS_STYLE = `.event-lanes{display:grid;grid-template-columns:max-conten
 #events .note{max-width:none;margin:6px 0}.event-filters:not([hidden]),.event-filters fieldset{display:flex;flex-wrap:wrap;align-items:center;gap:6px 16px;margin:0 0 6px;padding:0;border:0;font-size:13px}
 .event-filters fieldset{flex-basis:100%;margin:0}.event-filters legend{float:left;padding:0}.event-filters [type=number]{width:6em}
 .event-list{position:relative;max-height:min(70vh,560px);overflow:auto;overflow-anchor:none;border:1px solid var(--line);border-radius:5px}.event-list button:not([hidden]){display:block;margin:6px auto}
-.event-list table{margin:0;font:12px/1.45 ui-monospace,SFMono-Regular,Menlo,Consolas,monospace}.event-list :is(th,td){padding:1px 6px;border:0;white-space:nowrap}.event-list tr>:first-child{text-align:right}
+.event-list table{margin:0;font:12px/1.45 ui-monospace,SFMono-Regular,Menlo,Consolas,monospace}.event-list :is(th,td){padding:1px 6px;border:0;white-space:nowrap}.event-list tr>:first-child{text-align:right}.event-list tbody th{font-weight:inherit}
 .event-list thead th{position:sticky;top:0;background:var(--page)}.event-list td:last-child{width:100%;white-space:pre-wrap;overflow-wrap:anywhere}
 .event-list tbody tr:not(.log){background:var(--panel)}.event-list .warning{color:var(--doubt);font-weight:400}.event-list .error{color:var(--bad)}.event-list .gap{color:var(--soft);font-style:italic}.event-list :is(.fault,.violation){font-weight:700}
 #diagnostics pre{max-height:420px;overflow:auto}.event-list .new td:nth-child(3)::after{content:" new";font-weight:700}

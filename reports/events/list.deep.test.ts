@@ -24,7 +24,7 @@ test.skipIf(NO_BROWSER).for([420, 1300])('filters, searches and selects a range 
   const { page, complaints } = await watchedPage(browser, { viewport: { width, height: 900 } });
   await page.goto(`${pathToFileURL(path).href}#events`);
   const column = (index: number, rows = 'tr') =>
-    page.locator(`#events tbody ${rows} td:nth-child(${index})`).allTextContents();
+    page.locator(`#events tbody ${rows} > :nth-child(${index})`).allTextContents();
   const times = async () => (await column(1)).map(Number);
 
   const [list, row] = await Promise.all(
@@ -48,7 +48,7 @@ test.skipIf(NO_BROWSER).for([420, 1300])('filters, searches and selects a range 
   await page.getByLabel('logs', { exact: true }).press('Space');
   expect(await column(3)).not.toContain('log');
 
-  await page.getByLabel('From').focus();
+  await page.getByRole('spinbutton', { name: 'From' }).focus();
   await page.keyboard.type('4');
   await page.keyboard.press('Tab');
   await page.keyboard.type('9.5');

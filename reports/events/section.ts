@@ -2,13 +2,13 @@
 import { formatInOneUnit, formatNumber, listed, plural } from '../../harness/util/format.ts';
 import { NS_PER_MS } from '../../harness/util/time-units.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
-import { html, type Markup, trusted } from '../html.ts';
+import { html, inertJson, type Markup, trusted } from '../html.ts';
 import { faultColour } from '../palette.ts';
 import type { ReportModel } from '../report-model.ts';
 import { EVENT_KINDS, type ListData, type RunEvent } from './event.ts';
 import type { HistoryEvents } from './history-events.ts';
 import { LogEvents } from './log-events.ts';
-import { BUDGETS, embedded, selectEvents } from './select-events.ts';
+import { BUDGETS, selectEvents } from './select-events.ts';
 import { suspectTimeOf, timedViolations } from './suspect-time.ts';
 
 export { default as EVENTS_SCRIPT } from './browser/list.js?raw' with { type: 'text' };
@@ -64,12 +64,12 @@ function eventList(model: ReportModel, history: HistoryEvents): Markup {
 <p class="note" role="status">Scripts are off, so only ${plural(rows.length, 'event')} are shown.</p>
 ${suspect && events.some(({ isNew }) => isNew) && html`<p class="note">A log line is <b>new</b> if no member logged one like it before ${formatNumber(suspect.fromMs / 1000)} s, while the run was healthy.</p>`}
 ${omitted.length > 0 && html`<p class="note" id="omitted-events">To stay small, this page leaves out ${listed([...omitted.slice(0, MAX_NAMED), ...more])}. It keeps what is nearest to the start, the fault and ${suspect ? 'the violation' : 'the end'}.</p>`}
-<script type="application/json">${trusted(embedded(data))}</script>`;
+<script type="application/json">${trusted(inertJson(data))}</script>`;
 }
 
 function rowOf({ ms, member, kind, text, tone, isNew }: RunEvent): Markup {
   const classes = [kind, tone, isNew && 'new'].filter(Boolean).join(' ');
-  return html`<tr class="${classes}"><td>${(ms / 1000).toFixed(3)}</td><td>${member}</td><td>${kind}</td><td>${text}</td></tr>`;
+  return html`<tr class="${classes}"><th scope="row">${(ms / 1000).toFixed(3)}</th><td>${member}</td><td>${kind}</td><td>${text}</td></tr>`;
 }
 
 function controls(events: readonly RunEvent[], members: readonly string[]): Markup {
@@ -102,7 +102,7 @@ function lanes({ timeline }: ReportModel, { axisMs, events }: ListData, members:
     .filter(({ kind }) => kind === 'violation')
     .map(({ ms }) => html`<path class="violated" d="M${xOf(ms)} 0v10"/>`);
   const lane = (label: string, member: string | undefined, content: readonly Markup[]): Markup =>
-    html`<span>${label}</span><svg viewBox="0 0 ${WIDTH} 10" preserveAspectRatio="none"${member !== undefined && html` data-member="${member}"`}>${content}<path class="ticks"/><path class="ticks loud"/>${marks}<rect class="range" height="10" width="0"/></svg>`;
+    html`<span>${label}</span><svg viewBox="0 0 ${WIDTH} 10" preserveAspectRatio="none" aria-hidden="true"${member !== undefined && html` data-member="${member}"`}>${content}<path class="ticks"/><path class="ticks loud"/>${marks}<rect class="range" height="10" width="0"/></svg>`;
   const downtimes = (member: string) =>
     (timeline.actualUptimes.get(member) ?? []).flatMap(({ until }, index, all) =>
       until === Infinity ? [] : { from: until, until: all[index + 1]?.from ?? Infinity, colour: '#8a8a8a' },

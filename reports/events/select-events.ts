@@ -1,8 +1,9 @@
 /** Chooses the events that fit into a page: those nearest to the violation, to the fault before it, and to the start. */
+
 import type { TimedLog } from '../../harness/model/recorded/timed-logs.ts';
 import { formatInOneUnit, formatNumber } from '../../harness/util/format.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
-import { sanitize } from '../html.ts';
+import { inertJson, sanitize } from '../html.ts';
 import { EVENT_KINDS, type EventKind, type RunEvent } from './event.ts';
 import type { HistoryEvents, LazyEvent } from './history-events.ts';
 import type { LogEvents } from './log-events.ts';
@@ -16,16 +17,13 @@ export interface Selection {
   readonly omitted: readonly string[];
 }
 
-/** JSON that can stand in a script element. */
-export const embedded = (value: unknown): string => JSON.stringify(value).replaceAll('<', '\\u003c');
-
 /** Takes items from the middle outwards, and two before it for each after it, until they fill `bytes`. */
 function nearest<Item>(length: number, middle: number, bytes: number, itemAt: (index: number) => Item) {
   const taken = new Map<number, Item>();
   for (let [before, after, left] = [middle - 1, middle, bytes]; before >= 0 || after < length; ) {
     const index = before >= 0 && (after >= length || taken.size % 3 !== 0) ? before-- : after++;
     const item = itemAt(index);
-    left -= Buffer.byteLength(embedded(item));
+    left -= Buffer.byteLength(inertJson(item));
     if (left < 0) break;
     taken.set(index, item);
   }
@@ -106,7 +104,7 @@ export function selectEvents(
   let left = budget.logs;
   for (const [index, log] of logs.toSorted((a, b) => a.bytes - b.bytes).entries()) {
     const selected = selectOfLog(log, reader, anchorsMs, left / (logs.length - index));
-    left -= Buffer.byteLength(embedded(selected.events));
+    left -= Buffer.byteLength(inertJson(selected.events));
     parts.push(selected);
   }
   return {

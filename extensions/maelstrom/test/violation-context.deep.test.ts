@@ -116,7 +116,7 @@ describe('the space-time diagram in the report of a failing run', () => {
     const moment = violationDiagram(plan, { properties }, { messages: [] }, lines);
     // n4 is shown because it took over; n5 only agrees and is omitted.
     expect(moment?.members).toEqual(['n1', 'n2', 'n4']);
-    const unreached = [{ ...lost, witness: { summary: 'it never reached n3.', lines: witness } }];
+    const unreached = [{ ...lost, witness: { summary: 'it never reached n3.', lines: witness.slice(0, 2) } }];
     expect(violationDiagram(plan, { properties: unreached }, { messages: [] }, lines)?.members).toContain('n3');
     expect(moment?.cause).toMatchInlineSnapshot(
       `"n1 acknowledged the write at 4.1 s, while it was partitioned from n2–n5 (partition cut, 3.0 to 9.0 s); n4 took over slots 0-99 at 7.0 s."`,

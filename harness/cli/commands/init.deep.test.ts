@@ -35,7 +35,8 @@ test('an existing file is measured and left alone, and its failure is proposed f
   const { stdout } = await init('--runs 3 --seed 1');
   expect(await init('--protocol swim')).toMatchObject({ code: 64 });
   expect(read('hearsay.yaml')).toBe(text);
-  const [, page = ''] = /Failures that the runs met\n {2}split: convergence.*?report {2}(\S+)/s.exec(stdout) ?? [];
+  const [, page = ''] =
+    /Failures that the runs met\n {2}split: .*?\(convergence\).*?report {2}(\S+)/s.exec(stdout) ?? [];
   expect(read(page)).toContain('INVALID');
   const [scenario] = readSuite(/cp (\S+)/.exec(stdout)?.[1]).scenarios;
   expect(scenario?.expect).toContainEqual(

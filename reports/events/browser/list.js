@@ -25,7 +25,8 @@
   function rowOf({ ms, member = '', kind, text, tone, isNew }) {
     const row = document.createElement('tr');
     row.className = [kind, tone, isNew && 'new'].filter(Boolean).join(' ');
-    for (const cell of [(ms / 1000).toFixed(3), member, kind, text]) row.insertCell().textContent = cell;
+    row.append(Object.assign(document.createElement('th'), { scope: 'row', textContent: (ms / 1000).toFixed(3) }));
+    for (const cell of [member, kind, text]) row.insertCell().textContent = cell;
     return row;
   }
 
