@@ -11,6 +11,7 @@ import { appendLogTimes, type LogMark } from './log-times.ts';
 /** A line's time is late by at most this. Beyond 30 logs, it grows with their number, to bound the cost. */
 const POLL_EVERY_MS = 15;
 const LOGS_PER_POLL = 30;
+const POLLS_PER_LISTING = 30;
 const COPY_EVERY_MS = 500;
 const CHUNK_BYTES = 1 << 20;
 
@@ -28,22 +29,27 @@ interface FollowedLog {
 }
 
 export class LogCopier {
+  /** Once there are this many logs, most polls do not look for new ones. */
+  expectedLogs = Infinity;
   #from: string;
   readonly #to: string;
   readonly #logs = new Map<string, FollowedLog>();
   readonly #buffer = Buffer.allocUnsafe(CHUNK_BYTES);
   readonly #copyTimer = setInterval(() => this.copy(), COPY_EVERY_MS).unref();
   #ticks = 0;
-  readonly #pollTimer = setInterval(() => {
-    if (++this.#ticks % Math.ceil((this.#logs.size || 1) / LOGS_PER_POLL) === 0) this.#poll();
-  }, POLL_EVERY_MS).unref();
+  readonly #pollTimer: NodeJS.Timeout;
   #originMs: number | undefined;
   #hasEnded = false;
 
-  /** Both are directories. */
-  constructor(from: string, to: string) {
+  /** `from` and `to` are directories. */
+  constructor(from: string, to: string, pollEveryMs = POLL_EVERY_MS) {
     this.#from = from;
     this.#to = to;
+    this.#pollTimer = setInterval(() => {
+      const { size } = this.#logs;
+      if (++this.#ticks % POLLS_PER_LISTING === 0) this.#poll();
+      else if (this.#ticks % Math.ceil((size || 1) / LOGS_PER_POLL) === 0) this.#poll(size < this.expectedLogs);
+    }, pollEveryMs).unref();
   }
 
   /** Follows the logs of members that outlive the run instead, from their present ends. */
@@ -90,17 +96,19 @@ export class LogCopier {
     this.#logs.clear();
   }
 
-  #poll(): void {
-    for (const name of attempt(() => readdirSync(this.#from)) ?? []) {
-      const log = this.#logs.get(name) ?? attempt(() => this.#follow(name));
-      const size = log === undefined ? 0 : fstatSync(log.file).size;
-      if (log === undefined || size <= log.size) continue;
+  #poll(findsNew = true): void {
+    if (findsNew)
+      for (const name of attempt(() => readdirSync(this.#from)) ?? [])
+        if (!this.#logs.has(name)) attempt(() => this.#follow(name));
+    for (const log of this.#logs.values()) {
+      const { size } = fstatSync(log.file);
+      if (size <= log.size) continue;
       log.size = size;
       log.marks.push([performance.now(), size]);
     }
   }
 
-  #follow(name: string): FollowedLog {
+  #follow(name: string): void {
     appendFileSync(join(this.#to, name), '');
     const log = {
       file: openSync(join(this.#from, name), 'r'),
@@ -111,7 +119,6 @@ export class LogCopier {
       storedMarks: [],
     };
     this.#logs.set(name, log);
-    return log;
   }
 
   /** An unfinished line may end within a secret, so it waits. */
