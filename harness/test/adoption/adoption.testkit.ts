@@ -1,13 +1,15 @@
 /** Runs the CLI on the services of this directory, which stand for a team's own. */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
-import { afterAll } from 'vitest';
+import { afterAll, aroundEach } from 'vitest';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import type { HistoryLine } from '../../model/history.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
+import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 import { retryIfOverloaded } from '../e2e/overload.testkit.ts';
 
 /** The path of a file in this directory, such as `adapter.mjs`. */
@@ -36,13 +38,16 @@ interface StoredRun extends CommandResult {
 
 /**
  * Returns a function that runs `nemesis` on `netns` with a built-in adapter or one of this directory. Call it at the
- * top level of a test file. A run is repeated if a stall of the host made a violation unknown.
+ * top level of a test file. A run is repeated if a stall of the host made a violation unknown. If that happens every
+ * time on an overloaded host, the test skips, and `.ci/run` repeats it alone.
  */
 export function useNemesis(): (adapter: string, ...flags: readonly string[]) => Promise<StoredRun> {
   const directories: string[] = [];
   afterAll(() => {
     for (const directory of directories) rmSync(directory, { recursive: true, force: true });
   });
+  const skipIfOverloaded = new AsyncLocalStorage<(isInconclusive: boolean) => void>();
+  aroundEach((runTest, context) => skipIfOverloaded.run(watchHostLoad(context), runTest));
   const runOnce = async (adapter: string, flags: readonly string[]): Promise<StoredRun> => {
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-adoption-'));
     directories.push(directory);
@@ -69,6 +74,8 @@ export function useNemesis(): (adapter: string, ...flags: readonly string[]) => 
       const { isOverloaded, overrun } = existsSync(join(run.out, 'verdict.json')) ? run.verdict() : ({} as RunVerdict);
       return { run, isOverloaded, overrun };
     };
-    return (await retryIfOverloaded(attempt, ({ overrun }) => overrun === undefined)).run;
+    const last = await retryIfOverloaded(attempt, ({ overrun }) => overrun === undefined);
+    skipIfOverloaded.getStore()?.(last.overrun !== undefined);
+    return last.run;
   };
 }
