@@ -44,7 +44,9 @@ export interface FaultEffect {
 export interface PlannedEffect extends FaultEffect {
   /** The fault's ID, for messages. */
   readonly fault: string;
+  /** When the fault begins, since the start of the run. */
   readonly atMs: number;
+  /** When it ends. */
   readonly untilMs: number;
   /** The members that it acts on. Empty for a fault on links. */
   readonly targets: readonly string[];
@@ -58,10 +60,13 @@ export interface PlannedLoad {
   readonly valueBytes: number;
 }
 
-/** An interval in which a plan takes members down or pauses them. `places` are their roster indexes. */
+/** An interval in which a plan takes members down or pauses them. */
 export interface Absence {
+  /** The members' roster indexes. */
   readonly places: readonly number[];
+  /** When they stop, since the start of the run. */
   readonly atMs: number;
+  /** When the interval ends. */
   readonly untilMs: number;
   /** The members are restarted at the end, rather than resumed. */
   readonly restarts: boolean;
@@ -81,9 +86,11 @@ export interface Absence {
   readonly role?: string | undefined;
 }
 
-/** A member that a fault adds. `place` is its roster index. */
+/** A member that a fault adds. */
 export interface AddedMember {
+  /** Its unique name. */
   readonly name: string;
+  /** Its roster index. */
   readonly place: number;
   /** The member that is removed in its favour. `place` is that of the first member in this line of succession. */
   readonly replaces?: { readonly name: string; readonly place: number } | undefined;
@@ -105,7 +112,8 @@ export interface Conditions {
   readonly livesLost: readonly string[];
   /**
    * For an interval of a real system's run: the subset of `livesLost` that has yet to rejoin and serve writes again.
-   * Defaults to all of them.
+   * Defaults to all of them. Count `unrecovered ?? livesLost` if the system restores a member's data before it serves
+   * again.
    */
   readonly unrecovered?: readonly string[] | undefined;
   /** The subset of `livesLost` that may stay down until the end. Defaults to all of them. */
@@ -159,8 +167,11 @@ export type Overlay = ReadonlyMap<string, readonly string[]>;
 
 /** A period in which one process of `observer` did not list `subject` as alive. */
 export interface ObservedSuspicion {
+  /** The member whose view it is. */
   readonly observer: string;
+  /** The member that was suspected. */
   readonly subject: string;
+  /** When the observer stopped listing it as alive. */
   readonly fromMs: number;
   /** When the subject was marked dead. Undefined if it was only suspected, or had left. */
   readonly deadAtMs: number | undefined;
@@ -174,9 +185,11 @@ export interface ObservedSuspicion {
 
 /** One process of a member. */
 export interface ObservedProcess {
+  /** The member's name. */
   readonly member: string;
   /** Starts at 1, and grows with each restart without state. */
   readonly life: number;
+  /** When it was up. */
   readonly fromMs: number;
   /** When it ended or was permanently isolated. Infinity if it ran until the end. */
   readonly untilMs: number;
@@ -188,34 +201,49 @@ export interface ObservedProcess {
 
 /** A client's attempt to change data. */
 export interface ObservedWrite {
+  /** The member that got the request. */
   readonly member: string;
   /** Empty if the workload has no keys. */
   readonly key: string;
+  /** Whether it deletes the key. */
   readonly isDelete: boolean;
+  /** When the request was sent. */
   readonly fromMs: number;
+  /** When it completed. */
   readonly untilMs: number;
+  /** `fail` if it certainly had no effect, and `info` if it is indeterminate. */
   readonly outcome: 'ok' | 'fail' | 'info';
+  /** Why it did not succeed. */
   readonly error: string | undefined;
 }
 
 /** A member's report of who serves a shard: its first after a start, or a change. */
 export interface ObservedOwner {
+  /** The member that reported it. */
   readonly observer: string;
+  /** The shard's key in the observation `owners`. */
   readonly shard: string;
+  /** The member that serves the shard. */
   readonly owner: string;
+  /** When it was reported. */
   readonly atMs: number;
 }
 
-/** A period in which one process of a member reported a role. `untilMs` is Infinity if it never ended. */
+/** A period in which one process of a member reported a role. */
 export interface ObservedRole {
+  /** The member's name. */
   readonly member: string;
+  /** A key of the adapter's `memberRoles`. */
   readonly role: string;
+  /** When it first reported the role. */
   readonly fromMs: number;
+  /** When the period ended. Infinity if it never did. */
   readonly untilMs: number;
 }
 
 /** What a run's history shows. Times are ms since its start. */
 export interface RunEvidence {
+  /** When the run ended. */
   readonly endMs: number;
   /** When the final reads began. Real members are stopped between then and the end. */
   readonly finalAtMs: number;
@@ -230,7 +258,10 @@ export interface RunEvidence {
    * limit that was never reached has no loss or stall.
    */
   faults(): readonly PlannedEffect[];
-  /** Returns the protocol's writes, in the order in which they began. */
+  /**
+   * Returns the protocol's writes, in the order in which they began. Keys from before the run count as writes at time
+   * 0.
+   */
   writes(): readonly ObservedWrite[];
   /** Returns a real system's reports of shard owners, in order. */
   owners(): readonly ObservedOwner[];
@@ -262,6 +293,7 @@ export interface Exemption {
   readonly why: string;
   /** Defaults to all. A check that involves one of them, as observer or as subject, is exempt. */
   readonly members?: readonly string[] | undefined;
+  /** When the exemption begins, since the start of the run. */
   readonly fromMs: number;
   /** Time bounds restart then. If it is undefined, the exemption never ends. */
   readonly untilMs?: number | undefined;
@@ -273,8 +305,9 @@ export interface Exemption {
 }
 
 /**
- * Liveness bounds that apply once all faults are healed. Correct code exceeds any of them with probability below 1e-9
- * per run. They are derived from settings and theory, never tuned.
+ * Liveness bounds that apply once all faults are healed. A missed bound makes the run invalid. Those of built-in
+ * subjects are derived from settings and theory, never tuned, so that correct code exceeds any of them with probability
+ * below 1e-9 per run.
  */
 export interface Bounds {
   /** From the heal until all correct members have equal views. */
@@ -283,9 +316,13 @@ export interface Bounds {
   readonly detectionMs?: number;
   /**
    * From when a live, reachable member is marked suspect or dead until the member that marked it sees the refutation.
+   * It is also the bound of `accuracy`. Without it, a real system's `refutation` uses `convergenceMs`.
    */
   readonly refutationMs?: number;
-  /** From the broadcast, or from the heal if later, until delivery at every correct member. */
+  /**
+   * From the broadcast, or from the heal if later, until delivery at every correct member. For an adapter, it defaults
+   * to 10 s.
+   */
   readonly deliveryMs?: number;
   /** From the crash of a shard's owner until every correct member sees a new owner. */
   readonly failoverMs?: number;

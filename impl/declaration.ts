@@ -7,8 +7,9 @@ import type { Bounds, Conditions, Exemption, RunEvidence } from './conditions.ts
 import type { MemberStatus } from './observation.ts';
 import type { PropertyName } from './properties/catalogue.ts';
 
-/** One setting of a protocol, with its unit and the source of its default. */
+/** One setting of a protocol or a system, with its unit and the source of its default. */
 export interface Setting<T> {
+  /** The value unless a profile or `--set` chooses another. */
   readonly default: T;
   /**
    * The value in the quick profile (shortened timings). The default plan uses it, so that 30 s suffice to detect
@@ -17,16 +18,19 @@ export interface Setting<T> {
   readonly quick?: T;
   /** `ms`, `members`, `messages`, `rounds`, `probability`, `entries`, ... */
   readonly unit: string;
+  /** A short description, such as `silence until a member is dead`. */
   readonly doc: string;
   /** A paper and section, a system and version, or `own` if there is no external source. */
   readonly source: string;
-  /** For numbers: the sensible range. */
+  /** For numbers: the smallest allowed value. */
   readonly min?: number;
+  /** For numbers: the largest allowed value. */
   readonly max?: number;
   /**
    * The system itself raises a lower positive value to `min`. Such a value is accepted, and results say what it became.
    */
   readonly isRaisedToMin?: true;
+  /** For numbers: whether only integers are allowed. */
   readonly integer?: boolean;
   /** For enumerations: every allowed value. */
   readonly values?: readonly T[];
@@ -60,6 +64,7 @@ export type SettingsSpec<S> = { readonly [K in keyof S]: Setting<S[K]> };
 
 /** A view's entry of a member that is gone, or of an old incarnation. */
 export interface DepartedEntry {
+  /** The status that the entry has in the view. */
   readonly status: MemberStatus;
   /** The last operator step that was applied to the member while it was down, such as `forget`. */
   readonly step?: string | undefined;
@@ -70,15 +75,22 @@ export interface DepartedEntry {
   readonly hasLeft?: boolean | undefined;
 }
 
-/** What a protocol guarantees about one property. */
+/** What a protocol or a system guarantees about one property. */
 export interface Claim<Settings = unknown> {
-  /** Name of the property, as in `hearsay list`. */
+  /**
+   * Name of the property, as in `hearsay list`. If a real system reports incarnations above 0, a change of status must
+   * not lower one, unless the member has restarted or the observer had dropped it. An adapter's own claim of
+   * `refutation` adds SWIM's rule that only a higher incarnation clears a suspicion. `reinstatement` is the same claim
+   * without that rule.
+   */
   readonly property: PropertyName;
+  /** `guaranteed` allows no violation, `probable` is tested statistically against `rate`, and `none` claims nothing. */
   readonly strength: 'guaranteed' | 'probable' | 'none';
   /** For probable claims: the expected violation rate per checked item (such as the residue), in [0, 1]. */
   readonly rate?: (settings: Settings, conditions: Conditions) => number;
   /** Shown to users: what is guaranteed, and under which faults. */
   readonly statement: string;
+  /** Where the guarantee is stated, such as a paper and section, or a design document. */
   readonly source: string;
   /**
    * Returns why a plan is outside the claim's fault model, or undefined if it is inside. If it is outside, this is
@@ -153,6 +165,7 @@ export interface Declaration<Settings> {
   readonly summary: string;
   /** The system and version that this was written for, or a paper and section. */
   readonly source: string;
+  /** What kind of protocol it is. hearsay derives it for an adapter. */
   readonly role: ProtocolRole;
   /** Workloads that can drive it. */
   readonly workloads: readonly string[];
@@ -166,7 +179,7 @@ export interface Declaration<Settings> {
   readonly hasKeyPerMember?: true;
   /** What `--set` can change. */
   readonly settings: SettingsSpec<Settings>;
-  /** Whether the views of correct members must become equal after the heal. */
+  /** Whether the views of correct members must become equal after the heal. For an adapter, it defaults to true. */
   readonly converges: boolean;
   /**
    * Claims and bounds account for `Conditions.overlay`, so the protocol may run where members know only a few peers.
@@ -203,8 +216,12 @@ export interface Declaration<Settings> {
     workloads: readonly string[],
     context?: SettingContext,
   ) => IgnoredSettings;
-  /** The properties that it guarantees, each with its fault model. */
+  /**
+   * The properties that it guarantees, each with its fault model. An adapter's own claims replace the default ones of
+   * `convergence`, `detection`, `lost-writes` and `linearizability`.
+   */
   readonly claims: readonly Claim<Settings>[];
+  /** Returns the deadlines that it guarantees. */
   bounds(settings: Settings, conditions: Conditions): Bounds;
   /**
    * How long views keep the entry of a departed member or an old incarnation once it is known to be gone; Infinity if
@@ -279,6 +296,7 @@ export interface Declaration<Settings> {
 export const SIZED_PREFIX = 'v.';
 
 export interface MessageLimit {
+  /** The size of the largest value. */
   readonly maxBytes: number;
   /** Names the limit, such as `a value must fit into one datagram`. */
   readonly reason: string;

@@ -8,7 +8,10 @@ export interface AdministrationCapability<Settings> extends Declared<Settings, '
   readonly operatorSteps?: { readonly [step: string]: SystemStep<Settings> };
 }
 
-/** An administrative action that operators perform on a running cluster. */
+/**
+ * An administrative action that operators perform on a running cluster. In an upgrade, the adapter of the target's
+ * version runs the step, or else the one that has it.
+ */
 export interface SystemStep<Settings = unknown> extends OperatorStep {
   /** It may lose data or change the cluster permanently, so `--attach` refuses it. */
   readonly isIrreversible?: true | undefined;

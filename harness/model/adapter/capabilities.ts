@@ -12,7 +12,12 @@ import type { PreparationCapability } from './preparation.ts';
 import type { ReportingCapability } from './reporting.ts';
 import type { SimulationCapability } from './simulation.ts';
 
-/** The optional parts of an adapter, by the name under which it has them. */
+/**
+ * The optional parts of an adapter, by the name under which it has them. The type of each says what it is for. A field
+ * may instead stand directly in the adapter, so that an adapter that spreads another can override a single field. It is
+ * an error to give a field in both forms, or in a capability that does not have it. In a capability's methods, `this`
+ * is the capability.
+ */
 export interface Capabilities<Settings> {
   readonly guarantees: GuaranteesCapability<Settings>;
   readonly clientLoad: ClientLoadCapability<Settings>;

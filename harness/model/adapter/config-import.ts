@@ -6,7 +6,7 @@ import type { Member } from './member.ts';
 export interface ConfigImportCapability<Settings> {
   /**
    * Parses the system's native configuration file (`--config`), and reads the files that it names with
-   * `files.read(path)`. Throws if `text` is not such a file. The result has these fields:
+   * `files.read(path)`. Throws if `text` is not such a file.
    */
   readConfig?(text: string, files?: ConfigFiles, version?: string): ConfigTaken;
   /**

@@ -28,10 +28,17 @@ export interface AdapterCore<Settings, Client = MemberClient> {
  * children.
  */
 export interface MemberCommand {
+  /**
+   * The program's arguments. With `--image`, the path of a script or jar is replaced by the image's copy: the longest
+   * end of the path that exists below the image's working directory. Any other local file is refused there.
+   */
   readonly args: readonly string[];
   /** File contents to write before each start, keyed by path in the working directory, such as `data/settings.json`. */
   readonly files?: { readonly [name: string]: string } | undefined;
-  /** Like `files`, but written only into an empty directory, so that a restart keeps the member's changes to them. */
+  /**
+   * Like `files`, but written only into an empty directory. A member that restarts with its state, and a twin, find
+   * them as the member left them.
+   */
   readonly initialFiles?: { readonly [name: string]: string } | undefined;
   /** Paths of local files to copy before each start, keyed by destination in the working directory. */
   readonly copies?: { readonly [name: string]: string } | undefined;
@@ -41,5 +48,5 @@ export interface MemberCommand {
   readonly environment?: { readonly [name: string]: string } | undefined;
 }
 
-/** Fields that an adapter declares as a protocol does. */
+/** Fields that an adapter declares as a protocol does. Their comments are in `Declaration`. */
 export type Declared<Settings, Field extends keyof Declaration<Settings>> = Partial<Pick<Declaration<Settings>, Field>>;

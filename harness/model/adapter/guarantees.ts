@@ -14,7 +14,12 @@ export interface GuaranteesCapability<Settings> extends Declared<Settings, 'clai
   readonly maxByzantine?: number | ((n: number, settings: Settings) => number) | undefined;
   /**
    * What the workload `broadcast` guarantees, even under faults. `reliable` claims `broadcast-safety`, and
-   * `total-order` also claims the property of that name. The adapter keeps its other claims, or the default ones.
+   * `total-order` also claims the property of that name. The adapter keeps its other claims, or the default ones. An
+   * entry in `claims` for either property takes precedence, for example to exclude a fault.
+   *
+   * A member keeps to the total order if it drops old values from its list, or delivers none of its own broadcasts. One
+   * that delivers a value twice violates only `broadcast-safety`. One that swaps, skips or replaces a value violates
+   * `total-order`, even in a replay or by rewriting its list.
    */
   readonly broadcast?: 'reliable' | 'total-order' | undefined;
   /** Switches off checks of data, each with a reason: `{ convergence: 'each member is a separate cache' }`. */

@@ -57,11 +57,16 @@ export interface MemberObservation {
 export type ViewResult = MemberView | MemberObservation;
 
 /**
- * A read-only client for one member. It must connect lazily, and reject calls that fail. A property such as `roles`
- * takes precedence over that field of the observation.
+ * A read-only client for one member. It must connect lazily, and reject calls that fail. Each field of the observation
+ * but `members` may instead be a property that `view()` updates, as in `this.roles = ['leader']`. A property that is
+ * not undefined takes precedence, so a client can override the observation of one that it wraps.
  */
 export interface MemberReader<Result = MemberView> extends Omit<MemberObservation, 'members'> {
-  /** Returns the member's observation, or only its `members`. Called several times a second, never concurrently. */
+  /**
+   * Returns the member's observation, or only its `members`. Called several times a second, never concurrently. A
+   * system without a member list omits it, and has only the workload `broadcast`. Its run starts when a value from each
+   * member has reached all others, or after 15 s.
+   */
   view(): Promise<Result>;
   /** Closes the connection, even while a call is pending. A later call must reconnect. */
   close(): void;
@@ -70,8 +75,9 @@ export interface MemberReader<Result = MemberView> extends Omit<MemberObservatio
 /** A client that can also modify the member or its data. */
 export interface MemberClient<Result = MemberView> extends MemberReader<Result> {
   /**
-   * Runs a client operation on this member. `hearsay list` shows `f` and `value` for the system's workloads. Reject if
-   * the outcome is indeterminate. Omit if `membership` is the only workload.
+   * Runs a client operation on this member. `hearsay list` shows `f` and `value` for the system's workloads. Resolve to
+   * `{ type: 'ok', value }`, or to `{ type: 'fail', error }` if the operation certainly had no effect. Reject if the
+   * outcome is indeterminate. Omit if `membership` is the only workload.
    */
   operate?(f: string, value: Data): Promise<Outcome>;
   /** Returns the member in `owners` that serves a key, so that each gets a probe. Omit if the data is not sharded. */
@@ -85,11 +91,12 @@ export interface MemberClient<Result = MemberView> extends MemberReader<Result> 
   numbers?(): Promise<readonly number[]>;
   /**
    * Set if every member has all client data. One that fails the read of a key then differs from those that return it.
+   * Otherwise a member may fail the read of another shard's key.
    */
   readonly holdsAllData?: true;
   /**
    * Returns all values that this process has delivered so far, oldest first and duplicates included (workload
-   * `broadcast`). It is polled.
+   * `broadcast`). It is polled. Values of other workloads and of earlier runs are ignored.
    */
   deliveries?(): Promise<readonly Data[]>;
   /**

@@ -7,8 +7,9 @@ export interface ClientTls {
    * address.
    */
   readonly ca: readonly string[];
-  /** The client certificate and its private key, for members that require mutual TLS. */
+  /** The client certificate, for members that require mutual TLS. */
   readonly cert?: string | undefined;
+  /** The private key of `cert`. */
   readonly key?: string | undefined;
 }
 
@@ -32,7 +33,7 @@ export interface Member<Settings = unknown> extends Access {
   readonly region?: string | undefined;
   /**
    * The member's IPv4 address; all its ports are free for the member to use. It changes when the member is replaced,
-   * and on every restart if the adapter defines the setting `newAddressAtReturn` (see serf.ts) and it is on.
+   * and on every restart if the adapter defines the setting `newAddressAtReturn` and it is on.
    */
   readonly address: string;
   /** The client port of a member that hearsay did not start, if the user specified one. */
@@ -48,9 +49,13 @@ export interface Member<Settings = unknown> extends Access {
    * Members that were removed or are yet to be added are left out, except in `connect`, so that a view can name them.
    */
   readonly others: readonly {
+    /** Its unique name. */
     readonly name: string;
+    /** Its current IPv4 address. */
     readonly address: string;
+    /** Its client port, if hearsay did not start it and the user specified one. */
     readonly port?: number | undefined;
+    /** Its region, if the run has `--regions`. */
     readonly region?: string | undefined;
   }[];
   /**
@@ -63,6 +68,7 @@ export interface Member<Settings = unknown> extends Access {
    * and in the simulator if the run has a `discovery` fault.
    */
   readonly seedName?: string | undefined;
+  /** The values of the adapter's settings. */
   readonly settings: Settings;
   /** What `prepareCluster` returned for the member's cluster. Undefined for a member that hearsay did not start. */
   // biome-ignore lint/suspicious/noExplicitAny: its type stays inside each adapter

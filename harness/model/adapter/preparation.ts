@@ -6,13 +6,23 @@ export interface PreparationCapability<Settings> {
   /**
    * Makes what members share, such as keys or a genesis file. Called once for each cluster, before any process starts.
    * It returns or resolves to JSON data, which `command` and `connect` get as the member's `prepared`.
+   *
+   * It runs on the user's machine, and may take up to 2 minutes. The result is not stored, so a replay gets a new one.
+   * A part of it whose field is named like a secret, such as `token` or `privateKey`, is masked if a member prints it.
+   * Before a run, hearsay also calls `command` and `connect` with a placeholder as `prepared`, to inspect them. If
+   * `command` throws then, the run works, but its build is not identified. A search starts a new cluster for each plan.
    */
   prepareCluster?(cluster: NewCluster<Settings>): unknown;
-  /** The servers that members need and that are no members, such as a database, by name. They start in this order. */
+  /**
+   * The servers that members need and that are no members, such as a database, by name. They start in this order. A
+   * search starts a new cluster for each plan.
+   */
   readonly dependsOn?: { readonly [name: string]: Dependency<Settings> } | undefined;
 }
 
-/** It has no addresses, because faults change them. */
+/**
+ * The cluster to prepare. It has no addresses, because faults change them. A foreign member is a cluster of its own.
+ */
 export interface NewCluster<Settings = unknown> extends Pick<Member<Settings>, 'settings' | 'config' | 'isForeign'> {
   /** In plan order, including those that are added during the run. */
   readonly members: readonly Pick<Member, 'name' | 'place' | 'region' | 'isAdded'>[];
@@ -22,6 +32,11 @@ export interface NewCluster<Settings = unknown> extends Pick<Member<Settings>, '
   readonly directory: string;
 }
 
+/**
+ * A server with its own address and working directory. No fault affects it or its links, and twins and foreign members
+ * reach it too. It has no checks or metrics, but what members exchange with it counts as their traffic. It has as long
+ * to become ready as a member has to start (see `startMs`).
+ */
 export interface Dependency<Settings = unknown> {
   /** The executable: a name on the PATH, or an absolute path. It must stay in the foreground. */
   readonly program: string;

@@ -14,7 +14,10 @@ export interface SimulationCapability<Settings> {
 
 /** A Go program to build for the simulator. */
 export interface GoSource {
-  /** A main package: a directory, or `import/path@version`. It is built with its own module's go.mod and go.sum. */
+  /**
+   * A main package: a directory relative to the adapter's file, or `import/path@version`. It is built with its own
+   * module's go.mod and go.sum.
+   */
   readonly package: string;
   /**
    * The dependency that is under test, if the main package only runs a library. By default it is the main package's own

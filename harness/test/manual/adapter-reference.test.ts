@@ -1,10 +1,7 @@
-/** Generates the reference of an adapter's core, capabilities and observation from their types and comments. */
+/** Generates the reference of an adapter's core, observation and capabilities from their types and comments. */
 import ts from 'typescript';
 import { expect, test } from 'vitest';
-import { code, expectGenerated, list, wrapped } from './generated.testkit.ts';
-
-/** The types whose fields are listed below a field that has or returns them. Others have their own sections. */
-const NESTED = /^(SkippedDataChecks|Probing|ConfigTaken|CommandLine|Endpoint|Directive|Words|ListedEntry|Dependency)$/;
+import { code, expectGenerated, list, table, wrapped } from './generated.testkit.ts';
 
 const options = { lib: ['lib.es5.d.ts'], types: [], strict: true };
 const program = ts.createProgram(['harness/model/system.ts'], options);
@@ -15,42 +12,33 @@ function typeIn(file: string, name: string): ts.Type {
   return checker.getDeclaredTypeOfSymbol(checker.tryGetMemberInModuleExports(name, module as ts.Symbol) as ts.Symbol);
 }
 
-/** Leaves out what a comment says to the authors of protocols. */
 function commentOf(symbol: ts.Symbol): string {
   const text = ts.displayPartsToString(symbol.getDocumentationComment(checker)).replace(/\s+/g, ' ');
   expect(text, `the comment of ${symbol.name}`).not.toBe('');
-  return text.replace(/ ?Protocols only:.*/, '');
+  return text;
 }
 
-function nestedIn(type: ts.Type): ts.Type | undefined {
-  if (NESTED.test(type.getSymbol()?.name ?? '')) return type;
-  if (type.isUnion()) return type.types.map(nestedIn).find(Boolean);
-  if (!(type.flags & ts.TypeFlags.Object)) return undefined;
-  const inner = type.getCallSignatures()[0]?.getReturnType() ?? type.getStringIndexType() ?? type.getNumberIndexType();
-  return inner && nestedIn(inner);
+function describeField(field: ts.Symbol): string {
+  const [signature] = checker.getTypeOfSymbol(field).getNonNullableType().getCallSignatures();
+  const parameters = signature ? `(${signature.parameters.map(({ name }) => name).join(', ')})` : '';
+  const required = field.flags & ts.SymbolFlags.Optional ? '' : ' (required)';
+  return `${code(field.name + parameters)}${required}: ${commentOf(field)}`;
 }
 
-function fieldsOf(type: ts.Type, indent = ''): string[] {
-  return type.getProperties().flatMap((field) => {
-    const comment = commentOf(field);
-    if (comment === '') return [];
-    const value = checker.getTypeOfSymbol(field).getNonNullableType();
-    const parameters = value.getCallSignatures()[0]?.parameters.map(({ name }) => name);
-    const suffix = parameters ? `(${parameters.join(', ')})` : checker.typeToString(value) === 'true' ? ': true' : '';
-    const required = field.flags & ts.SymbolFlags.Optional ? '' : ' (required)';
-    const nested = field.name === 'data' ? value : indent === '' && nestedIn(value);
-    const item = list([`${code(field.name + suffix)}${required}: ${comment}`], indent);
-    return [item, ...(nested ? fieldsOf(nested, `${indent}  `) : [])];
-  });
+const fieldsOf = (type: ts.Type): string => list(type.getProperties().map(describeField));
+
+function rowOf(capability: ts.Symbol): string[] {
+  const type = checker.getTypeOfSymbol(capability);
+  const fields = type.getProperties().map(({ name }) => code(name));
+  return [code(capability.name), commentOf(type.symbol), fields.join(', ')];
 }
 
-const sectionOf = (type: ts.Type): string => `${wrapped(commentOf(type.symbol))}\n\n${fieldsOf(type).join('\n')}`;
-
-test('the reference has every field of the core, of each capability and of the observation', async () => {
+test('the reference describes the core and the observation, and names the fields of each capability', async () => {
+  const core = typeIn('core.ts', 'AdapterCore');
   const capabilities = typeIn('capabilities.ts', 'Capabilities').getProperties();
   await expectGenerated('docs/reference/adapters.md', {
-    core: sectionOf(typeIn('core.ts', 'AdapterCore')),
-    ...Object.fromEntries(capabilities.map((each) => [each.name, sectionOf(checker.getTypeOfSymbol(each))])),
-    observation: fieldsOf(typeIn('member-client.ts', 'MemberObservation')).join('\n'),
+    core: `${wrapped(commentOf(core.symbol))}\n\n${fieldsOf(core)}`,
+    observation: fieldsOf(typeIn('member-client.ts', 'MemberObservation')),
+    capabilities: table(['capability', 'what it describes', 'fields'], capabilities.map(rowOf)),
   });
 });
