@@ -1,16 +1,15 @@
 import { expect, it } from 'vitest';
 import { definitionOf } from '../../../impl/properties/catalogue.ts';
 import { checkedProperties } from '../../../workloads/registry.ts';
-import { code, expectGenerated, list } from '../../test/manual/generated.testkit.ts';
+import { code, expectGenerated, table } from '../../test/manual/generated.testkit.ts';
 import { parseExpectations } from './violation-forms.ts';
 
 it('the manual lists every property and form', async () => {
-  const items = checkedProperties.map((name) => {
-    const { doc, forms: meanings } = definitionOf(name);
-    const forms = Object.entries(meanings).map(([form, meaning]) => `${code(form)}: ${meaning}`);
-    return `${list([`**${code(name)}**: ${doc}`])}\n${list(forms, '  ')}`.trim();
+  const rows = checkedProperties.map((name) => {
+    const { doc, forms } = definitionOf(name);
+    return [code(name), doc, Object.keys(forms).map(code).join(', ')];
   });
-  await expectGenerated('docs/reference/properties.md', { properties: items.join('\n') });
+  await expectGenerated('docs/reference/properties.md', { properties: table(['property', 'meaning', 'forms'], rows) });
 });
 
 it.each([
