@@ -1,6 +1,7 @@
 /**
- * The contract for a fault's file, which holds everything about one kind of fault. Other code uses this interface and
- * never switches on a fault's type.
+ * The contract for a fault's file, which defines one kind of fault. What applies to all faults goes through this
+ * interface. Planners, checkers and extensions also test for particular types, so search for a type's name before you
+ * change its meaning.
  */
 import type * as Zod from 'zod';
 import type { AnyDeclaration, FaultEffect, Random } from '../../impl/protocol.ts';
