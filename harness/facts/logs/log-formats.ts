@@ -1,155 +1,115 @@
-/** Finds the level and the text of one line, in the formats that logging libraries write. */
-import type { LogLevel } from '../../model/recorded/run-logs.ts';
-
-export interface LogLine {
-  /** Undefined if the line neither states a level nor reads like an error. */
-  readonly level: LogLevel | 'info' | undefined;
-  /** The message and its cause, without the header and other fields. That of an `info` line may be left whole. */
-  readonly text: string;
-  /** The level was inferred from the words. */
-  readonly isInferred?: boolean;
-  /** The stack trace in a field of the line. */
-  readonly stack?: string;
-  /** Version 1 of the stored logs did not know this way to state a level. */
-  readonly isNewFormat?: boolean;
-}
-
-const NAMES = {
-  panic: 'panic pani pnc dpanic fatal fata ftl crit critical emerg emergency alert f',
-  error: 'error err erro eror severe e',
-  warning: 'warning warn wrn w',
-  info: 'info inf information notice note log debug dbg debu trace trac trc verbose fine i d',
-} as const;
-const LEVELS = new Map(
-  Object.entries(NAMES).flatMap(([level, names]) =>
-    names.split(' ').map((name) => [name, level as keyof typeof NAMES] as const),
-  ),
-);
-/** The numbers of pino and bunyan. */
-for (const [index, level] of (['info', 'info', 'info', 'warning', 'error', 'panic'] as const).entries())
-  LEVELS.set(`${index + 1}0`, level);
-
-const LOWER = [...LEVELS.keys()].filter((name) => name.length > 2).join('|');
-const HEADER_LENGTH = 200;
-/** In capitals, a level stands anywhere. Otherwise it needs brackets, tabs, or no word before it. */
-const PLAIN_LEVELS = [
-  new RegExp(String.raw`(?<![\w=./"'-])(${LOWER.toUpperCase()})(?![\w=./])|(?<= )([FEWID])>`),
-  // In lower case, `[log]` is the name of a component.
-  new RegExp(String.raw`[[<|\t] ?(?!log)(${LOWER}) {0,8}[\]>|\t]|\[([fewid])\] `, 'i'),
-  /^(?:[^a-z]|\dT|\dZ)*(fatal|error|warn|warning|info|debug|(?:emergency|critical|notice)(?=:))(?=[: ])/i,
-];
-const GLOG = /^([IWEF])\d{4,8} [\d:.]+ +\S+ \S+\] /;
-const TORNADO = /^\[([DIWE]) \d{6} [\d:]+ \S+\] /;
-const PYTHON = /^(CRITICAL|ERROR|WARNING):[\w.-]+:(?! )/;
-/** The console logger of .NET writes a category and an event ID. The text follows, usually on the next line. */
-const DOTNET = /^(?:[^a-z]{0,40} )?(trce|dbug|info|warn|fail|crit): ([\w.+`-]+)\[\d+\](.*)/;
-const DOTNET_LEVELS: Readonly<Record<string, LogLevel>> = { warn: 'warning', fail: 'error', crit: 'panic' };
-const REDIS = /^\d+:[A-Z] (?:\d+ \w+ \d+ )?[\d:.T+-]+ ([.*#-]) /;
-const REDIS_CRASH = /^(?:=== ASSERTION FAILED|==> .* is not true|Guru Meditation|\w+ \S+ crashed by signal)/;
-/** A membership service also says "n2 failed" and "failure detector" when all is well. */
-const ERROR_WORDS =
-  /\b(?:failed|unable) to\b|\bfailed:|(?:error|exception|\bpanic)(?: \[\w+\])?: (?!<?nil|null|none|0\b|false)|\b(?:uncaught|unhandled) |(?:^[^a-z]*|[:\]] )(?:error|cannot|can't|could not|couldn't) /i;
-const ERROR_PHRASES =
-  /^[\w.$]*[A-Z]\w*(?:Error|Exception)(?::|$)|\b(?:Exception (?:in|while)|Failed \w+ing|I\/O error)\b|\bAssertion .{1,200} failed|^== CRITICAL/;
-const WARNING_WORDS = /^warning\b|warning: /i;
-
-const QUOTED = String.raw`"((?:[^"\\]|\\.)*)"?`;
-/** Fields are matched and not parsed, so that a line which was cut still counts. */
-const field = (names: string, flags = ''): RegExp =>
-  new RegExp(String.raw`(?:"@?(?:${names})": ?|(?:^|\s)(?:${names})=)(?:${QUOTED}|([^\s,{}]+))`, `i${flags}`);
-const LEVEL_FIELD = field(String.raw`level|lvl|severity|levelname|log\.level`);
-/** MongoDB, Serilog, .NET, Monolog, OpenTelemetry, and zap's development preset. */
-const OTHER_LEVEL_FIELD = /"@?(?:s|l|sev|log_?level|level_name|severity_?text)": ?"([a-z]+)"/i;
-const OTHER_TEXT_FIELDS = field('msg|message|mt?|body', 'g');
-const TEXT_FIELDS = field('msg|message|event', 'g');
-const CAUSE_FIELD = field('err|error|cause');
-const STACK_FIELD = field('stack|stack_?trace|exc_info|exception');
-const OTHER_STACK_FIELD = field(String.raw`x|exc|traceback|(?:error|exception)\.stack(?:_?trace)?`);
-const EXCEPTION_IN_FIELD = /(?:^|\\n)(?:Caused by: )?([\w.$]{1,200}(?:Error|Exception))(?=:|\\|$)/g;
-const ANY_FIELD = new RegExp(String.raw`\s[\w.-]{1,50}=(?:${QUOTED}|\S*)|\t\{".*`, 'g');
-/** Rust's tracing puts the fields of each span in braces. */
-const SPAN_FIELDS = /\{[\w.]{1,50}=[^{}]*\}(?=:)/g;
-/** What follows the level: its bracket, a thread, a time, a source location, and the logger of logback or Python. */
-const REST_OF_HEADER =
-  /^(?:[\s\]>|:-]|\[[^\]]{0,80}\]|\([^)]{0,80}\)|(?=[^\s\d]{0,80}\d)[^\s{]{1,100}\s|[\w.$]{1,100} +[-:] |[\w-]{1,40} ThreadId\(\d+\))*/;
-
-const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '', t: '\t' };
-
-const textOf = (match: RegExpMatchArray | null): string =>
-  (match?.[1] ?? match?.[2] ?? '').replace(/\\(.)/g, (_, escaped) => ('nrt'.includes(escaped) ? ' ' : escaped));
-
-function withCause(text: string, line: string): string {
-  const cause = textOf(CAUSE_FIELD.exec(line));
-  return /^(?:<?nil>?|null|)$/.test(cause) ? text : `${text.trimEnd().replace(/:$/, '')}: ${cause}`;
-}
-
-function plain(level: LogLine['level'], rest: string): LogLine {
-  if (level === 'info' || level === undefined) return { level, text: rest };
-  const text = withCause(rest.replace(SPAN_FIELDS, '').replace(ANY_FIELD, '').replace(REST_OF_HEADER, ''), rest);
-  return { level, text: text || rest };
-}
-
-function structured(level: LogLine['level'], line: string, texts = TEXT_FIELDS): LogLine {
-  if (level === 'info') return { level, text: line };
-  const text = withCause([...new Set([...line.matchAll(texts)].map(textOf))].join(': '), line);
-  const stack = STACK_FIELD.exec(line)?.[1] ?? '';
-  return {
-    level,
-    text: withException(text, stack) || line.replaceAll('"', ' '),
-    stack: (stack || (OTHER_STACK_FIELD.exec(line)?.[1] ?? '')).replace(/\\(.)/g, (_, each) => ESCAPES[each] ?? each),
-  };
-}
-
-/** A catch-all handler logs every exception with the same message, so only the stack's field tells them apart. */
-function withException(text: string, stack: string): string {
-  const exception = [...stack.matchAll(EXCEPTION_IN_FIELD)].at(-1)?.[1];
-  return exception === undefined || text === '' ? text : `${exception}: ${text}`;
-}
-
-const inferLevel = (text: string): LogLine['level'] =>
-  WARNING_WORDS.test(text) ? 'warning' : ERROR_WORDS.test(text) || ERROR_PHRASES.test(text) ? 'error' : undefined;
-
-/** Redis marks warnings, errors and crashes alike. */
-const redisLevel = (text: string): LogLine['level'] =>
-  REDIS_CRASH.test(text) ? 'panic' : (inferLevel(text) ?? 'warning');
-
-/** Go's slog writes a custom level as `ERROR+4`. */
-const levelIn = (match: RegExpExecArray | null) =>
-  LEVELS.get((match?.[1] ?? match?.[2] ?? '').toLowerCase().replace(/[+-]\d+$/, ''));
+/** Finds the level and the text of one line. Each format below returns undefined for a line that is not in it. */
+import { fieldPattern, fieldValue, structuredLine, withCause, withoutFields } from './log-fields.ts';
+import { inferLevel, LEVEL_WORDS, levelNamed } from './log-levels.ts';
+import type { LineLevel, LogLine } from './log-line.ts';
 
 export function parseLine(line: string): LogLine {
-  const after = ({ index, 0: { length } }: RegExpExecArray): string => line.slice(index + length);
-  const redis = REDIS.exec(line);
-  if (redis !== null) return plain(redis[1] === '#' ? redisLevel(after(redis)) : 'info', after(redis));
-  const [, name, category, rest] = DOTNET.exec(line) ?? [];
-  if (name !== undefined)
-    return { level: DOTNET_LEVELS[name] ?? 'info', text: `${category}:${rest}`, isNewFormat: true };
-  const [header, stated] = [line.slice(0, HEADER_LENGTH), LEVEL_FIELD.exec(line)];
-  if (levelIn(stated) !== undefined && /^(?:\{|[\w@.]+=)/.test(header)) return structured(levelIn(stated), line);
-  const other = header.startsWith('{') ? levelIn(OTHER_LEVEL_FIELD.exec(line)) : undefined;
-  if (other !== undefined) return { ...structured(other, line, OTHER_TEXT_FIELDS), isNewFormat: true };
-  // The first level counts, because a message may mention another.
-  let first = levelIn(stated) === undefined ? null : stated;
-  for (const pattern of [GLOG, TORNADO, PYTHON, ...PLAIN_LEVELS]) {
-    const match = pattern.exec(header);
-    if (match !== null && (first === null || match.index < first.index)) first = match;
-  }
-  if (first === null) return { ...plain(inferLevel(line), line), isInferred: true };
-  if (first === stated) return structured(levelIn(first), line);
-  // Words before the level are a header only if the message follows it.
-  return plain(levelIn(first), /\p{L}/u.test(after(first)) ? after(first) : line);
+  const stated = redisLine(line) ?? dotnetLine(line) ?? fieldsLine(line) ?? rareJsonLine(line) ?? headerLine(line);
+  return stated ?? { ...textLine(inferLevel(line), line), isInferred: true };
+}
+
+/** `1:M 02 Jan 2027 10:00:00.000 # text`. The sign before the text is the level. */
+const REDIS = /^\d+:[A-Z] (?:\d+ \w+ \d+ )?[\d:.T+-]+ ([.*#-]) /;
+const REDIS_CRASH = /^(?:=== ASSERTION FAILED|==> .* is not true|Guru Meditation|\w+ \S+ crashed by signal)/;
+
+function redisLine(line: string): LogLine | undefined {
+  const [header, sign] = REDIS.exec(line) ?? [];
+  if (header === undefined) return undefined;
+  const text = line.slice(header.length);
+  if (sign !== '#') return textLine('info', text);
+  // Redis marks warnings, errors and crashes alike.
+  return textLine(REDIS_CRASH.test(text) ? 'panic' : (inferLevel(text) ?? 'warning'), text);
+}
+
+/** `warn: Shop.Gossip[12]`: a category and an event ID. The text follows, usually on the next line. */
+const DOTNET = /^(?:[^a-z]{0,40} )?(trce|dbug|info|warn|fail|crit): ([\w.+`-]+)\[\d+\](.*)/;
+const DOTNET_LEVELS: Readonly<Record<string, LineLevel>> = { warn: 'warning', fail: 'error', crit: 'panic' };
+
+function dotnetLine(line: string): LogLine | undefined {
+  const [, name, category, text] = DOTNET.exec(line) ?? [];
+  if (name === undefined) return undefined;
+  return { level: DOTNET_LEVELS[name] ?? 'info', text: `${category}:${text}`, isNewFormat: true };
 }
 
 export const isHeaderOnly = (line: string): boolean => DOTNET.exec(line)?.[3] === '';
 
-/** A field, Python's default format, a Rust module, and a class of the JVM. */
+/** A level beyond this many characters is part of the message. */
+const HEADER_LENGTH = 200;
+const LEVEL_FIELD = fieldPattern(String.raw`level|lvl|severity|levelname|log\.level`);
+
+/** The patterns of levels have the name in their first or second group. */
+const levelIn = (match: RegExpExecArray | null): LineLevel | undefined => levelNamed(match?.[1] ?? match?.[2]);
+
+/** `{"level":"warn","msg":"text"}` and `time=10:00 level=warn msg=text`. */
+function fieldsLine(line: string): LogLine | undefined {
+  const beginsWithField = /^(?:\{|[\w@.]+=)/.test(line.slice(0, HEADER_LENGTH));
+  const level = beginsWithField ? levelIn(LEVEL_FIELD.exec(line)) : undefined;
+  return level && structuredLine(level, line);
+}
+
+const RARE_LEVEL_FIELD = /"@?(?:s|l|sev|log_?level|level_name|severity_?text)": ?"([a-z]+)"/i;
+const RARE_MESSAGE_FIELDS = fieldPattern('msg|message|mt?|body', 'g');
+
+/** JSON with the field names of MongoDB, Serilog, .NET, Monolog, OpenTelemetry, or zap's development preset. */
+function rareJsonLine(line: string): LogLine | undefined {
+  const level = line.startsWith('{') ? levelIn(RARE_LEVEL_FIELD.exec(line)) : undefined;
+  return level && { ...structuredLine(level, line, RARE_MESSAGE_FIELDS), isNewFormat: true };
+}
+
+const WORDS = LEVEL_WORDS.join('|');
+const HEADER_LEVELS = [
+  // glog: `W0102 10:00:00.000000 7 peer.go:12] text`
+  /^([IWEF])\d{4,8} [\d:.]+ +\S+ \S+\] /,
+  // Tornado: `[W 270102 10:00:00 web:12] text`
+  /^\[([DIWE]) \d{6} [\d:]+ \S+\] /,
+  // Python's default: `WARNING:root:text`
+  /^(CRITICAL|ERROR|WARNING):[\w.-]+:(?! )/,
+  // In capitals, anywhere but in a name, a path or a quotation: `10:00 main WARN text`. Tarantool: `main W> text`
+  new RegExp(String.raw`(?<![\w=./"'-])(${WORDS.toUpperCase()})(?![\w=./])|(?<= )([FEWID])>`),
+  // In any case, between brackets, bars or tabs: `[warn] text`, `[w] text`. But `[log]` is the name of a component.
+  new RegExp(String.raw`[[<|\t] ?(?!log)(${WORDS}) {0,8}[\]>|\t]|\[([fewid])\] `, 'i'),
+  // In any case, as the first word after a time: `2027-01-02T10:00:00Z warning: text`
+  /^(?:[^a-z]|\dT|\dZ)*(fatal|error|warn|warning|info|debug|(?:emergency|critical|notice)(?=:))(?=[: ])/i,
+];
+
+/** Text with a level in its header, or with a level field after it. The first counts: a message may mention another. */
+function headerLine(line: string): LogLine | undefined {
+  const [header, field] = [line.slice(0, HEADER_LENGTH), LEVEL_FIELD.exec(line)];
+  const [first] = HEADER_LEVELS.map((pattern) => pattern.exec(header))
+    .filter((match) => match !== null)
+    .sort((a, b) => a.index - b.index);
+  const levelOfField = levelIn(field);
+  if (field && levelOfField && field.index <= (first?.index ?? Infinity)) return structuredLine(levelOfField, line);
+  if (first === undefined) return undefined;
+  const afterLevel = line.slice(first.index + first[0].length);
+  // If no word follows the level, the message came before it.
+  return textLine(levelIn(first), /\p{L}/u.test(afterLevel) ? afterLevel : line);
+}
+
+/** What may stand between the level and the message. */
+const HEADER_PARTS = [
+  /[\s\]>|:-]/, // punctuation, such as the level's bracket
+  /\[[^\]]{0,80}\]|\([^)]{0,80}\)/, // `[main]`, `(worker)`
+  /(?=[^\s\d]{0,80}\d)[^\s{]{1,100}\s/, // a word with a digit, such as a time or `peer.go:12`
+  /[\w.$]{1,100} +[-:] /, // the logger of logback or Python: `shop.Gossip - `
+  /[\w-]{1,40} ThreadId\(\d+\)/, // a thread of Rust
+];
+const REST_OF_HEADER = new RegExp(`^(?:${HEADER_PARTS.map(({ source }) => source).join('|')})*`);
+
+/** Reduces the text of a warning or an error to its message and cause. */
+function textLine(level: LineLevel | undefined, text: string): LogLine {
+  if (level === 'info' || level === undefined) return { level, text };
+  const message = withoutFields(text).replace(REST_OF_HEADER, '');
+  return { level, text: withCause(message, text) || text };
+}
+
 const LOGGERS = [
-  field('logger|logger_name'),
-  /^[A-Z]+:([\w.-]+):(?! )/,
-  /\s([a-z]\w*(?:::[a-z]\w*)+)[:\]] /,
-  /\s(?:[a-z]\w*\.)+([A-Z][\w$]*) +[-:] /,
+  fieldPattern('logger|logger_name'),
+  /^[A-Z]+:([\w.-]+):(?! )/, // Python's default: `WARNING:shop.gossip:text`
+  /\s([a-z]\w*(?:::[a-z]\w*)+)[:\]] /, // a Rust module: `shop::gossip: text`
+  /\s(?:[a-z]\w*\.)+([A-Z][\w$]*) +[-:] /, // a class of the JVM: `com.shop.Gossip - text`
 ];
 
 /** Returns the name of the logger that wrote a line, if its format gives one. */
 export const loggerOf = (line: string): string | undefined =>
-  LOGGERS.map((pattern) => textOf(pattern.exec(line))).find((name) => name !== '');
+  LOGGERS.map((pattern) => fieldValue(pattern.exec(line))).find((name) => name !== '');

@@ -2,7 +2,8 @@
 import { stripVTControlCharacters } from 'node:util';
 import { continues } from './continuation-lines.ts';
 import { type Entry, refine } from './log-entry.ts';
-import { isHeaderOnly, type LogLine, parseLine } from './log-formats.ts';
+import { isHeaderOnly, parseLine } from './log-formats.ts';
+import type { LogLine } from './log-line.ts';
 import * as traces from './stack-traces.ts';
 
 /** A longer line loses its middle, since its level and its cause may be at either end. */
