@@ -5,7 +5,7 @@ import { MIN_SIZES } from './growth.ts';
 import { isSameLoad, isSamePoint, type Load, loadOf } from './load.ts';
 import { isHostLimit } from './load-limit.ts';
 import type { MeasuredRun } from './measured-run.ts';
-import type { RunSpec } from './system-plan.ts';
+import type { RunSpec } from './run-spec.ts';
 
 /** The ratio of consecutive sizes. */
 const STEP = { min: 1.3, max: 5 } as const;

@@ -8,7 +8,7 @@ import { HOST_LIMIT } from './load-limit.ts';
 import type { MeasuredRun } from './measured-run.ts';
 import { requestOf } from './options.ts';
 import type { CapacityRequest } from './request.ts';
-import type { RunSpec } from './system-plan.ts';
+import type { RunSpec } from './run-spec.ts';
 import { withoutUndecidedAttempts } from './system-rows.ts';
 
 const bounded = mesh(() => 12);

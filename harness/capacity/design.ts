@@ -3,7 +3,7 @@ import type { Needs, Resources } from './forecast.ts';
 import { MIN_SIZES } from './growth.ts';
 import { isSameLoad, isSamePoint, type Load, type Point, roundTo, valuesOf } from './load.ts';
 import type { MeasuredRun } from './measured-run.ts';
-import type { RunSpec } from './system-plan.ts';
+import type { RunSpec } from './run-spec.ts';
 
 /** The sizes on the way. Few and round ones let a later call reuse their runs, and divide evenly among regions. */
 export const STEPS = [3, 4, 6, 9, 12, 18, 24, 30, 36, 48, 60, 72, 96, 120, 150, 198];

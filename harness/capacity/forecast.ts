@@ -1,7 +1,7 @@
 /** Forecasts what a run would take of the host, from the two largest clusters that have run. */
 import { readMetric } from '../model/results/measurements.ts';
 import type { MeasuredRun } from './measured-run.ts';
-import type { RunSpec } from './system-plan.ts';
+import type { RunSpec } from './run-spec.ts';
 
 export interface Resources {
   readonly cores: number;

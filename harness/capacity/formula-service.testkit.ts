@@ -9,7 +9,7 @@ import { CPU, Estimates, MEAN, MEMORY, payloadOf } from './estimates.ts';
 import { coresOf, type TimedRun } from './forecast.ts';
 import type { Load } from './load.ts';
 import { COPIES, PEERS } from './rows.ts';
-import type { RunSpec } from './system-plan.ts';
+import type { RunSpec } from './run-spec.ts';
 import { systemRows } from './system-rows.ts';
 
 export type Formula = (members: number, rate: number, bytes: number, keys?: number) => number;

@@ -32,9 +32,10 @@ import { Progress } from './progress.ts';
 import { findRate, searchedSpec, USUAL_SEARCH_RUNS } from './rate-search.ts';
 import { atFoundRate, loadsOf } from './request.ts';
 import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.ts';
+import type { LegacyDirectory } from './run-spec.ts';
 import { lossFaults } from './simulated-runs.ts';
 import { designOf } from './system-design.ts';
-import { type SystemSetup, systemPlan } from './system-plan.ts';
+import { systemPlan } from './system-plan.ts';
 import { systemRows, withoutUndecidedAttempts, withUsableMetrics } from './system-rows.ts';
 import { SystemRuns } from './system-runs.ts';
 
@@ -46,21 +47,21 @@ const VERSION_FILE = 'capacity-version.txt';
 const sizeDirectories = (out: string): string[] =>
   readdirSync(out).flatMap((name) => (/^\d+-members$/.test(name) ? join(out, name) : []));
 
-function readStored(out: string | undefined): { seed?: string; version1?: SystemSetup['version1'] } {
+function readStored(out: string | undefined): { seed?: string; legacyDirectory?: LegacyDirectory } {
   if (out === undefined || !existsSync(join(out, SEED_FILE))) return {};
   const seed = readText(join(out, SEED_FILE), 'the seed of the stored runs').trim();
   if (existsSync(join(out, VERSION_FILE))) return { seed };
   const plans = sizeDirectories(out).map((directory) => join(directory, 'run-1', FILES.plan));
   const file = plans.find(existsSync);
-  return { seed, version1: { planText: file && readText(file, "the run's plan") } };
+  return { seed, legacyDirectory: { planText: file && readText(file, "the run's plan") } };
 }
 
 /** Checks the options before the first run. Rejects with a UserError. */
 export async function prepareSystem(name: string, given: CapacityOptions, { protocols, log }: CapacityContext) {
   const { binary, image, context, dockerHost } = given;
-  const { seed: earlierSeed, version1 } = readStored(given.out);
+  const { seed: earlierSeed, legacyDirectory } = readStored(given.out);
   // Version 1 has the subject's default backend, whichever hearsay.yaml names.
-  const cluster = version1 && given.file !== undefined && given.cluster !== 'sim' ? undefined : given.cluster;
+  const cluster = legacyDirectory && given.file !== undefined && given.cluster !== 'sim' ? undefined : given.cluster;
   const subject = await SYSTEMS.one.resolve(name, { binary, image, cluster, context, dockerHost });
   if (cluster === 'sim' && !subject.simulation.isSimulated)
     throw new UserError(
@@ -69,11 +70,11 @@ export async function prepareSystem(name: string, given: CapacityOptions, { prot
       'leave it out',
     );
   const config = await loadSystemConfig(given.config, subject);
-  if (version1 && (given.find ?? given.messageSize ?? given.rate?.[1]) !== undefined)
+  if (legacyDirectory && (given.find ?? given.messageSize ?? given.rate?.[1]) !== undefined)
     throw new UserError('an earlier release stored these runs, at one rate and size', given.out, OUT_HINT);
-  const options = version1 ? given : withSystemLoad(given, subject);
+  const options = legacyDirectory ? given : withSystemLoad(given, subject);
   const seed = options.seed ?? earlierSeed ?? generateSeed();
-  const request = requestOf(options, seed, subject, version1 !== undefined);
+  const request = requestOf(options, seed, subject, legacyDirectory !== undefined);
   const target = await resolvePlacement(subject, { cluster, dockerHost }, Math.max(...request.members), log);
   const { profile, set, workload, time, expect, regions, rtt, uplink, congestionControl } = options;
   const network = { regions, rtt, uplink, congestionControl, members: request.asked[0] };
@@ -81,7 +82,7 @@ export async function prepareSystem(name: string, given: CapacityOptions, { prot
     subject,
     config,
     expect,
-    version1,
+    legacyDirectory,
     options: { profile, set, workload, time, ...network, faults: lossFaults(request.loss) },
   };
   const planAt = (members = 0) =>
@@ -117,7 +118,7 @@ export async function measureSystem(
     ? 'this cannot be resumed, unless --image has the form NAME@sha256:DIGEST'
     : `to resume, repeat the command with --out ${shellQuote(out)}`;
   log(`measuring real clusters; ${resuming}\n`);
-  if (setup.version1)
+  if (setup.legacyDirectory)
     log('note: an earlier release stored these runs, so their build is matched by version and file times\n');
   const target = { ...prepared.target, keepsLogs: true };
   const runs = new SystemRuns({
@@ -167,7 +168,7 @@ async function measure(
   const rateRuns = [...runs.measured.values()].filter((_, i, all) => !all[i + 1]?.spec.isRepeat).map(withUsableMetrics);
   const searchRuns = runs.measured.size;
   const request = atFoundRate(given, rate);
-  const isStore = setup.version1 === undefined && request.workloads?.includes('register');
+  const isStore = setup.legacyDirectory === undefined && request.workloads?.includes('register');
   const states = isStore ? catchUpKeys(loadsOf(request), [subject.only]) : undefined;
   const design = designOf(options, request, setup, target, states?.length ?? 0);
   const climb = new Climb(design, runs);

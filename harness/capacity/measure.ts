@@ -11,6 +11,7 @@ import { Progress } from './progress.ts';
 import { findRate, searchedSpec, USUAL_SEARCH_RUNS } from './rate-search.ts';
 import { atFoundRate, type CapacityRequest, hasProfiles, loadsOf } from './request.ts';
 import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.ts';
+import type { RunSpec } from './run-spec.ts';
 import {
   expectedRuns,
   type SimulationOptions,
@@ -19,7 +20,6 @@ import {
   simulatedPlan,
   simulateTrial,
 } from './simulated-runs.ts';
-import type { RunSpec } from './system-plan.ts';
 
 /** Operations a second times members. The simulator has no CPU to run out of, so its search needs an end. */
 const MAX_SIMULATED_WORK = 10_000;

@@ -13,8 +13,8 @@ import { isLoaded } from './load.ts';
 import { type LoadEvidence, loadLimitOf } from './load-limit.ts';
 import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
 import type { CapacityRun } from './rows.ts';
+import type { PhasedPlan, RunSpec, SystemPhases, SystemSetup } from './run-spec.ts';
 import { writtenKeysOf } from './store-load.ts';
-import type { PhasedPlan, RunSpec, SystemPhases, SystemSetup } from './system-plan.ts';
 
 export interface MeasuredRun
   extends CapacityRun,

@@ -1,10 +1,10 @@
 import { formatDuration, formatNumber, percent, plural } from '../util/format.ts';
 import { type Estimates, MEAN } from './estimates.ts';
 import { isLoaded } from './load.ts';
+import { VIEW_EVERY_MS } from './load-plan.ts';
 import { type CapacityRequest, loadMs } from './request.ts';
 import { type Capacity, COPIES, rowsOf } from './rows.ts';
 import { CRASH_SAMPLES } from './simulated-runs.ts';
-import { VIEW_EVERY_MS } from './system-plan.ts';
 import { verdictOf } from './validation.ts';
 
 /** By topic, without full stops. */

@@ -1,5 +1,5 @@
 import { type Point, pointText } from './load.ts';
-import type { RunSpec } from './system-plan.ts';
+import type { RunSpec } from './run-spec.ts';
 
 /** Numbers the runs of one call, whose total is known only roughly. */
 export class Progress {

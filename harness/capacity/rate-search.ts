@@ -10,7 +10,7 @@ import { percent } from '../util/format.ts';
 import { type Load, loadOf, type Point, roundTo } from './load.ts';
 import { HOST_LIMIT, type LoadEvidence, loadLimitOf, MIN_CARRIED, outsideLimit } from './load-limit.ts';
 import type { LoadLimit } from './rows.ts';
-import type { RunSpec } from './system-plan.ts';
+import type { RunSpec } from './run-spec.ts';
 
 const FIRST_RATE = 20;
 const [MIN_RATE, MAX_RATE] = [0.5, 20_000];

@@ -12,7 +12,7 @@ import { maskSetting } from '../util/mask.ts';
 import { shellQuote } from '../util/shell-quote.ts';
 import { type Load, loadOf, valuesOf } from './load.ts';
 import type { RateAnswer } from './rate-search.ts';
-import type { SystemPhases } from './system-plan.ts';
+import type { SystemPhases } from './run-spec.ts';
 
 /** Larger clusters are extrapolated. */
 export const MAX_SIMULATED_SIZE = 100;

@@ -34,7 +34,7 @@ import type { Progress } from './progress.ts';
 import type { Trial } from './rate-search.ts';
 import { type CapacityRequest, loadMs, loadsOf } from './request.ts';
 import { aggregateCapacity, type Capacity, type CapacityRun, type PreformedRun, scopedName } from './rows.ts';
-import type { RunSpec } from './system-plan.ts';
+import type { RunSpec } from './run-spec.ts';
 import { expectationsOf } from './theory.ts';
 
 /** One crash is a poor sample: it may happen just before or just after the victim's turn to be probed. */

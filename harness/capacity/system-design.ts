@@ -8,7 +8,8 @@ import { type Design, STEPS } from './design.ts';
 import { loadOf, valuesOf } from './load.ts';
 import { type CapacityOptions, climbs } from './options.ts';
 import { type CapacityRequest, loadsOf, MAX_SIMULATED_SIZE } from './request.ts';
-import { type RunSpec, type SystemSetup, systemPlan } from './system-plan.ts';
+import type { RunSpec, SystemSetup } from './run-spec.ts';
+import { systemPlan } from './system-plan.ts';
 
 /** With the end of the last run and the report, an answer takes less than 15 minutes. */
 const BUDGET_MS = 840_000;
@@ -26,7 +27,7 @@ export function designOf(
   { cluster }: Pick<RunTarget, 'cluster'>,
   laterRuns: number,
 ): Design {
-  const isClimb = climbs(options, setup.version1 !== undefined);
+  const isClimb = climbs(options, setup.legacyDirectory !== undefined);
   const isRemote = cluster === 'kubernetes' || options.dockerHost?.some((host) => !host.startsWith('unix:'));
   const usualMax = cluster === 'sim' ? MAX_SIMULATED_SIZE : isRemote ? MAX_REMOTE_MEMBERS : Infinity;
   // The times of a plan do not depend on its rate, but the work to make it does.
@@ -45,16 +46,16 @@ export function designOf(
     }
   };
   // A search has run the size already, and a directory of version 1 has no smaller runs.
-  const smallest = (options.find ?? setup.version1) ? Infinity : (STEPS.find(isPlannable) ?? Infinity);
+  const smallest = (options.find ?? setup.legacyDirectory) ? Infinity : (STEPS.find(isPlannable) ?? Infinity);
   const maxMembers = Math.min(maxMembersOn(cluster), isClimb ? usualMax : Infinity);
   const target = request.asked.at(-1) ?? Infinity;
-  const isOnHost = cluster !== 'sim' && !isRemote && setup.version1 === undefined;
+  const isOnHost = cluster !== 'sim' && !isRemote && setup.legacyDirectory === undefined;
   const runs = request.seeds.length;
   return {
     sizes: isClimb ? valuesOf([...request.asked, request.asked.at(-1) ?? maxMembers], (size) => size) : request.members,
     target,
     loads: loadsOf(request),
-    mode: isClimb ? 'climb' : options.exact || setup.version1 ? 'exact' : 'fit',
+    mode: isClimb ? 'climb' : options.exact || setup.legacyDirectory ? 'exact' : 'fit',
     steps: STEPS.filter((size) => size >= smallest && size <= maxMembers),
     firstSize: Math.max(smallest, FIRST_SIZE[setup.subject.startMs === undefined ? 'usual' : 'heavy']),
     maxMembers,

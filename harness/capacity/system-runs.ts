@@ -19,7 +19,8 @@ import type { TimedRun } from './forecast.ts';
 import { isLoaded } from './load.ts';
 import { measureStored } from './measured-run.ts';
 import type { Progress } from './progress.ts';
-import { type RunSpec, type SystemSetup, systemPlan } from './system-plan.ts';
+import type { RunSpec, SystemSetup } from './run-spec.ts';
+import { systemPlan } from './system-plan.ts';
 
 /** A run that gave no result. */
 export interface FailedRun {
@@ -118,7 +119,12 @@ export class SystemRuns implements Executor {
       spec.isInTurns && 'turns',
       spec.isRepeat && 'repeat',
     ];
-    return join(out, `${spec.members}-members`, setup.version1 ? '' : parts.filter(Boolean).join('-'), `run-${run}`);
+    return join(
+      out,
+      `${spec.members}-members`,
+      setup.legacyDirectory ? '' : parts.filter(Boolean).join('-'),
+      `run-${run}`,
+    );
   }
 
   /** Returns why a run gave no result, if one is missing. A run that the time limit ends has not failed. */
@@ -147,7 +153,7 @@ export class SystemRuns implements Executor {
       // Clusters under load would add to each other's latency.
       parallel: parallel ?? (hasLoad ? 1 : undefined),
       log: progress.log,
-      records: { legacyMarkerIn, isOfOtherRelease: setup.version1 !== undefined },
+      records: { legacyMarkerIn, isOfOtherRelease: setup.legacyDirectory !== undefined },
       measure: () => true,
       // The traffic of an overloaded run still counts. Only one that had others beside it is repeated here.
       isConclusive: () => hasLoad || runs === 1,
