@@ -9,6 +9,7 @@ import { code, expectGenerated, list, table } from '../../test/manual/generated.
 import { callCli } from '../call-cli.testkit.ts';
 import { createProgram } from '../program.testkit.ts';
 import { windowText } from './list-text.ts';
+import { NEMESIS_HELP } from './nemesis-flags.ts';
 
 const silent = { stdout: { write: () => true }, stderr: { write: () => true }, environment: {} };
 const COMMANDS = createProgram(silent, () => undefined).commands.filter((command) => command.name() !== 'help');
@@ -26,6 +27,15 @@ test('--help lists 15 commands, and help --all lists every one', async () => {
   expect(await listedIn('--help')).toHaveLength(15);
   expect(await listedIn('help')).toEqual(await listedIn('--help'));
   expect(await listedIn('help', '--all')).toEqual(COMMANDS.map((command) => command.name()));
+});
+
+test('nemesis -h shows the common flags, and leads to --help, which shows all', async () => {
+  const [short, full] = [await callCli('nemesis', '--loss', '0.1', '-h'), await callCli('nemesis', '--help')];
+  const flagsIn = ({ stdout }: { stdout: string }) => stdout.match(/(?<=^ {2})--[\w-]+/gm)?.sort();
+  expect(flagsIn(short)).toEqual(NEMESIS_HELP.commonFlags?.toSorted());
+  expect(short).toMatchObject({ code: 0, stdout: expect.stringContaining('hearsay nemesis --help') });
+  const { options = [] } = COMMANDS.find((command) => command.name() === 'nemesis') ?? {};
+  expect(flagsIn(full)).toEqual(options.flatMap(({ long, hidden }) => (hidden ? [] : long)).sort());
 });
 
 test.each(['--all', 'new', ...LEAVES.map(([name]) => name)])(

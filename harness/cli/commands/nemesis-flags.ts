@@ -16,9 +16,16 @@ export const NEMESIS_HELP: CommandHelp = {
   examples: [
     ['nemesis --partition --loss 0.1', 'built-in protocols, 7 members, 20 s'],
     ['nemesis --system serf --kill one', 'a real system'],
+    ['nemesis --system ./adapter.mjs --partition', 'your own service'],
     ['nemesis --program ./broadcast.py --partition', 'your Maelstrom program'],
     ['nemesis --cluster sim --time 5m --churn 6/min', 'simulated, in virtual time'],
     ['nemesis --partition --runs 10 --slo slo.yaml', 'a release gate'],
+  ],
+  commonFlags: [
+    ...['--protocol', '--system', '--set'],
+    ...['--cluster', '--members', '--time'],
+    ...['--partition', '--loss', '--delay', '--pause', '--kill', '--byzantine', '--clock-skew'],
+    ...['--seed', '--slo', '--runs', '--out'],
   ],
   notes: {
     ...FAULT_NOTES,

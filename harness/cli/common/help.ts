@@ -1,5 +1,5 @@
 /** The layout that all help pages share: purpose and examples, then the flags in groups, then notes. */
-import type { Command } from '@commander-js/extra-typings';
+import { type Command, Help } from '@commander-js/extra-typings';
 import { MAX_COLUMNS } from '../../../reports/summary/result.ts';
 import { type Terminal, wrap } from '../../../reports/terminal/layout.ts';
 
@@ -14,6 +14,8 @@ export interface CommandHelp {
   readonly examples?: readonly Example[];
   /** Printed below the flags, by label. */
   readonly notes?: Readonly<Record<string, Note>>;
+  /** If set, `-h` shows only these flags, and `--help` shows all. */
+  readonly commonFlags?: readonly string[];
 }
 
 const PAGE: Terminal = { paint: (_, text) => text, columns: MAX_COLUMNS };
@@ -40,7 +42,17 @@ export const EXIT_CODES = [
 
 export function addCommand(parent: Command, name: string, help: CommandHelp): Command {
   const command = parent.command(name).description(introOf(help));
-  return help.notes === undefined ? command : command.addHelpText('after', notesOf(help.notes));
+  const { notes, commonFlags } = help;
+  const isShort = (): boolean => commonFlags !== undefined && command.args.includes('-h');
+  if (commonFlags !== undefined)
+    command.helpOption('-h, --help', 'show the common options (-h), or all').configureHelp({
+      visibleOptions: () =>
+        new Help().visibleOptions(command).filter(({ long = '' }) => !isShort() || commonFlags.includes(long)),
+    });
+  if (notes === undefined) return command;
+  return command.addHelpText('after', () =>
+    notesOf({ ...notes, ...(isShort() && { 'All flags': `hearsay ${name} --help` }) }),
+  );
 }
 
 export function introOf({ description, examples = [] }: Pick<CommandHelp, 'description' | 'examples'>): string {
