@@ -1,4 +1,5 @@
-// An adapter for service.mjs. HANGING_CHILDREN has the commands that a hanging member starts.
+// An adapter for service.mjs. HANGING_CHILDREN has the commands that a hanging member starts, and HANGING_COPIES the
+// files that they need.
 import { fileURLToPath } from 'node:url';
 
 const get = (address, path) => fetch(`http://${address}:8080${path}`, { signal: AbortSignal.timeout(1000) });
@@ -12,7 +13,10 @@ export default {
   bounds: () => ({ convergenceMs: 2000 }),
   command: ({ name, others, isBack }) => ({
     args: ['service.mjs'],
-    copies: { 'service.mjs': fileURLToPath(new URL('./service.mjs', import.meta.url)) },
+    copies: {
+      'service.mjs': fileURLToPath(new URL('./service.mjs', import.meta.url)),
+      ...JSON.parse(process.env.HANGING_COPIES ?? '{}'),
+    },
     logFiles: ['logs/service.log'],
     environment: {
       API_TOKEN: 'zqxjkvbwpfgm-canary-7',

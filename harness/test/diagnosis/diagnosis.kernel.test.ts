@@ -12,6 +12,8 @@ import { netnsSkipReason, TestMachine } from '../../clusters/netns/requirements.
 import { hasProgram } from '../../clusters/requirements.ts';
 import { readTimedLogs } from '../../host/log-times.ts';
 import { parseDiagnostics } from '../../model/recorded/diagnostics.ts';
+import { Account } from '../machines/account.testkit.ts';
+import { ENGINES, type Engine } from '../machines/engines.testkit.ts';
 
 const SYSTEM = ['--system', fileURLToPath(new URL('adapter.mjs', import.meta.url))];
 const CANARY = 'zqxjkvbwpfgm';
@@ -118,6 +120,23 @@ async function expectHold(signal: NodeJS.Signals, flags: readonly string[], opti
   expect(readdirSync(root)).toEqual(['run']);
 }
 
+function temporaryDirectory(): string {
+  const dir = mkdtempSync(join(tmpdir(), 'hearsay-programs-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  chmodSync(dir, 0o755);
+  return dir;
+}
+
+/** Returns the directory of `waits`, a stripped program that handles SIGQUIT. */
+async function buildGoProgram(): Promise<string> {
+  const dir = temporaryDirectory();
+  const go =
+    'package main\nimport ("os"; "os/signal"; "syscall")\nfunc goWaits() { c := make(chan os.Signal); signal.Notify(c, syscall.SIGQUIT); for range c {} }\nfunc main() { goWaits() }';
+  writeFileSync(join(dir, 'waits.go'), go);
+  await execa({ cwd: dir })`go build -ldflags=-s waits.go`;
+  return dir;
+}
+
 describe.skipIf((await netnsSkipReason('root')) !== undefined)('on netns', () => {
   it('a hang leaves stacks, sockets, timed logs and packets', async () => {
     const environment = { HANGING_CHILDREN: JSON.stringify([PYTHON]) };
@@ -129,16 +148,10 @@ describe.skipIf((await netnsSkipReason('root')) !== undefined)('on netns', () =>
 
   it('the stacks of Go and the JVM are taken without root', SLOW, async ({ skip }) => {
     skip(!['go', 'javac'].every((program) => hasProgram(process.env, program)), 'needs go and javac');
-    const dir = mkdtempSync(join(tmpdir(), 'hearsay-programs-'));
-    onTestFinished(() => rmSync(dir, { recursive: true }));
-    chmodSync(dir, 0o755);
-    const go =
-      'package main\nimport ("os"; "os/signal"; "syscall")\nfunc goWaits() { c := make(chan os.Signal); signal.Notify(c, syscall.SIGQUIT); for range c {} }\nfunc main() { goWaits() }';
-    writeFileSync(join(dir, 'waits.go'), go);
+    const dir = await buildGoProgram();
     const java =
       'class Waits { static void javaWaits() throws Exception { Thread.sleep(600000); } public static void main(String[] a) throws Exception { javaWaits(); } }';
     writeFileSync(join(dir, 'Waits.java'), java);
-    await execa({ cwd: dir })`go build -ldflags=-s waits.go`;
     await execa({ cwd: dir })`javac Waits.java`;
     const children = [[join(dir, 'waits')], ['java', '-XX:-UsePerfData', '-cp', dir, 'Waits']];
     const stacks = await expectDiagnosis([], {
@@ -151,8 +164,11 @@ describe.skipIf((await netnsSkipReason('root')) !== undefined)('on netns', () =>
 });
 
 describe.skipIf(skipLoudly('diagnostics in containers'))('on docker', () => {
-  async function withEngine(test: (flags: readonly string[]) => Promise<unknown>): Promise<void> {
-    const engine = await startTestEngine();
+  async function withEngine(
+    test: (flags: readonly string[]) => Promise<unknown>,
+    startEngine: () => Promise<Engine> = startTestEngine,
+  ): Promise<void> {
+    const engine = await startEngine();
     onTestFinished(() => engine.stop());
     await test(['--cluster', 'docker', '--docker-host', engine.host]);
     await expect.poll(() => leftoversOf(engine.host), { timeout: 60_000 }).toEqual([]);
@@ -160,6 +176,18 @@ describe.skipIf(skipLoudly('diagnostics in containers'))('on docker', () => {
 
   it('a hang leaves the same', SLOW, () => withEngine((flags) => expectDiagnosis(flags)));
   it('also on a remote engine', SLOW, () => withEngine((flags) => expectDiagnosis(flags, { prefix: AS_IF_REMOTE })));
+  it('the stack of Go is taken on a rootless engine', SLOW, async ({ skip }) => {
+    const programs = ['go', 'rootlesskit', 'slirp4netns', 'newuidmap'];
+    skip(!programs.every((program) => hasProgram(process.env, program)), `needs ${programs.join(', ')}`);
+    const environment = {
+      HANGING_COPIES: JSON.stringify({ waits: join(await buildGoProgram(), 'waits') }),
+      HANGING_CHILDREN: JSON.stringify([['./waits']]),
+    };
+    await withEngine(
+      async (flags) => expect(await expectDiagnosis(flags, { environment })).toContain('main.goWaits'),
+      () => ENGINES.rootless(new Account(temporaryDirectory(), {}, [])),
+    );
+  });
   for (const signal of ['SIGINT', 'SIGKILL'] as const)
     it(`a held cluster is gone after ${signal}`, SLOW, () => withEngine((flags) => expectHold(signal, flags)));
 });

@@ -1,7 +1,7 @@
 // Logs the wall time to stdout and to a file, sends it to its peers, and hangs when it restarts.
 import { spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
-import { appendFileSync, mkdirSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 
 const { API_TOKEN, CHILDREN, EVERY_MS, HANGS, NAMES, PEERS } = process.env;
@@ -11,11 +11,18 @@ function awaitLockForever() {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
 }
 
+/** A copy in the working directory is neither executable nor, in a container, writable. */
+function executable(program) {
+  if (!program.startsWith('./')) return program;
+  writeFileSync(`${program}.run`, readFileSync(program), { mode: 0o755 });
+  return `${program}.run`;
+}
+
 mkdirSync('logs', { recursive: true });
 const socket = createSocket('udp4').bind(7000);
 socket.on('error', () => {});
 if (HANGS === 'true') {
-  for (const [program, ...args] of JSON.parse(CHILDREN)) spawn(program, args, { stdio: 'inherit' });
+  for (const [program, ...args] of JSON.parse(CHILDREN)) spawn(executable(program), args, { stdio: 'inherit' });
   setTimeout(awaitLockForever, 100);
 } else {
   const view = Object.fromEntries(NAMES.split(',').map((name) => [name, 'alive']));
