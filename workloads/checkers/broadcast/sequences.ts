@@ -64,6 +64,28 @@ export function* withReferences(sequences: readonly Sequence[]): Iterable<[Seque
   }
 }
 
+/** Returns a function that gives the same number for all broadcasts that a chain of overlapping sequences links. */
+export function componentsOf(sequences: readonly Sequence[]): (broadcast: number) => number {
+  const parents: number[] = [];
+  const rootOf = (broadcast: number): number => {
+    let root = broadcast;
+    for (let parent = parents[root]; parent !== undefined; parent = parents[root]) {
+      // Halving the path keeps later searches short.
+      parents[root] = parents[parent] ?? parent;
+      root = parent;
+    }
+    return root;
+  };
+  for (const { broadcasts } of sequences) {
+    const root = rootOf(broadcasts[0] ?? START);
+    for (const broadcast of broadcasts) {
+      const other = rootOf(broadcast);
+      if (other !== root) parents[other] = root;
+    }
+  }
+  return rootOf;
+}
+
 /** Returns how many broadcasts both have, and the first divergence of each form, in time linear in `b`. */
 export function compare(a: Sequence, b: Sequence): { common: number; divergences: Divergence[] } {
   const found = new Map<Divergence['form'], Divergence>();

@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { claim, TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
 import { evidenceOf } from '../../../harness/model/results/harm.ts';
@@ -54,6 +55,7 @@ describe('total-order', () => {
     ['a fork', 'abcd abcd abxy', ['forked']],
     ['a fork that ends', 'abcd abxd', ['forked']],
     ['a fork without a common prefix', 'ab xy', ['forked']],
+    ['a fork without a common prefix, whose sides others join', 'ab xy bz yz', ['forked']],
     ['a fork at a restart', 'abcd ab|xy', ['forked']],
     ['a fork beyond the longest sequences', 'abcd abcd abcd dx dy', ['forked']],
     ['different beginnings', 'abz xz', ['forked']],
@@ -65,6 +67,28 @@ describe('total-order', () => {
     const result = check(logs);
     expect(result.verdict).toBe('invalid');
     expect(result.forms?.map(({ form }) => form)).toEqual(forms);
+  });
+
+  it.each(['abc bcde def', 'abc 1a bc'])('finds no fork between parts that other members link: %s', (logs) => {
+    expect(check(logs).verdict).not.toBe('invalid');
+  });
+
+  it('passes any chain of overlapping parts of one order, and finds a fork in any of them', () => {
+    const order = 'abcdefghijklmnopqrstuvw';
+    const part = fc.record({ advance: fc.integer({ min: 1, max: 3 }), overlap: fc.integer({ min: 2, max: 4 }) });
+    const property = fc.property(fc.array(part, { minLength: 2, maxLength: 6 }), fc.nat(), (parts, pick) => {
+      let from = 0;
+      const logs = parts.map(({ advance, overlap }) => {
+        from += advance;
+        return order.slice(from - advance, from + overlap);
+      });
+      expect(check(logs.join(' ')).verdict).toBe('valid');
+      // The second broadcast of each later part is also in the part before it.
+      const index = 1 + (pick % (logs.length - 1));
+      const forked = logs.map((log, at) => (at === index ? `${log[0]}z${log.slice(2)}` : log));
+      expect(check(forked.join(' ')).verdict).toBe('invalid');
+    });
+    fc.assert(property, { seed: 1, numRuns: 200 });
   });
 
   it('shows both sequences where they diverge', () => {

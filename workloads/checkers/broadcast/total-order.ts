@@ -16,7 +16,7 @@ import { formatTimestamp, plural } from '../../../harness/util/format.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { claimOf, conclude, declaredClaim, whyIncomplete, whyNotPlanned } from '../common/claims.ts';
 import { withError } from '../common/rejections.ts';
-import { compare, type Divergence, Sequence, START, withReferences } from './sequences.ts';
+import { compare, componentsOf, type Divergence, Sequence, START, withReferences } from './sequences.ts';
 
 export function createTotalOrderChecker(context: CheckContext): Checker {
   const checkers = context.channels
@@ -77,12 +77,14 @@ class OrderChecker {
     const violations = new Violations();
     const compared = new Set<string>();
     let checked = 0;
-    for (const [sequence, references] of withReferences([...this.#sequences.values()].flat())) {
+    const sequences = [...this.#sequences.values()].flat();
+    const componentOf = componentsOf(sequences);
+    for (const [sequence, references] of withReferences(sequences)) {
       let mostCommon = 0;
       for (const reference of references) {
         const [a, b] = [this.#dueAt(sequence.member, reference), this.#dueAt(reference.member, sequence)];
         const { common, divergences } = compare(a, b);
-        for (const divergence of common > 0 ? divergences : this.#disjointFork(a, b))
+        for (const divergence of common > 0 ? divergences : this.#disjointFork(a, b, componentOf))
           this.#report(violations, a, b, divergence);
         if (common < 2 || a.member === b.member) continue;
         mostCommon = Math.max(mostCommon, common);
@@ -112,9 +114,9 @@ class OrderChecker {
   /**
    * Finds a fork at the beginning of a process. Sequences with nothing in common may also be an earlier and a later
    * part of one order, so each process must have run from before the other's last broadcast first appeared until the
-   * end, and no member may have delivered from both.
+   * end, and no member may have delivered from both. If other sequences link the two, a fork shows where those overlap.
    */
-  #disjointFork(a: Sequence, b: Sequence): Divergence[] {
+  #disjointFork(a: Sequence, b: Sequence, componentOf: (broadcast: number) => number): Divergence[] {
     const { uptimes, finalAt = Infinity } = this.#context.timeline;
     const lasts = ({ member, times }: Sequence, other: Sequence): boolean => {
       const last = uptimes.get(member)?.at(-1);
@@ -124,6 +126,7 @@ class OrderChecker {
     if (whyIncomplete(this.#context) !== undefined || a.member === b.member || !lasts(a, b) || !lasts(b, a)) return [];
     const [i, j] = [(a.positions.get(b.after) ?? -1) + 1, (b.positions.get(a.after) ?? -1) + 1];
     const next = [a.broadcasts[i], b.broadcasts[j]].filter((broadcast) => broadcast !== undefined);
+    if (new Set(next.map(componentOf)).size < 2) return [];
     const hasBoth = (own: readonly Sequence[]): boolean =>
       next.every((broadcast) => own.some(({ positions }) => positions.has(broadcast)));
     return [...this.#sequences.values()].some(hasBoth) ? [] : [{ form: 'forked', positions: [i, j] }];
