@@ -20,6 +20,7 @@ describe('if n1 marks n2 dead, with a bound of 2 s', () => {
   const clock = new BoundClock([], () => 1);
   const late = (startMs: number): Correction => ({
     type: 'late',
+    falseAt: startMs * MS,
     start: startMs * MS,
     deadline: (startMs + 2000) * MS,
   });
@@ -77,8 +78,12 @@ describe('if n1 marks n2 dead, with a bound of 2 s', () => {
   });
 });
 
-it('describes a late correction, and says if its bound started later', () => {
-  expect(describeLateCorrection(LOG, dead(3000), 9e9, { start: 4e9, deadline: 6e9 })).toBe(
+it('describes a late correction, and says if the member came up or its bound started later', () => {
+  const late = { type: 'late', falseAt: 3e9, start: 4e9, deadline: 6e9 } as const;
+  expect(describeLateCorrection(LOG, dead(3000), undefined, { ...late, falseAt: 4e9 })).toBe(
+    'n1 marked n2 dead at 3.000 s, and n2 came up at 4.000 s; by 6.000 s n1 had to correct this, and never did.',
+  );
+  expect(describeLateCorrection(LOG, dead(3000), 9e9, late)).toBe(
     'n1 marked n2 dead at 3.000 s, but n2 was up; by 6.000 s n1 had to correct this, and did so only at 9.000 s. The bound started at 4.000 s, after the faults had ended.',
   );
 });

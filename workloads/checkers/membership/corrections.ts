@@ -20,15 +20,22 @@ export class CheckTally extends Violations {
  * The outcome of a member being marked suspect or dead:
  * - `accurate`: no false positive; the subject was not up in that life while the mark lasted.
  * - `corrected`: retracted within the bound, or while faults were still active.
- * - `late`: not retracted within the bound, which began at `start`. `stall` can explain that.
+ * - `late`: not retracted within the bound, which began at `start`. The mark was false from `falseAt` on. `stall` can
+ *   explain the delay.
  * - `pending`: not retracted, but the bound has not expired. `atEnd`: both members were up at the end, and the mark
  *   predates the heal.
  */
 export type Correction =
   | { readonly type: 'accurate' }
   | { readonly type: 'corrected' }
-  | ({ readonly type: 'late'; readonly stall?: string } & BoundWindow)
+  | LateCorrection
   | { readonly type: 'pending'; readonly atEnd: boolean };
+
+interface LateCorrection extends BoundWindow {
+  readonly type: 'late';
+  readonly falseAt: number;
+  readonly stall?: string;
+}
 
 /**
  * Classifies a view entry that marks a member suspect or dead. `retractedAt` is when the observer retracted it, if
@@ -63,7 +70,7 @@ export function correctionOf(
       Math.min(retractedAt ?? Infinity, subjectEnd, observerEnd),
       boundMs,
     );
-    return { type: 'late', start, deadline, ...(stall && { stall }) };
+    return { type: 'late', falseAt: from, start, deadline, ...(stall && { stall }) };
   }
   if (!wasLive) return { type: 'accurate' };
   if (retractedAt !== undefined) return { type: 'corrected' };
@@ -81,13 +88,14 @@ export function describeLateCorrection(
   { observer, subject }: ViewLog,
   { status, time }: ViewEntry,
   retractedAt: number | undefined,
-  { start, deadline }: BoundWindow,
+  { falseAt, start, deadline }: LateCorrection,
 ): string {
   const marked = status === 'suspect' ? `suspected ${subject}` : `marked ${subject} ${status}`;
   const outcome = retractedAt === undefined ? 'never did' : `did so only at ${formatTimestamp(retractedAt)}`;
-  const since = start > time ? ` The bound started at ${formatTimestamp(start)}, after the faults had ended.` : '';
+  const truth = falseAt > time ? `and ${subject} came up at ${formatTimestamp(falseAt)}` : `but ${subject} was up`;
+  const since = start > falseAt ? ` The bound started at ${formatTimestamp(start)}, after the faults had ended.` : '';
   return (
-    `${observer} ${marked} at ${formatTimestamp(time)}, but ${subject} was up; by ${formatTimestamp(deadline)} ${observer} had to ` +
+    `${observer} ${marked} at ${formatTimestamp(time)}, ${truth}; by ${formatTimestamp(deadline)} ${observer} had to ` +
     `correct this, and ${outcome}.${since}`
   );
 }
