@@ -11,7 +11,7 @@ inputs:
       nothing is expanded.
     default: ''
   build:
-    description: With `args`, a shell command that builds what is tested. It runs in each side's checkout, at most twice, and last for this commit.
+    description: With `args`, a shell command that builds what is tested. It runs several times, in separate checkouts, and last in the working tree.
     default: ''
   slo:
     description: With `args`, the path of an SLO file.
@@ -26,10 +26,10 @@ inputs:
       a pull request's head or a queue that rebases.
     default: auto
   allow-regression:
-    description: With `true`, a regression or a missing baseline is reported but passes. A violated property or a missed SLO still fails.
+    description: With `true`, a regression, or a baseline that does not build, is reported but passes. A violated property or a missed SLO still fails.
     default: 'false'
   sudo:
-    description: With `true`, installs iproute2, nftables and iptables with apt-get and runs as root, as `--system` and `--cluster netns` need.
+    description: With `true`, installs iproute2, nftables and iptables with apt-get and runs as root, as network namespaces need.
     default: 'false'
   name:
     description: Names the artifact with the reports. Each use in a workflow needs its own, of letters, digits, dots, dashes and underscores.

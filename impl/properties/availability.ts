@@ -78,7 +78,7 @@ export const AVAILABILITY = {
     followsFrom: ['any-failed-member', 'split'],
   },
   'final-availability': {
-    doc: 'after the heal, members serve clients and every key can be read, whatever the faults were',
+    doc: 'after the heal, members serve clients and every key can be read, unless the faults rule out a recovery',
     violated: 'the cluster did not serve clients after the heal',
     forms: {
       'full-outage': 'every member refused or failed requests',

@@ -106,7 +106,7 @@ export const RUN = {
     isOccasional: true,
   },
   'fault-effect': {
-    doc: 'every planned fault had a measured effect',
+    doc: 'the planned faults had a measured effect',
     held: 'faults took effect',
     violated: 'a fault had no effect',
     forms: {},

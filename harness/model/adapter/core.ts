@@ -4,7 +4,7 @@ import type { MemberClient } from './member-client.ts';
 
 /** How to start a member and talk to it. Many adapters need nothing else. */
 export interface AdapterCore<Settings, Client = MemberClient> {
-  /** Lowercase letters, digits and hyphens. It is the prefix of the system's settings. */
+  /** Up to 32 lowercase letters, digits and hyphens, beginning with a letter. It is the prefix of the system's settings. */
   readonly name: string;
   /** The executable: a name on the PATH, or an absolute path. It must stay in the foreground, as an exit is a crash. */
   readonly program: string;
@@ -12,7 +12,7 @@ export interface AdapterCore<Settings, Client = MemberClient> {
   command(member: Member<Settings>): MemberCommand;
   /** Returns a client for a member. */
   connect(member: Member<Settings>): Client;
-  /** What the client serves: `membership` (the default), `register`, `g-set` or `broadcast`. */
+  /** What the client serves, such as `membership` (the default), `register`, `g-set` or `broadcast`. */
   readonly workloads?: readonly string[];
   /** Returns the deadlines that the system guarantees. */
   bounds?(settings: Settings, conditions: Conditions): Bounds;

@@ -42,7 +42,7 @@ export interface MemberObservation {
   incarnations?: { readonly [member: string]: number };
   /**
    * The roles that the member reports for itself, from the adapter's `memberRoles`, such as `['server', 'leader']`. A
-   * fault that targets a role affects the members that have it when the fault begins.
+   * fault that targets a role chooses among the members that have it when the fault begins.
    */
   roles?: readonly string[];
   /** Whether the member reports that it can serve clients. */

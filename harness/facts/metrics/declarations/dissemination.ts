@@ -118,7 +118,7 @@ export const DISSEMINATION_METRICS: readonly MetricSpec[] = [
   distribution('delivery_ms', 'ms', ['workload', 'channel', 'during'], {
     title: 'delivery',
     operations: ['broadcast'],
-    doc: 'Time until one other member has delivered an accepted broadcast.',
+    doc: 'Time until a member has delivered an accepted broadcast, for each member but the sender.',
     sample: `one receiver of a ${BROADCAST}. ${BROADCAST_RECEIVERS}`,
     clock: {
       from: FROM,
