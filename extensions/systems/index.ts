@@ -9,8 +9,8 @@ export const contributions: readonly Contribution[] = [
   DECLARATIONS.providedBy(async () => [...(await import('./registry.ts')).systems.values()]),
   SYSTEMS.providedBy(async () => {
     const { checkSystemName, loadSystem } = await import('./registry.ts');
-    const { managedSystem, resolveSystem } = await import('./subject/real-system.ts');
-    const { pairSystems } = await import('./subject/pair-systems.ts');
+    const { managedSystem, resolveSystem } = await import('../../harness/app/systems/real-system.ts');
+    const { pairSystems } = await import('../../harness/app/systems/pair-systems.ts');
     return {
       checkName: checkSystemName,
       load: loadSystem,
@@ -20,5 +20,5 @@ export const contributions: readonly Contribution[] = [
     };
   }),
   KNOWN_FAILURES.providedBy(async () => (await import('./known-failures/match-known-failure.ts')).knownFailureLines),
-  ADAPTER_CHECK.providedBy(async () => (await import('./commands/check-adapter.ts')).checkSystem),
+  ADAPTER_CHECK.providedBy(async () => (await import('../../harness/cli/commands/check-adapter.ts')).checkSystem),
 ];

@@ -1,9 +1,9 @@
 /** The real systems that hearsay can run unmodified: built-in adapters, and the loading of custom ones. */
 import { existsSync } from 'node:fs';
+import { completeAdapter } from '../../harness/adapters/custom-adapter.ts';
 import { isAdapterPath } from '../../harness/app/subjects/builtin-systems.ts';
 import { UserError, unknownName } from '../../harness/model/errors.ts';
 import type { AnySystem } from '../../harness/model/system.ts';
-import { completeAdapter } from '../../harness/subjects/adapter/custom-adapter.ts';
 import { importHint, importModule } from '../../harness/subjects/protocols/import-module.ts';
 import { alertmanager } from './adapters/alertmanager/alertmanager.ts';
 import { cassandra } from './adapters/cassandra/cassandra.ts';

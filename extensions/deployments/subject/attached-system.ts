@@ -8,6 +8,8 @@ import { aliasesOf } from '../../../harness/app/options/member-aliases.ts';
 import { createRegistry } from '../../../harness/app/registry.ts';
 import { unidentified } from '../../../harness/app/subjects/identity/build-inputs.ts';
 import type { RestorationSummary, SystemSubject } from '../../../harness/app/subjects/subject.ts';
+import type { AttachFlags } from '../../../harness/app/systems/extension-points.ts';
+import { createOpenSystem } from '../../../harness/app/systems/open-system.ts';
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
 import { rolesOf } from '../../../harness/model/claims/declarations.ts';
 import { UserError } from '../../../harness/model/errors.ts';
@@ -17,8 +19,6 @@ import { names, plural } from '../../../harness/util/format.ts';
 import { shellQuote } from '../../../harness/util/shell-quote.ts';
 import { isPacketFault } from '../../../nemesis/linux/unsupported.ts';
 import { withImage } from '../../../reports/system-version.ts';
-import { createOpenSystem } from '../../systems/driver/open-system.ts';
-import type { AttachFlags } from '../../systems/extension-points.ts';
 import { checkKills, checkPlan, checkReplacements, unsafeParts, withRecreations } from '../attached/check-run.ts';
 import {
   checkDataLoss,

@@ -1,18 +1,18 @@
 /** Queries the configuration of members that are already running. */
 
-import { ReportedSettings } from '../../../harness/app/options/attached-settings.ts';
-import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
-import type { Access } from '../../../harness/model/system.ts';
-import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
-import { toAdapterMember } from '../../../harness/subjects/adapter/adapter-member.ts';
-import { type AnyDeclaration, settingsOf } from '../../../impl/protocol.ts';
+import { toAdapterMember } from '../../../harness/adapters/adapter-member.ts';
 import type {
   DataDirectoriesCommand,
   DataDirectoriesResponse,
   SettingsCommand,
   SettingsResponse,
-} from '../../systems/driver/driver.ts';
-import { onReport } from '../../systems/driver/driver-lines.ts';
+} from '../../../harness/adapters/driver/driver.ts';
+import { onReport } from '../../../harness/adapters/driver/driver-lines.ts';
+import { ReportedSettings } from '../../../harness/app/options/attached-settings.ts';
+import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
+import type { Access } from '../../../harness/model/system.ts';
+import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
+import { type AnyDeclaration, settingsOf } from '../../../impl/protocol.ts';
 import type { AttachedMember } from '../attached/find-members.ts';
 
 const DIRECTORIES_TIMEOUT_MS = 15_000;

@@ -1,11 +1,11 @@
 /** Rejoins members that a run replaced, after that run was killed or lost its connection. Needs no hearsay pod. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { toAdapterMember } from '../../../harness/adapters/adapter-member.ts';
+import { onReport } from '../../../harness/adapters/driver/driver-lines.ts';
+import type { RejoinCommand, RejoinResponse } from '../../../harness/adapters/driver/rejoin.ts';
 import { readCredentials } from '../../../harness/app/options/credentials.ts';
 import { UnavailableError } from '../../../harness/model/errors.ts';
 import type { Member } from '../../../harness/model/system.ts';
-import { toAdapterMember } from '../../../harness/subjects/adapter/adapter-member.ts';
-import { onReport } from '../../systems/driver/driver-lines.ts';
-import type { RejoinCommand, RejoinResponse } from '../../systems/driver/rejoin.ts';
 import { loadSystem } from '../../systems/registry.ts';
 import { type AttachedMember, type Findable, findMembers } from '../attached/find-members.ts';
 import type { Container, Platform } from '../attached/platform.ts';

@@ -11,6 +11,7 @@ import { chooseSubject, subjectOf } from '../../../harness/app/subjects/choose-s
 import type { AttachedCluster } from '../../../harness/app/subjects/subject.ts';
 import { planSupportedRuns } from '../../../harness/app/support/plan-supported-runs.ts';
 import { obstaclesOn } from '../../../harness/app/support/support.ts';
+import { resolveSystem } from '../../../harness/app/systems/real-system.ts';
 import { callCli } from '../../../harness/cli/call-cli.testkit.ts';
 import { errorLine } from '../../../harness/cli/wording.testkit.ts';
 import { readFaults, readOptions } from '../../../harness/library/read-options.ts';
@@ -20,7 +21,6 @@ import { EXIT } from '../../../harness/model/verdict.ts';
 import { collectUplink } from '../../../harness/plan/uplinks.ts';
 import { CLI_NEMESES } from '../../../nemesis/registry.ts';
 import { systems } from '../../systems/registry.ts';
-import { resolveSystem } from '../../systems/subject/real-system.ts';
 import { unsafeParts } from '../attached/check-run.ts';
 
 type Options = Readonly<Record<string, string | true | undefined>>;

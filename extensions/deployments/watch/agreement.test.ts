@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { MemberPollResult } from '../../systems/driver/watch-members.ts';
+import type { MemberPollResult } from '../../../harness/adapters/driver/watch-members.ts';
 import { Agreement } from './agreement.ts';
 import { ResponseTracker } from './response-tracker.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { MemberPollResult } from '../../systems/driver/watch-members.ts';
+import type { MemberPollResult } from '../../../harness/adapters/driver/watch-members.ts';
 import { ResponseTracker } from './response-tracker.ts';
 import { RoleTracker } from './role-tracker.ts';
 

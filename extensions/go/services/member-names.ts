@@ -1,8 +1,9 @@
 /** The names that simulated services can resolve, and what `--discovery` does to them. */
+
+import { SystemSeeds } from '../../../harness/adapters/driver/system-seeds.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { type Discovery, discoveryFaultOn } from '../../../harness/model/plans/seeds.ts';
 import type { DnsRecord } from '../../../harness/subjects/dns-response.ts';
-import { SystemSeeds } from '../../systems/driver/system-seeds.ts';
 
 /** Each name also resolves with this suffix, for clients that insist on a dot. */
 const DOMAIN = /\.hearsay\.test$/;

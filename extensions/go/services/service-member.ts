@@ -3,6 +3,7 @@
  * (go/hearsay).
  */
 
+import { commandOf } from '../../../harness/adapters/member-command.ts';
 import { ProgramExit } from '../../../harness/clusters/sim/program-environment.ts';
 import { foreignNamesOf } from '../../../harness/model/plans/foreign-members.ts';
 import type { Inspection } from '../../../harness/model/plans/idle.ts';
@@ -10,7 +11,6 @@ import type { Member, MemberCommand } from '../../../harness/model/system.ts';
 import { hasCalls } from '../../../harness/model/systems/api.ts';
 import type { Context, Data, Observation, Outcome, ProtocolEvent } from '../../../impl/protocol.ts';
 import type { StartProgram } from '../../sandbox/program.ts';
-import { commandOf } from '../../systems/member-command.ts';
 import { withoutForeign } from '../libraries/foreign-entries.ts';
 import { MAX_START_DELAY_MS } from '../libraries/library-member.ts';
 import { checkObservation } from './check-observation.ts';

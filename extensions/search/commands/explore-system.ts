@@ -9,6 +9,7 @@ import { maxConcurrentClusters, type SystemSubject } from '../../../harness/app/
 import { checkSupport } from '../../../harness/app/support/check-support.ts';
 import { supportedOnThisMachine } from '../../../harness/app/support/sampled-faults.ts';
 import { missingImage } from '../../../harness/app/support/support.ts';
+import { resolveSystem } from '../../../harness/app/systems/real-system.ts';
 import type { CliIo } from '../../../harness/cli/common/io.ts';
 import { jsonLine } from '../../../harness/cli/common/json-output.ts';
 import { trapInterrupt } from '../../../harness/host/interrupt.ts';
@@ -21,7 +22,6 @@ import { checkLoadSize } from '../../../harness/plan/make-plan.ts';
 import type { Profile } from '../../../harness/plan/plan-request.ts';
 import { formatDuration, plural } from '../../../harness/util/format.ts';
 import { knownFailuresOf } from '../../systems/known-failures/match-known-failure.ts';
-import { resolveSystem } from '../../systems/subject/real-system.ts';
 import { failureText } from '../explore/systems/failure-text.ts';
 import { openSearchDirectory, profileOfSearch, writeFindings } from '../explore/systems/search-files.ts';
 import { SystemSearchRunner } from '../explore/systems/search-runner.ts';

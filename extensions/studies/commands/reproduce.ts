@@ -5,6 +5,7 @@ import type { Command } from '@commander-js/extra-typings';
 import { type ClusterName, clustersFor, SYSTEMS_CLUSTER } from '../../../harness/app/cluster-registry.ts';
 import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import { openerOf } from '../../../harness/app/subjects/choose-subject.ts';
+import { resolveSystem } from '../../../harness/app/systems/real-system.ts';
 import { paragraphs } from '../../../harness/app/text/terminal-text.ts';
 import { choiceFlag, createOutDirectory, integerFlag, KEEP_RUNS_OPTION } from '../../../harness/cli/common/flags.ts';
 import { addCommand, type CommandHelp, EXIT_HELP } from '../../../harness/cli/common/help.ts';
@@ -26,7 +27,6 @@ import {
   readKnownFailure,
   resolveFailureNames,
 } from '../../systems/known-failures/known-failures.ts';
-import { resolveSystem } from '../../systems/subject/real-system.ts';
 import {
   countRun,
   exitCodeOf,

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import type { Data } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { completeAdapter } from '../../adapters/custom-adapter.ts';
 import { BASE_REQUEST } from '../../cli/common/plan-request.ts';
 import { TestHistory } from '../../facts/history.testkit.ts';
 import type { AnySystem } from '../../model/system.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
-import { completeAdapter } from '../../subjects/adapter/custom-adapter.ts';
 import { createRegistry } from '../registry.ts';
 import { alertmanager, redis, serf, systems } from '../subjects/builtin-systems.testkit.ts';
 import { ReportedSettings } from './attached-settings.ts';

@@ -1,10 +1,10 @@
 /** Names the workloads and claims of a run that its adapter cannot evaluate, with what the adapter lacks. */
 
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
+import { AdapterSupport, whyUnsupported } from '../../adapters/adapter-support.ts';
+import { clientMethodsOf } from '../../adapters/client-methods.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
-import { AdapterSupport, whyUnsupported } from '../../subjects/adapter/adapter-support.ts';
-import { clientMethodsOf } from '../../subjects/adapter/client-methods.ts';
 import { listed } from '../../util/format.ts';
 import { isAdapter, isBuiltIn } from '../subjects/builtin-systems.ts';
 

@@ -3,10 +3,10 @@
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import { unsupportedFaults, withoutQdiscs } from '../../../nemesis/linux/unsupported.ts';
 import { needsOf, type PlannedFault } from '../../../nemesis/registry.ts';
+import { hasLeave } from '../../adapters/client-methods.ts';
 import type { SubjectKind } from '../../clusters/capabilities.ts';
 import type { FaultWithoutId } from '../../model/nemesis.ts';
 import type { SystemWith } from '../../model/systems/system-capabilities.ts';
-import { hasLeave } from '../../subjects/adapter/client-methods.ts';
 import type { ClusterName } from '../cluster-registry.ts';
 import type { SystemSubject } from '../subjects/subject.ts';
 import { supportOn } from './support.ts';

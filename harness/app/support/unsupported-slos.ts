@@ -1,8 +1,8 @@
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
+import { AdapterSupport, whyUnsupported } from '../../adapters/adapter-support.ts';
 import type { Plan } from '../../model/plan.ts';
 import { parseScope } from '../../slo/scope.ts';
 import { type Slo, UNKNOWN_RUNS } from '../../slo/slo-file.ts';
-import { AdapterSupport, whyUnsupported } from '../../subjects/adapter/adapter-support.ts';
 import { isAdapter, isBuiltIn } from '../subjects/builtin-systems.ts';
 
 /**

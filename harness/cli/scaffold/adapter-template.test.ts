@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { completeAdapter } from '../../adapters/custom-adapter.ts';
 import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
 import { conditionsOf } from '../../model/claims/conditions.ts';
 import { makePlan } from '../../plan/make-plan.ts';
-import { completeAdapter } from '../../subjects/adapter/custom-adapter.ts';
 import { requestOf } from '../../test/e2e/scenario.testkit.ts';
 import { adapterText, type Launch } from './adapter-template.ts';
 

@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineSummary } from '../../../reports/summary/byzantine.ts';
 import { checkers } from '../../../workloads/registry.ts';
+import { completeAdapter } from '../../adapters/custom-adapter.ts';
 import { claim, TestHistory } from '../../facts/history.testkit.ts';
 import type { Plan } from '../../model/plan.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
-import { completeAdapter } from '../../subjects/adapter/custom-adapter.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3', 'n4'];
 const MS = 1e6;

@@ -7,6 +7,9 @@
 import { createHash } from 'node:crypto';
 import { format } from 'node:util';
 import { createContext, Script } from 'node:vm';
+import { adapterProblemOf, toUserError } from '../../../../harness/adapters/adapter-errors.ts';
+import type { PreloadCommand, PreloadResponse } from '../../../../harness/adapters/driver/preload.ts';
+import type { DriverCommand, DriverReport } from '../../../../harness/adapters/driver/run-driver.ts';
 import { WALL_START_MS } from '../../../../harness/clusters/sim/sim-member.ts';
 import type { Cluster } from '../../../../harness/model/cluster.ts';
 import type { UserError } from '../../../../harness/model/errors.ts';
@@ -14,9 +17,6 @@ import { StalledError } from '../../../../harness/subjects/watchdog/watchdog.ts'
 import { split } from '../../../../harness/util/rng.ts';
 import { NS_PER_MS } from '../../../../harness/util/time-units.ts';
 import PRELUDE from '../../../sandbox/js/prelude.cjs?raw' with { type: 'text' };
-import { adapterProblemOf, toUserError } from '../../../systems/adapter-errors.ts';
-import type { PreloadCommand, PreloadResponse } from '../../../systems/driver/preload.ts';
-import type { DriverCommand, DriverReport } from '../../../systems/driver/run-driver.ts';
 import { createAdapterRequire, READABLE_FILES } from './adapter-modules.ts';
 import type { AdapterScripts, ModuleFunction } from './adapter-scripts.ts';
 import type { Guest, GuestHost, StartGuest } from './guest/contract.ts';

@@ -2,11 +2,12 @@
  * Opens the simulator for a system whose adapter has `go`: the unchanged program, read over HTTP by the same adapter as
  * real processes.
  */
+
+import { checkSystemPlan } from '../../../../harness/adapters/driver/check-system-plan.ts';
 import type { SimOptions } from '../../../../harness/clusters/sim/sim.ts';
 import type { ClusterOptions } from '../../../../harness/model/cluster.ts';
 import type { AnySystem } from '../../../../harness/model/system.ts';
 import type { SystemBuilds } from '../../../../harness/model/systems/go-source.ts';
-import { checkSystemPlan } from '../../../systems/driver/check-system-plan.ts';
 import { loadService } from '../build/build-service.ts';
 import { compileAdapter } from './adapter-scripts.ts';
 import { SystemCluster } from './system-cluster.ts';

@@ -4,6 +4,12 @@
  * the run's by that warm-up.
  */
 
+import { toUserError } from '../../../../harness/adapters/adapter-errors.ts';
+import { startFailure } from '../../../../harness/adapters/driver/check-system-plan.ts';
+import type { PreloadResponse } from '../../../../harness/adapters/driver/preload.ts';
+import { stateOf } from '../../../../harness/adapters/driver/process-state.ts';
+import type { DriverReport } from '../../../../harness/adapters/driver/run-driver.ts';
+import { explainExit, SystemMembers } from '../../../../harness/adapters/driver/system-members.ts';
 import type { ControllerCommand, MemberReport } from '../../../../harness/clusters/common/control.ts';
 import { forwardReport } from '../../../../harness/clusters/common/forward-report.ts';
 import { SimCluster, type SimOptions } from '../../../../harness/clusters/sim/sim.ts';
@@ -28,12 +34,6 @@ import { type SystemWith, startupOf } from '../../../../harness/model/systems/sy
 import type { Data, Probe } from '../../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../../nemesis/discovery.ts';
 import { addedBy, type PlannedFault } from '../../../../nemesis/registry.ts';
-import { toUserError } from '../../../systems/adapter-errors.ts';
-import { startFailure } from '../../../systems/driver/check-system-plan.ts';
-import type { PreloadResponse } from '../../../systems/driver/preload.ts';
-import { stateOf } from '../../../systems/driver/process-state.ts';
-import type { DriverReport } from '../../../systems/driver/run-driver.ts';
-import { explainExit, SystemMembers } from '../../../systems/driver/system-members.ts';
 import { FIRST_MEMBER_IP } from '../network/sim-network.ts';
 import { AdapterSandbox } from './adapter-sandbox.ts';
 import type { AdapterScripts } from './adapter-scripts.ts';

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { supportedBy } from '../../../../harness/app/support/sampled-faults.ts';
+import { resolveSystem } from '../../../../harness/app/systems/real-system.ts';
 import type { Plan } from '../../../../harness/model/plan.ts';
 import { startsNewVersion } from '../../../../harness/model/plans/upgrade.ts';
 import { checkPlan } from '../../../../harness/plan/check-plan.ts';
 import { isPermanent } from '../../../../nemesis/registry.ts';
-import { resolveSystem } from '../../../systems/subject/real-system.ts';
 import type { SearchedSystem, TrialSpace } from '../../generate/trial-space.ts';
 import { generateSystemPlan } from '../../systems/generate-plan.ts';
 import { systemFlagsFor } from './shrunk-failures.ts';

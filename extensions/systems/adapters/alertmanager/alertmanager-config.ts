@@ -1,8 +1,14 @@
 /** Imports Alertmanager's command-line flags, given one per line. */
 
+import {
+  type Exclusions,
+  goDurationMs,
+  NO_EFFECT,
+  SET_BY_HEARSAY,
+  whyExcluded,
+} from '../../../../harness/adapters/config-rules.ts';
 import type { ConfigFiles, ConfigTaken } from '../../../../harness/model/system.ts';
 import type { Data } from '../../../../impl/protocol.ts';
-import { type Exclusions, goDurationMs, NO_EFFECT, SET_BY_HEARSAY, whyExcluded } from '../shared/config-rules.ts';
 import { YEAR_MS } from './alertmanager-settings.ts';
 import { readGossipTls, readWebConfig } from './alertmanager-tls.ts';
 

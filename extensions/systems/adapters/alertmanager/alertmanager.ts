@@ -3,6 +3,8 @@
  * The `register` workload maps each key to a silence: a write creates or updates it, a delete expires it.
  */
 
+import type { ConfigReadBack } from '../../../../harness/adapters/config-rules.ts';
+import { memberByAlias, namesByAddress, registerAlias } from '../../../../harness/adapters/names-by-address.ts';
 import { MAX_RETENTION_MS } from '../../../../harness/model/claims/channel-claims.ts';
 import { SEEDS } from '../../../../harness/model/claims/conditions.ts';
 import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
@@ -17,13 +19,11 @@ import { settingsOf } from '../../../../impl/protocol.ts';
 import { basicAuthHeaders } from '../shared/basic-auth.ts';
 import { clusterNameOf } from '../shared/cluster-identity.ts';
 import { flagSettings, flagValue, parseEndpoint } from '../shared/command-line.ts';
-import type { ConfigReadBack } from '../shared/config-rules.ts';
 import { disruptive, tcpBackoffMs } from '../shared/disruptions.ts';
 import { forgottenMembers } from '../shared/forgotten-members.ts';
 import { unlessProbesAreFast, unlessStarted } from '../shared/ignored-settings.ts';
 import { fetchWith } from '../shared/member-tls.ts';
 import { memberlistBounds } from '../shared/memberlist.ts';
-import { memberByAlias, namesByAddress, registerAlias } from '../shared/names-by-address.ts';
 import { hasStableSeed, membersWithoutSeeds, seedHostsOf } from '../shared/seed-hosts.ts';
 import { type NamedEntry, viewOfEntries } from '../shared/view-entries.ts';
 import { alertmanagerActions } from './alertmanager-actions.ts';

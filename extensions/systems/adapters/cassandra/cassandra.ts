@@ -4,6 +4,7 @@
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
+import { namesByAddress } from '../../../../harness/adapters/names-by-address.ts';
 import { SEEDS } from '../../../../harness/model/claims/conditions.ts';
 import type {
   ListedEntry,
@@ -19,7 +20,6 @@ import { basicAuthHeaders } from '../shared/basic-auth.ts';
 import { clusterNameOf } from '../shared/cluster-identity.ts';
 import { unlessWorkload } from '../shared/ignored-settings.ts';
 import { javaAgentPath, jvmProgramOf } from '../shared/jars.ts';
-import { namesByAddress } from '../shared/names-by-address.ts';
 import { pollUntil, waitForEffect, withClient } from '../shared/poll-until.ts';
 import { sharedSeedsOf } from '../shared/seed-hosts.ts';
 import {

@@ -1,5 +1,6 @@
 /** Consul's guarantees, their time bounds, and the settings that both depend on. */
 
+import { configValue, goDurationMs } from '../../../../harness/adapters/config-rules.ts';
 import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
@@ -15,7 +16,6 @@ import type {
   SettingsSpec,
 } from '../../../../impl/protocol.ts';
 import { encryptSetting, isolatedByKey } from '../shared/cluster-identity.ts';
-import { configValue, goDurationMs } from '../shared/config-rules.ts';
 import { rolePlace, withoutRemovals } from '../shared/deployments.ts';
 import { mayDisconnect, tcpStallMs } from '../shared/disruptions.ts';
 import { maxUnavailable } from '../shared/max-unavailable.ts';

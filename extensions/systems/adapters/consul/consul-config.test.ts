@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { expect, it } from 'vitest';
+import { NO_EFFECT, REPLACED, SET_BY_HEARSAY } from '../../../../harness/adapters/config-rules.ts';
 import { faultFreeConditions } from '../../../../impl/protocol.testkit.ts';
 import { type Conditions, settingsOf } from '../../../../impl/protocol.ts';
-import { NO_EFFECT, REPLACED, SET_BY_HEARSAY } from '../shared/config-rules.ts';
 import { consul } from './consul.ts';
 import { consulBounds, consulRetentionMs } from './consul-claims.ts';
 import { readConsulConfig } from './consul-config.ts';

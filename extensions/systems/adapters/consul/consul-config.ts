@@ -3,9 +3,16 @@
  * directory, so they stay lines, and consul-command.ts combines them.
  */
 import { isDeepStrictEqual } from 'node:util';
+import {
+  goDurationMs,
+  isSecretName,
+  NO_EFFECT,
+  REPLACED,
+  SECRET,
+  SET_BY_HEARSAY,
+} from '../../../../harness/adapters/config-rules.ts';
 import type { ConfigTaken } from '../../../../harness/model/system.ts';
 import type { Data } from '../../../../impl/protocol.ts';
-import { goDurationMs, isSecretName, NO_EFFECT, REPLACED, SECRET, SET_BY_HEARSAY } from '../shared/config-rules.ts';
 import { RECONNECT_TIMEOUT_MS } from './consul-claims.ts';
 import { type AgentKeys, isBlock, linesOfKeys, parseAgentFile } from './consul-file.ts';
 import { APPLIED, CERTIFICATE_FILES, NEEDS_SERVICES, OTHER_DATACENTERS, treatmentOf, UNKNOWN } from './consul-keys.ts';

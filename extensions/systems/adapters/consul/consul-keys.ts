@@ -3,7 +3,13 @@
  * Each version adds keys that name programs, hosts or secrets, so one that is not listed is not applied. A trailing *
  * matches any suffix, and the first match counts.
  */
-import { type Exclusions, NO_EFFECT, REPLACED, SET_BY_HEARSAY, whyExcluded } from '../shared/config-rules.ts';
+import {
+  type Exclusions,
+  NO_EFFECT,
+  REPLACED,
+  SET_BY_HEARSAY,
+  whyExcluded,
+} from '../../../../harness/adapters/config-rules.ts';
 
 export const APPLIED = 'applied';
 export const NEEDS_SERVICES = 'needs your services';

@@ -2,9 +2,10 @@
  * Compares an agent's configuration with `DebugConfig` of /v1/agent/self, which is Consul's `RuntimeConfig`
  * (agent/config/runtime.go).
  */
+
+import { goDurationMs } from '../../../../harness/adapters/config-rules.ts';
 import type { Member } from '../../../../harness/model/system.ts';
 import { literalOf } from '../../../../harness/util/exact-json.ts';
-import { goDurationMs } from '../shared/config-rules.ts';
 import type { ConsulSettings } from './consul-claims.ts';
 import { agentKeys } from './consul-command.ts';
 import { isBlock, keysOfLines } from './consul-file.ts';

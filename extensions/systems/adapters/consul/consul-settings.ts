@@ -2,7 +2,7 @@
  * Reads the settings of a running Consul agent from `DebugConfig` of /v1/agent/self, for which a token needs
  * agent:read.
  */
-import { goDurationMs } from '../shared/config-rules.ts';
+import { goDurationMs } from '../../../../harness/adapters/config-rules.ts';
 import { type ConsulSettings, RECONNECT_TIMEOUT_MS } from './consul-claims.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { readConfigOf } from '../../../../harness/app/systems/config/server-flags/read-config.testkit.ts';
 import { type Conditions, settingsOf } from '../../../../impl/protocol.ts';
-import { readConfigOf } from '../../config/server-flags/read-config.testkit.ts';
 import { effect } from '../shared/scripted-run.testkit.ts';
 import { consul, readMembers } from './consul.ts';
 import { consulBounds, consulProblem } from './consul-claims.ts';

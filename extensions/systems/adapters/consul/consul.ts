@@ -3,6 +3,7 @@
  * each other with Serf gossip. The `register` workload writes keys through any member.
  */
 
+import { memberByAlias, namesByAddress, registerAlias } from '../../../../harness/adapters/names-by-address.ts';
 import type {
   Member,
   MemberObservation,
@@ -17,7 +18,6 @@ import { flagValue, specificAddress } from '../shared/command-line.ts';
 import { TOPIC, userEventClaims, userEventLimit } from '../shared/event-claims.ts';
 import { unlessProbesAreFast, unlessStarted, unlessWorkload } from '../shared/ignored-settings.ts';
 import { requestWith } from '../shared/member-tls.ts';
-import { memberByAlias, namesByAddress, registerAlias } from '../shared/names-by-address.ts';
 import { pollUntil, withClient } from '../shared/poll-until.ts';
 import { certificatesOf } from '../shared/run-certificates.ts';
 import { serfSteps } from '../shared/serf-steps.ts';

@@ -3,6 +3,7 @@
  * (examples/pekko/) or a custom one given with --binary. Views come from pekko-management.
  */
 
+import { memberByAlias, namesByAddress, registerAlias } from '../../../../harness/adapters/names-by-address.ts';
 import type {
   ListedEntry,
   Member,
@@ -16,7 +17,6 @@ import { basicAuthHeaders } from '../shared/basic-auth.ts';
 import { flagValue } from '../shared/command-line.ts';
 import { unlessStarted, unlessWorkload } from '../shared/ignored-settings.ts';
 import { jvmProgramOf } from '../shared/jars.ts';
-import { memberByAlias, namesByAddress, registerAlias } from '../shared/names-by-address.ts';
 import { succeeds, tryInTurn, waitForEffect } from '../shared/poll-until.ts';
 import { sharedSeedsOf } from '../shared/seed-hosts.ts';
 import { type PekkoSettings, pekkoBounds, pekkoClaims, pekkoSettings } from './pekko-claims.ts';

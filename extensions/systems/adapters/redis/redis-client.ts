@@ -1,5 +1,6 @@
 /** Client for one Redis Cluster member: reads its view and slots, runs client operations, and makes it leave. */
 
+import { memberByAlias, registerAlias } from '../../../../harness/adapters/names-by-address.ts';
 import type {
   ListedEntry,
   Member,
@@ -9,7 +10,6 @@ import type {
 } from '../../../../harness/model/system.ts';
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import { TOPIC } from '../shared/event-claims.ts';
-import { memberByAlias, registerAlias } from '../shared/names-by-address.ts';
 import { pollUntil } from '../shared/poll-until.ts';
 import type { RedisSettings } from './redis-claims.ts';
 import { registerAccess } from './redis-command.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
+import { NO_EFFECT, REPLACED, SET_BY_HEARSAY } from '../../../../harness/adapters/config-rules.ts';
 import { settingsOf } from '../../../../impl/protocol.ts';
-import { NO_EFFECT, REPLACED, SET_BY_HEARSAY } from '../shared/config-rules.ts';
 import { redis } from './redis.ts';
 import type { RedisSettings } from './redis-claims.ts';
 import { readRedisConfig } from './redis-config.ts';

@@ -1,8 +1,15 @@
 /** Imports a redis.conf. The resulting lines hold no secret, address or path of the file. */
 
+import {
+  type Exclusions,
+  NO_EFFECT,
+  REPLACED,
+  SECRET,
+  SET_BY_HEARSAY,
+  whyExcluded,
+} from '../../../../harness/adapters/config-rules.ts';
 import type { ConfigFiles, ConfigTaken } from '../../../../harness/model/system.ts';
 import type { Data } from '../../../../impl/protocol.ts';
-import { type Exclusions, NO_EFFECT, REPLACED, SECRET, SET_BY_HEARSAY, whyExcluded } from '../shared/config-rules.ts';
 import { missingCredential, PASSWORD_DIRECTIVES, PasswordReplacer, renamedCommand } from './redis-auth.ts';
 import { ANNOUNCED } from './redis-command.ts';
 import { type Directive, readDirectives } from './redis-includes.ts';

@@ -6,12 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
+import { toAdapterMember } from '../../../../harness/adapters/adapter-member.ts';
+import { checkClients } from '../../../../harness/adapters/driver/client-check.ts';
+import { ProbeKeys } from '../../../../harness/adapters/driver/probe-keys.ts';
 import { callCliWithEnv } from '../../../../harness/cli/call-cli.testkit.ts';
 import { hasProgram } from '../../../../harness/clusters/requirements.ts';
-import { toAdapterMember } from '../../../../harness/subjects/adapter/adapter-member.ts';
 import { settingsOf } from '../../../../impl/protocol.ts';
-import { checkClients } from '../../driver/client-check.ts';
-import { ProbeKeys } from '../../driver/probe-keys.ts';
 import { pollUntil, succeeds } from '../shared/poll-until.ts';
 import { redis } from './redis.ts';
 

@@ -1,8 +1,5 @@
 /** Imports a configuration file of `serf agent`. */
 import { createHash } from 'node:crypto';
-import type { ConfigFiles, ConfigTaken } from '../../../../harness/model/system.ts';
-import { parseExact, stringifyExact } from '../../../../harness/util/exact-json.ts';
-import type { Data } from '../../../../impl/protocol.ts';
 import {
   type Exclusions,
   goDurationMs,
@@ -12,7 +9,10 @@ import {
   REPLACED,
   SET_BY_HEARSAY,
   whyExcluded,
-} from '../shared/config-rules.ts';
+} from '../../../../harness/adapters/config-rules.ts';
+import type { ConfigFiles, ConfigTaken } from '../../../../harness/model/system.ts';
+import { parseExact, stringifyExact } from '../../../../harness/util/exact-json.ts';
+import type { Data } from '../../../../impl/protocol.ts';
 
 const EXCLUDED: Exclusions = {
   [SET_BY_HEARSAY]: [

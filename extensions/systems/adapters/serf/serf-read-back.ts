@@ -2,7 +2,7 @@
  * Compares an agent's configuration with what its RPC commands `stats` and `members` report. They have no timers or
  * limits.
  */
-import type { ConfigReadBack } from '../shared/config-rules.ts';
+import type { ConfigReadBack } from '../../../../harness/adapters/config-rules.ts';
 import { tagsOf } from './serf-config.ts';
 import type { SerfRpc } from './serf-rpc.ts';
 

@@ -3,6 +3,8 @@
  * the sides of a partition.
  */
 
+import { configValue } from '../../../../harness/adapters/config-rules.ts';
+import { memberByAlias, namesByAddress, registerAlias } from '../../../../harness/adapters/names-by-address.ts';
 import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
 import type { Member, MemberView, ObservingClient, System } from '../../../../harness/model/system.ts';
 import { stringifyExact } from '../../../../harness/util/exact-json.ts';
@@ -21,13 +23,11 @@ import type {
 import { type Data, type Outcome, settingsOf } from '../../../../impl/protocol.ts';
 import { encryptSetting, gossipKeyOf, isolatedByKey } from '../shared/cluster-identity.ts';
 import { flagSettings, flagValue, parseEndpoint } from '../shared/command-line.ts';
-import { configValue } from '../shared/config-rules.ts';
 import { successorOf } from '../shared/disruptions.ts';
 import { TOPIC, userEventClaims, userEventLimit } from '../shared/event-claims.ts';
 import { unlessStarted } from '../shared/ignored-settings.ts';
 import { MEMBER_METADATA, metadataClaims } from '../shared/member-metadata.ts';
 import { memberlistBounds, serfReconnectMs } from '../shared/memberlist.ts';
-import { memberByAlias, namesByAddress, registerAlias } from '../shared/names-by-address.ts';
 import { withClient } from '../shared/poll-until.ts';
 import { seedHostsOf } from '../shared/seed-hosts.ts';
 import { reapedMembers, SERF_RETENTION_MS, serfRetentionMs } from '../shared/serf-retention.ts';

@@ -1,5 +1,6 @@
 /** How the claims and commands of real systems treat graceful stops and added members. */
 import { describe, expect, it } from 'vitest';
+import { MemberLists } from '../../../../harness/adapters/driver/member-lists.ts';
 import { conditionsOf } from '../../../../harness/model/claims/conditions.ts';
 import type { RequestedNemesis } from '../../../../harness/model/nemesis.ts';
 import type { Plan } from '../../../../harness/model/plan.ts';
@@ -11,7 +12,6 @@ import { replace } from '../../../../nemesis/replace.ts';
 import { rollout } from '../../../../nemesis/rollout.ts';
 import { scale } from '../../../../nemesis/scale.ts';
 import { workloads } from '../../../../workloads/registry.ts';
-import { MemberLists } from '../../driver/member-lists.ts';
 import { alertmanager } from '../alertmanager/alertmanager.ts';
 import { consul } from '../consul/consul.ts';
 import { readConsulConfig } from '../consul/consul-config.ts';

@@ -3,7 +3,7 @@
  * effect.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { setStallAwareTimeout } from '../../driver/timeouts.ts';
+import { setStallAwareTimeout } from '../../../../harness/adapters/driver/timeouts.ts';
 
 const POLL_INTERVAL_MS = 100;
 const POLL_TIMEOUT_MS = 1000;

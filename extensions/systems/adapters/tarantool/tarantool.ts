@@ -3,6 +3,7 @@
  * library, so a member is a small program that starts the module, joins, and serves the member table over HTTP.
  */
 
+import { namesByAddress } from '../../../../harness/adapters/names-by-address.ts';
 import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
 import type { MemberObservation, ObservingClient, System } from '../../../../harness/model/system.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
@@ -21,7 +22,6 @@ import type {
 import { forgottenMembers } from '../shared/forgotten-members.ts';
 import { maxUnavailable } from '../shared/max-unavailable.ts';
 import { MEMBER_METADATA, metadataClaims } from '../shared/member-metadata.ts';
-import { namesByAddress } from '../shared/names-by-address.ts';
 import { seedAddressesOf } from '../shared/seed-hosts.ts';
 import MEMBER_PROGRAM from './member.lua?raw' with { type: 'text' };
 

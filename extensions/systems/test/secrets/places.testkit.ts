@@ -2,7 +2,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { type Files, manifestOf, type SystemName } from '../../config/server-flags/read-config.testkit.ts';
+import {
+  type Files,
+  manifestOf,
+  type SystemName,
+} from '../../../../harness/app/systems/config/server-flags/read-config.testkit.ts';
 
 const MARKER = /zq7xj9[a-z0-9]*/gi;
 

@@ -3,9 +3,12 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, it, vi } from 'vitest';
+import {
+  type SystemName,
+  writeFiles,
+} from '../../../../harness/app/systems/config/server-flags/read-config.testkit.ts';
 import { whySystemCannotRun } from '../../../../harness/clusters/netns/requirements.testkit.ts';
 import { useNemesis } from '../../../../harness/test/adoption/adoption.testkit.ts';
-import { type SystemName, writeFiles } from '../../config/server-flags/read-config.testkit.ts';
 import { formatsOf, markersIn, markersInFiles, PLANTED } from './places.testkit.ts';
 
 const nemesis = useNemesis();

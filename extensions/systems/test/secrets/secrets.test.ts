@@ -4,9 +4,13 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import {
+  type Files,
+  type SystemName,
+  writeFiles,
+} from '../../../../harness/app/systems/config/server-flags/read-config.testkit.ts';
 import { callCli } from '../../../../harness/cli/call-cli.testkit.ts';
 import { RedisConnections } from '../../adapters/redis/redis-connections.ts';
-import { type Files, type SystemName, writeFiles } from '../../config/server-flags/read-config.testkit.ts';
 import { formatsOf, markersIn, PLANTED } from './places.testkit.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-secrets-'));

@@ -1,5 +1,6 @@
 /** Chooses the standard scenarios that a subject and this host support. No member is started. */
 
+import { AdapterSupport, whyUnsupported } from '../../../adapters/adapter-support.ts';
 import { clusterOf } from '../../../app/cluster-registry.ts';
 import { isAdapter, isBuiltIn } from '../../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../../app/subjects/subject.ts';
@@ -7,7 +8,6 @@ import type { Requirement } from '../../../clusters/requirements.ts';
 import { resolveOptions } from '../../../library/resolve-options.ts';
 import type { Step } from '../../../library/types.ts';
 import { UserError } from '../../../model/errors.ts';
-import { AdapterSupport, whyUnsupported } from '../../../subjects/adapter/adapter-support.ts';
 import { withoutTiming } from '../file/options.ts';
 import { type PlannedScenario, planScenario } from '../plan-scenario.ts';
 import { type Scenario, SUITE_FILE } from '../suite.ts';

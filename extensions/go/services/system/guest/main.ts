@@ -2,11 +2,12 @@
  * The driver in the simulator (dist/sim-driver.cjs). It is evaluated anew for each run, in the VM context of
  * adapter-sandbox.ts.
  */
+
+import type { PreloadCommand } from '../../../../../harness/adapters/driver/preload.ts';
+import { type DriverCommand, RunDriver } from '../../../../../harness/adapters/driver/run-driver.ts';
+import { flattenAdapter } from '../../../../../harness/adapters/flat-adapter.ts';
 import type { AnySystem } from '../../../../../harness/model/system.ts';
-import { flattenAdapter } from '../../../../../harness/subjects/adapter/flat-adapter.ts';
 import { alertmanager } from '../../../../systems/adapters/alertmanager/alertmanager.ts';
-import type { PreloadCommand } from '../../../../systems/driver/preload.ts';
-import { type DriverCommand, RunDriver } from '../../../../systems/driver/run-driver.ts';
 import { VirtualAbortController, VirtualAbortSignal } from './abort.ts';
 import type { StartGuest } from './contract.ts';
 import { createFetch, VirtualHeaders } from './fetch.ts';

@@ -1,0 +1,149 @@
+/**
+ * Which workloads, properties and metrics can be evaluated through an adapter, and the one thing to add for each of the
+ * others.
+ */
+
+import { addTo } from '../../impl/primitives/entries.ts';
+import { definitionOf, type PropertyName, propertiesWhere } from '../../impl/properties/catalogue.ts';
+import { METRICS } from '../facts/metrics/catalogue.ts';
+import type { MetricSpec } from '../facts/metrics/declaration.ts';
+import { ADAPTATION_METRICS } from '../facts/metrics/declarations/adaptation.ts';
+import { AMOUNT_SPECS } from '../facts/metrics/declarations/amounts.ts';
+import { CONVERGENCE_METRICS } from '../facts/metrics/declarations/convergence.ts';
+import { DISSEMINATION_METRICS } from '../facts/metrics/declarations/dissemination.ts';
+import { MEMBERSHIP_METRICS } from '../facts/metrics/declarations/membership.ts';
+import { OUTAGES_METRICS } from '../facts/metrics/declarations/outages.ts';
+import { VIEW_SIZE_METRICS } from '../facts/metrics/declarations/view-size.ts';
+import { BROADCAST_WORKLOADS } from '../model/claims/broadcast-claims.ts';
+import type { FallbackClaim } from '../model/claims/channel-claims.ts';
+import { withRefutation } from '../model/claims/refutation-claim.ts';
+import type { SystemWith } from '../model/systems/system-capabilities.ts';
+import { listed } from '../util/format.ts';
+import { type ClientMethod, clientMethodsOf, reportsDeliveries } from './client-methods.ts';
+import { broadcastDeclarationOf } from './declared-broadcast.ts';
+
+export interface Support<Name = string> {
+  readonly name: Name;
+  /** The next thing to add to the adapter, such as `operate() in the client`. Undefined if nothing is missing. */
+  readonly missing: string | undefined;
+}
+
+type Need = Extract<ClientMethod, 'view' | 'operate' | 'numbers' | 'deliveries'>;
+
+const each = <T>(names: readonly string[], value: T) => names.map((name) => [name, value] as const);
+
+/** The workloads that a real system can run, with what they need of its client. */
+const WORKLOAD_NEEDS = new Map<string, readonly Need[]>([
+  ['membership', ['view']],
+  ['register', ['operate', 'view']],
+  ['g-set', ['operate', 'numbers', 'view']],
+  ...each<readonly Need[]>(BROADCAST_WORKLOADS, ['operate', 'deliveries']),
+  ...each<readonly Need[]>(['lin-kv', 'kafka', 'txn-rw-register', 'echo', 'unique-ids'], ['operate']),
+]);
+
+const VIEWS = ['membership'];
+const DATA = ['register', 'g-set'];
+const KEYS = ['register', 'lin-kv'];
+const CLIENT_WORKLOADS = [...WORKLOAD_NEEDS.keys()].filter((name) => name !== 'membership');
+
+/** Returns the workloads of which a property needs one. */
+function needsOf(property: PropertyName): readonly string[] | undefined {
+  const { adapterNeeds } = definitionOf(property);
+  return adapterNeeds === 'clients' ? CLIENT_WORKLOADS : adapterNeeds;
+}
+
+const VIEW_METRICS = [...MEMBERSHIP_METRICS, ...VIEW_SIZE_METRICS, ...CONVERGENCE_METRICS];
+/** They need a protocol's own reports, or its traffic from the start. */
+const PROTOCOL_METRICS = [...ADAPTATION_METRICS.map(({ name }) => name), 'forming_bytes_per_member'];
+
+/** Returns the workloads of which a metric needs one. */
+function workloadsOf(spec: MetricSpec): readonly string[] {
+  const amount = AMOUNT_SPECS.get(spec.name);
+  if (amount?.operations?.includes('add')) return spec.name === 'unreadable_keys' ? ['register'] : DATA;
+  if (amount !== undefined) return needsOf(amount.property) ?? [];
+  if (VIEW_METRICS.includes(spec)) return VIEWS;
+  if (DISSEMINATION_METRICS.includes(spec)) return spec.operations?.includes('broadcast') ? BROADCAST_WORKLOADS : DATA;
+  if (OUTAGES_METRICS.includes(spec)) return spec.operations === 'any' ? CLIENT_WORKLOADS : KEYS;
+  if (spec.name === 'messages_per_operation') return CLIENT_WORKLOADS;
+  return spec.name === 'redundancy' ? BROADCAST_WORKLOADS : [];
+}
+
+export function whyUnsupported(support: Support | undefined): string | undefined {
+  if (support === undefined) return 'it does not exist for real systems';
+  return support.missing && `the adapter lacks ${support.missing}`;
+}
+
+/** Each lookup returns undefined for a name that no adapter can support. */
+export class AdapterSupport {
+  readonly #system: SystemWith<'core' | 'guarantees' | 'configuration' | 'protocol'>;
+  #methods: ReadonlySet<ClientMethod> | undefined;
+
+  constructor(system: SystemWith<'core' | 'guarantees' | 'configuration' | 'protocol'>) {
+    this.#system = system;
+  }
+
+  workload(name: string): Support | undefined {
+    return WORKLOAD_NEEDS.has(name) ? { name, missing: this.#missingFor([name]) } : undefined;
+  }
+
+  /** Whether a claim of the property could be checked. `workloads` are those that it is checked on. */
+  claim(name: PropertyName): (Support<PropertyName> & { readonly workloads: readonly string[] }) | undefined {
+    const workloads = needsOf(name);
+    return workloads && { name, workloads, missing: this.#missingFor(workloads) };
+  }
+
+  metric(spec: MetricSpec): Support | undefined {
+    const { name } = spec;
+    return PROTOCOL_METRICS.includes(name) ? undefined : { name, missing: this.#missingFor(workloadsOf(spec)) };
+  }
+
+  /** The common properties and the adapter's other claims. A property is checked only if it is claimed. */
+  get properties(): Support<PropertyName>[] {
+    const { claims, converges, retentionMs } = this.#system;
+    const claimed = (converges ? withRefutation(claims) : claims)
+      .filter(({ strength }) => strength !== 'none')
+      .map(({ property }) => property);
+    if (retentionMs !== undefined) claimed.push('ghosts');
+    return [...new Set([...propertiesWhere(({ isSuggested }) => isSuggested), ...claimed])]
+      .flatMap((name) => this.claim(name) ?? [])
+      .map(({ name, missing }) => {
+        const declaration = name === 'ghosts' ? 'retentionMs' : (broadcastDeclarationOf(name) ?? 'an entry in claims');
+        return { name, missing: missing ?? (claimed.includes(name) ? undefined : declaration) };
+      });
+  }
+
+  /** The properties that the adapter itself claims, and that no run can check. */
+  get uncheckedClaims(): PropertyName[] {
+    return this.#system.claims
+      .filter(({ strength, isDefault }: FallbackClaim) => strength !== 'none' && isDefault !== true)
+      .map(({ property }) => property)
+      .filter((property) => whyUnsupported(this.claim(property)) !== undefined);
+  }
+
+  /** Describes `uncheckedClaims`, in one line for each cause. */
+  get claimCaveats(): string[] {
+    const byCause = new Map<string | undefined, string[]>();
+    for (const property of this.uncheckedClaims) addTo(byCause, whyUnsupported(this.claim(property)), property);
+    return [...byCause].map(([why, properties]) => `the claim of ${listed(properties)} is not checked: ${why}`);
+  }
+
+  get metrics(): Support[] {
+    return METRICS.flatMap((spec) => this.metric(spec) ?? []);
+  }
+
+  #missingFor(alternatives: readonly string[]): string | undefined {
+    if (alternatives.length === 0) return undefined;
+    // Views are read whatever the workloads are.
+    const declared = alternatives.filter((name) => name === 'membership' || this.#system.workloads.includes(name));
+    if (declared.length === 0) return `'${alternatives[0]}' in workloads`;
+    const unmet = declared.map((name) => WORKLOAD_NEEDS.get(name)?.find((need) => !this.#has(need)));
+    if (unmet.includes(undefined)) return undefined;
+    return `${unmet[0] === 'deliveries' ? 'onDelivery() or ' : ''}${unmet[0]}() in the client`;
+  }
+
+  #has(need: Need): boolean {
+    if (need === 'view') return this.#system.role !== 'dissemination';
+    this.#methods ??= clientMethodsOf(this.#system);
+    return need === 'deliveries' ? reportsDeliveries(this.#methods) : this.#methods.has(need);
+  }
+}
