@@ -1,5 +1,6 @@
 /** Extension points for the kinds of subject, and for what is added to a run's results. */
 
+import { type NewBuild } from '../clusters/common/backend.ts';
 import type { PropertyName } from '../../impl/properties/catalogue.ts';
 import type { EnvironmentVariables, Requirement } from '../clusters/requirements.ts';
 import type { Facts } from '../facts/facts.ts';
@@ -16,22 +17,6 @@ import type { Subject, SystemSubject } from './subjects/subject.ts';
 import type { PodFlags, SystemFlags } from './subjects/subject-flags.ts';
 
 const PRELOADED = { isPreloaded: true };
-
-/**
- * Real systems behind an adapter. `name` is the value of `--system`; each method throws or rejects with a UserError.
- */
-export interface Systems {
-  /** Accepts a built-in system's name, and anything that has the form of a path. */
-  checkName(name: string): void;
-  load(name: string): Promise<AnySystem>;
-  resolve(name: string, flags?: SystemFlags): Promise<SystemSubject>;
-  /** For a plan that names a built-in system. */
-  subjectOf(system: AnySystem): SystemSubject;
-  /** Returns the subject of an upgrade from `old` to `next`. */
-  pair(old: SystemSubject, next: SystemSubject): SystemSubject;
-}
-
-export const SYSTEMS = new ExtensionPoint<Systems>('support for real systems', PRELOADED);
 
 /** Programs that speak Maelstrom's protocol. */
 export interface Programs {
@@ -59,6 +44,28 @@ export interface GoServices {
 }
 
 export const GO_SERVICES = new ExtensionPoint<GoServices>('support for Go services', PRELOADED);
+
+export interface AttachFlags extends SystemFlags {
+  /** The flags that select the system. */
+  readonly flags: readonly string[];
+  readonly host: string | undefined;
+}
+
+/** Systems whose members are not hearsay's own processes or containers. `spec` is the value of `--system`. */
+export interface Deployments {
+  /** Finds the members that `--attach` selects. Rejects with a UserError if there are none. */
+  attachedSystem(system: AnySystem, spec: string, selector: string, flags: AttachFlags): Promise<SystemSubject>;
+  /** Members run an image in pods that hearsay manages. */
+  systemInPods(
+    system: AnySystem,
+    spec: string,
+    flags: readonly string[],
+    pods: PodFlags,
+    newBuild: NewBuild | undefined,
+  ): SystemSubject;
+}
+
+export const DEPLOYMENTS = new ExtensionPoint<Deployments>('support for Kubernetes and attached clusters');
 
 /** Returns a subject that runs protocols in Kubernetes pods. */
 export const PROTOCOLS_IN_PODS = new ExtensionPoint<(flags: PodFlags, protocols: ProtocolSet) => Subject>(

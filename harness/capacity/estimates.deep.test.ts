@@ -1,8 +1,8 @@
+import { resolveSystem } from '../app/systems/real-system.ts';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { pushPullScale } from '../../impl/primitives/push-pull-scale.ts';
 import { loadCharts } from '../../reports/chart.ts';
-import { SYSTEMS } from '../app/extension-points.ts';
 import { adapterOf, enterProject } from '../app/subjects/project.testkit.ts';
 import { newSuiteText } from '../gates/suite/proposal/suite-text.ts';
 import { parseSloFile } from '../slo/slo-file.ts';
@@ -273,7 +273,7 @@ describe('the results', () => {
   });
 
   test('name a profile only if the subject has any', async () => {
-    const setupOf = async (name: string) => describeCapacity(requestOf({}, 's', await SYSTEMS.one.resolve(name, {})));
+    const setupOf = async (name: string) => describeCapacity(requestOf({}, 's', await resolveSystem(name, {})));
     enterProject({ 'adapter.mjs': adapterOf('sh', 'service.sh') });
     expect(await setupOf('./adapter.mjs')).not.toContain('timeouts');
     expect(await setupOf('serf')).toContain('production timeouts');

@@ -1,11 +1,11 @@
 /** `hearsay capacity --system`: measures real clusters, resuming from the runs in `--out`. */
 
+import { resolveSystem } from '../app/systems/real-system.ts';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { createOutputDirectory, fileError, readText, writeOutputFiles } from '../app/execution/files.ts';
 import { publishDirectory } from '../app/execution/latest-link.ts';
 import { defaultRunDirectory } from '../app/execution/run-directory.ts';
-import { SYSTEMS } from '../app/extension-points.ts';
 import { generateSeed } from '../app/options/parse-options.ts';
 import { resolvePlacement } from '../app/options/plan-from-options.ts';
 import { loadSystemConfig } from '../app/options/system-config.ts';
@@ -62,7 +62,7 @@ export async function prepareSystem(name: string, given: CapacityOptions, { prot
   const { seed: earlierSeed, legacyDirectory } = readStored(given.out);
   // Version 1 has the subject's default backend, whichever hearsay.yaml names.
   const cluster = legacyDirectory && given.file !== undefined && given.cluster !== 'sim' ? undefined : given.cluster;
-  const subject = await SYSTEMS.one.resolve(name, { binary, image, cluster, context, dockerHost });
+  const subject = await resolveSystem(name, { binary, image, cluster, context, dockerHost });
   if (cluster === 'sim' && !subject.simulation.isSimulated)
     throw new UserError(
       subject.simulation.whyNot ?? 'an image cannot run in the simulator',

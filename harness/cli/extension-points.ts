@@ -1,7 +1,6 @@
 /** Extension points for commands, and for the parts of the core's commands that an extension carries out. */
 import type { Command } from '@commander-js/extra-typings';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
-import type { SystemSubject } from '../app/subjects/subject.ts';
 import type { DockerCleanupResult, RunSelector } from '../clusters/docker/cleanup.ts';
 import type { Options } from '../gates/suite/proposal/standard-scenarios.ts';
 import { type Contribution, ExtensionPoint } from '../model/extension-point.ts';
@@ -26,20 +25,6 @@ export interface CommandEntry {
 export const COMMANDS = new ExtensionPoint<readonly CommandEntry[]>('commands');
 
 export const commands = (...entries: CommandEntry[]): Contribution => COMMANDS.providedBy(async () => entries);
-
-/** The flags of `doctor --system`. */
-export interface AdapterCheckRequest {
-  readonly system?: string | undefined;
-  readonly binary?: string | undefined;
-  readonly image?: string | undefined;
-  readonly cluster?: 'netns' | 'docker' | undefined;
-  readonly json?: boolean | undefined;
-}
-
-/** `doctor --system`. Resolves to the exit code. */
-export const ADAPTER_CHECK = new ExtensionPoint<
-  (system: SystemSubject, request: AdapterCheckRequest, io: CliIo) => Promise<number>
->('support for real systems');
 
 /** `compare`, for two searches. */
 export interface SearchComparison {

@@ -1,6 +1,6 @@
 /** The library's `compare`: `hearsay compare` for runs, without terminal output. */
 
-import { SYSTEMS } from '../app/extension-points.ts';
+import { loadSystem } from '../app/systems/load-system.ts';
 import { loadProtocols } from '../app/load-custom-protocols.ts';
 import { checkComparisonFlags, compareStored } from '../gates/multi-run/compare-stored.ts';
 import { eventsJson } from '../gates/multi-run/event-findings.ts';
@@ -34,7 +34,7 @@ export async function executeCompare(
   };
   checkComparisonFlags(flags);
   // Only runs of an earlier hearsay need the adapter, so a wrong path would go unnoticed until an update.
-  if (system !== undefined) await SYSTEMS.one.load(system);
+  if (system !== undefined) await loadSystem(system);
   const { protocols } = await loadProtocols([], process.env);
   const series = await compareStored(before, after, { ...flags, system, out, protocols, log: () => undefined });
   const { exitCode } = series.model.result;

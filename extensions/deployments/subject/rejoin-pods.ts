@@ -1,4 +1,5 @@
 /** Rejoins members that a run replaced, after that run was killed or lost its connection. Needs no hearsay pod. */
+import { loadSystem } from '../../../harness/app/systems/load-system.ts';
 import { setTimeout as delay } from 'node:timers/promises';
 import { toAdapterMember } from '../../../harness/adapters/adapter-member.ts';
 import { onReport } from '../../../harness/adapters/driver/driver-lines.ts';
@@ -6,7 +7,6 @@ import type { RejoinCommand, RejoinResponse } from '../../../harness/adapters/dr
 import { readCredentials } from '../../../harness/app/options/credentials.ts';
 import { UnavailableError } from '../../../harness/model/errors.ts';
 import type { Member } from '../../../harness/model/system.ts';
-import { loadSystem } from '../../systems/registry.ts';
 import { type AttachedMember, type Findable, findMembers } from '../attached/find-members.ts';
 import type { Container, Platform } from '../attached/platform.ts';
 import type { KubernetesTarget } from '../kubernetes/kubectl.ts';

@@ -11,12 +11,13 @@
  * `--new SYSTEM` is the adapter for the members that run the new version of an upgrade.
  */
 
+import { loadAdapter } from '../load-adapter.ts';
 import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { format, parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
-import { loadSystem, systems } from '../../../extensions/systems/registry.ts';
+import { systems } from '../../../extensions/systems/registry.ts';
 import { localShell } from '../../../nemesis/linux/shell.ts';
 import type { ProxyCommand, SettingsReport } from '../../clusters/common/backend.ts';
 import { NO_TRAFFIC, TrafficCounter } from '../../clusters/common/member-traffic.ts';
@@ -103,6 +104,7 @@ sendConsoleToStderr();
 
 const { positionals, values } = parseArgs({ allowPositionals: true, options: { new: { type: 'string' } } });
 const [systemArg = '', mode] = positionals;
+const loadSystem = (nameOrPath: string) => systems.get(nameOrPath) ?? loadAdapter(nameOrPath);
 const isRemoteAdapter = statSync(systemArg, { throwIfNoEntry: false })?.isSocket() === true;
 const system = isRemoteAdapter ? await connectRemoteAdapter(systemArg) : await loadSystem(systemArg);
 const newSystem = values.new === undefined ? undefined : await loadSystem(values.new);

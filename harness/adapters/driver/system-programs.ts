@@ -2,7 +2,6 @@
 
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { systems } from '../../../extensions/systems/registry.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 import type { Backend, Launcher, NewBuild } from '../../clusters/common/backend.ts';
 import type { ControllerCommand, MemberReport } from '../../clusters/common/control.ts';
@@ -62,6 +61,7 @@ const LAST_REPORTS: ReadonlySet<MemberReport['type']> = new Set(['sent', 'unsent
 interface SystemLauncherContext {
   readonly plan: Plan;
   readonly system: Upgradable<AnySystem>;
+  readonly isBuiltIn: boolean;
   readonly backend: Backend;
   /** Holds the members' logs and state. */
   readonly directory: string;
@@ -107,7 +107,7 @@ export class SystemLauncher implements Launcher {
     this.#driver = context.driver;
     const { plan, system, backend, access, prepared } = context;
     // The bounds and known failures of built-in systems assume seeds that are addresses.
-    const isAlwaysByName = backend.nameServer !== undefined && !systems.has(system.name);
+    const isAlwaysByName = backend.nameServer !== undefined && !context.isBuiltIn;
     this.#members = new SystemMembers(plan, system, backend, access, prepared, { isReal: true, isAlwaysByName });
     this.#dependencies = new DependencyLauncher(context);
     onReport(this.#driver, (message: DriverMessage) => {

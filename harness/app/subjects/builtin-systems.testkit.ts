@@ -1,7 +1,6 @@
 /** Built-in adapters as fixtures for tests of the core, which imports no extension. */
 
 import type { AnySystem } from '../../model/system.ts';
-import { SYSTEMS } from '../extension-points.ts';
 import { builtinSystems } from './builtin-systems.ts';
 
 export const systems = builtinSystems();
@@ -18,4 +17,3 @@ export const [alertmanager, consul, redis, serf] = [
   systemNamed('redis'),
   systemNamed('serf'),
 ];
-export const { load: loadSystem, resolve: resolveSystem } = SYSTEMS.one;

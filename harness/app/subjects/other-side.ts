@@ -1,5 +1,6 @@
 /** `--against` and `--upgrade-to`: the other side is the command's own, with the parts replaced that the flag names. */
 
+import { loadSystem } from '../systems/load-system.ts';
 import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import { findProgram } from '../../clusters/requirements.ts';
@@ -11,7 +12,7 @@ import type { GoSource } from '../../model/systems/go-source.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 import { isProgramSource } from '../declaration-points.ts';
 import { isDirectory } from '../execution/files.ts';
-import { GO_SERVICES, PROGRAMS, SYSTEMS } from '../extension-points.ts';
+import { GO_SERVICES, PROGRAMS } from '../extension-points.ts';
 import { loadProtocolFiles } from '../load-custom-protocols.ts';
 import { isModule } from '../options/parse-options.ts';
 import { isSetting, parseUpgrade, splitParts, type UpgradeRequest } from '../options/parse-upgrade.ts';
@@ -61,7 +62,7 @@ export async function otherSide(
 
 /** The other adapter may name another program than the command's own adapter does. */
 async function withOwnProgram(request: RunRequest, checkout = '.'): Promise<RunRequest> {
-  const { program } = await SYSTEMS.one.load(request.subject.system ?? '');
+  const { program } = await loadSystem(request.subject.system ?? '');
   const binary = isRelativePath(program) ? resolve(checkout, program) : undefined;
   if (binary !== undefined && !existsSync(binary))
     throw new UserError('the program of --upgrade-to does not exist', binary, 'build it first');

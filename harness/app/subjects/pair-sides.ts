@@ -1,7 +1,7 @@
 /** Joins two sides into one subject, whose members start as the old side and can restart as the new one. */
 
+import { pairSystems } from '../systems/pair-systems.ts';
 import { UserError } from '../../model/errors.ts';
-import { SYSTEMS } from '../extension-points.ts';
 import { ownSettingsOf } from '../options/own-settings.ts';
 import type { RunRequest } from '../options/run-request.ts';
 import type { ProtocolSet } from '../protocol-registry.ts';
@@ -82,5 +82,5 @@ function pairSubjects(old: Subject, next: Subject): Subject {
     throw new UserError(`cannot upgrade from ${kindOf(old)} to ${kindOf(next)}`, undefined, 'run both in the same way');
   return old.protocols !== undefined && next.protocols !== undefined
     ? pairProtocols(old.protocols, next.protocols)
-    : SYSTEMS.one.pair(old as SystemSubject, next as SystemSubject);
+    : pairSystems(old as SystemSubject, next as SystemSubject);
 }

@@ -3,6 +3,7 @@
  * alive.
  */
 
+import { builtinSystems } from '../subjects/builtin-systems.ts';
 import { isDiscovery } from '../../../nemesis/discovery.ts';
 import { localShell, type RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { operatorStepOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
@@ -88,6 +89,7 @@ export function createOpenSystem(
         const launcher = new SystemLauncher({
           plan,
           system,
+          isBuiltIn: builtinSystems().has(system.name),
           backend,
           directory: stateDirectory,
           driver,

@@ -1,6 +1,6 @@
 /** The subject of an upgrade in which each version of a real system has its own adapter. */
 
-import { systems } from '../../../extensions/systems/registry.ts';
+import { builtinSystems } from '../subjects/builtin-systems.ts';
 import type { Image } from '../../clusters/docker/image/image-ids.ts';
 import { UserError } from '../../model/errors.ts';
 import { newVersionPlan } from '../../model/plans/upgrade.ts';
@@ -24,7 +24,7 @@ export function pairSystems(old: SystemSubject, next: SystemSubject): SystemSubj
   };
   const hasBinary = [old, next].some(({ flags }) => flags.includes('--binary'));
   const build = image ?? (hasBinary && old.builds === undefined ? next.only.program : []);
-  const parts = [systems.has(to.spec) ? [] : to.spec, build].flat();
+  const parts = [builtinSystems().has(to.spec) ? [] : to.spec, build].flat();
   const flags = [...old.flags, ...parts.flatMap((part) => ['--upgrade-to', part])];
   const paired = managedSystem(system, from.spec, flags, location, { image, systemSpec: to.spec });
   if (old.builds !== undefined && next.builds !== undefined) return GO_SERVICES.one.pair(paired, old, next);

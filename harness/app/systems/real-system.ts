@@ -1,8 +1,9 @@
 /** The subject for a real system: members run its actual binary, started through an adapter. */
 
+import { loadSystem } from './load-system.ts';
+import { builtinSystems } from '../subjects/builtin-systems.ts';
 import { spawnSync } from 'node:child_process';
 import { delimiter, resolve } from 'node:path';
-import { loadSystem, systems } from '../../../extensions/systems/registry.ts';
 import type { Claim } from '../../../impl/protocol.ts';
 import { UPGRADE_ARROW, versionOf, withImage } from '../../../reports/system-version.ts';
 import { withOverrides } from '../../adapters/flat-adapter.ts';
@@ -33,7 +34,7 @@ import { settingsText } from '../subjects/settings-text.ts';
 import type { ImageLocation, SystemSubject } from '../subjects/subject.ts';
 import type { SystemFlags } from '../subjects/subject-flags.ts';
 import { nativeConfigOf } from './config/native-config.ts';
-import { DEPLOYMENTS } from './extension-points.ts';
+import { DEPLOYMENTS } from '../extension-points.ts';
 
 const ADAPTER_FILE_HINT = "pass the adapter's file: system: new URL('./my-system.mjs', import.meta.url)";
 
@@ -47,7 +48,7 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
   }
   let adapter = inProcessAdapter ?? (await loadSystem(name));
   // Make an adapter's path absolute, since the run's processes may have other working directories.
-  const systemSpec = systems.has(name) ? name : resolve(name);
+  const systemSpec = builtinSystems().has(name) ? name : resolve(name);
   const flags = ['--system', systemSpec];
   if (strict === true) {
     adapter = withOverrides(adapter, {
@@ -279,7 +280,7 @@ function whyNotSimulated(system: AnySystem, spec: string): string | undefined {
     return `the simulator cannot run ${name}, because its adapter has ${prepareCluster ? 'prepareCluster' : 'dependsOn'}`;
   if (go !== undefined) return undefined;
   const what = `${name} has no Go source for the simulator`;
-  if (!systems.has(spec)) return `${what} until you add go: './DIRECTORY' or go: 'IMPORT/PATH@VERSION' to its adapter`;
+  if (!builtinSystems().has(spec)) return `${what} until you add go: './DIRECTORY' or go: 'IMPORT/PATH@VERSION' to its adapter`;
   const library = `${name}-library`;
   return builtinProtocols().byName.has(library)
     ? `${what}, which runs its library with --protocol ${library} in place of --system`

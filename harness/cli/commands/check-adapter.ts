@@ -29,12 +29,20 @@ import { shellQuote } from '../../util/shell-quote.ts';
 import type { CliIo } from '../common/io.ts';
 import { jsonLine } from '../common/json-output.ts';
 import { createStepLogger } from '../common/progress.ts';
-import type { AdapterCheckRequest } from '../extension-points.ts';
 
 /** With two runs of a scenario, the seed member is the victim in one. */
 const RUNS = 2;
 /** For a run's start, the convergence after its heal, and its report. */
 const RUN_OVERHEAD_MS = 8000;
+
+/** The flags of `doctor --system`. */
+interface AdapterCheckRequest {
+  readonly system?: string | undefined;
+  readonly binary?: string | undefined;
+  readonly image?: string | undefined;
+  readonly cluster?: 'netns' | 'docker' | undefined;
+  readonly json?: boolean | undefined;
+}
 
 interface Row extends AdapterCheck {
   /** Whose failure it is if the check fails. */

@@ -1,5 +1,5 @@
+import { systems } from '../../app/subjects/builtin-systems.testkit.ts';
 import { expect, it } from 'vitest';
-import { systems } from '../../../extensions/systems/registry.ts';
 import { AdapterSupport } from '../../adapters/adapter-support.ts';
 import { completeAdapter } from '../../adapters/custom-adapter.ts';
 import { planFromOptions } from '../../app/options/plan-from-options.ts';

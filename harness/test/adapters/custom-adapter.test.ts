@@ -1,8 +1,8 @@
+import { loadSystem } from '../../app/systems/load-system.ts';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
-import { loadSystem } from '../../../extensions/systems/registry.ts';
 import { faultFreeConditions } from '../../../impl/protocol.testkit.ts';
 import { completeAdapter } from '../../adapters/custom-adapter.ts';
 import { commandOf } from '../../adapters/member-command.ts';

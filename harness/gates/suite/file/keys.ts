@@ -1,6 +1,7 @@
 /** The keys of hearsay.yaml, and where each may stand. The reader and the JSON Schema both follow these tables. */
 
-import { SEARCH_OPTIONS, SYSTEMS } from '../../../app/extension-points.ts';
+import { checkSystemName } from '../../../app/systems/load-system.ts';
+import { SEARCH_OPTIONS } from '../../../app/extension-points.ts';
 import { isProtocolFile } from '../../../app/load-custom-protocols.ts';
 import { flagAliasesOf, optionKeyOf } from '../../../app/options/aliases.ts';
 import type { OptionType } from '../../../app/options/option-kinds.ts';
@@ -29,7 +30,7 @@ export interface Place {
 
 function runOption(name: string): OptionKey {
   const check = (value: unknown): void => {
-    if (name === 'system') SYSTEMS.one.checkName(String(value));
+    if (name === 'system') checkSystemName(String(value));
     // A custom protocol is loaded only after `build`, which may create it.
     const values =
       name === 'protocol'

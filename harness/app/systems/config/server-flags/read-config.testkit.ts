@@ -1,11 +1,8 @@
+import { alertmanager, consul, redis, serf } from '../../../subjects/builtin-systems.testkit.ts';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { stringify } from 'yaml';
-import { alertmanager } from '../../../../../extensions/systems/adapters/alertmanager/alertmanager.ts';
-import { consul } from '../../../../../extensions/systems/adapters/consul/consul.ts';
-import { redis } from '../../../../../extensions/systems/adapters/redis/redis.ts';
-import { serf } from '../../../../../extensions/systems/adapters/serf/serf.ts';
 import type { PlannedConfig } from '../../../../model/plan.ts';
 import { readSystemConfig } from '../../../options/system-config.ts';
 import type { Subject } from '../../../subjects/subject.ts';

@@ -1,0 +1,26 @@
+/** Loads a user's adapter. */
+import { existsSync } from 'node:fs';
+import { UserError } from '../model/errors.ts';
+import type { AnySystem } from '../model/system.ts';
+import { importHint, importModule } from '../subjects/protocols/import-module.ts';
+import { completeAdapter } from './custom-adapter.ts';
+
+/** `path` is a module whose default export is an adapter. Rejects with a UserError. */
+export async function loadAdapter(path: string): Promise<AnySystem> {
+  if (!existsSync(path)) {
+    const fileHint = 'check the path, or generate an adapter with: hearsay new system my-system';
+    throw new UserError('the --system file does not exist', path, fileHint);
+  }
+  if (!/\.[cm]?[jt]s$/.test(path)) {
+    const fileHint = 'specify a .mjs or .js file, such as ./my-system.mjs';
+    throw new UserError('the --system file is not a JavaScript module', path, fileHint);
+  }
+  let loaded: { readonly default?: unknown };
+  try {
+    loaded = await importModule(path);
+  } catch (error) {
+    const what = `cannot load the adapter (${error instanceof Error ? error.message : error})`;
+    throw new UserError(what, path, importHint(error));
+  }
+  return completeAdapter(loaded.default, path);
+}

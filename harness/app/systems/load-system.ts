@@ -1,0 +1,18 @@
+/** What the value of `--system` refers to: a built-in system, or a user's adapter. */
+import { unknownName } from '../../model/errors.ts';
+import type { AnySystem } from '../../model/system.ts';
+import { builtinSystems, isAdapterPath } from '../subjects/builtin-systems.ts';
+
+/** Throws a UserError unless this is a built-in system or has the form of a path. */
+export function checkSystemName(nameOrPath: string): void {
+  const names = [...builtinSystems().keys()];
+  if (names.includes(nameOrPath) || isAdapterPath(nameOrPath)) return;
+  const hint = `use ${names.join(', ')}, or the path of an adapter, such as ./my-system.mjs`;
+  throw unknownName('unknown --system', nameOrPath, names, hint);
+}
+
+/** Rejects with a UserError. */
+export async function loadSystem(nameOrPath: string): Promise<AnySystem> {
+  checkSystemName(nameOrPath);
+  return builtinSystems().get(nameOrPath) ?? (await import('../../adapters/load-adapter.ts')).loadAdapter(nameOrPath);
+}
