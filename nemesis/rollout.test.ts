@@ -60,7 +60,7 @@ test.each([
   expect(steps(scale, text)).toBe(expected);
 });
 
-test('--scale ungated=2s spaces its steps, without gates', () => {
+test('--scale ungated=2s spaces its steps, without waiting', () => {
   const faults = planned(scale, '+1,-1,ungated=2s');
   expect(faults.map(({ atMs, after }) => [atMs - (faults[0]?.atMs ?? 0), after])).toEqual([
     [0, undefined],

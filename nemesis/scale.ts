@@ -92,8 +92,8 @@ export interface ScaleArgument {
   /** The members of a change start or stop together, as with `podManagementPolicy: Parallel`. */
   readonly isParallel: boolean;
   /** Steps do not wait for readiness, so a member that is still starting can be removed. */
-  readonly isUngated: boolean;
-  /** The delay between ungated steps. Defaults to `UNGATED_MS`. */
+  readonly skipsReadiness: boolean;
+  /** The delay between such steps. Defaults to `DEFAULT_GAP_MS`. */
   readonly gapMs?: number | undefined;
   /** Added members get the addresses of those that were removed before. */
   readonly reusesAddresses?: true | undefined;
@@ -102,8 +102,8 @@ export interface ScaleArgument {
 const SWITCHES = ['parallel', 'ungated', 'reuse-addresses'];
 const USAGE = `write changes such as +3,-2, optionally followed by ${SWITCHES.join(', ')}`;
 const MAX_CHANGE = 1000;
-/** The delay between ungated steps, in which a process has been launched but has not joined. */
-const UNGATED_MS = 2;
+/** The delay between steps that do not wait for readiness, in which a process has been launched but has not joined. */
+const DEFAULT_GAP_MS = 2;
 
 export const scale: RequestedNemesis<AddFault | RemoveFault, ScaleArgument> = {
   type: 'scale',
@@ -132,7 +132,7 @@ export const scale: RequestedNemesis<AddFault | RemoveFault, ScaleArgument> = {
     return {
       changes: changes.map(Number),
       isParallel: parts.includes('parallel'),
-      isUngated: parts.includes('ungated'),
+      skipsReadiness: parts.includes('ungated'),
       ...(gap !== undefined && {
         gapMs: parseDuration(gap.slice('ungated='.length), 'ungated', { suggestedUnit: 's', max: 3_600_000 }),
       }),
@@ -149,7 +149,7 @@ export const scale: RequestedNemesis<AddFault | RemoveFault, ScaleArgument> = {
 type Steps = Schedule<FaultWithoutId<AddFault | RemoveFault>>;
 
 function planScaling(argument: ScaleArgument, context: NemesisContext) {
-  const { changes, isParallel, isUngated, gapMs = UNGATED_MS, reusesAddresses } = argument;
+  const { changes, isParallel, skipsReadiness, gapMs = DEFAULT_GAP_MS, reusesAddresses } = argument;
   const { graceMs = DEFAULT_GRACE_MS } = context;
   const present = [...context.members];
   const newNames = namer(context);
@@ -169,10 +169,10 @@ function planScaling(argument: ScaleArgument, context: NemesisContext) {
       return lasting(STEP_MS, (times) => ({ type: 'add', targets, ...times, ...addresses }));
     });
   };
-  const ungated = () => together(changes.flatMap(stepsOf).map((step, index) => sequence([sleep(index * gapMs), step])));
+  const spaced = () => together(changes.flatMap(stepsOf).map((step, index) => sequence([sleep(index * gapMs), step])));
   const ready: Steps = untilReady((index) => faultId('scale', index));
   // The changes are spread over the window, so that the cluster runs at each size.
-  const gated = ({ atMs, untilMs }: TimeWindow): Steps =>
+  const chained = ({ atMs, untilMs }: TimeWindow): Steps =>
     separated(
       ready,
       changes.map((change, index) =>
@@ -182,7 +182,7 @@ function planScaling(argument: ScaleArgument, context: NemesisContext) {
         ]),
       ),
     );
-  const faults = compile(inWindows(context.windows, isUngated ? ungated : gated));
+  const faults = compile(inWindows(context.windows, skipsReadiness ? spaced : chained));
   if (reusesAddresses === true && !faults.some((fault) => 'addressOf' in fault))
     throw new UserError('--scale has no address to reuse', 'reuse-addresses', 'remove members first, as in -2,+2');
   return checkFits(faults, context, '--scale');

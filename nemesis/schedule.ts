@@ -2,12 +2,12 @@
 import type { FaultBase } from '../harness/model/fault.ts';
 import type { TimeWindow } from '../harness/model/nemesis.ts';
 
-type Gate = Pick<FaultBase, 'after' | 'gate' | 'minReadyMs'>;
+type Precondition = Pick<FaultBase, 'after' | 'gate' | 'minReadyMs'>;
 
 /** The earliest time of what comes next, and what else the next fault waits for. */
 interface Cursor {
   readonly atMs: number;
-  readonly gate?: Gate;
+  readonly precondition?: Precondition;
   /** The index of what its sequence planned last. */
   readonly last?: number;
 }
@@ -17,9 +17,9 @@ export type Schedule<Item> = (cursor: Cursor, planned: Item[]) => Cursor;
 
 /** One fault or step. */
 export const lasting =
-  <Item>(forMs: number, make: (times: TimeWindow & Gate) => NoInfer<Item>): Schedule<Item> =>
-  ({ atMs, gate }, planned) => {
-    planned.push(make({ atMs, untilMs: atMs + forMs, ...gate }));
+  <Item>(forMs: number, make: (times: TimeWindow & Precondition) => NoInfer<Item>): Schedule<Item> =>
+  ({ atMs, precondition }, planned) => {
+    planned.push(make({ atMs, untilMs: atMs + forMs, ...precondition }));
     return { atMs: atMs + forMs, last: planned.length - 1 };
   };
 
@@ -33,9 +33,9 @@ export const notBefore =
 
 /** The next fault waits for the members of the one before it in its sequence, if there is one. */
 export const untilReady =
-  <Item>(idOf: (index: number) => string, options?: Omit<Gate, 'after'>): Schedule<Item> =>
+  <Item>(idOf: (index: number) => string, options?: Omit<Precondition, 'after'>): Schedule<Item> =>
   (cursor) =>
-    cursor.last === undefined ? cursor : { ...cursor, gate: { after: idOf(cursor.last), ...options } };
+    cursor.last === undefined ? cursor : { ...cursor, precondition: { after: idOf(cursor.last), ...options } };
 
 export const sequence =
   <Item>(parts: readonly Schedule<Item>[]): Schedule<Item> =>

@@ -2,7 +2,9 @@
  * The plans of a capacity directory of version 1. A stored run counts only if its plan is reproduced exactly, so nothing
  * here may change. Each run has the phases of an idle cluster, and a crash that directly follows the steady state.
  */
+
 import type { Plan } from '../model/plan.ts';
+import { CAPACITY_SWITCHES, withStoredSwitches } from '../model/plans/plan-features.ts';
 import { withDeadline } from '../plan/make-plan.ts';
 import { withCrash } from './crash.ts';
 import { basePlan } from './load-plan.ts';
@@ -39,7 +41,7 @@ function likeStoredPlan(plan: Plan, { subject, legacyDirectory }: SystemSetup): 
     ...channel,
     settings: Object.fromEntries(Object.entries(channel.settings).filter(isStoredOrSet)),
   }));
-  const older = { ...plan, channels, tracksProcesses: storedHas('tracksProcesses') || undefined };
+  const older = withStoredSwitches({ ...plan, channels }, CAPACITY_SWITCHES, stored);
   if (!storedHas('kill-1')) return older;
   // The oldest runs crash a member with a kill, and not with a host failure. They read no data back.
   const faults = older.faults.map((fault) =>

@@ -1,6 +1,8 @@
 /** Plans the members, the network and the load of a run of `capacity --system`. It has no crash yet. */
+
 import { planFromOptions } from '../app/options/plan-from-options.ts';
 import type { Plan } from '../model/plan.ts';
+import { CHECK_SWITCHES, withoutSwitches } from '../model/plans/plan-features.ts';
 import { withReadBack } from '../plan/read-back.ts';
 import { dataWorkloads, isLoaded, type Point } from './load.ts';
 import { networkAt } from './network.ts';
@@ -29,11 +31,10 @@ export function basePlan({ subject, config, options }: SystemSetup, point: Point
   };
   const plan = planFromOptions(subject, planOptions, { config });
   return {
-    ...plan,
-    // Probes would add to the costs, and an overloaded cluster is measured although it fails these checks.
+    // An overloaded cluster is measured although it fails these checks.
+    ...withoutSwitches(plan, CHECK_SWITCHES),
+    // Probes would add to the costs.
     probes: undefined,
-    checksRefutation: undefined,
-    checksRecoveries: undefined,
     viewEveryMs: VIEW_EVERY_MS,
     closing: { ...plan.closing, pollEveryMs: 2 * VIEW_EVERY_MS },
   };

@@ -52,7 +52,7 @@ function conflictOf(
   if (fillsDisk(other)) return refuse('whose disk another fault fills');
   if (isPermanent(other) && other.atMs < span.untilMs) return refuse('which another fault removes');
   if (addedBy([other]).size > 0 && other.untilMs > span.atMs) return refuse('which has not been added by then');
-  // A gated fault may start later than planned.
+  // A chained fault may start later than planned.
   const isMeanwhile = overlap(span, other.after === undefined ? other : { ...other, untilMs: Infinity });
   if (isStale(fault) && isMeanwhile && losesState(other)) return refuse('whose state another fault deletes meanwhile');
   const movesAtReturn = endsProcesses(other) && channels.some(({ settings }) => settings.newAddressAtReturn === true);

@@ -1,4 +1,4 @@
-/** Validates how the faults of a plan depend on each other: gates, and members that are added. */
+/** Validates how the faults of a plan depend on each other: preconditions, and members that are added. */
 import { hitsColdStart, isFounding } from '../../nemesis/discovery.ts';
 import { processOf } from '../../nemesis/registry.ts';
 import { targetsOf } from '../model/fault.ts';

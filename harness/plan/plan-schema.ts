@@ -35,13 +35,13 @@ export function createPlanSchema(z: typeof Zod) {
   const howMany = z
     .string()
     .regex(/^(\d+|\d+(\.\d+)?%|one|minority|majority)$/, { error: 'one, minority, majority, 2 or 30%' });
-  const gate = { after: name.optional(), gate: z.literal('started').optional(), minReadyMs: timeMs.optional() };
+  const precondition = { after: name.optional(), gate: z.literal('started').optional(), minReadyMs: timeMs.optional() };
   const window = {
     id: name,
     origin: name.optional(),
     atMs: timeMs,
     untilMs: timeMs,
-    ...gate,
+    ...precondition,
     role: name.optional(),
     howMany: howMany.optional(),
     extendMs: timeMs.optional(),

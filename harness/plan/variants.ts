@@ -21,7 +21,10 @@ export interface Variant {
   readonly idle?: 'victims' | 'others' | undefined;
   /** A rollout with `same-address` moves members to new addresses all the same. */
   readonly address?: 'new' | undefined;
-  /** The second fault's times are fractions of the load. Its offset counts from when the first victims pass `gate`. */
+  /**
+   * The second fault's times are fractions of the load. Its offset counts from when the first victims are ready again,
+   * or have only `started`.
+   */
   readonly second: { readonly offset: readonly [number, number]; readonly length: number; readonly gate?: 'started' };
 }
 

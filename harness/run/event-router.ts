@@ -17,6 +17,7 @@ import type {
   TrafficLine,
   UsageLine,
 } from '../model/history.ts';
+import { hasFeature } from '../model/plans/plan-features.ts';
 import type { FaultInjector } from './fault-injector.ts';
 import type { Load } from './load.ts';
 import { Readiness } from './readiness.ts';
@@ -62,8 +63,8 @@ export class EventRouter implements ClusterEvents {
   #setReady(member: string, isReady: boolean, time: number): void {
     const { members } = this.#run;
     if (isReady) members.ready(member, time);
-    else if (members.tracksReadiness) members.unready(member, time);
-    this.#faults.schedule.releaseGated();
+    else if (members.canLoseReadiness) members.unready(member, time);
+    this.#faults.schedule.releaseChained();
   }
 
   down(member: string, life: number, time: number, expected: boolean, reason: string): void {
@@ -121,8 +122,7 @@ export class EventRouter implements ClusterEvents {
         this.observe(original, life, channel, observation, time);
       return;
     }
-    // Plans that predate this observation keep their histories.
-    if (observation.kind === 'forget' && run.plan.tracksRetention !== true) return;
+    if (observation.kind === 'forget' && !hasFeature(run.plan, 'forgotten-members')) return;
     const line = observedLine(time, member, life, channel, observation);
     run.quiescence.observe(line);
     this.#faults.observe(member, channel, observation);

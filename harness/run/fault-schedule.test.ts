@@ -18,7 +18,7 @@ function scenario(faults: readonly PlannedFault[], extendMs?: number) {
     active,
     record: (line) => void (line.type === 'fault' && lines.push(`${line.time / MS} ${line.event} ${line.fault}`)),
     members: {
-      tracksReadiness: true,
+      canLoseReadiness: true,
       hasPassed: () => state.isReady,
       mayDeploy: () => true,
       isTerminating: () => state.isTerminating,
@@ -92,7 +92,7 @@ describe('an undecided crash', () => {
   });
 });
 
-describe('a gated fault', () => {
+describe('a chained fault', () => {
   const steps = (minReadyMs = 0) => [kill('a', 1000, 2000), { ...kill('b', 3000, 4000), after: 'a', minReadyMs }];
 
   it.each([
@@ -123,7 +123,7 @@ it('a graceful stop of several members lasts until the last has exited', () => {
   const clock = fakeClock();
   const active = new Map<string, PlannedFault>();
   const members = {
-    tracksReadiness: false,
+    canLoseReadiness: false,
     hasPassed: () => true,
     mayDeploy: () => true,
     isTerminating: (name: string) => name === 'n2',
@@ -138,7 +138,7 @@ it('a graceful stop of several members lasts until the last has exited', () => {
 it.each([
   [2500, ['1000 +a', '2000 -a']],
   [3500, ['1000 +a', '2000 -a', '3000 +b']],
-])('a gated fault neither starts nor ends once the load is over at %i ms', (ms, expected) => {
+])('a chained fault neither starts nor ends once the load is over at %i ms', (ms, expected) => {
   const { set, run } = scenario([kill('a', 1000, 2000), { ...kill('b', 3000, 4000), after: 'a' }]);
   set(ms, { isOpen: false });
   expect(run()).toEqual(expected);

@@ -1,5 +1,5 @@
 /**
- * Decides when each fault starts and ends, and on whom: at its planned times or behind its gate, and with its role
+ * Decides when each fault starts and ends, and on whom: at its planned times or after another fault, and with its role
  * resolved.
  */
 
@@ -15,7 +15,7 @@ import type { Plan } from '../model/plan.ts';
 import { EXTENSION_STEP_MS } from '../model/plans/executed-plan.ts';
 import { outlastsHeal } from '../model/plans/liveness-core.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
-import { FaultGates, type GateMembers } from './fault-gates.ts';
+import { ChainedFaults, type MemberReadiness } from './chained-faults.ts';
 import type { RoleHolders } from './role-holders.ts';
 
 type Faults = readonly PlannedFault[];
@@ -25,7 +25,7 @@ export interface FaultScheduleOptions {
   readonly record: HistorySink;
   /** The active faults by ID, which the schedule keeps up to date. */
   readonly active: Map<string, PlannedFault>;
-  readonly members: GateMembers & { isTerminating(member: string): boolean };
+  readonly members: MemberReadiness & { isTerminating(member: string): boolean };
   readonly roleHolders: RoleHolders;
   /** An extended crash makes up for the time that these took. */
   readonly stalls?: Stalls;
@@ -39,7 +39,7 @@ export interface FaultScheduleOptions {
 
 export class FaultSchedule {
   readonly #options: FaultScheduleOptions;
-  readonly #gates: FaultGates;
+  readonly #chained: ChainedFaults;
   /** Graceful stops whose time is over, but whose processes have not all exited. */
   readonly #overdue = new Set<PlannedFault>();
   /** Crashes that go on past their planned end. */
@@ -50,7 +50,7 @@ export class FaultSchedule {
 
   constructor(options: FaultScheduleOptions) {
     this.#options = options;
-    this.#gates = new FaultGates([], options.members);
+    this.#chained = new ChainedFaults([], options.members);
   }
 
   /**
@@ -65,9 +65,9 @@ export class FaultSchedule {
     if (plan.steps === undefined) this.launch(plan.faults, plan.closing.healAtMs);
   }
 
-  /** Schedules faults for their times and gates. Those that last until `healAtMs` are left to the heal. */
+  /** Schedules faults for their times and preconditions. Those that last until `healAtMs` are left to the heal. */
   launch(faults: Faults, healAtMs = Infinity): void {
-    this.#gates.add(faults);
+    this.#chained.add(faults);
     for (const fault of faults) this.#unfinished.set(fault.id, fault);
     const timed = faults.filter(({ after }) => after === undefined);
     const starting = groupBy(
@@ -84,7 +84,7 @@ export class FaultSchedule {
   }
 
   /**
-   * Call at the planned end of the load. Calls `heal` once no crash is extended, and the gated faults are over or out
+   * Call at the planned end of the load. Calls `heal` once no crash is extended, and the chained faults are over or out
    * of time.
    */
   finish(heal: () => void): void {
@@ -105,25 +105,25 @@ export class FaultSchedule {
   /** Call after a process has exited. */
   exited(): void {
     if (this.#options.isOpen() && this.#overdue.size > 0) this.end([...this.#overdue]);
-    else if (this.#options.members.tracksReadiness) this.releaseGated();
+    else if (this.#options.members.canLoseReadiness) this.releaseChained();
   }
 
   /**
-   * Schedules the gated faults whose gates have opened. Call whenever a member's readiness changes, so that
+   * Schedules the chained faults whose preconditions hold. Call whenever a member's readiness changes, so that
    * `minReadyMs` starts over.
    */
-  releaseGated(): void {
+  releaseChained(): void {
     const { plan, active, isOpen } = this.#options;
-    for (const release of this.#gates.release()) {
-      const { fault: gated } = release;
-      const { id, atMs, untilMs, minReadyMs = 0 } = gated;
+    for (const release of this.#chained.release()) {
+      const { fault: chained } = release;
+      const { id, atMs, untilMs, minReadyMs = 0 } = chained;
       const startNs = Math.max(atMs * NS_PER_MS, this.#now() + minReadyMs * NS_PER_MS);
       const endNs = startNs + (untilMs - atMs) * NS_PER_MS;
       if (endNs > latestHealNs(plan)) continue;
       let isHeld = false;
       this.#clock?.at(startNs, () => {
-        isHeld = !this.#gates.use(release);
-        if (!isHeld && isOpen()) this.change([], [gated]);
+        isHeld = !this.#chained.use(release);
+        if (!isHeld && isOpen()) this.change([], [chained]);
       });
       this.#clock?.at(endNs, () => {
         const started = active.get(id);
@@ -177,8 +177,8 @@ export class FaultSchedule {
     }
     const expiring = due.filter((fault) => !this.#overdue.has(fault) && !this.#extend(fault));
     this.change(expiring, starting);
-    for (const fault of expiring) this.#gates.ended(fault);
-    this.releaseGated();
+    for (const fault of expiring) this.#chained.ended(fault);
+    this.releaseChained();
   }
 
   #mustExtend(fault: PlannedFault): boolean {

@@ -11,6 +11,7 @@ import type { CheckedChannel } from '../model/claims/channel-claims.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { ObserveLine } from '../model/history.ts';
 import { copiedMembers, withoutCopied } from '../model/plans/copied-members.ts';
+import { hasFeature } from '../model/plans/plan-features.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 
 const FIRST_ROUND = { count: 50, maxNs: 3000 * NS_PER_MS };
@@ -107,7 +108,7 @@ export function finalBroadcastChannels(context: CheckContext, upCount: number): 
   const { plan, conditions, channels } = context;
   const copied = copiedMembers(plan).size;
   // A protocol's Byzantine members remain so after the heal.
-  if (plan.closing.hasFinalBroadcasts !== true || conditions.byzantine.length > copied) return [];
+  if (!hasFeature(plan, 'final-broadcasts') || conditions.byzantine.length > copied) return [];
   if (upCount < Math.max(2, plan.members.length - copied)) return [];
   return channels.filter(
     ({ name, claims }) =>

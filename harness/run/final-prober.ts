@@ -14,6 +14,7 @@ import { declarationOf } from '../model/claims/declarations.ts';
 import type { FinalProbeLine } from '../model/history.ts';
 import type { Plan, PlannedOperation } from '../model/plan.ts';
 import { copiedMembers } from '../model/plans/copied-members.ts';
+import { hasFeature } from '../model/plans/plan-features.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import type { AdminOperations } from './admin-operations.ts';
 import type { RunState } from './run-state.ts';
@@ -150,6 +151,6 @@ function eventOf(outcome: Outcome, tookNs: number): FinalProbeLine['event'] {
  * of outages decide (harness/facts/resumed-service.ts).
  */
 export function hasFinalProbes({ plan, cluster }: RunState): boolean {
-  const isRealSystem = plan.tracksProcesses === true && cluster?.kind !== 'sim';
+  const isRealSystem = hasFeature(plan, 'service-recovery') && cluster?.kind !== 'sim';
   return isRealSystem && plan.viewEveryMs === undefined && copiedMembers(plan).size === 0;
 }

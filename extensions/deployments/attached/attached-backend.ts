@@ -201,8 +201,8 @@ export class AttachedBackend implements Backend {
     slot.reportReady = isRestart ? undefined : (report) => void process.acquired.then(() => events.report(report));
     const terminate = (termination: Termination): void =>
       process.whileRunning(() => this.#stop(slot, termination, events));
-    const hasGates = this.#setup.plan.faults.some(({ after }) => after !== undefined);
-    const isChecked = (isRestart || hasGates) && slot.endpoint.isReady !== undefined;
+    const hasChainedFaults = this.#setup.plan.faults.some(({ after }) => after !== undefined);
+    const isChecked = (isRestart || hasChainedFaults) && slot.endpoint.isReady !== undefined;
     const watch = (onChange: (isReady: boolean) => void): void =>
       void watchReadiness(session.platform, slot.endpoint.id, onChange, () => hasEnded || this.#isClosing);
     return Object.assign(process, { addressKnown, terminate, watchProbes: isChecked ? watch : undefined });

@@ -90,7 +90,7 @@ export function checkExpectedState({ faults }: Plan, storages: ReadonlyMap<strin
 }
 
 /**
- * Whether `fault` may start before the members of `other` have their data back. A gated fault has no fixed time, and
+ * Whether `fault` may start before the members of `other` have their data back. A chained fault has no fixed time, and
  * readiness does not show that a member has copied its data again.
  */
 function mayStartDuring(fault: PlannedFault, other: PlannedFault): boolean {

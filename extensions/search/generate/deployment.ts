@@ -81,13 +81,13 @@ const SAMPLERS: readonly DeploymentSampler[] = [
     probability: 0.6,
     sample(random, { members, subjects }) {
       const batch = pickOne(random, ['', '', '', '2', String(members.length)]);
-      const gate = pickOne(random, ['', '', 'ungated', 'min-ready=500ms']);
+      const pace = pickOne(random, ['', '', 'ungated', 'min-ready=500ms']);
       const extent = pickOne(random, ['', '', 'hold', 'hold,rollback']);
       // If all move at once, only a lookup of seeds lets them find each other again.
       const wouldBeLost = Number(batch) >= members.length && extent === '' && subjects.some(hasFixedSeeds);
       return flagValue([
         batch,
-        gate,
+        pace,
         extent,
         wouldBeLost ? 'same-address' : pickOne(random, identityOptions(subjects)),
       ]);

@@ -3,7 +3,7 @@
 import { type LinkBlock, linksOf, targetsOf, withLinks } from '../../../harness/model/fault.ts';
 import { kindOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { bothDirections } from '../generate/link-subsets.ts';
-import { hasLink, withoutGate } from './smaller-plan.ts';
+import { hasLink, unchained } from './smaller-plan.ts';
 
 /** Shortening a fault below this does not make the plan any clearer. */
 const MIN_DURATION_MS = 100;
@@ -18,7 +18,7 @@ const HIGH_PROBABILITIES = [0.5, 0.9] as const;
  */
 export function simplerFaults(fault: PlannedFault, members: readonly string[]): readonly PlannedFault[] {
   return [
-    ...(fault.after === undefined ? [] : [withoutGate(fault)]),
+    ...(fault.after === undefined ? [] : [unchained(fault)]),
     ...shorter(fault),
     ...fewerTargets(fault),
     ...fewerLinks(fault, members),

@@ -9,17 +9,17 @@ import { addedBy, byzantineBehaviourOf, type PlannedFault } from '../../../nemes
 export const HEAL_STEP_MS = 500;
 
 /**
- * Replaces the faults. A fault whose gate is gone waits for what that one waited for, if anything. A member that is
+ * Replaces the faults. A fault whose predecessor is gone waits for what that one waited for, if anything. A member that is
  * added starts with its fault, or else with the run.
  */
 export function withFaults(plan: Plan, faults: readonly PlannedFault[]): Plan {
   const kept = new Set(faults.map(({ id }) => id));
-  const gates = new Map(plan.faults.map(({ id, after }) => [id, after]));
+  const predecessors = new Map(plan.faults.map(({ id, after }) => [id, after]));
   const relinked = faults.map((fault) => {
     let { after } = fault;
-    while (after !== undefined && !kept.has(after)) after = gates.get(after);
+    while (after !== undefined && !kept.has(after)) after = predecessors.get(after);
     if (after === fault.after) return fault;
-    return after === undefined ? withoutGate(fault) : { ...fault, after };
+    return after === undefined ? unchained(fault) : { ...fault, after };
   });
   const [wasAdded, added] = [addedBy(plan.faults), addedBy(faults)];
   const members = plan.members.map((member) =>
@@ -28,7 +28,7 @@ export function withFaults(plan: Plan, faults: readonly PlannedFault[]): Plan {
   return { ...plan, members, faults: relinked };
 }
 
-export function withoutGate({ after: _, gate: __, minReadyMs: ___, ...fault }: PlannedFault): PlannedFault {
+export function unchained({ after: _, gate: __, minReadyMs: ___, ...fault }: PlannedFault): PlannedFault {
   return fault;
 }
 

@@ -1,4 +1,4 @@
-/** Rollouts and scaling in the simulator: the order of events, gates, seeded bugs, searching and shrinking. */
+/** Rollouts and scaling in the simulator: the order of events, preconditions, seeded bugs, searching and shrinking. */
 import { describe, expect, test } from 'vitest';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import type { HistoryLine, MemberLine } from '../../../harness/model/history.ts';
@@ -208,7 +208,7 @@ test('deployments leave the plans of the other trials as they are', () => {
   expect(seeds.some(isDeploymentTrial)).toBe(true);
 });
 
-test('a chain of gated faults shrinks to the one step that fails', () => {
+test('a chain of faults shrinks to the one step that fails', () => {
   const deps = { ...ANALYZER_DEPENDENCIES, protocols: withSwaps(protocols, { swim: deafAfterRestart }) };
   const { plan } = shrink({
     plan: swimPlan({ rollout: true, scale: '+2,-1' }),

@@ -1,7 +1,9 @@
 /** The entries of one membership protocol's views, from whichever kind of observation it reports them by. */
+
 import type { CheckedChannel } from '../../model/claims/channel-claims.ts';
 import type { ObserveLine } from '../../model/history.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
+import { hasFeature } from '../../model/plans/plan-features.ts';
 import type { Timeline } from '../timeline.ts';
 import type { ViewHistory } from '../views.ts';
 import { Addresses } from './addresses.ts';
@@ -31,7 +33,7 @@ export class EntryHistory {
     this.#statuses = new StatusEntries(views, timeline);
     this.#views = views;
     this.#areStatusesComplete =
-      channel.isSystem !== true && (channel.retentionMs === undefined || plan.tracksRetention === true);
+      channel.isSystem !== true && (channel.retentionMs === undefined || hasFeature(plan, 'forgotten-members'));
   }
 
   add(line: ObserveLine): void {

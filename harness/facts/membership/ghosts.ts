@@ -8,6 +8,7 @@ import type { DepartedEntry } from '../../../impl/protocol.ts';
 import { drainMs, operatorStepOf } from '../../../nemesis/registry.ts';
 import { type CheckedChannel, MAX_RETENTION_MS } from '../../model/claims/channel-claims.ts';
 import { copiedMembers } from '../../model/plans/copied-members.ts';
+import { hasFeature } from '../../model/plans/plan-features.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
 import { endOf, upAtEnd, uptimeAt } from '../timeline/uptimes.ts';
@@ -24,13 +25,10 @@ export interface RetainedGhost extends Ghost, DepartedEntry {
   readonly boundMs: number;
 }
 
-/**
- * Whether the run records the removal of entries, and waits for it. Plans for the simulator that predate this keep
- * their histories.
- */
+/** Whether the run records the removal of entries, and waits for it. */
 export function tracksGhosts({ plan, facts }: CheckContext, channel: CheckedChannel): boolean {
   const entries = facts.entries.get(channel.name);
-  return entries?.source !== undefined && (plan.tracksRetention === true || !entries.reported.isEmpty);
+  return entries?.source !== undefined && (hasFeature(plan, 'forgotten-members') || !entries.reported.isEmpty);
 }
 
 /**

@@ -12,6 +12,7 @@ import type { CheckContext } from '../../facts/checker.ts';
 import { removeFile } from '../../host/directories.ts';
 import { InvariantError, UserError } from '../../model/errors.ts';
 import { type Plan, planText } from '../../model/plan.ts';
+import { CHECK_SWITCHES, withStoredSwitches } from '../../model/plans/plan-features.ts';
 import { FILES, MARKERS, writeAtomically } from '../../run/store/store.ts';
 import { mask } from '../../util/mask.ts';
 import type { Arm, CheckedRun } from './arm.ts';
@@ -85,12 +86,10 @@ export const lacksReport = (directory: string): boolean =>
 export function hasHistoryOf(arm: Arm, plan: Plan, directory: string): boolean {
   const stored = textIn(directory, FILES.plan);
   if (stored === undefined || !existsSync(join(directory, FILES.history))) return false;
-  // A run of an earlier release is the same experiment, with fewer checks.
-  const absent = ['checksRefutation', 'checksRecoveries'].filter((key) => !stored.includes(`"${key}"`));
   const faults = /^ {3}"origin":/m.test(stored)
     ? plan.faults
     : plan.faults.map((fault) => ({ ...fault, origin: undefined }));
-  const asStored = { ...plan, faults, ...Object.fromEntries(absent.map((key) => [key, undefined])) };
+  const asStored = withStoredSwitches({ ...plan, faults }, CHECK_SWITCHES, stored);
   const planned = planText(withFaultCaveats(planForSlos(asStored, arm.target.slo), arm.target.subject));
   if (mask(stored) === mask(planned)) return true;
   throw new UserError('a stored run has other settings, times or seeds', directory, RESUME_HINT);

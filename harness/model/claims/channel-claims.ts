@@ -15,6 +15,7 @@ import { mask } from '../../util/mask.ts';
 import { UserError } from '../errors.ts';
 import type { Plan, PlannedChannel } from '../plan.ts';
 import { copiedMembers } from '../plans/copied-members.ts';
+import { hasFeature } from '../plans/plan-features.ts';
 import { newSideOf } from '../plans/upgrade.ts';
 import { dataCaveats } from '../systems/system-data.ts';
 import { declarationOf, isProgram, isSystem } from './declarations.ts';
@@ -132,7 +133,7 @@ export function checkedChannels(
     const guarantees = guaranteesOf(channel, protocol);
     const { converges, tolerates } = guarantees;
     const inThisPlan = (all: readonly Claim<unknown>[]): readonly Claim<unknown>[] =>
-      plan.checksRefutation && isSystem(protocol) && role === 'membership' && converges
+      hasFeature(plan, 'implied-refutation') && isSystem(protocol) && role === 'membership' && converges
         ? withRefutation(all)
         : all.filter((claim) => !isDerived(claim));
     const claims = inThisPlan(withLostBroadcasts(plan, withLostWrites(plan, guarantees.claims))).map(withMaskedReason);
@@ -171,7 +172,7 @@ export function checkedChannels(
     if (claims.length > 0) return { ...common, claims: [...claims, ...implied], tolerates, bounds, boundsUnder };
     const defaultBounds = { convergenceMs: DEFAULT_BOUND_MS, deliveryMs: DEFAULT_BOUND_MS };
     // Plans without final broadcasts need not last until the default bound.
-    const coverage = role === 'dissemination' && plan.closing.hasFinalBroadcasts ? [DEFAULT_COVERAGE] : [];
+    const coverage = role === 'dissemination' && hasFeature(plan, 'final-broadcasts') ? [DEFAULT_COVERAGE] : [];
     return {
       ...common,
       claims: [...inThisPlan(DEFAULT_CLAIMS), ...coverage, ...implied],

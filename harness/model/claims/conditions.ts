@@ -133,7 +133,7 @@ function absencesOf({ members, faults }: Pick<Plan, 'members' | 'faults'>): Abse
     const restarts = change.action !== 'pause';
     const { graceMs, moves, isSilent } = processEndOf(fault) ?? {};
     const grace = graceMs === undefined ? {} : { isGraceful: true as const, graceMs };
-    const gate = fault.after !== undefined && fault.gate === undefined ? { isGated: true as const } : {};
+    const waits = fault.after !== undefined && fault.gate === undefined ? { isGated: true as const } : {};
     const { atMs, untilMs } = fault;
     return [
       {
@@ -144,7 +144,7 @@ function absencesOf({ members, faults }: Pick<Plan, 'members' | 'faults'>): Abse
         ...(isPermanent && { isForGood: true as const }),
         ...role,
         ...grace,
-        ...gate,
+        ...waits,
         ...(moves && { moves }),
         ...(isSilent && { isSilent }),
       },

@@ -1,5 +1,5 @@
 /**
- * The plan as it was executed. Some things are decided only during a run: who holds a role, when a gated fault starts,
+ * The plan as it was executed. Some things are decided only during a run: who holds a role, when a chained fault starts,
  * and how long a graceful stop or an extended crash takes. The history records them, and analysis uses a plan that has
  * them as if they had been planned.
  */
@@ -13,9 +13,10 @@ import { retargetFault } from './role-targets.ts';
 import { stepsByFault } from './steps.ts';
 
 /** Whether the fault's window may differ from the planned one. */
-export const hasOpenTimes = (fault: PlannedFault): boolean => isGatedOrGraceful(fault) || fault.extendMs !== undefined;
+export const hasOpenTimes = (fault: PlannedFault): boolean =>
+  isChainedOrGraceful(fault) || fault.extendMs !== undefined;
 
-const isGatedOrGraceful = (fault: PlannedFault): boolean => fault.after !== undefined || isGraceful(fault);
+const isChainedOrGraceful = (fault: PlannedFault): boolean => fault.after !== undefined || isGraceful(fault);
 
 /**
  * Crashes and the load are extended in steps of this length. A smaller difference from the plan is the controller's
@@ -70,7 +71,7 @@ export function executedPlan(plan: Plan, lines: Iterable<HistoryLine>): Plan {
   const withTimes = (fault: PlannedFault): PlannedFault => {
     const [startMs, endMs] = [events.start, events.end].map((byId) => msOf(byId.get(fault.id)));
     if (startMs === undefined) return fault;
-    if (!isGatedOrGraceful(fault) && plan.steps === undefined)
+    if (!isChainedOrGraceful(fault) && plan.steps === undefined)
       return hasOpenTimes(fault) ? { ...fault, untilMs: extendedMs(fault.untilMs, endMs ?? healedMs) } : fault;
     const atMs = Math.min(startMs, healAtMs - 1);
     return { ...fault, atMs, untilMs: Math.max(atMs + 1, Math.min(endMs ?? healAtMs, healAtMs)) };

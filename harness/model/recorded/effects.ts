@@ -20,7 +20,7 @@ export function recordDemand(tally: EffectTally, demand: number): void {
   tally.peak = Math.max(tally.peak ?? 0, demand);
 }
 
-/** Returns the counts for a plan without `tracksLimits`. */
+/** Returns the counts for a plan without the feature `limit-peaks`. */
 export function withoutPeaks(counts: EffectCounts): EffectCounts {
   const used = Object.entries(counts).filter(([, [seen]]) => seen > 0);
   return Object.fromEntries(used.map(([fault, [seen, affected]]) => [fault, [seen, affected]]));

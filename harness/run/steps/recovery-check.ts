@@ -4,6 +4,7 @@ import { Polls, pollStatusOf } from '../../facts/polls.ts';
 import type { PollScope } from '../../model/cluster.ts';
 import type { StepLine } from '../../model/history.ts';
 import type { PlannedOperation } from '../../model/plan.ts';
+import { hasFeature } from '../../model/plans/plan-features.ts';
 import { operationLabel } from '../../model/workload.ts';
 import { names } from '../../util/format.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
@@ -81,7 +82,7 @@ export class RecoveryCheck {
       const missing = yield* waitFor(run, startupMs, () => watch.whyNotUp());
       if (missing !== undefined) return { missing };
       const agreed = yield* this.#agree('all', (channel, ms) => this.#isOverdue(channel, ms), onPoll);
-      if (agreed.missing !== undefined || run.plan.tracksProcesses !== true) return agreed;
+      if (agreed.missing !== undefined || !hasFeature(run.plan, 'service-recovery')) return agreed;
       const served = yield* this.#serve(agreed.at);
       if (served.missing !== undefined || run.plan.systemData?.isCompared !== true) return served;
       const replicated = yield* this.#agree('written', (channel, ms) => this.#isOverdue(channel, ms));
@@ -97,7 +98,7 @@ export class RecoveryCheck {
   }
 
   *whyUnserved(): Coroutine<Missing> {
-    return this.#parts.run.plan.tracksProcesses === true ? (yield* this.#serve(0)).missing : undefined;
+    return hasFeature(this.#parts.run.plan, 'service-recovery') ? (yield* this.#serve(0)).missing : undefined;
   }
 
   /** The wait `converged`, which may run under faults. */

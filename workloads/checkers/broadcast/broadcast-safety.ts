@@ -20,6 +20,7 @@ import { Violations } from '../../../harness/facts/violations.ts';
 import { UNKNOWN_ORIGIN } from '../../../harness/model/claims/broadcast-claims.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { ObserveLine } from '../../../harness/model/history.ts';
+import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, names, plural } from '../../../harness/util/format.ts';
 import type { Form } from '../../../impl/properties/catalogue.ts';
@@ -169,7 +170,9 @@ class SafetyChecker {
       const delivered = log.firstValue.get(instance) >= 0;
       const isOriginCorrect = this.#isCorrect(origin);
       const wasOriginCorrect =
-        plan.checksRecoveries && !conditions.byzantine.includes(origin) && log.originLife.get(instance) === 1;
+        hasFeature(plan, 'checks-before-exemptions') &&
+        !conditions.byzantine.includes(origin) &&
+        log.originLife.get(instance) === 1;
       if ((isOriginCorrect || wasOriginCorrect || origin === UNKNOWN_ORIGIN) && delivered)
         this.#checkIntegrity(instance, slot);
       const accepted = (isOriginCorrect || obliging.includes(origin)) && slot >= 0 && log.opOutcome.get(slot) !== FAIL;

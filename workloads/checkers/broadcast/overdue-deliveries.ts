@@ -6,6 +6,7 @@
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { ObserveLine } from '../../../harness/model/history.ts';
+import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { type BoundBefore, boundBefore } from '../common/earlier-bounds.ts';
@@ -38,7 +39,7 @@ export class OverdueDeliveries {
     const { plan, conditions } = context;
     this.#context = context;
     this.#boundBefore = boundBefore(context, [channel], 'deliveryMs');
-    const members = plan.checksRecoveries && plan.faults.length > 0 ? plan.members : [];
+    const members = hasFeature(plan, 'recovery-between-faults') && plan.faults.length > 0 ? plan.members : [];
     this.#honest = new Set(members.map(({ name }) => name).filter((name) => !conditions.byzantine.includes(name)));
   }
 

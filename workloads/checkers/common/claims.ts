@@ -6,6 +6,7 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import { targetsOf } from '../../../harness/model/fault.ts';
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import { outlastsHeal } from '../../../harness/model/plans/liveness-core.ts';
+import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { missingEvidence } from '../../../harness/model/results/evidence.ts';
 import {
   isExempt,
@@ -269,7 +270,9 @@ export function beforeExemptions(
   { exemptions }: ResolvedClaim,
   located: readonly LocatedViolation[],
 ): LocatedViolation[] {
-  return plan.checksRecoveries ? located.filter(({ time }) => time < (exemptions.ofAny[0]?.[0] ?? Infinity)) : [];
+  return hasFeature(plan, 'checks-before-exemptions')
+    ? located.filter(({ time }) => time < (exemptions.ofAny[0]?.[0] ?? Infinity))
+    : [];
 }
 
 /** Returns the operation types (`f`) that the plan has for a protocol. */

@@ -11,6 +11,7 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import { conditionsWithin } from '../../../harness/model/claims/conditions.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
+import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { observedEffect } from '../../../harness/model/recorded/effects.ts';
 import { Sweep } from '../../../harness/util/sweep.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
@@ -114,7 +115,12 @@ const union = (a: readonly string[] = [], b: readonly string[] = []): string[] =
 /** Returns when members had lost their state and not yet recovered, ms. Undefined if the run cannot show that. */
 function stateLosses(context: CheckContext, channel: CheckedChannel, windows: readonly ActiveWindow[]) {
   const { plan, conditions } = context;
-  if (!plan.checksRecoveries || plan.systemData === undefined || conditions.livesLost.length === 0) return undefined;
+  if (
+    !hasFeature(plan, 'recovery-between-faults') ||
+    plan.systemData === undefined ||
+    conditions.livesLost.length === 0
+  )
+    return undefined;
   const recoveries = new StateRecoveries(context, channel, recoveryMs(channel));
   const marginMs = timingMarginMs(context);
   return windows

@@ -5,6 +5,7 @@
 
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { type Intervals, mergeIntervals } from '../../../harness/facts/timeline/intervals.ts';
+import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { drainMs } from '../../../nemesis/registry.ts';
 import type { BoundBefore } from './earlier-bounds.ts';
@@ -18,7 +19,7 @@ import { timingMarginMs } from './fault-free-intervals.ts';
 export function recoveryIntervals(context: CheckContext, boundBefore: BoundBefore, exemptions: Exemptions): Intervals {
   const { plan, timeline, conditions } = context;
   const { healedAt } = timeline;
-  if (plan.checksRecoveries !== true || healedAt === undefined || timeline.faults.length === 0) return [];
+  if (!hasFeature(plan, 'recovery-between-faults') || healedAt === undefined || timeline.faults.length === 0) return [];
   const drainsNs = new Map(plan.faults.map((fault) => [fault.id, drainMs(fault) * NS_PER_MS]));
   const firstFaultAt = timeline.faults.reduce((first, { from }) => Math.min(first, from), healedAt);
   const marginNs = Math.max(conditions.schedulingMs, timingMarginMs(context)) * NS_PER_MS;

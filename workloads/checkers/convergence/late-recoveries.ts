@@ -7,6 +7,7 @@ import { statusLineOf } from '../../../harness/facts/views.ts';
 import { groupByForm, mergeForms } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
+import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { formatDuration, seconds } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { groupBy } from '../../../impl/primitives/entries.ts';
@@ -30,7 +31,7 @@ const boundOf = (context: CheckContext, channel: CheckedChannel): BoundBefore =>
 /** Returns what can show lags of this subject, apart from the statuses in its members' views. */
 export function lagFindersOf(context: CheckContext, channel: CheckedChannel): LagFinder[] {
   const { plan, facts } = context;
-  if (plan.checksRecoveries !== true || plan.faults.length === 0) return [];
+  if (!hasFeature(plan, 'recovery-between-faults') || plan.faults.length === 0) return [];
   if (plan.systemData?.isCompared) {
     const keys = new KeyHistory(channel.name, copiedMembers(plan));
     const within: LagFinder['within'] = (...scope) => [

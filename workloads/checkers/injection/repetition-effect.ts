@@ -1,14 +1,16 @@
 /** A short fault may meet no message. Among repetitions that mostly had an effect, that leaves nothing untested. */
+
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { linksOf } from '../../../harness/model/fault.ts';
 import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
+import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { stepsByFault } from '../../../harness/model/plans/steps.ts';
 import { groupBy } from '../../../impl/primitives/entries.ts';
 import { kindOf, type PlannedFault } from '../../../nemesis/registry.ts';
 
 /** Returns the repetitions that affected nothing, where more than half of their series did. */
 export function idleRepetitions({ plan, facts }: CheckContext): PlannedFault[] {
-  if ((plan.steps ?? plan.checksRecoveries) === undefined) return [];
+  if (plan.steps === undefined && !hasFeature(plan, 'effect-of-repetitions')) return [];
   const steps = stepsByFault(plan.steps);
   const seriesOf = (fault: PlannedFault): string => {
     const step = steps.get(fault.id);

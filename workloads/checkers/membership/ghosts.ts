@@ -11,6 +11,7 @@ import { groupByForm } from '../../../harness/facts/violations.ts';
 import { type CheckedChannel, MAX_RETENTION_MS } from '../../../harness/model/claims/channel-claims.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
+import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import {
   formatDuration,
@@ -64,7 +65,7 @@ function checkGhosts(context: CheckContext, channel: CheckedChannel): readonly P
   if (claimed === undefined && channel.isSystem !== true) return [];
   if (!tracksGhosts(context, channel)) {
     if (claimed === undefined || conditions.livesLost.length === 0) return [];
-    const isOldPlan = channel.isSystem !== true && plan.tracksRetention !== true;
+    const isOldPlan = channel.isSystem !== true && !hasFeature(plan, 'forgotten-members');
     const inapplicable = isOldPlan ? 'the plan lacks "tracksRetention": true' : 'the history has no view entries';
     return [conclude(claimed, { ...NOTHING_CHECKED, inapplicable })];
   }

@@ -3,6 +3,7 @@
  * responding to the adapter. A member may wait for its peers first, so the bound begins when the faults have ended, and
  * needs a running majority.
  */
+
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import type { Silence } from '../../../harness/facts/timeline/silences.ts';
 import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
@@ -10,6 +11,7 @@ import { groupByForm } from '../../../harness/facts/violations.ts';
 import { type CheckedChannel, responseBoundMs } from '../../../harness/model/claims/channel-claims.ts';
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
+import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, plural } from '../../../harness/util/format.ts';
 import { conclude, declaredClaim, exemptionsOf, whyIncomplete } from '../common/claims.ts';
@@ -19,7 +21,7 @@ import { lastErrors, lastState } from '../common/forms.ts';
 type SilentMember = Silence & { readonly member: string };
 
 export function createResponsivenessChecker(context: CheckContext): Checker {
-  const system = context.plan.tracksProcesses && context.channels.find(({ isSystem }) => isSystem);
+  const system = hasFeature(context.plan, 'process-lifecycle') && context.channels.find(({ isSystem }) => isSystem);
   return { end: () => (system ? [check(context, system)] : []) };
 }
 

@@ -47,7 +47,7 @@ export const ignoreChange = (): void => undefined;
 
 /** What a socket needs from its host. */
 export interface PacketPort {
-  /** See `Plan.followsLinux`. */
+  /** Whether the plan has the feature `simulated-linux`. */
   readonly followsLinux: boolean;
   now(): number;
   after(delayNs: number, callback: () => void): void;

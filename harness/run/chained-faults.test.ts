@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import { FaultGates } from './fault-gates.ts';
+import { ChainedFaults } from './chained-faults.ts';
 
 const step = { type: 'restart', restart: 'with-state', graceMs: 1000, atMs: 0, untilMs: 1 } as const;
 const first: PlannedFault = { ...step, id: 'a', targets: ['n2'] };
@@ -8,44 +8,44 @@ const second: PlannedFault = { ...step, id: 'b', targets: ['n1'], after: 'a', mi
 
 it('holds a step back again if the member before it does not stay ready', () => {
   let isReady = true;
-  const gates = new FaultGates([first, second], {
-    tracksReadiness: false,
+  const chained = new ChainedFaults([first, second], {
+    canLoseReadiness: false,
     hasPassed: () => isReady,
     mayDeploy: () => true,
   });
-  gates.ended(first);
-  const releases = gates.release();
+  chained.ended(first);
+  const releases = chained.release();
   expect(releases).toEqual([{ fault: second }]);
   isReady = false;
-  expect(releases.map((release) => gates.use(release))).toEqual([false]);
-  expect(gates.release()).toEqual([]);
+  expect(releases.map((release) => chained.use(release))).toEqual([false]);
+  expect(chained.release()).toEqual([]);
   isReady = true;
-  expect(gates.release().map((release) => gates.use(release))).toEqual([true]);
+  expect(chained.release().map((release) => chained.use(release))).toEqual([true]);
 });
 
 /** `deployments` has, for each question whether a deployment may go on, the members that it has started. */
-function scenario(faults: readonly PlannedFault[], tracksReadiness = true) {
+function scenario(faults: readonly PlannedFault[], canLoseReadiness = true) {
   const state = { unready: [] as string[], unstarted: [] as string[], mayDeploy: true };
   const deployments: string[][] = [];
-  const gates = new FaultGates(faults, {
-    tracksReadiness,
-    hasPassed: (member, gate) => !(gate === 'ready' ? state.unready : state.unstarted).includes(member),
+  const chained = new ChainedFaults(faults, {
+    canLoseReadiness,
+    hasPassed: (member, stage) => !(stage === 'ready' ? state.unready : state.unstarted).includes(member),
     mayDeploy(started) {
       deployments.push([...started].sort());
       return state.mayDeploy;
     },
   });
-  return { gates, state, deployments, released: () => gates.release().map(({ fault }) => fault.id) };
+  return { chained, state, deployments, released: () => chained.release().map(({ fault }) => fault.id) };
 }
 
 const next: PlannedFault = { ...step, id: 'b', targets: ['n1'], after: 'a' };
 
-it('releases each fault once, after the one before it is over and its gate has opened', () => {
+it('releases each fault once, after the one before it is over and its precondition holds', () => {
   const previous = { ...first, targets: ['n2', 'n3'] };
-  const { gates, state, released } = scenario([previous, next, { ...next, id: 'c', gate: 'started' }]);
+  const { chained, state, released } = scenario([previous, next, { ...next, id: 'c', gate: 'started' }]);
   Object.assign(state, { unready: ['n3'], unstarted: ['n3'] });
   expect(released()).toEqual([]);
-  gates.ended(previous);
+  chained.ended(previous);
   expect(released()).toEqual([]);
   state.unstarted = [];
   expect([released(), released()]).toEqual([['c'], []]);
@@ -57,35 +57,41 @@ it.each<PlannedFault>([
   { id: 'a', atMs: 0, untilMs: 1, targets: ['n2'], type: 'remove', graceMs: 0 },
   { id: 'a', atMs: 0, untilMs: 1, targets: ['n2'], type: 'disk-full' },
 ])('does not wait for the targets of a fault of type $type', (previous) => {
-  const { gates, state, released } = scenario([previous, next]);
+  const { chained, state, released } = scenario([previous, next]);
   state.unready = ['n2'];
-  gates.ended(previous);
+  chained.ended(previous);
   expect(released()).toEqual(['b']);
 });
 
 it.each([
   [true, false],
   [false, true],
-])('with tracksReadiness %s, a release can be used after its gate has closed: %s', (tracksReadiness, isUsable) => {
-  const { gates, state } = scenario([first, next], tracksReadiness);
-  gates.ended(first);
-  const releases = gates.release();
-  state.unready = ['n2'];
-  expect([...releases, ...releases].map((release) => gates.use(release))).toEqual([isUsable, false]);
-});
+])(
+  'with canLoseReadiness %s, a release can be used after its precondition has ended: %s',
+  (canLoseReadiness, isUsable) => {
+    const { chained, state } = scenario([first, next], canLoseReadiness);
+    chained.ended(first);
+    const releases = chained.release();
+    state.unready = ['n2'];
+    expect([...releases, ...releases].map((release) => chained.use(release))).toEqual([isUsable, false]);
+  },
+);
 
 it.each([
   [true, [false, true]],
   [false, [true]],
-])('with tracksReadiness %s, a gate that closes and opens again has the releases %j', (tracksReadiness, expected) => {
-  const { gates, state } = scenario([first, next], tracksReadiness);
-  gates.ended(first);
-  const releases = [[], ['n2'], []].flatMap((unready) => {
-    state.unready = unready;
-    return gates.release();
-  });
-  expect(releases.map((release) => gates.use(release))).toEqual(expected);
-});
+])(
+  'with canLoseReadiness %s, a precondition that ends and holds again has the releases %j',
+  (canLoseReadiness, expected) => {
+    const { chained, state } = scenario([first, next], canLoseReadiness);
+    chained.ended(first);
+    const releases = [[], ['n2'], []].flatMap((unready) => {
+      state.unready = unready;
+      return chained.release();
+    });
+    expect(releases.map((release) => chained.use(release))).toEqual(expected);
+  },
+);
 
 describe('the third step', () => {
   const third: PlannedFault = { ...step, id: 'c', targets: ['n3'], after: 'b' };
@@ -108,11 +114,11 @@ describe('the third step', () => {
       [],
     ],
     ['does not wait if readiness is not tracked', [first, next, third], false, []],
-  ])('%s', (_, faults, tracksReadiness, expected) => {
-    const { gates, state, deployments, released } = scenario(faults, tracksReadiness);
-    gates.ended(faults[0] as PlannedFault);
-    for (const release of gates.release()) gates.use(release);
-    gates.ended(faults[1] as PlannedFault);
+  ])('%s', (_, faults, canLoseReadiness, expected) => {
+    const { chained, state, deployments, released } = scenario(faults, canLoseReadiness);
+    chained.ended(faults[0] as PlannedFault);
+    for (const release of chained.release()) chained.use(release);
+    chained.ended(faults[1] as PlannedFault);
     deployments.length = 0;
     state.mayDeploy = false;
     expect([released(), deployments]).toEqual([expected.length === 0 ? ['c'] : [], expected]);

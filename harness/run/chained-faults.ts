@@ -1,31 +1,31 @@
 /**
- * Holds back faults that have `after` until the fault that they name is over and its members are ready. A step of a
- * deployment also waits for the members of all earlier steps, as a StatefulSet does.
+ * A chained fault is one that has `after`. Its precondition is that the fault that it names is over, and that its
+ * members are ready. A step of a deployment also waits for the members of all earlier steps, as a StatefulSet does.
  */
 import { isDeploymentStep, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import { targetsOf } from '../model/fault.ts';
 
-/** What the gates need to know about members. */
-export interface GateMembers {
+/** What preconditions need to know about members. */
+export interface MemberReadiness {
   /**
    * Whether readiness is a current state. Otherwise a process that was ready once stays ready, and only the previous
    * step counts.
    */
-  readonly tracksReadiness: boolean;
+  readonly canLoseReadiness: boolean;
   /** Whether the member's process is ready, or with `started` has been launched. Also true if it was removed. */
-  hasPassed(member: string, gate: 'ready' | 'started'): boolean;
+  hasPassed(member: string, stage: 'ready' | 'started'): boolean;
   /** Whether a deployment whose earlier steps started these members may go on. */
   mayDeploy(started: ReadonlySet<string>): boolean;
 }
 
-/** The permission for a fault to start, which lasts while its gate stays open. */
+/** The permission for a fault to start, which lasts while its precondition holds. */
 export interface Release {
   readonly fault: PlannedFault;
 }
 
-export class FaultGates {
-  readonly #members: GateMembers;
-  /** Gated faults that have not been released, by the ID that they wait for. */
+export class ChainedFaults {
+  readonly #members: MemberReadiness;
+  /** Chained faults that have not been released, by the ID that they wait for. */
   readonly #waiting = new Map<string | undefined, PlannedFault[]>();
   /** Faults that are over and that others follow, by ID, with their actual targets. */
   readonly #ended = new Map<string | undefined, PlannedFault>();
@@ -34,7 +34,7 @@ export class FaultGates {
   /** For each release that has not been used, the fault that it waited for. */
   readonly #released = new Map<Release, PlannedFault>();
 
-  constructor(faults: readonly PlannedFault[], members: GateMembers) {
+  constructor(faults: readonly PlannedFault[], members: MemberReadiness) {
     this.#members = members;
     this.add(faults);
   }
@@ -49,27 +49,27 @@ export class FaultGates {
     this.#awaited.add(fault);
   }
 
-  /** Revokes the releases whose gate has closed since the last call, and returns one for each gate that has opened. */
+  /** Revokes the releases whose precondition no longer holds, and returns one for each that has become true. */
   release(): Release[] {
-    if (this.#members.tracksReadiness) for (const release of this.#released.keys()) this.#revokeIfClosed(release);
+    if (this.#members.canLoseReadiness) for (const release of this.#released.keys()) this.#revokeIfUnmet(release);
     const releases: Release[] = [];
     for (const previous of this.#awaited) {
       const waiting = this.#waiting.get(previous.id) ?? [];
-      const open = waiting.filter((fault) => this.#isOpen(fault, previous));
-      for (const release of open.map((fault) => ({ fault }))) {
+      const met = waiting.filter((fault) => this.#isMet(fault, previous));
+      for (const release of met.map((fault) => ({ fault }))) {
         releases.push(release);
         this.#released.set(release, previous);
       }
-      const remaining = waiting.filter((fault) => !open.includes(fault));
+      const remaining = waiting.filter((fault) => !met.includes(fault));
       this.#waiting.set(previous.id, remaining);
       if (remaining.length === 0) this.#awaited.delete(previous);
     }
     return releases;
   }
 
-  /** Returns whether the fault may start now. If not, it gets another release when its gate opens again. */
+  /** Returns whether the fault may start now. If not, it gets another release when its precondition holds again. */
   use(release: Release): boolean {
-    if (this.#members.tracksReadiness || (release.fault.minReadyMs ?? 0) > 0) this.#revokeIfClosed(release);
+    if (this.#members.canLoseReadiness || (release.fault.minReadyMs ?? 0) > 0) this.#revokeIfUnmet(release);
     return this.#released.delete(release);
   }
 
@@ -77,23 +77,23 @@ export class FaultGates {
     this.#waiting.set(fault.after, [...(this.#waiting.get(fault.after) ?? []), fault]);
   }
 
-  #revokeIfClosed(release: Release): void {
+  #revokeIfUnmet(release: Release): void {
     const previous = this.#released.get(release);
-    if (previous === undefined || this.#isOpen(release.fault, previous)) return;
+    if (previous === undefined || this.#isMet(release.fault, previous)) return;
     this.#released.delete(release);
     this.#enqueue(release.fault);
     this.#awaited.add(previous);
   }
 
-  #isOpen(fault: PlannedFault, previous: PlannedFault): boolean {
-    const { gate = 'ready' } = fault;
-    if (!startedBy(previous).every((name) => this.#members.hasPassed(name, gate))) return false;
-    if (gate === 'started' || !this.#members.tracksReadiness || !isDeploymentStep(fault)) return true;
+  #isMet(fault: PlannedFault, previous: PlannedFault): boolean {
+    const stage = fault.gate ?? 'ready';
+    if (!startedBy(previous).every((name) => this.#members.hasPassed(name, stage))) return false;
+    if (stage === 'started' || !this.#members.canLoseReadiness || !isDeploymentStep(fault)) return true;
     const started = new Set<string>();
     let step: PlannedFault | undefined = previous;
     while (step !== undefined && isDeploymentStep(step)) {
       for (const name of startedBy(step)) started.add(name);
-      // An ungated step did not wait for those before it, so the steps after it do not either.
+      // If a step did not wait for those before it, the steps after it do not either.
       step = step.gate === 'started' ? undefined : this.#ended.get(step.after);
     }
     return this.#members.mayDeploy(started);
