@@ -5,7 +5,7 @@
 
 import type { Bounds, Conditions, Exemption, RunEvidence } from './conditions.ts';
 import type { MemberStatus } from './observation.ts';
-import type { PropertyName } from './properties/catalogue.ts';
+import type { PropertyName } from './property-name.ts';
 
 /** One setting of a protocol or a system, with its unit and the source of its default. */
 export interface Setting<T> {

@@ -4,8 +4,8 @@
  */
 
 import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
+import type { PropertyName } from '../../harness/model/properties/catalogue.ts';
 import { guaranteed } from '../../impl/primitives/common-claims.ts';
-import type { PropertyName } from '../../impl/properties/catalogue.ts';
 import type { Claim, Conditions, Declaration, IgnoredSettings, SettingsSpec } from '../../impl/protocol.ts';
 import { NODE_BYZANTINE_BEHAVIOURS } from './byzantine.ts';
 

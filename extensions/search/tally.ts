@@ -2,12 +2,12 @@
 
 import { conditionsOf } from '../../harness/model/claims/conditions.ts';
 import type { Plan } from '../../harness/model/plan.ts';
+import { definitionOf, type PropertyName } from '../../harness/model/properties/catalogue.ts';
 import { type ExpectationResult, sumExpectationResults } from '../../harness/model/results/expectation.ts';
 import { excusedViolations } from '../../harness/model/results/verdict-display.ts';
 import { addCodeCoverage, type CodeCoverage } from '../../harness/model/systems/code-coverage.ts';
 import { combineVerdicts, type PropertyResult } from '../../harness/model/verdict.ts';
 import { type TrialMetrics, trialMetricsOf } from '../../harness/slo/paired.ts';
-import { definitionOf, type PropertyName } from '../../impl/properties/catalogue.ts';
 import { addCoverage, type Coverage, emptyCoverage } from './coverage.ts';
 import { failureSignature } from './failure-signature.ts';
 import { addClaimCounts, type ClaimCounts } from './tested-claims.ts';

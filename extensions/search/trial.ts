@@ -7,6 +7,7 @@ import type { Cluster, ClusterOptions } from '../../harness/model/cluster.ts';
 import { SetupError, UserError } from '../../harness/model/errors.ts';
 import type { HistorySink } from '../../harness/model/history.ts';
 import type { Plan } from '../../harness/model/plan.ts';
+import { uncheckedName } from '../../harness/model/properties/catalogue.ts';
 import type { ExpectationResult, ScopedExpectation } from '../../harness/model/results/expectation.ts';
 import type { Measurements } from '../../harness/model/results/measurements.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
@@ -14,7 +15,6 @@ import type { AnalyzerDependencies, TrialDependencies } from '../../harness/run/
 import { runPlanSync } from '../../harness/run/run-plan.ts';
 import { withExpectedFailures } from '../../harness/slo/expected-failures.ts';
 import { rerunIfStalled } from '../../harness/subjects/watchdog/watchdog.ts';
-import { uncheckedName } from '../../impl/properties/catalogue.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
 import { isGuaranteedAtEnd } from '../../workloads/checkers/common/claims.ts';
 import { nodes } from '../maelstrom/declaration.ts';

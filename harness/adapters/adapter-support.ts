@@ -4,7 +4,6 @@
  */
 
 import { addTo } from '../../impl/primitives/entries.ts';
-import { definitionOf, type PropertyName, propertiesWhere } from '../../impl/properties/catalogue.ts';
 import { METRICS } from '../facts/metrics/catalogue.ts';
 import type { MetricSpec } from '../facts/metrics/declaration.ts';
 import { ADAPTATION_METRICS } from '../facts/metrics/declarations/adaptation.ts';
@@ -17,6 +16,7 @@ import { VIEW_SIZE_METRICS } from '../facts/metrics/declarations/view-size.ts';
 import { BROADCAST_WORKLOADS } from '../model/claims/broadcast-claims.ts';
 import type { FallbackClaim } from '../model/claims/channel-claims.ts';
 import { withRefutation } from '../model/claims/refutation-claim.ts';
+import { definitionOf, type PropertyName, propertiesWhere } from '../model/properties/catalogue.ts';
 import type { SystemWith } from '../model/systems/system-capabilities.ts';
 import { listed } from '../util/format.ts';
 import { type ClientMethod, clientMethodsOf, reportsDeliveries } from './client-methods.ts';

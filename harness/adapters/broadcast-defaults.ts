@@ -1,7 +1,8 @@
 /** The defaults of a custom adapter that reports deliveries. */
-import { definitionOf } from '../../impl/properties/catalogue.ts';
+
 import { BROADCAST_WORKLOADS } from '../model/claims/broadcast-claims.ts';
 import { DEFAULT_CLAIM_SOURCE, DEFAULT_CLAIMS, type FallbackClaim } from '../model/claims/channel-claims.ts';
+import { definitionOf } from '../model/properties/catalogue.ts';
 import type { AnySystem } from '../model/system.ts';
 import { clientMethodsOf, reportsDeliveries } from './client-methods.ts';
 import { withOverrides } from './flat-adapter.ts';

@@ -1,10 +1,10 @@
 /** Validates the default export of a custom adapter module, and fills in defaults for missing optional fields. */
 
-import type { PropertyName } from '../../impl/properties/catalogue.ts';
 import type { Claim, Conditions } from '../../impl/protocol.ts';
 import { DEFAULT_CLAIM_SOURCE, type FallbackClaim } from '../model/claims/channel-claims.ts';
 import { UserError } from '../model/errors.ts';
 import { PROTOCOL_PATTERN } from '../model/plans/plan-limits.ts';
+import type { PropertyName } from '../model/properties/catalogue.ts';
 import type { AnySystem } from '../model/system.ts';
 import { isDataWorkload } from '../model/systems/system-data.ts';
 import { AdapterSupport } from './adapter-support.ts';

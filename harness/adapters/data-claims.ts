@@ -1,9 +1,10 @@
 /** What hearsay expects of every store, unless its adapter opts out. */
-import { isPropertyName } from '../../impl/properties/catalogue.ts';
+
 import type { Claim } from '../../impl/protocol.ts';
 import { settingsOf } from '../../impl/protocol.ts';
 import { DEFAULT_CLAIM_SOURCE } from '../model/claims/channel-claims.ts';
 import { UserError } from '../model/errors.ts';
+import { isPropertyName } from '../model/properties/catalogue.ts';
 import type { AnySystem } from '../model/system.ts';
 import { dataModelOf } from '../model/systems/system-capabilities.ts';
 import { isDataWorkload } from '../model/systems/system-data.ts';

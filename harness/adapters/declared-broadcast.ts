@@ -1,8 +1,9 @@
 /** Turns an adapter's field `broadcast` into claims. */
-import type { PropertyName } from '../../impl/properties/catalogue.ts';
+
 import type { Claim } from '../../impl/protocol.ts';
 import { BROADCAST_WORKLOADS } from '../model/claims/broadcast-claims.ts';
 import { UserError } from '../model/errors.ts';
+import type { PropertyName } from '../model/properties/catalogue.ts';
 import type { AnySystem } from '../model/system.ts';
 import { withOverrides } from './flat-adapter.ts';
 

@@ -1,12 +1,12 @@
 /** Extension points for the kinds of subject, and for what is added to a run's results. */
 
-import { type NewBuild } from '../clusters/common/backend.ts';
-import type { PropertyName } from '../../impl/properties/catalogue.ts';
+import type { NewBuild } from '../clusters/common/backend.ts';
 import type { EnvironmentVariables, Requirement } from '../clusters/requirements.ts';
 import type { Facts } from '../facts/facts.ts';
 import { ExtensionPoint } from '../model/extension-point.ts';
 import type { HistoryLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
+import type { PropertyName } from '../model/properties/catalogue.ts';
 import type { BuildPart } from '../model/recorded/build.ts';
 import type { AnySystem } from '../model/system.ts';
 import type { GoSource } from '../model/systems/go-source.ts';

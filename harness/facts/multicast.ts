@@ -2,7 +2,7 @@
  * Decides which violations dropped multicast explains. The network drops all of it, so it explains only that nothing of
  * a kind reached another member. If anything did, the service has another way, and its violations stand.
  */
-import type { Form, PropertyName } from '../../impl/properties/catalogue.ts';
+import type { Form, PropertyName } from '../model/properties/catalogue.ts';
 import { describeMulticast, MULTICAST_HINT } from '../model/recorded/multicast.ts';
 import type { PropertyResult } from '../model/verdict.ts';
 import type { Facts } from './facts.ts';

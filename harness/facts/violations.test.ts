@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Form } from '../../impl/properties/catalogue.ts';
+import type { Form } from '../model/properties/catalogue.ts';
 import type { PropertyResult, Witness } from '../model/verdict.ts';
 import { discountStalls, explainedBy, groupByForm, mergeForms, Violations } from './violations.ts';
 

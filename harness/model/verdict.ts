@@ -1,7 +1,7 @@
 /** The results of checkers and SLOs, and the verdict of a run. */
 
-import type { PropertyName } from '../../impl/properties/catalogue.ts';
 import type { Data } from '../../impl/protocol.ts';
+import type { PropertyName } from './properties/catalogue.ts';
 import type { InjectorLimit } from './recorded/injector.ts';
 import type { Contention, CpuWait } from './recorded/overload.ts';
 import type { ExemptionRecord } from './results/exemption.ts';

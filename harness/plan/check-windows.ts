@@ -3,7 +3,6 @@
  * short.
  */
 
-import type { PropertyName } from '../../impl/properties/catalogue.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { hitsColdStart, isFounding } from '../../nemesis/discovery.ts';
 import { drainMs, isGraceful, isPermanent, type PlannedFault } from '../../nemesis/registry.ts';
@@ -25,6 +24,7 @@ import { conditionsOf, conditionsWithin, plannedKinds } from '../model/claims/co
 import { originOf, targetsOf } from '../model/fault.ts';
 import type { Plan } from '../model/plan.ts';
 import { PLAN_LIMITS } from '../model/plans/plan-limits.ts';
+import type { PropertyName } from '../model/properties/catalogue.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 
 /** A property that a fault is meant to test, and that the plan may end too early to decide. */

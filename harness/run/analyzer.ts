@@ -1,7 +1,6 @@
 /** Computes property results and metrics from history lines, for a live run or a stored history. */
 
 import { addTo } from '../../impl/primitives/entries.ts';
-import { uncheckedName } from '../../impl/properties/catalogue.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
 import { MAX_DATAGRAM_BYTES } from '../../impl/wire/frame.ts';
 import { byzantineOn } from '../../nemesis/registry.ts';
@@ -32,6 +31,7 @@ import { propertiesTestedBy } from '../model/claims/tested-properties.ts';
 import { configuredOf, defencesOf, propertiesLost } from '../model/claims/tolerance.ts';
 import type { HistoryLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
+import { uncheckedName } from '../model/properties/catalogue.ts';
 import type { ScopedExpectation } from '../model/results/expectation.ts';
 import type { Measurements } from '../model/results/measurements.ts';
 import { isExempt, isUnchecked } from '../model/results/verdict-display.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type PropertyName, uncheckedName } from '../../impl/properties/catalogue.ts';
+import { type PropertyName, uncheckedName } from '../model/properties/catalogue.ts';
 import { type CountTest, testAmounts, testCounts } from './amounts.ts';
 import { decideCounts, newViolations, testAnomalies } from './anomalies.ts';
 import type { SummarizedRun } from './summary.ts';

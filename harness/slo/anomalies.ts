@@ -2,7 +2,7 @@
  * Regressions that no time or rate shows: a new violation, more failures of any kind, and a property that is checked
  * less often.
  */
-import { definitionOf, PROPERTY_NAMES, type PropertyName, uncheckedName } from '../../impl/properties/catalogue.ts';
+import { definitionOf, PROPERTY_NAMES, type PropertyName, uncheckedName } from '../model/properties/catalogue.ts';
 import { type CountTest, hasAmounts, isDataRow, testCounts } from './amounts.ts';
 import { ALPHA, type ComparedRow, estimateOf, FAR_MARGINS, possibleHarmOf } from './compare.ts';
 import type { SelectedRuns } from './compared-runs.ts';

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { uncheckedName } from '../../impl/properties/catalogue.ts';
 import { summarizeRuns } from '../../reports/summary/runs.ts';
 import { testPlan } from '../facts/metrics/metrics.testkit.ts';
 import { BACKLOG } from '../facts/saturation.testkit.ts';
+import { uncheckedName } from '../model/properties/catalogue.ts';
 import { exitCode } from '../model/results/exit-code.ts';
 import { EXIT, type SloInput } from '../model/verdict.ts';
 import { prepareSlos } from './evaluate.ts';

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { uncheckedName } from '../../impl/properties/catalogue.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { testPlan } from '../facts/metrics/metrics.testkit.ts';
 import type { Plan } from '../model/plan.ts';
+import { uncheckedName } from '../model/properties/catalogue.ts';
 import { EXIT, type PropertyResult, type Verdict } from '../model/verdict.ts';
 import { selectRuns } from './compared-runs.ts';
 import {

@@ -1,5 +1,5 @@
 /** Claims shared by several protocols. */
-import type { PropertyName } from '../properties/catalogue.ts';
+import type { PropertyName } from '../property-name.ts';
 import type { Claim } from '../protocol.ts';
 
 /** Returns a claim that a property always holds. */

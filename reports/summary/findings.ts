@@ -3,6 +3,7 @@
 import { AMOUNT_SPECS } from '../../harness/facts/metrics/declarations/amounts.ts';
 import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
 import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
+import { type PropertyName, uncheckedName } from '../../harness/model/properties/catalogue.ts';
 import {
   byHarm,
   evidenceOf,
@@ -17,7 +18,6 @@ import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts'
 import type { NamedReason, SummarizedRun } from '../../harness/slo/summary.ts';
 import { capitalize, plural } from '../../harness/util/format.ts';
 import { addTo } from '../../impl/primitives/entries.ts';
-import { type PropertyName, uncheckedName } from '../../impl/properties/catalogue.ts';
 import { backlogFindings } from './load.ts';
 import type { Finding, PropertyRow, RunRow, SloRow } from './model.ts';
 import { amountsText } from './notes.ts';

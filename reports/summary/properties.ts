@@ -2,6 +2,12 @@
 
 import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import {
+  definitionOf,
+  isPropertyName,
+  type PropertyName,
+  propertiesWhere,
+} from '../../harness/model/properties/catalogue.ts';
+import {
   excusedViolations,
   isExempt,
   isMostlyExempt,
@@ -11,7 +17,6 @@ import {
 } from '../../harness/model/results/verdict-display.ts';
 import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
 import { addTo } from '../../impl/primitives/entries.ts';
-import { definitionOf, isPropertyName, type PropertyName, propertiesWhere } from '../../impl/properties/catalogue.ts';
 import { whyDetectionUnchecked } from './guarantees.ts';
 import { isMainProperty } from './main-properties.ts';
 import type { PropertyCounts, PropertyRow, PropertyStatus } from './model.ts';

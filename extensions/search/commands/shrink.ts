@@ -29,6 +29,7 @@ import { UserError } from '../../../harness/model/errors.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { withMaskedSettings } from '../../../harness/model/plans/masked-settings.ts';
+import { definitionOf, type PropertyName, uncheckedName } from '../../../harness/model/properties/catalogue.ts';
 import type { PropertyResult, RunVerdict } from '../../../harness/model/verdict.ts';
 import { EXIT } from '../../../harness/model/verdict.ts';
 import { HEARSAY_VERSION } from '../../../harness/model/version.ts';
@@ -38,7 +39,6 @@ import { isSameForm, withExpectedFailures } from '../../../harness/slo/expected-
 import { createMemberLog } from '../../../harness/subjects/member-log.ts';
 import { rerunIfStalledAsync } from '../../../harness/subjects/watchdog/watchdog.ts';
 import { formatDuration, plural } from '../../../harness/util/format.ts';
-import { definitionOf, type PropertyName, uncheckedName } from '../../../impl/properties/catalogue.ts';
 import { describePlan, type SpaceTimeInput } from '../../../reports/space-time/diagram.ts';
 import { shrink } from '../shrink/shrink.ts';
 import { shrinkReal } from './shrink-real.ts';

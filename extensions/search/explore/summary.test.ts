@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { builtinProtocols } from '../../../harness/app/protocol-registry.ts';
 import { timeLeft } from '../../../harness/app/text/terminal-text.ts';
+import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import { heartbeatRing } from '../../../harness/test/e2e/heartbeat-ring.testkit.ts';
 import { planOf } from '../../../harness/test/e2e/scenario.testkit.ts';
-import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { exploreFile } from '../explore-file.ts';
 import { emptyTally, type FailureGroup, type SearchTally } from '../tally.ts';

@@ -2,9 +2,9 @@
 
 import { type FaultBase, originOf } from '../../../harness/model/fault.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { definitionOf, type PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import type { ExpectationResult } from '../../../harness/model/results/expectation.ts';
 import { hasViolation, type PropertyResult, type RunVerdict } from '../../../harness/model/verdict.ts';
-import { definitionOf, type PropertyName } from '../../../impl/properties/catalogue.ts';
 import { DEPLOYMENT_FLAGS } from '../generate/deployment.ts';
 
 export type SystemRun = Pick<RunVerdict, 'properties' | 'isOverloaded'> & {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { uncheckedName } from '../../../harness/model/properties/catalogue.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { split } from '../../../harness/util/rng.ts';
-import { uncheckedName } from '../../../impl/properties/catalogue.ts';
 import type { SystemRun } from './outcome.ts';
 import type { SystemSearchEnv } from './search-environment.ts';
 import { emptyRecord, type SearchRecord } from './search-record.ts';

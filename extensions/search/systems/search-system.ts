@@ -5,8 +5,8 @@
  */
 
 import type { Plan } from '../../../harness/model/plan.ts';
+import { definitionOf } from '../../../harness/model/properties/catalogue.ts';
 import { AdaptiveLimiter } from '../../../harness/run/adaptive-limiter.ts';
-import { definitionOf } from '../../../impl/properties/catalogue.ts';
 import { addCoverage, coverageOf } from '../coverage.ts';
 import { withKillsFor } from '../generate/host-failures.ts';
 import { addExpectations } from '../tally.ts';

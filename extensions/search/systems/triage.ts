@@ -6,8 +6,8 @@
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { donorsOf, freesAddresses } from '../../../harness/model/plans/foreign-members.ts';
+import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import type { AdaptiveLimiter } from '../../../harness/run/adaptive-limiter.ts';
-import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import { addedBy, type PlannedFault } from '../../../nemesis/registry.ts';
 import { withFaults, withMembers } from '../shrink/smaller-plan.ts';
 import { recoveryRemovals, stepsWithout } from './fewer-steps.ts';

@@ -6,8 +6,8 @@
 
 import { type HistoryLine, MEMBER_DOWN } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { definitionOf } from '../../../harness/model/properties/catalogue.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { definitionOf } from '../../../impl/properties/catalogue.ts';
 
 export class UntestedProperties {
   readonly #writes: ReadonlySet<number>;

@@ -7,8 +7,8 @@ import { createRegistry } from '../../../harness/app/registry.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
 import { unknownName } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import { parsePlan } from '../../../harness/plan/read-plan.ts';
-import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 
 /** How a user of the system can avoid a failure. */
 export interface Workaround {

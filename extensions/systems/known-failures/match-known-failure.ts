@@ -4,7 +4,7 @@ import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { startsForeignMember } from '../../../harness/model/plans/foreign-members.ts';
-import type { PropertyName } from '../../../impl/properties/catalogue.ts';
+import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import { isFounding } from '../../../nemesis/discovery.ts';
 import { isCrash, type PlannedFault, processEndOf } from '../../../nemesis/registry.ts';
 import { type KnownFailure, knownFailureNames, readKnownFailure } from './known-failures.ts';

@@ -3,7 +3,6 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { addTo } from '../../../impl/primitives/entries.ts';
-import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import { AdapterSupport, type Support } from '../../adapters/adapter-support.ts';
 import { formatCommand } from '../../app/execution/artifacts.ts';
 import type { SystemSubject } from '../../app/subjects/subject.ts';
@@ -20,6 +19,7 @@ import { runSuite } from '../../gates/suite/run-suite.ts';
 import { SUITE_FILE, type SuiteResult } from '../../gates/suite/suite.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
+import type { PropertyName } from '../../model/properties/catalogue.ts';
 import { exitCodeFor, exitCodeOfVerdicts } from '../../model/results/exit-code.ts';
 import { evidenceOf } from '../../model/results/harm.ts';
 import { EXIT, type PropertyResult } from '../../model/verdict.ts';

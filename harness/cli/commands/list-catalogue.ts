@@ -1,5 +1,4 @@
 import { FLOOD_PER_SECOND, flood } from '../../../impl/primitives/byzantine.ts';
-import { definitionOf } from '../../../impl/properties/catalogue.ts';
 import { type AnyDeclaration, settingsOf } from '../../../impl/protocol.ts';
 import { SUITE } from '../../../impl/suite.ts';
 import { COPY_BEHAVIOURS } from '../../../nemesis/copies.ts';
@@ -11,6 +10,7 @@ import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { METRICS } from '../../facts/metrics/catalogue.ts';
 import { unknownName } from '../../model/errors.ts';
 import { maskSettings } from '../../model/plans/masked-settings.ts';
+import { definitionOf } from '../../model/properties/catalogue.ts';
 import { systemAmong } from '../../model/support/subject-support.ts';
 import { describeSetting } from '../../plan/check-settings.ts';
 import { defaultWindowOf } from '../../plan/fault-windows.ts';

@@ -1,6 +1,5 @@
 /** Resolves the claims and time bounds of each protocol in a plan. */
 
-import { definitionOf } from '../../../impl/properties/catalogue.ts';
 import type {
   AnyDeclaration,
   Bounds,
@@ -17,6 +16,7 @@ import type { Plan, PlannedChannel } from '../plan.ts';
 import { copiedMembers } from '../plans/copied-members.ts';
 import { hasFeature } from '../plans/plan-features.ts';
 import { newSideOf } from '../plans/upgrade.ts';
+import { definitionOf } from '../properties/catalogue.ts';
 import { dataCaveats } from '../systems/system-data.ts';
 import { declarationOf, isProgram, isSystem } from './declarations.ts';
 import { boundsOnNetwork } from './network-bounds.ts';

@@ -2,9 +2,10 @@
  * The properties that a fault is meant to test, by its effect. A run that leaves one of them unchecked says so in its
  * result.
  */
-import { type PropertyName, propertiesWhere } from '../../../impl/properties/catalogue.ts';
-import type { FaultClass } from '../../../impl/properties/definition.ts';
+
 import { effectOf, isMaintenance, type PlannedFault } from '../../../nemesis/registry.ts';
+import { type PropertyName, propertiesWhere } from '../properties/catalogue.ts';
+import type { FaultClass } from '../properties/definition.ts';
 
 function classesOf(fault: PlannedFault): readonly FaultClass[] {
   const { process, wallErrorMs, isByzantine } = effectOf(fault);

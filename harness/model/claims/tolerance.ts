@@ -1,6 +1,7 @@
 /** Evaluates a protocol's `tolerates`, for the planner and the checkers. */
-import type { PropertyName } from '../../../impl/properties/catalogue.ts';
+
 import type { AnyDeclaration, Tolerance } from '../../../impl/protocol.ts';
+import type { PropertyName } from '../properties/catalogue.ts';
 import type { CheckedChannel } from './channel-claims.ts';
 
 /** A protocol with its settings, in a cluster of `n` members. */

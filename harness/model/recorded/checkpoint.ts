@@ -1,5 +1,5 @@
 /** What a checkpoint records at its end. */
-import type { Form } from '../../../impl/properties/catalogue.ts';
+import type { Form } from '../properties/catalogue.ts';
 
 export interface CheckpointFailure {
   readonly form: Form;

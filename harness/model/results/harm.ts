@@ -1,7 +1,8 @@
 /** Ranks findings by harm, and relates symptoms to their causes. Every format lists them in this order. */
-import { definitionOf } from '../../../impl/properties/catalogue.ts';
+
 import { formatNumber, formatTimestamp, listed } from '../../util/format.ts';
 import type { ProcessLine } from '../history.ts';
+import { definitionOf } from '../properties/catalogue.ts';
 import type { PropertyResult, Witness } from '../verdict.ts';
 import { sequenceRows } from './sequence-excerpt.ts';
 import { describeViolation } from './verdict-display.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { PropertyName } from '../../../impl/properties/catalogue.ts';
+import type { PropertyName } from '../properties/catalogue.ts';
 import type { ClientSummary, PropertyResult } from '../verdict.ts';
 import { describeViolation, unclaimedAnomalies, verdictDisplay } from './verdict-display.ts';
 

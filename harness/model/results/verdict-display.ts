@@ -1,6 +1,7 @@
 /** The headline label and colour of a run, shared by the terminal, the report and the multi-run page. */
-import { definitionOf, type PropertyName } from '../../../impl/properties/catalogue.ts';
+
 import { plural } from '../../util/format.ts';
+import { definitionOf, type PropertyName } from '../properties/catalogue.ts';
 import { EXIT, type PropertyResult, type RunVerdict, type Serving } from '../verdict.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { definitionOf } from '../../../impl/properties/catalogue.ts';
 import { checkedProperties } from '../../../workloads/registry.ts';
 import { code, expectGenerated, table } from '../../test/manual/generated.testkit.ts';
+import { definitionOf } from '../properties/catalogue.ts';
 import { parseExpectations } from './violation-forms.ts';
 
 it('the manual lists every property and form', async () => {

@@ -1,7 +1,8 @@
 /** Parses the forms of violations that users' files name. */
-import { definitionOf, isPropertyName, propertiesWhere } from '../../../impl/properties/catalogue.ts';
+
 import { didYouMean } from '../../util/did-you-mean.ts';
 import { UserError, unknownName } from '../errors.ts';
+import { definitionOf, isPropertyName, propertiesWhere } from '../properties/catalogue.ts';
 import type { Expectation } from './expectation.ts';
 
 export const VIOLABLE_PROPERTIES = propertiesWhere(({ forms }) => Object.keys(forms).length > 0);

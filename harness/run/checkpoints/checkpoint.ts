@@ -2,9 +2,10 @@
  * The step `checkpoint`. Unlike `check`, it does not depend on claims: it records what fails, so that two runs can be
  * compared. The steps go on after a loss of data, and end only if the members no longer form one cluster.
  */
-import type { Form } from '../../../impl/properties/catalogue.ts';
+
 import type { StepLine } from '../../model/history.ts';
 import { startsNewVersion } from '../../model/plans/upgrade.ts';
+import type { Form } from '../../model/properties/catalogue.ts';
 import type { CheckpointFailure } from '../../model/recorded/checkpoint.ts';
 import type { Coroutine } from '../phases/coroutine.ts';
 import { type Missing, waitFor } from '../steps/deadline.ts';

@@ -1,8 +1,8 @@
 /** The data of checkpoints: every member must still have the earlier values, and get new ones from every other. */
 import { entryOf, groupBy } from '../../../impl/primitives/entries.ts';
-import type { Form } from '../../../impl/properties/catalogue.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { plannedStoredKeys, storedKeyNames } from '../../model/plans/stored-keys.ts';
+import type { Form } from '../../model/properties/catalogue.ts';
 import type { CheckpointFailure } from '../../model/recorded/checkpoint.ts';
 import type { Coroutine } from '../phases/coroutine.ts';
 import { elapsedMs, sleep, waitFor } from '../steps/deadline.ts';

@@ -4,7 +4,6 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { uncheckedName } from '../../../impl/properties/catalogue.ts';
 import { junit, outcomeJunit, suiteJunit } from '../../../reports/junit.ts';
 import { runMarkdown } from '../../../reports/markdown/summary.ts';
 import { stubRenderer } from '../../../reports/stub-renderer.testkit.ts';
@@ -19,6 +18,7 @@ import { outcomeOf, seriesMarkdown, summarizeSeries } from '../../gates/multi-ru
 import { suiteMarkdown } from '../../gates/suite/output/suite-files.ts';
 import { suitePage } from '../../gates/suite/output/suite-page.ts';
 import { summarizeSuite, WARNING_LEGEND } from '../../gates/suite/output/suite-summary.ts';
+import { uncheckedName } from '../../model/properties/catalogue.ts';
 import { explainingViolation } from '../../model/results/harm.ts';
 import type { Bounds } from '../../model/results/measurements.ts';
 import type { PropertyResult, RunVerdict, SloResult } from '../../model/verdict.ts';

@@ -1,9 +1,9 @@
 /** Expecting the failures of one seeded bug must not hide another bug of the same property. */
 
 import { expect, it } from 'vitest';
-import { uncheckedName } from '../../../impl/properties/catalogue.ts';
 import { planFromOptions } from '../../app/options/plan-from-options.ts';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
+import { uncheckedName } from '../../model/properties/catalogue.ts';
 import { hasViolation } from '../../model/verdict.ts';
 import { applyExpectations, violationsOf } from '../../slo/expectations.ts';
 import { mutantProtocol } from './mutant-protocol.testkit.ts';

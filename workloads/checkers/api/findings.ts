@@ -2,9 +2,9 @@
 
 import type { ApiLine } from '../../../harness/facts/api-log.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
+import type { Form, PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, names } from '../../../harness/util/format.ts';
-import type { Form, PropertyName } from '../../../impl/properties/catalogue.ts';
 
 export class ApiFindings {
   /** The cases that held. */

@@ -21,9 +21,9 @@ import { UNKNOWN_ORIGIN } from '../../../harness/model/claims/broadcast-claims.t
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { ObserveLine } from '../../../harness/model/history.ts';
 import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
+import type { Form } from '../../../harness/model/properties/catalogue.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, names, plural } from '../../../harness/util/format.ts';
-import type { Form } from '../../../impl/properties/catalogue.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { BoundClock } from '../common/bound-clock.ts';
 import { claimOf, conclude, declaredClaim, unplannedLosses, whyIncomplete, whyNotPlanned } from '../common/claims.ts';

@@ -14,8 +14,8 @@ import {
   unreadThatMatter,
 } from '../../../harness/model/claims/unread-settings.ts';
 import type { PlannedChannel } from '../../../harness/model/plan.ts';
+import { definitionOf } from '../../../harness/model/properties/catalogue.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { definitionOf } from '../../../impl/properties/catalogue.ts';
 import type { AnyDeclaration, Bounds } from '../../../impl/protocol.ts';
 import { claimOf } from './claims.ts';
 

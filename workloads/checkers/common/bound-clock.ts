@@ -7,11 +7,11 @@
 import type { Stalls } from '../../../harness/facts/timeline/stalls.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { MIN_HOPS } from '../../../harness/model/claims/network-bounds.ts';
+import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { attemptsNeeded, combinedDelayMs, combinedLossRate } from '../../../impl/primitives/effects.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
-import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import type { Bounds, Conditions, FaultEffect } from '../../../impl/protocol.ts';
 import type { Exemptions } from './exemptions.ts';
 import { firstEndingAfter, type Impairment, type Intervals, mergeIntervals } from './fault-free-intervals.ts';

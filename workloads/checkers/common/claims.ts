@@ -7,6 +7,7 @@ import { targetsOf } from '../../../harness/model/fault.ts';
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import { outlastsHeal } from '../../../harness/model/plans/liveness-core.ts';
 import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
+import { definitionOf, type PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import { missingEvidence } from '../../../harness/model/results/evidence.ts';
 import {
   isExempt,
@@ -16,7 +17,6 @@ import {
 } from '../../../harness/model/results/verdict-display.ts';
 import type { FormResult, PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatDuration, names } from '../../../harness/util/format.ts';
-import { definitionOf, type PropertyName } from '../../../impl/properties/catalogue.ts';
 import type { Claim, Data } from '../../../impl/protocol.ts';
 import { isCopyFault } from '../../../nemesis/copies.ts';
 import { addedBy, byzantineBehaviourOf, drainMs, isPermanent } from '../../../nemesis/registry.ts';

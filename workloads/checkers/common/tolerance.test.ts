@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { TestChannel } from '../../../harness/facts/history.testkit.ts';
+import { uncheckedName } from '../../../harness/model/properties/catalogue.ts';
 import type { EffectCounts } from '../../../harness/model/recorded/effects.ts';
-import { uncheckedName } from '../../../impl/properties/catalogue.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { Scenario } from './scenario.testkit.ts';
 import { whyToleranceExceeded } from './tolerance.ts';

@@ -4,9 +4,9 @@ import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { configuredOf, toleratedMembers } from '../../../harness/model/claims/tolerance.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
+import { definitionOf, type PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import type { EffectCounts } from '../../../harness/model/recorded/effects.ts';
 import { names, plural } from '../../../harness/util/format.ts';
-import { definitionOf, type PropertyName } from '../../../impl/properties/catalogue.ts';
 import { isCopyFault } from '../../../nemesis/copies.ts';
 import { byzantineBehaviourOf } from '../../../nemesis/registry.ts';
 

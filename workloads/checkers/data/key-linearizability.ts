@@ -4,8 +4,8 @@
  * needed (Gibbons and Korach 1997).
  */
 
+import type { Form } from '../../../harness/model/properties/catalogue.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
-import type { Form } from '../../../impl/properties/catalogue.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { findNonAtomicCas } from './cas-chains.ts';
 import type { KeyOperation } from './key-operation.ts';

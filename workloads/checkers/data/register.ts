@@ -18,6 +18,7 @@ import {
   WRITE,
 } from '../../../harness/facts/write-log.ts';
 import type { RegisterHistory } from '../../../harness/facts/writes.ts';
+import type { Form } from '../../../harness/model/properties/catalogue.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import {
   describeKeyChange,
@@ -27,7 +28,6 @@ import {
   plural,
   truncate,
 } from '../../../harness/util/format.ts';
-import type { Form } from '../../../impl/properties/catalogue.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import {
   claimOf,

@@ -10,10 +10,10 @@ import type { ViewEntry, ViewHistory, ViewLog } from '../../../harness/facts/vie
 import { staleViewLines, statusLineOf } from '../../../harness/facts/views.ts';
 import { mergeForms } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, plural } from '../../../harness/util/format.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
-import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { type BoundClock, type ClockOf, clocksOf, wideningOf } from '../common/bound-clock.ts';

@@ -15,11 +15,11 @@ import { entryAt, showsCrash, staleViewLines, type ViewEntry, type ViewHistory }
 import { groupByForm, mergeForms } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { ObserveLine } from '../../../harness/model/history.ts';
+import type { Form } from '../../../harness/model/properties/catalogue.ts';
 import type { FormResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, plural, seconds } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
-import type { Form } from '../../../impl/properties/catalogue.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { type BoundClock, type BoundWindow, clocksOf, type Widening, wideningOf } from '../common/bound-clock.ts';
 import { claimOf, concludeInModel, type Findings, whyIncomplete } from '../common/claims.ts';

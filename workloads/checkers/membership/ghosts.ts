@@ -12,6 +12,7 @@ import { type CheckedChannel, MAX_RETENTION_MS } from '../../../harness/model/cl
 import { targetsOf } from '../../../harness/model/fault.ts';
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
+import type { Form } from '../../../harness/model/properties/catalogue.ts';
 import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import {
   formatDuration,
@@ -22,7 +23,6 @@ import {
   truncate,
 } from '../../../harness/util/format.ts';
 import { HOUR_MS, NS_PER_MS } from '../../../harness/util/time-units.ts';
-import type { Form } from '../../../impl/properties/catalogue.ts';
 import { isPermanent, nemesisOf } from '../../../nemesis/registry.ts';
 import {
   claimOf,

@@ -2,9 +2,9 @@
 
 import { conditionsOf, MAX_TOLERATED_LOSS } from '../../../../harness/model/claims/conditions.ts';
 import type { Plan } from '../../../../harness/model/plan.ts';
+import type { PropertyName } from '../../../../harness/model/properties/catalogue.ts';
 import { makePlan } from '../../../../harness/plan/make-plan.ts';
 import type { SettingOverride } from '../../../../harness/plan/plan-request.ts';
-import type { PropertyName } from '../../../../impl/properties/catalogue.ts';
 import type { AnyDeclaration, Setting } from '../../../../impl/protocol.ts';
 import { isService } from '../finish-plan.ts';
 import { cheapSizes, type Strategy, type Target } from '../target.ts';

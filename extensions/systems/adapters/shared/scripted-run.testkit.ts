@@ -4,8 +4,8 @@ import type { CheckContext, CreateChecker } from '../../../../harness/facts/chec
 import { TestHistory } from '../../../../harness/facts/history.testkit.ts';
 import { conditionsOf } from '../../../../harness/model/claims/conditions.ts';
 import { targetsOf } from '../../../../harness/model/fault.ts';
+import { uncheckedName } from '../../../../harness/model/properties/catalogue.ts';
 import type { AnySystem } from '../../../../harness/model/system.ts';
-import { uncheckedName } from '../../../../impl/properties/catalogue.ts';
 import {
   type Data,
   type Exemption,

@@ -1,5 +1,5 @@
 /** What checkers count, whatever is claimed or excused. Claims only decide whether a count is a violation. */
-import type { PropertyName } from '../../../../impl/properties/catalogue.ts';
+import type { PropertyName } from '../../../model/properties/catalogue.ts';
 import { type MetricSpec, number } from '../declaration.ts';
 
 export interface AmountSpec extends Pick<MetricSpec, 'title' | 'doc' | 'sample' | 'operations'> {

@@ -3,7 +3,6 @@
  * reader accepts. The reader also knows the syntax and the range of each value.
  */
 
-import { definitionOf } from '../../../../impl/properties/catalogue.ts';
 import { checkedProperties } from '../../../../workloads/registry.ts';
 import { scenarios } from '../../../../workloads/scenarios/registry.ts';
 import { CLUSTERS } from '../../../app/cluster-registry.ts';
@@ -11,6 +10,7 @@ import { flagOf, optionKeyOf, VALUE_ALIASES } from '../../../app/options/aliases
 import { createProgram } from '../../../cli/program.testkit.ts';
 import { UserError } from '../../../model/errors.ts';
 import { PHASE_NAMES } from '../../../model/plans/upgrade-phases.ts';
+import { definitionOf } from '../../../model/properties/catalogue.ts';
 import { VIOLABLE_PROPERTIES } from '../../../model/results/violation-forms.ts';
 import { PRIMARY_CHOICES } from '../../../slo/recoveries/compare-recoveries.ts';
 import { anyCase, sloSchema } from '../../../slo/slo-schema.testkit.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { PropertyName } from '../../../../impl/properties/catalogue.ts';
 import type { Plan } from '../../../model/plan.ts';
+import type { PropertyName } from '../../../model/properties/catalogue.ts';
 import type { PropertyResult, RunVerdict } from '../../../model/verdict.ts';
 import { sampled } from '../../../slo/measured.testkit.ts';
 import { evaluateProposed, propose } from './propose.ts';

@@ -1,4 +1,5 @@
-/** All properties. They stand in `impl`, the lowest layer, because the claims of protocols name them. */
+/** All properties. Their names are in `impl`, the lowest layer, because the claims of protocols need them. */
+import type { PropertyName } from '../../../impl/property-name.ts';
 import { AVAILABILITY } from './availability.ts';
 import { BROADCAST } from './broadcast.ts';
 import { DATA } from './data.ts';
@@ -6,10 +7,9 @@ import type { PropertyDefinition } from './definition.ts';
 import { MEMBERSHIP } from './membership.ts';
 import { RUN } from './run.ts';
 
-const ALL = { ...MEMBERSHIP, ...DATA, ...BROADCAST, ...AVAILABILITY, ...RUN };
+const ALL = { ...MEMBERSHIP, ...DATA, ...BROADCAST, ...AVAILABILITY, ...RUN } satisfies Record<PropertyName, unknown>;
 
-/** The published declarations have `string` instead, since users' code may compute a name. */
-export type PropertyName = keyof typeof ALL;
+export type { PropertyName };
 
 export type Form = { [Name in PropertyName]: keyof (typeof ALL)[Name]['forms'] }[PropertyName];
 

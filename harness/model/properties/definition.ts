@@ -1,5 +1,7 @@
 /** Everything that hearsay knows about a property, apart from its checker. The first three fields are required. */
-import type { Bounds } from '../conditions.ts';
+
+import type { Bounds } from '../../../impl/conditions.ts';
+import type { PropertyName } from '../../../impl/property-name.ts';
 
 export interface PropertyDefinition extends Testing, Excuses, Reporting {
   /** What must hold, in one line. */
@@ -13,7 +15,7 @@ export interface PropertyDefinition extends Testing, Excuses, Reporting {
   readonly forms: Readonly<Record<string, string>>;
 }
 
-export type PropertyDefinitions = Readonly<Record<string, PropertyDefinition>>;
+export type PropertyDefinitions = { readonly [Name in PropertyName]?: PropertyDefinition };
 
 /** `any` is every fault but a Byzantine member. A `deployment` stops members on purpose, and a `crash` does not. */
 export type FaultClass = 'any' | 'byzantine' | 'clock' | 'leave' | 'crash' | 'deployment';
