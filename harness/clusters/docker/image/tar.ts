@@ -14,9 +14,10 @@ export function tarOf(entries: Iterable<TarEntry>): Readable {
     const header = { name: entry.path, mtime: new Date(0) };
     if (entry.type === 'file') archive.entry({ ...header, mode: entry.mode }, entry.bytes);
     else if (entry.type === 'link') archive.entry({ ...header, type: 'symlink', mode: 0o777, linkname: entry.target });
-    else archive.entry({ ...header, type: 'directory', mode: entry.mode, uid: entry.owner, gid: entry.owner });
+    else
+      archive.entry({ ...header, type: 'directory', mode: entry.mode, uid: entry.owner ?? 0, gid: entry.owner ?? 0 });
   }
   archive.finalize();
-  // The library's stream never finishes closing after an async iteration, which would hang a pipeline.
+  // The library's stream is not one of Node's.
   return archive.pipe(new PassThrough());
 }

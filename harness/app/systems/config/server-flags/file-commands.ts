@@ -1,6 +1,6 @@
 /** Follows what commands and redirections do to files. */
 import { basename } from 'node:path';
-import type { Redirect } from 'unbash';
+import type { Redirection } from 'unbash';
 import { type ProcessState, pathIn, type Words } from './process-state.ts';
 import { MAX_FILE_BYTES, withCopy, withFile } from './server-files.ts';
 import { expandQuoted, expandValue, substitute } from './variables.ts';
@@ -31,11 +31,14 @@ function copy(source: string, target: string, state: ProcessState): void {
     state.files = withCopy(state.files, target, state.files, source);
 }
 
+const isStandardOutput = (descriptor: Redirection['descriptor']): boolean =>
+  descriptor === undefined || (descriptor.type === 'FileDescriptor' && descriptor.value === 1);
+
 /** `words` is undefined for a compound command, whose output is unknown. */
-export function followOutput(redirects: readonly Redirect[], words: Words | undefined, state: ProcessState): void {
-  const output = redirects.find(
-    ({ operator, fileDescriptor = 1 }) => /^&?>[>|]?$/.test(operator) && fileDescriptor === 1,
-  );
+export function followOutput(redirects: readonly Redirection[], words: Words | undefined, state: ProcessState): void {
+  const output = redirects
+    .filter((redirect) => redirect.type === 'Redirect')
+    .find(({ operator, descriptor }) => /^&?>[>|]?$/.test(operator) && isStandardOutput(descriptor));
   const redirected = output === undefined ? [] : [expandValue(output.target?.text ?? '', state.variables)];
   const teed = words?.[0] === 'tee' ? words.slice(1).filter((word) => !word.startsWith('-')) : [];
   for (const path of teed) write(pathIn(state, path), undefined, false, state);
@@ -53,19 +56,19 @@ function write(path: string, text: string | undefined, appends: boolean, state: 
   state.files = withFile(state.files, path, appends ? (old ?? '') + text : text);
 }
 
-function outputOf([program = ':', ...args]: Words, redirects: readonly Redirect[], state: ProcessState) {
+function outputOf([program = ':', ...args]: Words, redirects: readonly Redirection[], state: ProcessState) {
   const { variables, files, edited } = state;
   const read = (path = '') => (edited.has(basename(path)) ? undefined : files.read(pathIn(state, path)));
   if (program === ':') return '';
   if (program === 'echo') return args.some((arg) => /^-[en]+$|\\/.test(arg)) ? undefined : `${args.join(' ')}\n`;
   if (program === 'envsubst' && args.length === 0) {
-    const template = read(
-      expandValue(redirects.find(({ operator }) => operator === '<')?.target?.text ?? '', variables),
-    );
+    const input = redirects.filter((redirect) => redirect.type === 'Redirect').find(({ operator }) => operator === '<');
+    const template = read(expandValue(input?.target?.text ?? '', variables));
     return template && substitute(template, /\$(\w+|\{\w+\})/g, (reference) => expandQuoted(reference, variables));
   }
   if (program !== 'cat' || args.length > 1) return undefined;
-  const { content, heredocQuoted } = redirects.find(({ operator }) => /^<<-?$/.test(operator)) ?? {};
-  if (content === undefined) return read(args[0]);
-  return heredocQuoted ? content : expandQuoted(content, variables);
+  const document = redirects.find((redirect) => redirect.type === 'HereDoc');
+  if (document === undefined) return read(args[0]);
+  const content = document.operator === '<<-' ? document.body.text.replace(/^\t+/gm, '') : document.body.text;
+  return document.delimiter?.quoted ? content : expandQuoted(content, variables);
 }

@@ -1,8 +1,11 @@
 /** What is known about a process on the way to the server's start. */
 import { posix } from 'node:path';
-import type { Node } from 'unbash';
+import type { AndOr, CompoundList, PipelineNode, Statement } from 'unbash';
 import { NOT_FOUND, type ServerFiles } from '../../../../model/systems/command-line.ts';
 import { type EnvironmentDialect, parseEnvironmentFile, type Variables } from './variables.ts';
+
+/** A part of a shell script that can run. */
+export type Node = Statement | CompoundList | AndOr | PipelineNode;
 
 export type Words = readonly string[];
 

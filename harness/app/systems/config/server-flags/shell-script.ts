@@ -2,10 +2,10 @@
  * Follows a shell script without running it: its variables, the files that it writes, and the conditions that it
  * decides by itself.
  */
-import { type Command, type Node, parse } from 'unbash';
+import { type Assignment, type Command, type If, parse } from 'unbash';
 import { isUnresolved, unresolved } from '../../../../model/systems/command-line.ts';
 import { followFileCommand, followOutput } from './file-commands.ts';
-import { filesOf, forkState, type ProcessState, pathIn, type Words } from './process-state.ts';
+import { filesOf, forkState, type Node, type ProcessState, pathIn, type Words } from './process-state.ts';
 import { arrayOf, expandFields, expandValue, isArray, setArguments, type Variables } from './variables.ts';
 
 const MAX_OPEN_BRACES = 100;
@@ -21,6 +21,13 @@ function restore(variables: Variables, values: Iterable<readonly [string, string
   for (const [name, value] of values)
     if (value === undefined) variables.delete(name);
     else variables.set(name, value);
+}
+
+/** Returns what runs if the first condition fails. */
+function elseOf(node: If): Node[] {
+  const [next, ...elif] = node.elif;
+  if (next !== undefined) return [{ ...next, type: 'If', elif, else: node.else }];
+  return node.else ? [node.else] : [];
 }
 
 export class ShellScript {
@@ -65,11 +72,10 @@ export class ShellScript {
     this.#spend(1);
     switch (node.type) {
       case 'Command':
-        // The parser drops a redirection without a command.
-        if (!node.name && node.redirects.length === 0 && this.#text[node.pos] === '>')
-          return this.#list(parse(`: ${this.#text.slice(node.pos, node.end)}`).commands);
         return this.#command(node);
       case 'Statement':
+        return this.#visit(node.command);
+      case 'Redirected':
         followOutput(node.redirects, undefined, state);
         return this.#visit(node.command);
       case 'TestCommand':
@@ -80,7 +86,7 @@ export class ShellScript {
         );
       case 'If': {
         const status = this.#visit(node.clause);
-        const branches = [[node.then], node.else ? [node.else] : []] as const;
+        const branches = [[node.then], elseOf(node)] as const;
         if (status === undefined) this.#alternatives(branches);
         else this.#list(branches[status ? 0 : 1]);
         return undefined;
@@ -104,7 +110,7 @@ export class ShellScript {
         return this.#list(node.commands);
       case 'Pipeline': {
         const status = node.commands.map((command) => this.#visit(command)).at(-1);
-        return node.negated ? not(status) : status;
+        return node.prefixes.reduce((result, { type }) => (type === 'Negation' ? not(result) : result), status);
       }
       case 'Function':
         state.functions.set(node.name.text, { body: node.body, script: this.#text });
@@ -175,11 +181,13 @@ export class ShellScript {
     return /^-[efr]$/.test(first ?? '') && filesOf(this.#state).read(second) !== undefined ? true : undefined;
   }
 
-  #assign(assignments: Command['prefix']): void {
+  #assign(assignments: readonly Assignment[]): void {
     const { variables, unexported, exportsAll } = this.#state;
-    for (const { name = '', value, array, append } of assignments) {
-      const fields = array?.flatMap(({ text }) => this.#fields(text));
-      const added = fields ? arrayOf(fields) : expandValue(value?.text ?? '', variables);
+    for (const { name, value, append } of assignments) {
+      const added =
+        value.type === 'ArrayValue'
+          ? arrayOf(value.elements.flatMap(({ text }) => this.#fields(text)))
+          : expandValue(value.text, variables);
       this.#spend(added.length / 100);
       if (exportsAll) unexported.delete(name);
       else if (!variables.has(name)) unexported.add(name);
@@ -208,18 +216,19 @@ export class ShellScript {
     return true;
   }
 
-  #command({ name, prefix, suffix, redirects }: Command): Status {
+  #command({ name, prefix, args, redirects }: Command): Status {
     const state = this.#state;
     if (name && DECLARATIONS.includes(name.text))
       return this.#declare(
         name.text,
-        suffix.map(({ text }) => text),
+        args.map(({ text }) => text),
       );
-    const words = name ? [name, ...suffix].flatMap(({ text }) => this.#fields(text)) : [];
+    const words = name ? [name, ...args].flatMap(({ text }) => this.#fields(text)) : [];
     if (words[0] === 'sudo' && /^\w+$/.test(words[1] ?? '')) words.shift();
     // Assignments before a command are for that command alone.
-    const outer = (name ? prefix : []).map(({ name = '' }) => [name, state.variables.get(name)] as const);
-    this.#assign(prefix);
+    const assignments = prefix.filter((item) => item.type === 'Assignment');
+    const outer = (name ? assignments : []).map(({ name }) => [name, state.variables.get(name)] as const);
+    this.#assign(assignments);
     const exported = outer.filter(([variable]) => state.unexported.delete(variable));
     followOutput(redirects, words, state);
     const status = name ? this.#run(words) : true;
