@@ -1,15 +1,10 @@
 /**
- * Every comparison of a model with a real system, and of a fit with a larger cluster. docs/evidence.md has the
- * commands.
+ * Every comparison of a model with a real system, and of a fit with a larger cluster. tools/capacity/README.md has
+ * the commands.
  */
 
 export type Aspect =
-  | 'mean bandwidth'
-  | 'peak'
-  | 'failure detection'
-  | 'dissemination'
-  | 'partition recovery'
-  | 'false positives';
+  'mean bandwidth' | 'peak' | 'failure detection' | 'dissemination' | 'partition recovery' | 'false positives';
 
 export interface Comparison {
   readonly aspect: Aspect;

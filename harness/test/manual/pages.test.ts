@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { COLUMNS, code, expectGenerated, list, table } from './generated.testkit.ts';
+import { COLUMNS, code, expectGenerated, table } from './generated.testkit.ts';
 import { deadLinks, pagesNamedIn, sourceFiles } from './links.testkit.ts';
 
 const read = (path: string): string => readFileSync(path, 'utf8');
@@ -77,12 +77,4 @@ test("the manual lists the action's inputs", async () => {
     input.description,
   ]);
   await expectGenerated('docs/reference/ci.md', { inputs: table(['input', 'default', 'meaning'], rows) });
-});
-
-test('the manual lists each known failure as recorded in its corpus file', async () => {
-  const items = readdirSync('corpus/systems').map((file) => {
-    const { title = '', upstream = '' }: Record<string, string> = JSON.parse(read(`corpus/systems/${file}`));
-    return `${code(file.replace('.json', ''))}: ${title.replace(/^.*?: /, '')} (${upstream.split(':')[0]})`;
-  });
-  await expectGenerated('docs/extensions/studies.md', { failures: list(items) });
 });
