@@ -1,5 +1,7 @@
 /** Shards a simulated search over the pods of a Kubernetes Indexed Job, and collects their results. */
+
 import { existsSync, readFileSync } from 'node:fs';
+import { gzipSync } from 'node:zlib';
 import { stringify } from 'yaml';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { isProgramProtocol } from '../../../harness/clusters/sim/program-environment.ts';
@@ -15,6 +17,14 @@ import type { ShardedSearch } from './shard-main.ts';
 
 const MOUNT_PATH = '/hearsay';
 const PROGRAM = 'part.mjs';
+const ARCHIVE = `${PROGRAM}.gz`;
+/** A ConfigMap holds at most 1 MiB, so the program is compressed, and this unpacks and runs it. */
+const LOADER = `import { readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { gunzipSync } from 'node:zlib';
+writeFileSync(tmpdir() + '/${PROGRAM}', gunzipSync(readFileSync('${ARCHIVE}')));
+await import(tmpdir() + '/${PROGRAM}');
+`;
 const JOB_PREFIX = 'job/';
 
 /** Returns whether a path refers to a Job (`job/NAME`) rather than a file. */
@@ -39,7 +49,8 @@ export async function jobManifest(search: ShardedSearch, image: string, protocol
       'remove --job to search on this machine',
     );
   const { files, environment } = await bundleCustomProtocols(protocols.sources.files);
-  const data = { ...files, [PROGRAM]: readFileSync(programPath('part.js'), 'utf8') };
+  const data = { ...files, [PROGRAM]: LOADER };
+  const binaryData = { [ARCHIVE]: gzipSync(readFileSync(programPath('part.js'))).toString('base64') };
   const name = jobName(search.seed).slice(JOB_PREFIX.length);
   const securityContext = { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } };
   const container = {
@@ -51,7 +62,10 @@ export async function jobManifest(search: ShardedSearch, image: string, protocol
     env: Object.entries(environment).map(([variable, value]) => ({ name: variable, value })),
     resources: { requests: { cpu: '1' } },
     securityContext,
-    volumeMounts: [{ name: 'program', mountPath: MOUNT_PATH }],
+    volumeMounts: [
+      { name: 'program', mountPath: MOUNT_PATH },
+      { name: 'tmp', mountPath: '/tmp' },
+    ],
   };
   const pod = {
     restartPolicy: 'Never',
@@ -59,7 +73,10 @@ export async function jobManifest(search: ShardedSearch, image: string, protocol
     automountServiceAccountToken: false,
     securityContext: { runAsNonRoot: true, runAsUser: 1000, seccompProfile: { type: 'RuntimeDefault' } },
     containers: [container],
-    volumes: [{ name: 'program', configMap: { name } }],
+    volumes: [
+      { name: 'program', configMap: { name } },
+      { name: 'tmp', emptyDir: {} },
+    ],
   };
   const sharding = {
     completionMode: 'Indexed',
@@ -69,7 +86,7 @@ export async function jobManifest(search: ShardedSearch, image: string, protocol
   };
   const spec = { ...sharding, template: { spec: pod } };
   const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name }, spec };
-  const program = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data };
+  const program = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data, binaryData };
   return `${stringify(job)}---\n${stringify(program, { lineWidth: 0 })}`;
 }
 
