@@ -7,8 +7,7 @@ import type { MaelstromBody } from './messages.ts';
  * The result of a read, normalized so that nodes that agree have equal results. `twice` lists the duplicated values.
  */
 export type NodeRead =
-  | { readonly values: readonly number[]; readonly twice?: readonly number[] }
-  | { readonly value: number };
+  { readonly values: readonly number[]; readonly twice?: readonly number[] } | { readonly value: number };
 
 /** By key, the offset from which a node's consumer polls next. */
 export type Positions = Map<string, bigint>;

@@ -1,9 +1,9 @@
-import { resolveSystem } from '../app/systems/real-system.ts';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { pushPullScale } from '../../impl/primitives/push-pull-scale.ts';
 import { loadCharts } from '../../reports/chart.ts';
 import { adapterOf, enterProject } from '../app/subjects/project.testkit.ts';
+import { resolveSystem } from '../app/systems/real-system.ts';
 import { newSuiteText } from '../gates/suite/proposal/suite-text.ts';
 import { parseSloFile } from '../slo/slo-file.ts';
 import { split } from '../util/rng.ts';

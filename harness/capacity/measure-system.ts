@@ -1,6 +1,5 @@
 /** `hearsay capacity --system`: measures real clusters, resuming from the runs in `--out`. */
 
-import { resolveSystem } from '../app/systems/real-system.ts';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { createOutputDirectory, fileError, readText, writeOutputFiles } from '../app/execution/files.ts';
@@ -10,6 +9,7 @@ import { generateSeed } from '../app/options/parse-options.ts';
 import { resolvePlacement } from '../app/options/plan-from-options.ts';
 import { loadSystemConfig } from '../app/options/system-config.ts';
 import { checkSupport } from '../app/support/check-support.ts';
+import { resolveSystem } from '../app/systems/real-system.ts';
 import { storedCaveats } from '../app/text/caveat-lines.ts';
 import { WRITE_METRICS } from '../facts/metrics/dissemination.ts';
 import { InterruptedError, UnavailableError, UserError } from '../model/errors.ts';

@@ -1,7 +1,7 @@
 /** The library's `compare`: `hearsay compare` for runs, without terminal output. */
 
-import { loadSystem } from '../app/systems/load-system.ts';
 import { loadProtocols } from '../app/load-custom-protocols.ts';
+import { loadSystem } from '../app/systems/load-system.ts';
 import { checkComparisonFlags, compareStored } from '../gates/multi-run/compare-stored.ts';
 import { eventsJson } from '../gates/multi-run/event-findings.ts';
 import { seriesMarkdown } from '../gates/multi-run/series-summary.ts';

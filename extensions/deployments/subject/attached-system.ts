@@ -2,13 +2,13 @@
 
 import { randomBytes } from 'node:crypto';
 import { commandPrefix } from '../../../harness/app/execution/self-command.ts';
+import type { AttachFlags } from '../../../harness/app/extension-points.ts';
 import { ReportedSettings } from '../../../harness/app/options/attached-settings.ts';
 import { readCredentials } from '../../../harness/app/options/credentials.ts';
 import { aliasesOf } from '../../../harness/app/options/member-aliases.ts';
 import { createRegistry } from '../../../harness/app/registry.ts';
 import { unidentified } from '../../../harness/app/subjects/identity/build-inputs.ts';
 import type { RestorationSummary, SystemSubject } from '../../../harness/app/subjects/subject.ts';
-import type { AttachFlags } from '../../../harness/app/extension-points.ts';
 import { createOpenSystem } from '../../../harness/app/systems/open-system.ts';
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
 import { rolesOf } from '../../../harness/model/claims/declarations.ts';

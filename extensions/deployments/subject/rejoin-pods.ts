@@ -1,10 +1,11 @@
 /** Rejoins members that a run replaced, after that run was killed or lost its connection. Needs no hearsay pod. */
-import { loadSystem } from '../../../harness/app/systems/load-system.ts';
+
 import { setTimeout as delay } from 'node:timers/promises';
 import { toAdapterMember } from '../../../harness/adapters/adapter-member.ts';
 import { onReport } from '../../../harness/adapters/driver/driver-lines.ts';
 import type { RejoinCommand, RejoinResponse } from '../../../harness/adapters/driver/rejoin.ts';
 import { readCredentials } from '../../../harness/app/options/credentials.ts';
+import { loadSystem } from '../../../harness/app/systems/load-system.ts';
 import { UnavailableError } from '../../../harness/model/errors.ts';
 import type { Member } from '../../../harness/model/system.ts';
 import { type AttachedMember, type Findable, findMembers } from '../attached/find-members.ts';

@@ -11,7 +11,6 @@
  * `--new SYSTEM` is the adapter for the members that run the new version of an upgrade.
  */
 
-import { loadAdapter } from '../load-adapter.ts';
 import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
@@ -29,6 +28,7 @@ import { sendConsoleToStderr } from '../../subjects/protocols/console-to-stderr.
 import { LineSplitter } from '../../util/line-splitter.ts';
 import { addSecrets } from '../../util/mask.ts';
 import { connectRemoteAdapter } from '../adapter-rpc-client.ts';
+import { loadAdapter } from '../load-adapter.ts';
 import { listenTcpProxy } from '../tcp-proxy.ts';
 import { type DiagnosticsCommand, type DiagnosticsResponse, readDiagnostics } from './adapter-diagnostics.ts';
 import { awaitDependency, type DependencyCommand, type DependencyReport } from './await-dependency.ts';

@@ -1,6 +1,5 @@
 /** `--against` and `--upgrade-to`: the other side is the command's own, with the parts replaced that the flag names. */
 
-import { loadSystem } from '../systems/load-system.ts';
 import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import { findProgram } from '../../clusters/requirements.ts';
@@ -21,6 +20,7 @@ import { resolveSetting, targetsOf } from '../options/plan-upgrade.ts';
 import { readPlanOrRun } from '../options/read-plan-argument.ts';
 import type { RunRequest } from '../options/run-request.ts';
 import { customProtocolsIn, type ProtocolSet } from '../protocol-registry.ts';
+import { loadSystem } from '../systems/load-system.ts';
 import { chooseSubject, subjectOf } from './choose-subject.ts';
 import { inCheckout, isCheckout, type Side, type SideFlag } from './other-checkout.ts';
 import type { Baseline } from './side.ts';

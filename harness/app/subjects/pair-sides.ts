@@ -1,10 +1,10 @@
 /** Joins two sides into one subject, whose members start as the old side and can restart as the new one. */
 
-import { pairSystems } from '../systems/pair-systems.ts';
 import { UserError } from '../../model/errors.ts';
 import { ownSettingsOf } from '../options/own-settings.ts';
 import type { RunRequest } from '../options/run-request.ts';
 import type { ProtocolSet } from '../protocol-registry.ts';
+import { pairSystems } from '../systems/pair-systems.ts';
 import { chooseSubject } from './choose-subject.ts';
 import { explainRevision } from './new-build.ts';
 import { type CurrentSide, currentSide, otherSide } from './other-side.ts';

@@ -3,7 +3,6 @@
  * alive.
  */
 
-import { builtinSystems } from '../subjects/builtin-systems.ts';
 import { isDiscovery } from '../../../nemesis/discovery.ts';
 import { localShell, type RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { operatorStepOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
@@ -27,6 +26,7 @@ import type { Access, AnySystem, Member } from '../../model/system.ts';
 import { sampleMember, samplePreparation } from '../../model/systems/sample-member.ts';
 import { installationOf, startupOf } from '../../model/systems/system-capabilities.ts';
 import type { ClusterFlags } from '../cluster-registry.ts';
+import { builtinSystems } from '../subjects/builtin-systems.ts';
 
 export interface SystemOptions extends Pick<ClusterFlags, 'onPrepared'> {
   /** Whether members run the program from an image. Otherwise it must be installed on this machine. */

@@ -1,10 +1,10 @@
 /** The subject of an upgrade in which each version of a real system has its own adapter. */
 
-import { builtinSystems } from '../subjects/builtin-systems.ts';
 import type { Image } from '../../clusters/docker/image/image-ids.ts';
 import { UserError } from '../../model/errors.ts';
 import { newVersionPlan } from '../../model/plans/upgrade.ts';
 import { GO_SERVICES } from '../extension-points.ts';
+import { builtinSystems } from '../subjects/builtin-systems.ts';
 import { settingsText } from '../subjects/settings-text.ts';
 import type { SystemSubject } from '../subjects/subject.ts';
 import { pairAdapters } from './pair-adapters.ts';

@@ -1,7 +1,5 @@
 /** The subject for a real system: members run its actual binary, started through an adapter. */
 
-import { loadSystem } from './load-system.ts';
-import { builtinSystems } from '../subjects/builtin-systems.ts';
 import { spawnSync } from 'node:child_process';
 import { delimiter, resolve } from 'node:path';
 import type { Claim } from '../../../impl/protocol.ts';
@@ -18,9 +16,10 @@ import type { AnySystem } from '../../model/system.ts';
 import { type Installation, installationOf, needsPreparation } from '../../model/systems/system-capabilities.ts';
 import { mask } from '../../util/mask.ts';
 import { clusterOf, clustersFor, SYSTEMS_CLUSTER } from '../cluster-registry.ts';
-import { GO_SERVICES } from '../extension-points.ts';
+import { DEPLOYMENTS, GO_SERVICES } from '../extension-points.ts';
 import { builtinProtocols } from '../protocol-registry.ts';
 import { createRegistry } from '../registry.ts';
+import { builtinSystems } from '../subjects/builtin-systems.ts';
 import {
   adapterInputs,
   binaryInputs,
@@ -34,7 +33,7 @@ import { settingsText } from '../subjects/settings-text.ts';
 import type { ImageLocation, SystemSubject } from '../subjects/subject.ts';
 import type { SystemFlags } from '../subjects/subject-flags.ts';
 import { nativeConfigOf } from './config/native-config.ts';
-import { DEPLOYMENTS } from '../extension-points.ts';
+import { loadSystem } from './load-system.ts';
 
 const ADAPTER_FILE_HINT = "pass the adapter's file: system: new URL('./my-system.mjs', import.meta.url)";
 
@@ -280,7 +279,8 @@ function whyNotSimulated(system: AnySystem, spec: string): string | undefined {
     return `the simulator cannot run ${name}, because its adapter has ${prepareCluster ? 'prepareCluster' : 'dependsOn'}`;
   if (go !== undefined) return undefined;
   const what = `${name} has no Go source for the simulator`;
-  if (!builtinSystems().has(spec)) return `${what} until you add go: './DIRECTORY' or go: 'IMPORT/PATH@VERSION' to its adapter`;
+  if (!builtinSystems().has(spec))
+    return `${what} until you add go: './DIRECTORY' or go: 'IMPORT/PATH@VERSION' to its adapter`;
   const library = `${name}-library`;
   return builtinProtocols().byName.has(library)
     ? `${what}, which runs its library with --protocol ${library} in place of --system`

@@ -75,8 +75,7 @@ export type SingleStep =
   | (StepLabel & { readonly type: 'check' | 'checkpoint' });
 
 export type PlannedStep =
-  | SingleStep
-  | { readonly type: 'together'; readonly branches: readonly (readonly PlannedStep[])[] };
+  SingleStep | { readonly type: 'together'; readonly branches: readonly (readonly PlannedStep[])[] };
 
 export const STEP_LIMITS = { depth: 8, steps: 50_000, text: 200, checkpoints: 100, checkpointMembers: 32 } as const;
 

@@ -58,8 +58,7 @@ type FieldOf<Name extends Capability> = (typeof FIELDS)[Name][number];
 
 /** Fails to compile, and names the field, when the contract gains one that belongs to no capability. */
 type AllFields<Unassigned extends never = Exclude<keyof AnySystem, FieldOf<Capability>>> =
-  | FieldOf<Capability>
-  | Unassigned;
+  FieldOf<Capability> | Unassigned;
 
 /**
  * The fields of the adapter contract. Any other field of an adapter object, such as a connection pool, is private to

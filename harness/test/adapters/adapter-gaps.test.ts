@@ -1,8 +1,8 @@
-import { systems } from '../../app/subjects/builtin-systems.testkit.ts';
 import { expect, it } from 'vitest';
 import { AdapterSupport } from '../../adapters/adapter-support.ts';
 import { completeAdapter } from '../../adapters/custom-adapter.ts';
 import { planFromOptions } from '../../app/options/plan-from-options.ts';
+import { systems } from '../../app/subjects/builtin-systems.testkit.ts';
 import { checkAdapterGaps } from '../../app/support/adapter-gaps.ts';
 import { withAdapterGap } from '../../app/support/unsupported-slos.ts';
 import { managedSystem } from '../../app/systems/real-system.ts';

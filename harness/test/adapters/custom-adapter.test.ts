@@ -1,4 +1,3 @@
-import { loadSystem } from '../../app/systems/load-system.ts';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,6 +5,7 @@ import { afterAll, expect, it, vi } from 'vitest';
 import { faultFreeConditions } from '../../../impl/protocol.testkit.ts';
 import { completeAdapter } from '../../adapters/custom-adapter.ts';
 import { commandOf } from '../../adapters/member-command.ts';
+import { loadSystem } from '../../app/systems/load-system.ts';
 import { rejectionOf } from '../../cli/wording.testkit.ts';
 import { ROOT } from '../../clusters/common/context.testkit.ts';
 

@@ -18,14 +18,7 @@ import type { KeyOperation } from './key-operation.ts';
  * - `non-atomic-cas`: a compare-and-set took effect while the key did not have the expected value.
  */
 export type OrderViolationKind =
-  | 'unwritten'
-  | 'early'
-  | 'double-cas'
-  | 'reappeared'
-  | 'alternation'
-  | 'empty'
-  | 'empty-again'
-  | 'non-atomic-cas';
+  'unwritten' | 'early' | 'double-cas' | 'reappeared' | 'alternation' | 'empty' | 'empty-again' | 'non-atomic-cas';
 
 export interface OrderViolation<Operation extends KeyOperation> {
   readonly kind: OrderViolationKind;

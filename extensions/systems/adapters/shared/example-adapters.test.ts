@@ -1,9 +1,10 @@
 /** Tests how the adapters in examples/systems parse their systems' responses. */
-import { loadSystem } from '../../../../harness/app/systems/load-system.ts';
+
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { loadSystem } from '../../../../harness/app/systems/load-system.ts';
 import { ROOT } from '../../../../harness/clusters/common/context.testkit.ts';
 
 const ETCD_ERROR = 'etcdserver: too many requests';

@@ -1,12 +1,12 @@
 /** The keys of hearsay.yaml, and where each may stand. The reader and the JSON Schema both follow these tables. */
 
-import { checkSystemName } from '../../../app/systems/load-system.ts';
 import { SEARCH_OPTIONS } from '../../../app/extension-points.ts';
 import { isProtocolFile } from '../../../app/load-custom-protocols.ts';
 import { flagAliasesOf, optionKeyOf } from '../../../app/options/aliases.ts';
 import type { OptionType } from '../../../app/options/option-kinds.ts';
 import { hasTag } from '../../../app/options/run-options.ts';
 import { canonicalSystemName } from '../../../app/subjects/builtin-systems.ts';
+import { checkSystemName } from '../../../app/systems/load-system.ts';
 import { CAPACITY_PARSERS, SHARED_WITH_RUN } from '../../../capacity/parse-options.ts';
 import { OPTION_NAMES, readFaults, readOptions, typeOfOption } from '../../../library/read-options.ts';
 

@@ -1,10 +1,10 @@
-import { alertmanager, consul, redis, serf } from '../../../subjects/builtin-systems.testkit.ts';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { stringify } from 'yaml';
 import type { PlannedConfig } from '../../../../model/plan.ts';
 import { readSystemConfig } from '../../../options/system-config.ts';
+import { alertmanager, consul, redis, serf } from '../../../subjects/builtin-systems.testkit.ts';
 import type { Subject } from '../../../subjects/subject.ts';
 import { nativeConfigOf } from '../native-config.ts';
 
