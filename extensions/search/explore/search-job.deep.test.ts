@@ -30,7 +30,7 @@ const SEARCH = [
 /** Installs a fake kubectl that reports `done` completed pods. */
 function fakeKubectl(done: number): void {
   const items = Array.from({ length: done }, (_, index) => {
-    return { metadata: { name: String(index) }, status: { phase: 'Succeeded' } };
+    return { metadata: { name: String(index), TMPDIR: temporary }, status: { phase: 'Succeeded' } };
   });
   const job = { spec: { completions: PODS }, status: { succeeded: done } };
   const script = `#!/bin/sh
@@ -49,7 +49,14 @@ esac
 it('a search sharded over pods finds the same failures as on one machine', async () => {
   const printed = await callCli(...SEARCH, '--job', String(PODS));
   const [job, program] = parseAllDocuments(printed.stdout).map((document) => document.toJS());
-  for (const [name, text] of Object.entries(program.data)) writeFileSync(join(dir, name), String(text));
+  const files = [
+    ...Object.entries<string>(program.data).map(([name, text]) => [name, Buffer.from(text)] as const),
+    ...Object.entries<string>(program.binaryData).map(([name, text]) => [name, Buffer.from(text, 'base64')] as const),
+  ];
+  // Kubernetes allows 1 MiB, and custom protocols need room too.
+  expect(files.reduce((sum, [, bytes]) => sum + bytes.length, 0)).toBeLessThan(2 ** 19);
+  for (const [name, bytes] of files) writeFileSync(join(dir, name), bytes);
+  const temporary = mkdtempSync(join(dir, 'tmp-'));
   const [node, ...args] = job.spec.template.spec.containers[0].command;
   expect([job.spec.completions, node]).toEqual([PODS, 'node']);
   for (let index = 0; index < PODS; index++) {
