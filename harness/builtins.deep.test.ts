@@ -55,7 +55,7 @@ async function bundle(name: string, list?: string) {
   return { run, bundled: Object.keys(metafile.inputs) };
 }
 
-test('without any extension, the main run has the same history', async () => {
+test('without any extension, the main run has the same history, and an adapter loads', async () => {
   const { run, bundled } = await bundle('core', 'export const EXTENSIONS = [];');
   expect(bundled.filter((file) => file.startsWith('extensions/'))).toEqual([]);
   const args = [...MAIN_RUN, '--cluster', 'sim'];
@@ -63,7 +63,12 @@ test('without any extension, the main run has the same history', async () => {
   const { historyHash, properties } = JSON.parse(whole.stdout);
   expect(JSON.parse(alone.stdout)).toMatchObject({ verdict: 'valid', historyHash, properties });
   const refused = await run('nemesis', '--system', 'serf');
-  expect(refused).toMatchObject({ exitCode: EXIT.unavailable, stderr: expect.stringContaining('real systems') });
+  expect(refused).toMatchObject({
+    exitCode: EXIT.usage,
+    stderr: expect.stringContaining('use the path of an adapter'),
+  });
+  const planned = await run('nemesis', '--system', join(root, 'examples/my-system.mjs'), '--kill', '--plan-only');
+  expect(planned).toMatchObject({ exitCode: EXIT.ok });
 });
 
 test('a command loads only the extensions that it uses', { tags: ['slow'] }, async () => {

@@ -142,6 +142,7 @@ function findSaturated(context: CheckContext, stages: Stages, all: Ops, interval
     // What is under way at the end only because everything takes that long is no backlog.
     const waits = stages.timed(ops).length > 0 ? stages.propagation : stages.response;
     const latencies = ops.map((op) => waits.until.get(op) - waits.from.get(op));
+    // biome-ignore lint/complexity/useMathMinMax: an operation that never completed has the latency NaN.
     const shortest = latencies.reduce((min, latency) => (latency < min ? latency : min), until);
     return { found, share: completedShare(stages, ops, until + shortest) };
   }

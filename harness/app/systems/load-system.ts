@@ -7,7 +7,8 @@ import { builtinSystems, isAdapterPath } from '../subjects/builtin-systems.ts';
 export function checkSystemName(nameOrPath: string): void {
   const names = [...builtinSystems().keys()];
   if (names.includes(nameOrPath) || isAdapterPath(nameOrPath)) return;
-  const hint = `use ${names.join(', ')}, or the path of an adapter, such as ./my-system.mjs`;
+  const builtin = names.length > 0 ? `${names.join(', ')}, or ` : '';
+  const hint = `use ${builtin}the path of an adapter, such as ./my-system.mjs`;
   throw unknownName('unknown --system', nameOrPath, names, hint);
 }
 
