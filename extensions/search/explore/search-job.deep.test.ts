@@ -1,5 +1,5 @@
 /** kubectl is faked by a script, and the Job's pods are local processes. */
-import { writeFileSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
@@ -30,7 +30,7 @@ const SEARCH = [
 /** Installs a fake kubectl that reports `done` completed pods. */
 function fakeKubectl(done: number): void {
   const items = Array.from({ length: done }, (_, index) => {
-    return { metadata: { name: String(index), TMPDIR: temporary }, status: { phase: 'Succeeded' } };
+    return { metadata: { name: String(index) }, status: { phase: 'Succeeded' } };
   });
   const job = { spec: { completions: PODS }, status: { succeeded: done } };
   const script = `#!/bin/sh
@@ -62,7 +62,7 @@ it('a search sharded over pods finds the same failures as on one machine', async
   for (let index = 0; index < PODS; index++) {
     const { stdout } = await execa(process.execPath, args, {
       cwd: dir,
-      env: { JOB_COMPLETION_INDEX: String(index) },
+      env: { JOB_COMPLETION_INDEX: String(index), TMPDIR: temporary },
     });
     writeFileSync(join(dir, `${index}.json`), stdout);
   }
