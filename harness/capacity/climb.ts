@@ -11,6 +11,8 @@ import type { RunSpec } from './run-spec.ts';
 const STEP = { min: 1.3, max: 5 } as const;
 /** The members may have this part of the host. The rest is for hearsay, for bursts, and for errors of the forecast. */
 const SHARE = 0.6;
+/** Light members overload a host by their number: at a wait of 23%, 198 of them used only 0.8 of two cores. */
+const MAX_WAIT = 0.2;
 
 export interface Executor {
   /** Includes the time that stored runs took, so that a resumed call makes the same choices. */
@@ -55,9 +57,11 @@ export class Climb {
     const reference = loadOf(this.#specAt(this.#size));
     const limit = ended ?? (isSameLoad(reference, this.#asked) ? undefined : 'cpu');
     if (limit === undefined || target === Infinity) return { runs, reference };
-    const { cores, memoryBytes, runMs } = this.needs(target);
+    const { cores, memoryBytes, ...rest } = this.needs(target);
     const faster = (this.#asked.ratePerSecond ?? 1) / (reference.ratePerSecond ?? 1);
-    const needs = { cores: (faster * cores) / SHARE, memoryBytes: memoryBytes / SHARE, runMs };
+    const coresToWaitLess = (host.cores * rest.waitFraction) / MAX_WAIT;
+    const neededCores = faster * Math.max(cores / SHARE, Number.isFinite(coresToWaitLess) ? coresToWaitLess : 0);
+    const needs = { ...rest, cores: neededCores, memoryBytes: memoryBytes / SHARE };
     return { runs, reference, stop: { limit, point: { ...this.#asked, members: target }, needs, host } };
   }
 
@@ -131,7 +135,7 @@ export class Climb {
   #limitAt(members: number): Stop['limit'] | undefined {
     const { mode, host, maxMembers, target, loads, sizes } = this.#design;
     if (members > maxMembers) return 'backend';
-    const [{ cores, memoryBytes }, share] = [
+    const [{ cores, memoryBytes, waitFraction }, share] = [
       this.needs(members),
       mode !== 'climb' && sizes.includes(members) ? 1 : SHARE,
     ];
@@ -140,7 +144,7 @@ export class Climb {
       members < target && (this.#path.length < MIN_SIZES - 1 || slower(this.#specAt(members)) !== undefined);
     const followers = Math.min(2, loads.length - 1) + Number(needsMore);
     if (!this.#hasTime(this.#specAt(members), 1, followers)) return 'time';
-    const isStrained = mode === 'climb' && this.#path.slice(-1).some(strainsHost);
+    const isStrained = mode === 'climb' && (waitFraction > MAX_WAIT || this.#path.slice(-1).some(strainsHost));
     return isStrained || cores > share * host.cores ? 'cpu' : undefined;
   }
 

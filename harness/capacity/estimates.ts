@@ -25,7 +25,7 @@ import {
   rowsOf,
   scopedName,
 } from './rows.ts';
-import { canFit, type Decline, type SystemRows, saturatedAt, whyUnusable } from './system-rows.ts';
+import { canFit, type Decline, type SystemRows, saturatedAt, whySpoilt, whyUnusable } from './system-rows.ts';
 import { MODELS } from './validation-data.ts';
 
 export const MEAN = {
@@ -178,7 +178,8 @@ export class Estimates {
     )
       return kindOfMetric(figure) && { ...key, declined: `it was measured only at ${pointText(loadOf(last))}` };
     const own = runs.find(({ spec }) => isSamePoint(spec, point));
-    if (this.sampled ? own && !own.isOverloaded && !own.limit : this.isRun(members)) return undefined;
+    const isSound = own && !own.isOverloaded && whySpoilt(own, scopedName(scope, figure)) === undefined;
+    if (this.sampled ? isSound : this.isRun(members)) return undefined;
     const fitted = this.#extrapolate(key);
     // A fit of the mean that passed its tests scatters less than the short runs.
     if (kindOfMetric(figure) === 'mean' && fitted !== undefined && 'value' in fitted) return fitted;

@@ -10,6 +10,8 @@ export interface Resources {
 
 export interface Needs extends Resources {
   readonly runMs: number;
+  /** The fraction of the time for which members would wait for this host's cores. */
+  readonly waitFraction: number;
 }
 
 export interface TimedRun extends MeasuredRun {
@@ -23,7 +25,7 @@ const memoryOf = (run: MeasuredRun): number => run.spec.members * (readMetric(ru
 /** The forecast is for the rate of the last of `runs`, whose sizes ascend. */
 export function forecast(runs: readonly TimedRun[], spec: RunSpec, plannedMs: (spec: RunSpec) => number): Needs {
   const last = runs.at(-1);
-  if (last === undefined) return { cores: 0, memoryBytes: 0, runMs: plannedMs(spec) };
+  if (last === undefined) return { cores: 0, memoryBytes: 0, runMs: plannedMs(spec), waitFraction: 0 };
   // A change of the rate would look like growth, so the two sizes have the same.
   const smallerThan = ({ spec: { members, ratePerSecond } }: TimedRun) =>
     runs.findLast((each) => each.spec.members < members && each.spec.ratePerSecond === ratePerSecond);
@@ -36,5 +38,7 @@ export function forecast(runs: readonly TimedRun[], spec: RunSpec, plannedMs: (s
     return of(last) * ratio ** (ratio < 1 ? 1 : Math.min(2, Math.max(1, power || 1)));
   };
   const overheadMs = grown((run) => Math.max(0, run.elapsedMs - plannedMs(run.spec)));
-  return { cores: grown(coresOf), memoryBytes: grown(memoryOf), runMs: plannedMs(spec) + overheadMs };
+  // Members that a message wakes queue behind each other, so each one's wait grows with their number.
+  const waitFraction = (last.sharedCores?.waitFraction ?? 0) * ratio;
+  return { cores: grown(coresOf), memoryBytes: grown(memoryOf), runMs: plannedMs(spec) + overheadMs, waitFraction };
 }

@@ -1,4 +1,5 @@
 /** Whether a run's steady state carried its load, and if not, what was the limit. */
+
 import { FULL_UPLINK } from '../model/plans/uplink-queue.ts';
 import { describeInjectorLimit, type InjectorLimit } from '../model/recorded/injector.ts';
 import { describeLag } from '../model/results/lag.ts';
@@ -6,6 +7,7 @@ import type { SloInput } from '../model/verdict.ts';
 import { formatNumber, percent } from '../util/format.ts';
 import { rateText } from './load.ts';
 import type { LoadLimit } from './rows.ts';
+import type { WithSharedCores } from './shared-cores.ts';
 import type { SteadyLoad } from './steady-state.ts';
 
 /** A service that sheds its excess load has no backlog. */
@@ -15,7 +17,7 @@ const MIN_REFUSED = 3;
 /** Buffers hide a slight overload for longer than a run lasts, so from this utilization on no backlog is needed. */
 const MAX_UTILIZATION = 0.97;
 
-export interface LoadEvidence extends SloInput, Partial<SteadyLoad> {
+export interface LoadEvidence extends SloInput, Partial<SteadyLoad>, Pick<WithSharedCores, 'sharedCores'> {
   readonly isOverloaded?: true | undefined;
   readonly injectorLimit?: InjectorLimit | undefined;
 }

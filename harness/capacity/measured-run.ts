@@ -14,11 +14,12 @@ import { type LoadEvidence, loadLimitOf } from './load-limit.ts';
 import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
 import type { CapacityRun } from './rows.ts';
 import type { PhasedPlan, RunSpec, SystemPhases, SystemSetup } from './run-spec.ts';
+import { watchSharedCores } from './shared-cores.ts';
 import { writtenKeysOf } from './store-load.ts';
 
 export interface MeasuredRun
   extends CapacityRun,
-    Pick<LoadEvidence, 'backlog' | 'isOverloaded' | 'stall' | 'uplink' | 'injectorLimit'> {
+    Pick<LoadEvidence, 'backlog' | 'isOverloaded' | 'stall' | 'uplink' | 'injectorLimit' | 'sharedCores'> {
   readonly spec: RunSpec;
   readonly phases: SystemPhases;
   readonly contention?: Contention | undefined;
@@ -66,11 +67,13 @@ export function measureStored(
   const bytesBySecond = Array.from({ length: phases.steadyMs / 1000 }, () => 0);
   const [fromMs, untilMs] = windows.steady ?? [0, 0];
   const catchUp = stored.spec.kind === 'catch-up' ? watchCatchUp(plan) : undefined;
+  const sharedCores = watchSharedCores(plan.members.length, [fromMs, untilMs]);
   let isPolled = false;
   readHistory(join(stored.directory, FILES.history), (line) => {
     analyzer.line(line);
     watch(line);
     catchUp?.line(line);
+    sharedCores.line(line);
     isPolled ||= line.type === 'observe' && line.kind === 'deliver' && line.withinMs !== undefined;
     if (line.type === 'traffic') addToSeconds(bytesBySecond, fromMs, line);
   });
@@ -83,6 +86,7 @@ export function measureStored(
     ...traffic.steadyLoad(),
     // Each member of a deployment has its own host, so waiting for each other distorts the answer too.
     isOverloaded: lackedCpu(run) || run.injectorLimit !== undefined || undefined,
+    sharedCores: sharedCores.result(),
     backlog: run.backlog && run.backlog.fromMs < untilMs ? run.backlog : undefined,
   };
   return {

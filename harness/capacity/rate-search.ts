@@ -11,6 +11,7 @@ import { type Load, loadOf, type Point, roundTo } from './load.ts';
 import { HOST_LIMIT, type LoadEvidence, loadLimitOf, MIN_CARRIED, outsideLimit } from './load-limit.ts';
 import type { LoadLimit } from './rows.ts';
 import type { RunSpec } from './run-spec.ts';
+import { sharedCoresReason } from './shared-cores.ts';
 
 const FIRST_RATE = 20;
 const [MIN_RATE, MAX_RATE] = [0.5, 20_000];
@@ -84,6 +85,8 @@ function missOf(trial: Trial, { slos }: SloEvaluation, given: readonly Slo[]): R
     const slo = given.find(({ name, text }) => name === metric && text === threshold);
     const cause = slo && doubtAbout(slo, trial)?.cause;
     if (cause === 'stall') return blame(HOST_LIMIT);
+    const waiting = sharedCoresReason(trial, metric);
+    if (waiting !== undefined) return blame({ by: 'host', reason: waiting });
     const found = `${metric} was ${formatReading(metric, reading)}`;
     if (status === 'missed') return blame({ by: 'slo', reason: `${found}, and its SLO is ${threshold}` });
     if (cause === 'lag') return blame({ by: 'hearsay', reason: `${found}, but ${reason}` });

@@ -1,4 +1,5 @@
 /** Which values of a real system's runs can be used, and why the others cannot. */
+
 import { OVERLOADED } from '../model/recorded/overload.ts';
 import { splitStatistic } from '../model/results/measurements.ts';
 import { MAX_RATE_REACH, type Sampled } from './design.ts';
@@ -6,6 +7,7 @@ import { MIN_SIZES, type RunsByLoad } from './growth.ts';
 import { distinctLoads, isSameLoad, isSamePoint, type Point, pointText, rateText, valuesOf } from './load.ts';
 import type { MeasuredRun } from './measured-run.ts';
 import { aggregateCapacity, type Capacity, scopedName } from './rows.ts';
+import { sharedCoresReason } from './shared-cores.ts';
 
 export interface Decline {
   /** Why the metric has no value. */
@@ -22,9 +24,16 @@ export interface SystemRows extends Sampled {
   readonly uplinkBytesPerSecond?: number | undefined;
 }
 
-/** A load that was not carried spoils every value of a run, and an overloaded host its times. */
-const isSpoilt = ({ limit, isOverloaded }: MeasuredRun, name: string): boolean =>
-  limit !== undefined || (isOverloaded === true && splitStatistic(name).key.endsWith('_ms'));
+/**
+ * Says why a run's value cannot be used. A load that was not carried spoils every value, an overloaded host the times,
+ * and waiting for shared cores the latencies that it explains.
+ */
+export function whySpoilt(run: MeasuredRun, name: string): string | undefined {
+  const isTime = splitStatistic(name).key.endsWith('_ms');
+  return run.limit?.reason ?? sharedCoresReason(run, name) ?? (run.isOverloaded && isTime ? OVERLOADED : undefined);
+}
+
+const isSpoilt = (run: MeasuredRun, name: string): boolean => whySpoilt(run, name) !== undefined;
 
 export function withUsableMetrics(run: MeasuredRun): MeasuredRun {
   // The overall peak needs a crash.
@@ -81,12 +90,16 @@ export function whyUnusable(
   const key = scopedName(scope, splitStatistic(figure).key);
   const runs = all.filter(({ metrics, spec }) => key in metrics && spec.preloadKeys === point.preloadKeys);
   if (runs.length === 0) return undefined;
-  const reasonOf = ({ spec, limit }: MeasuredRun) => `with ${pointText(spec)}, ${limit?.reason ?? OVERLOADED}`;
+  const reasonOf = (run: MeasuredRun) => `with ${pointText(run.spec)}, ${whySpoilt(run, key)}`;
   const saturated = saturatedAt(all, point);
   if (saturated !== undefined) return { declined: reasonOf(saturated) };
   const usable = runs.filter((run) => !isSpoilt(run, key)).map(({ spec }) => spec);
   const spoilt = runs.findLast((run) => isSpoilt(run, key));
-  if (spoilt !== undefined && !canFit(usable, point.members)) return { declined: reasonOf(spoilt), cause: 'host' };
+  // A fit to smaller clusters whose latency was also waiting, however briefly, would extrapolate that waiting.
+  const isWaiting = (run: MeasuredRun) => !isSpoilt(run, key) && sharedCoresReason(run, key, 0) !== undefined;
+  const fitsWaiting = runs.some(isWaiting) && usable.every(({ members }) => members < point.members);
+  if (spoilt !== undefined && (fitsWaiting || !canFit(usable, point.members)))
+    return { declined: reasonOf(spoilt), cause: 'host' };
   const highest = Math.max(...usable.map(({ ratePerSecond = 0 }) => ratePerSecond));
   return (point.ratePerSecond ?? 0) > MAX_RATE_REACH * highest
     ? { declined: `no run carried more than ${rateText(highest)}`, cause: 'host' }

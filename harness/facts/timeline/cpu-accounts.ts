@@ -4,7 +4,7 @@ import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { LatenessLine, UsageLine } from '../../model/history.ts';
 
 /** From this many members for each core, even a correct cluster starves itself whenever all of them have work. */
-const CROWDED_MEMBERS_PER_CORE = 4;
+export const CROWDED_MEMBERS_PER_CORE = 4;
 
 /** A member that was sampled this recently counts as running. */
 const RECENT_NS = 3e9;
