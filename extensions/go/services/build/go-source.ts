@@ -1,10 +1,10 @@
 /** What a declaration says about its Go program. */
 import { dirname, isAbsolute, normalize, resolve } from 'node:path';
 import { UserError, unknownName } from '../../../../harness/model/errors.ts';
-import type { GoSource as DeclaredSource, FilePatch, Patches } from '../../../../harness/model/system.ts';
+import type { GoSource as DeclaredSource, Patches } from '../../../../harness/model/system.ts';
 import { type GoSource, isPublished } from '../../../../harness/model/systems/go-source.ts';
 
-export type { FilePatch, Patches };
+export type { Patches };
 
 const isText = (value: unknown): value is string => typeof value === 'string' && value !== '';
 const isImportPath = (value: unknown): boolean => isText(value) && /^\w[\w.~/+-]*$/.test(value);
