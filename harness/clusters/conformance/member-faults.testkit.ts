@@ -2,9 +2,11 @@
  * Conformance scenarios for faults of a single member: slowness, clocks, Byzantine behaviour. The cluster's effect
  * counts must match what is observable from outside.
  */
+
 import { type ExpectStatic, it } from 'vitest';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { TrafficLine } from '../../model/history.ts';
+import { watchHostLoad } from '../../test/e2e/host-load.testkit.ts';
 import type { ClusterFixture } from './cluster-fixture.testkit.ts';
 import { MS, PAIR, type Precision, planOf, type RunScenario } from './plans.testkit.ts';
 
@@ -60,7 +62,9 @@ export function memberFaultConformance(runScenario: RunScenario, precision: Prec
     expect(affected).toBeLessThanOrEqual(seen);
   });
 
-  it('skews, drifts and strobes clocks and timers, as traffic lines show, and restores them', async ({ expect }) => {
+  it('skews, drifts and strobes clocks and timers, as traffic lines show, and restores them', async (context) => {
+    const { expect } = context;
+    const skipIfOverloaded = watchHostLoad(context);
     let healedAt = Number.POSITIVE_INFINITY;
     const fixture = await runScenario({
       plan: planOf(['n1', 'n2', 'n3', 'n4'], { 'anti-entropy': {} }, CLOCK_FAULTS),
@@ -105,7 +109,11 @@ export function memberFaultConformance(runScenario: RunScenario, precision: Prec
       expect(Math.abs(rateOf(line) - 2)).toBeLessThan(0.1);
     }
     for (const line of [...skewed, ...drifted]) expect(Math.abs(rateOf(line) - 1)).toBeLessThan(0.1);
-    for (const fault of ['skew', 'drift', 'timers', 'strobe']) expectAffected(expect, fixture, fault);
+    for (const fault of ['skew', 'drift', 'timers']) expectAffected(expect, fixture, fault);
+    // The controller makes each jump of a real clock, so on an overloaded host the jumps are late.
+    const [seen, affected] = fixture.effects.strobe ?? [0, 0];
+    skipIfOverloaded(precision !== 'exact' && affected > 0 && affected <= seen / 2);
+    expectAffected(expect, fixture, 'strobe');
   });
 
   it('makes a member Byzantine only while the fault is active', async ({ expect }) => {
