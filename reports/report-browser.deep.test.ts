@@ -20,7 +20,7 @@ function write(directory: string, name: string, hostile: string): string {
   return pathToFileURL(path).href;
 }
 
-test('opens at 400 and 1400 px without errors, requests or overflow', { timeout: 120_000 }, async (context) => {
+test('opens at 400 and 1400 px without errors, requests or overflow', async (context) => {
   if (NO_BROWSER) {
     console.warn(`SKIPPED: the report was not opened in a browser: ${NO_BROWSER}`);
     context.skip(NO_BROWSER);
@@ -125,9 +125,7 @@ test('the pages of a run, of several runs and of a comparison are accessible', a
   }
 });
 
-test('labels never overlap in a space-time diagram of seven members', {
-  timeout: 60_000,
-}, async (context) => {
+test('labels never overlap in a space-time diagram of seven members', async (context) => {
   if (NO_BROWSER) {
     context.skip(NO_BROWSER);
     return;

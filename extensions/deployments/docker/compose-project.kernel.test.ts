@@ -50,7 +50,6 @@ const missing = hasTools ? whyNoPrivateEngine() : 'install serf, and docker-comp
 
 it.skipIf(skipLoudly("Compose's hooks", missing))(
   'restarts a service as Compose does, and writes none of its secrets',
-  { timeout: 400_000 },
   async () => {
     const cwd = mkdtempSync(join(tmpdir(), 'hearsay-compose-'));
     const server = await startPrivateEngine('compose');

@@ -35,7 +35,7 @@ wait
 const skipReason = hasProgram(process.env, 'redis-server') ? undefined : 'apt-get install redis-server';
 const isSkipped = skipLoudly('servers in one container', skipReason) || skipLoudly('servers in one container');
 
-describe.skipIf(isSkipped)('servers in one container', { timeout: 180_000 }, () => {
+describe.skipIf(isSkipped)('servers in one container', () => {
   let server: TestEngine;
   let container: Docker.Container;
   const directory = mkdtempSync(join(tmpdir(), 'hearsay-one-container-'));

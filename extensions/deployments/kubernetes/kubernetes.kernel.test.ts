@@ -38,7 +38,7 @@ const runNemesis = (name: string, hearsayImage: string | undefined, ...faults: s
 const hearsayKubectl = () => resolveKubectl({ namespace: HEARSAY_NAMESPACE });
 const verdictOf = (name: string): RunVerdict => JSON.parse(readFileSync(join(dir, name, 'verdict.json'), 'utf8'));
 
-describe.skipIf(isSkipped)('a cluster in Kubernetes', { timeout: 300_000 }, () => {
+describe.skipIf(isSkipped)('a cluster in Kubernetes', () => {
   it('can be observed with `watch`', async () => {
     const { exitCode, stdout } = await hearsay('watch', ...MEMBERS, '--for', '5s');
     expect([exitCode, stdout]).toEqual([0, expect.stringContaining('all 6 members agreed throughout')]);

@@ -117,7 +117,7 @@ const RESTORED = expect.stringMatching(/^restored: 6 pods running/);
 const KILL_INJECTOR =
   'for p in /proc/[0-9]*; do case $(cat $p/comm) in hearsay-inject*) [ "$(cat $p/cgroup)" != "$(cat /proc/self/cgroup)" ] || kill -9 $(basename $p);; esac; done';
 
-describe.skipIf(isSkipped)("a user's pods", { timeout: 600_000 }, () => {
+describe.skipIf(isSkipped)("a user's pods", () => {
   it("receive all of a run's requests, even if the kubectl context is switched mid-run", async () => {
     const { uids } = await startRedis('shape-context');
     const { env, config } = await kubeconfigIn('shape-context');

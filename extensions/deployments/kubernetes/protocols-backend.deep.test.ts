@@ -39,7 +39,7 @@ else if (verb === 'attach') {
 }
 `;
 
-test('members run in one pod per schedulable node, and faults take effect there', { timeout: 120_000 }, async () => {
+test('members run in one pod per schedulable node, and faults take effect there', async () => {
   writeFileSync(join(dir, 'kubectl'), KUBECTL, { mode: 0o755 });
   writeFileSync(join(dir, 'package.json'), '{}');
   const args = [

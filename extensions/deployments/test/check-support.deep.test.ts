@@ -109,7 +109,7 @@ async function refusedFlags(options: Options): Promise<string[]> {
 
 test.for(SUBJECTS)(
   'every fault on every backend is accepted or gets a fix that works: %j',
-  { tags: ['slow'], timeout: 120_000 },
+  { tags: ['slow'] },
   async (subject) => {
     const refused: Record<string, string> = {};
     // A twin cannot be combined with a cold start on any backend.

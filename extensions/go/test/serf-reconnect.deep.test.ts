@@ -63,7 +63,7 @@ function restartPeak(subject: Subject, nodes: number, intervalMs: number): numbe
   return median(peaks);
 }
 
-describe.skipIf(!hasGo)('the consul model and Serf', { timeout: 600_000 }, () => {
+describe.skipIf(!hasGo)('the consul model and Serf', () => {
   it.for([
     [4, 1],
     [12, 1],

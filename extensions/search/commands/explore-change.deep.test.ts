@@ -54,7 +54,7 @@ const PROTOCOL = `export default {
   go: { package: '.', module: '${LIB}' },
 };`;
 
-describe.skipIf(!hasGo)('a search of a change to Go source (needs go)', { timeout: 600_000 }, () => {
+describe.skipIf(!hasGo)('a search of a change to Go source (needs go)', () => {
   let go: GoSandbox;
   let file: string;
   let searches = 0;

@@ -24,7 +24,7 @@ function recordIn(out: string): Pick<SearchRecord, 'runs' | 'held' | 'void' | 'f
   return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')).record : { runs: 0, held: 0, void: 0, finds: [] };
 }
 
-describe.skipIf(skipReason !== undefined)('a search against a real system', { timeout: 240_000 }, () => {
+describe.skipIf(skipReason !== undefined)('a search against a real system', () => {
   let root = '';
   let machine: TestMachine;
   beforeAll(async () => {

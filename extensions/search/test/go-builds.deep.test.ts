@@ -80,7 +80,7 @@ describe.skipIf(!hasGo)('other builds of a Go protocol (needs go)', () => {
     expect(await cli(...replay)).toMatchObject({ code: 1 });
     expect(await cli(...replay, '--break')).toMatchObject({ code: 1 });
     expect(await cli(...replay.map((word) => (word === checkout ? 'v1.0.0' : word)))).toMatchObject({ code: 0 });
-  }, 300_000);
+  });
 
   it('counts the processes that run until the end of a trial', async () => {
     const { stdout } = await cli(...SEARCH, '--faults', 'none', '--runs', '1', '--json');

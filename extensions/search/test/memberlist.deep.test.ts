@@ -29,7 +29,7 @@ function withCalls(plan: Plan, actions: Api['actions'], options: Record<string, 
   return { ...plan, workloads: [], operations, channels: plan.channels.map((channel) => ({ ...channel, options })) };
 }
 
-describe.skipIf(!hasGo)('the glue of memberlist and Serf', { timeout: 600_000 }, () => {
+describe.skipIf(!hasGo)('the glue of memberlist and Serf', () => {
   it.for(['memberlist', 'serf-library'])(
     'passes the largest call of each action of %s, with all options',
     { tags: ['slow'] },

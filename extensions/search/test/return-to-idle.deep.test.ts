@@ -7,7 +7,7 @@ import { hasGo } from '../../go/services/build/go-modules.testkit.ts';
 import { leaksAgainst } from '../differential/leaks.ts';
 import { quietPlan, run } from './go-leaks.testkit.ts';
 
-describe.skipIf(!hasGo)('return-to-idle in a Go program', { timeout: 300_000 }, () => {
+describe.skipIf(!hasGo)('return-to-idle in a Go program', () => {
   it.each([
     ['nothing', 11_000],
     ['pool', 11_000],

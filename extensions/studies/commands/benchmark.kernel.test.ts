@@ -19,43 +19,39 @@ if (skipReason !== undefined) console.error(`SKIPPED: the benchmark of two build
 const SERF = 'exec serf "$@"';
 const IDLE = { question: 'Idle?', members: 3, seconds: 3, clients: false, shows: ['idle'], faults: [] };
 
-it.skipIf(skipReason !== undefined)(
-  'refuses the runs of a binary that has changed',
-  { timeout: 400_000 },
-  async (context) => {
-    const skipIfOverloaded = watchHostLoad(context);
-    const cwd = mkdtempSync(join(tmpdir(), 'hearsay-builds-'));
-    onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
-    const install = (name: string, script: string) =>
-      writeFileSync(join(cwd, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-    for (const name of ['old', 'next']) install(name, SERF);
-    for (const name of ['short.json', 'other.json']) writeFileSync(join(cwd, name), JSON.stringify(IDLE));
-    const flags = 'benchmark --system serf --binary ./next --baseline-binary ./old --runs 1 --default-only --out out';
-    const benchmark = (cases = 'short.json') =>
-      execa(process.execPath, [join(ROOT, 'dist', 'cli.js'), ...flags.split(' '), '--cases', cases], {
-        cwd,
-        reject: false,
-      });
-    const refused = { exitCode: 64, stdout: '', stderr: expect.stringMatching(/another build.*out\/next\//) };
+it.skipIf(skipReason !== undefined)('refuses the runs of a binary that has changed', async (context) => {
+  const skipIfOverloaded = watchHostLoad(context);
+  const cwd = mkdtempSync(join(tmpdir(), 'hearsay-builds-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
+  const install = (name: string, script: string) =>
+    writeFileSync(join(cwd, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  for (const name of ['old', 'next']) install(name, SERF);
+  for (const name of ['short.json', 'other.json']) writeFileSync(join(cwd, name), JSON.stringify(IDLE));
+  const flags = 'benchmark --system serf --binary ./next --baseline-binary ./old --runs 1 --default-only --out out';
+  const benchmark = (cases = 'short.json') =>
+    execa(process.execPath, [join(ROOT, 'dist', 'cli.js'), ...flags.split(' '), '--cases', cases], {
+      cwd,
+      reject: false,
+    });
+  const refused = { exitCode: 64, stdout: '', stderr: expect.stringMatching(/another build.*out\/next\//) };
 
-    const first = await benchmark();
-    skipIfOverloaded(first.exitCode === 2 && first.stderr.includes(OVERLOADED));
-    expect(first.exitCode, first.stderr).toBe(0);
-    install('next', 'exit 1');
-    expect(await benchmark()).toMatchObject(refused);
-    expect(await benchmark('other.json')).toMatchObject(refused);
-    rmSync(join(cwd, 'next'));
-    expect(await benchmark()).toMatchObject({ exitCode: 69, stdout: '' });
-    install('next', SERF);
-    expect(await benchmark()).toMatchObject({ stdout: first.stdout, stderr: expect.stringContaining('reusing 2') });
+  const first = await benchmark();
+  skipIfOverloaded(first.exitCode === 2 && first.stderr.includes(OVERLOADED));
+  expect(first.exitCode, first.stderr).toBe(0);
+  install('next', 'exit 1');
+  expect(await benchmark()).toMatchObject(refused);
+  expect(await benchmark('other.json')).toMatchObject(refused);
+  rmSync(join(cwd, 'next'));
+  expect(await benchmark()).toMatchObject({ exitCode: 69, stdout: '' });
+  install('next', SERF);
+  expect(await benchmark()).toMatchObject({ stdout: first.stdout, stderr: expect.stringContaining('reusing 2') });
 
-    // A run without a digest, and then a rebuild that prints the same version.
-    const run = join(cwd, 'out/next/default/short/run-1');
-    rmSync(join(run, 'finished.txt'));
-    const { build: _, ...summary } = JSON.parse(readFileSync(join(run, 'summary.json'), 'utf8'));
-    writeFileSync(join(run, 'summary.json'), JSON.stringify(summary));
-    expect(await benchmark()).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('no digest') });
-    install('next', `true\n${SERF}`);
-    expect(await benchmark()).toMatchObject(refused);
-  },
-);
+  // A run without a digest, and then a rebuild that prints the same version.
+  const run = join(cwd, 'out/next/default/short/run-1');
+  rmSync(join(run, 'finished.txt'));
+  const { build: _, ...summary } = JSON.parse(readFileSync(join(run, 'summary.json'), 'utf8'));
+  writeFileSync(join(run, 'summary.json'), JSON.stringify(summary));
+  expect(await benchmark()).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('no digest') });
+  install('next', `true\n${SERF}`);
+  expect(await benchmark()).toMatchObject(refused);
+});

@@ -21,25 +21,21 @@ async function run(seed: number, twins: number, ...flags: string[]) {
   return { ...ran, order, safety, packets };
 }
 
-describe.skipIf(skipReason !== undefined || !hasProgram(process.env, 'cometbft'))(
-  'CometBFT',
-  { timeout: 300_000 },
-  () => {
-    it('is valid under all four nemeses', async () => {
-      const { code, order, safety, output } = await run(1, 1, '--loss', '0.1', '--clock-skew', '500ms');
-      expect([code, order, safety], output).toEqual([EXIT.ok, 'valid', 'valid']);
-    });
+describe.skipIf(skipReason !== undefined || !hasProgram(process.env, 'cometbft'))('CometBFT', () => {
+  it('is valid under all four nemeses', async () => {
+    const { code, order, safety, output } = await run(1, 1, '--loss', '0.1', '--clock-skew', '500ms');
+    expect([code, order, safety], output).toEqual([EXIT.ok, 'valid', 'valid']);
+  });
 
-    it.each(seeds(20))('is safe with one twin, seed %i', async (seed) => {
-      const { order, safety, packets, output } = await run(seed, 1);
-      expect([order, safety], output).toEqual(['valid', 'valid']);
-      expect(packets).toBeGreaterThan(0);
-    });
+  it.each(seeds(20))('is safe with one twin, seed %i', async (seed) => {
+    const { order, safety, packets, output } = await run(seed, 1);
+    expect([order, safety], output).toEqual(['valid', 'valid']);
+    expect(packets).toBeGreaterThan(0);
+  });
 
-    it('forks with two twins in at least 9 of 10 runs', { timeout: 3_000_000 }, async () => {
-      const unforked: number[] = [];
-      for (const seed of seeds(10)) if ((await run(seed, 2)).order !== 'invalid') unforked.push(seed);
-      expect(unforked.length, `seeds ${unforked}`).toBeLessThanOrEqual(1);
-    });
-  },
-);
+  it('forks with two twins in at least 9 of 10 runs', { timeout: 3_000_000 }, async () => {
+    const unforked: number[] = [];
+    for (const seed of seeds(10)) if ((await run(seed, 2)).order !== 'invalid') unforked.push(seed);
+    expect(unforked.length, `seeds ${unforked}`).toBeLessThanOrEqual(1);
+  });
+});

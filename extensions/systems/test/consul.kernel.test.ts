@@ -12,7 +12,7 @@ import { consul } from '../adapters/consul/consul.ts';
 
 const skipReason = await whySystemCannotRun('consul', consul.install);
 
-describe.skipIf(skipReason !== undefined)('three real Consul servers and a client agent', { timeout: 240_000 }, () => {
+describe.skipIf(skipReason !== undefined)('three real Consul servers and a client agent', () => {
   let runs: SystemTestRunner;
   beforeAll(async () => {
     runs = await SystemTestRunner.create();

@@ -23,35 +23,31 @@ const CASES = [
 
 for (const { system, program, config, confirmed } of CASES) {
   const skipReason = await whySystemCannotRun(program, `apt-get install ${program}`);
-  it.skipIf(skipReason !== undefined).concurrent(
-    `${system} encrypts, and keeps a foreign member out`,
-    { timeout: 120_000 },
-    async () => {
-      const runs = await SystemTestRunner.create();
-      try {
-        const file = join(runs.root, 'config');
-        writeFileSync(file, config);
-        const { verdict, verdictOf } = await runs.run(
-          '--system',
-          system,
-          '--config',
-          file,
-          '--members',
-          '3',
-          '--workload',
-          'membership',
-          '--foreign-member',
-          'n3',
-          '--profile',
-          'quick',
-          '--time',
-          '10s',
-        );
-        expect(verdictOf('cluster-isolation')).toBe('valid');
-        expect(verdict.configReadBack).toMatchObject({ equal: confirmed, differences: [] });
-      } finally {
-        await runs.end();
-      }
-    },
-  );
+  it.skipIf(skipReason !== undefined).concurrent(`${system} encrypts, and keeps a foreign member out`, async () => {
+    const runs = await SystemTestRunner.create();
+    try {
+      const file = join(runs.root, 'config');
+      writeFileSync(file, config);
+      const { verdict, verdictOf } = await runs.run(
+        '--system',
+        system,
+        '--config',
+        file,
+        '--members',
+        '3',
+        '--workload',
+        'membership',
+        '--foreign-member',
+        'n3',
+        '--profile',
+        'quick',
+        '--time',
+        '10s',
+      );
+      expect(verdictOf('cluster-isolation')).toBe('valid');
+      expect(verdict.configReadBack).toMatchObject({ equal: confirmed, differences: [] });
+    } finally {
+      await runs.end();
+    }
+  });
 }

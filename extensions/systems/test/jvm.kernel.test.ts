@@ -18,7 +18,7 @@ const SYSTEMS: readonly (readonly [system: AnySystem, time: string])[] = [
 describe.each(SYSTEMS)('$name', async (system, time) => {
   const skipReason = await whySystemCannotRun(system.program, system.install);
 
-  it.skipIf(skipReason !== undefined)('three members detect that one has crashed', { timeout: 400_000 }, async () => {
+  it.skipIf(skipReason !== undefined)('three members detect that one has crashed', async () => {
     const runs = await SystemTestRunner.create();
     try {
       const flags = ['--system', system.name, '--profile', 'quick', '--nodes', '3', '--time', time, '--kill', 'n3'];

@@ -19,7 +19,7 @@ const skipReason = isX64 ? await whySystemCannotRun('redis-server', 'apt-get ins
 const whyUnknown = ({ properties }: RunVerdict): string =>
   properties.flatMap(({ name, verdict, reason }) => (verdict === 'unknown' ? `${name}: ${reason}` : [])).join('\n');
 
-describe.skipIf(skipReason !== undefined)('six real Redis Cluster members', { timeout: 240_000 }, () => {
+describe.skipIf(skipReason !== undefined)('six real Redis Cluster members', () => {
   let runs: SystemTestRunner;
   beforeAll(async () => {
     runs = await SystemTestRunner.create();

@@ -7,7 +7,6 @@ const skipReason = await whySystemCannotRun('tarantool', 'apt-get install tarant
 
 it.skipIf(skipReason !== undefined)(
   'five members detect a crash, and accept the member again after its restart',
-  { timeout: 120_000 },
   async () => {
     const runs = await SystemTestRunner.create();
     try {

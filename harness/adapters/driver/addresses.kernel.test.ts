@@ -8,7 +8,7 @@ import { SystemTestRunner } from './system-runs.testkit.ts';
 
 const skipReason = await whySystemCannotRun('serf', 'apt-get install serf');
 
-describe.skipIf(skipReason !== undefined)('reused addresses of Serf', { timeout: 120_000 }, () => {
+describe.skipIf(skipReason !== undefined)('reused addresses of Serf', () => {
   let runs: SystemTestRunner;
   beforeAll(async () => {
     runs = await SystemTestRunner.create();

@@ -29,7 +29,7 @@ async function run(script: string, subject = ['--system', 'serf', '--profile', '
   return { ...(await controller.end()), stderr: controller.stderr };
 }
 
-describe.skipIf(skipReason !== undefined)('a start script', { timeout: 240_000 }, () => {
+describe.skipIf(skipReason !== undefined)('a start script', () => {
   const refusal = { code: EXIT.unavailable, stderr: expect.stringContaining('foreground') };
 
   it.each(['serf "$@" &', 'setsid -f serf "$@"', DAEMONIZE])(

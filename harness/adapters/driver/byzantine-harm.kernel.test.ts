@@ -8,7 +8,6 @@ import { SystemTestRunner } from './system-runs.testkit.ts';
 const ETCD = fileURLToPath(new URL('../../../examples/systems/etcd.mjs', import.meta.url));
 const noEtcd = await whySystemCannotRun('etcd', 'apt-get install etcd-server');
 const noRedis = await whySystemCannotRun('redis-server', 'apt-get install redis-server');
-const OPTIONS = { timeout: 300_000 };
 
 async function runnerOf(...common: readonly string[]) {
   const runs = await SystemTestRunner.create();
@@ -16,7 +15,7 @@ async function runnerOf(...common: readonly string[]) {
   return (...flags: readonly string[]) => runs.run(...common, '--time', '14s', ...flags);
 }
 
-it.skipIf(noEtcd !== undefined)('one twin across a partition splits etcd', OPTIONS, async () => {
+it.skipIf(noEtcd !== undefined)('one twin across a partition splits etcd', async () => {
   const run = await runnerOf('--system', ETCD, '--members', '3', '--rate', '30', '--partition');
   const { verdict, verdictOf } = await run('--byzantine', 'n1:twin');
   expect(verdictOf('fault-effect')).toBe('valid');
@@ -25,7 +24,7 @@ it.skipIf(noEtcd !== undefined)('one twin across a partition splits etcd', OPTIO
   expect((await run()).verdict.verdict).toBe('valid');
 });
 
-it.skipIf(noRedis !== undefined)("Redis loses the writes of a master's twin, and recovers", OPTIONS, async () => {
+it.skipIf(noRedis !== undefined)("Redis loses the writes of a master's twin, and recovers", async () => {
   const run = await runnerOf('--system', 'redis', '--profile', 'quick', '--rate', '50');
   const { verdict } = await run('--byzantine', 'n1:twin');
   expect(verdict.verdict).toBe('valid');

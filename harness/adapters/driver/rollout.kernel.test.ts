@@ -7,7 +7,6 @@ const skipReason = await whySystemCannotRun('redis-server', 'apt-get install red
 
 it.skipIf(skipReason !== undefined)(
   'members exit on SIGTERM, and each step waits until the new version is ready at a new address',
-  { timeout: 240_000 },
   async () => {
     const runs = await SystemTestRunner.create();
     try {

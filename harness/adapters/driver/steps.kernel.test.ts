@@ -8,7 +8,7 @@ import { SystemTestRunner } from './system-runs.testkit.ts';
 const skipReason = await whySystemCannotRun('redis-server', 'apt-get install redis-server');
 const example = (file: string) => fileURLToPath(new URL(`../../../examples/replacement/${file}`, import.meta.url));
 
-describe.skipIf(skipReason !== undefined)('operator steps on real members', { timeout: 120_000 }, () => {
+describe.skipIf(skipReason !== undefined)('operator steps on real members', () => {
   let runs: SystemTestRunner;
   beforeAll(async () => {
     runs = await SystemTestRunner.create();

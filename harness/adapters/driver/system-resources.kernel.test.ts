@@ -30,7 +30,7 @@ const FAULTS = [
   { type: 'kill', id: 'emptied', targets: ['n6'], restart: 'without-state', atMs: 2000, untilMs: 3000 },
 ];
 
-describe.skipIf(skipLoudly(TITLE, reason))(TITLE, { timeout: 240_000 }, () => {
+describe.skipIf(skipLoudly(TITLE, reason))(TITLE, () => {
   let engine: TestEngine;
   let root = '';
   beforeAll(async () => {

@@ -33,20 +33,16 @@ const releaseOf = (version: number, signal: string, log: string) => ({
   };`,
 });
 
-it.skipIf(skipReason !== undefined)(
-  'each process has its own adapter, and keeps the directory',
-  { timeout: 120_000 },
-  async () => {
-    const [scratch, runs] = [new Scratch(), await SystemTestRunner.create()];
-    onTestFinished(() => runs.end().finally(() => scratch.remove()));
-    const at = (path: string): string => join(scratch.path, path);
-    writeFiles(at('old'), releaseOf(1, 'SIGTERM', at('stops')));
-    writeFiles(at('new'), releaseOf(2, 'SIGINT', at('stops')));
-    const { verdictOf } = await runs.run(
-      ...['--system', at('old/adapter.mjs'), '--upgrade-to', at('new/adapter.mjs')],
-      ...['--members', '2', '--time', '8s', '--rollout', 'n2,same-address,rollback,extend'],
-    );
-    expect(readFileSync(at('stops'), 'utf8')).toBe('1 limit1 1 true\n12 limit2 1 true\n');
-    expect(['fault-effect', 'readiness', 'no-crash'].map(verdictOf)).toEqual(['valid', 'valid', 'valid']);
-  },
-);
+it.skipIf(skipReason !== undefined)('each process has its own adapter, and keeps the directory', async () => {
+  const [scratch, runs] = [new Scratch(), await SystemTestRunner.create()];
+  onTestFinished(() => runs.end().finally(() => scratch.remove()));
+  const at = (path: string): string => join(scratch.path, path);
+  writeFiles(at('old'), releaseOf(1, 'SIGTERM', at('stops')));
+  writeFiles(at('new'), releaseOf(2, 'SIGINT', at('stops')));
+  const { verdictOf } = await runs.run(
+    ...['--system', at('old/adapter.mjs'), '--upgrade-to', at('new/adapter.mjs')],
+    ...['--members', '2', '--time', '8s', '--rollout', 'n2,same-address,rollback,extend'],
+  );
+  expect(readFileSync(at('stops'), 'utf8')).toBe('1 limit1 1 true\n12 limit2 1 true\n');
+  expect(['fault-effect', 'readiness', 'no-crash'].map(verdictOf)).toEqual(['valid', 'valid', 'valid']);
+});

@@ -21,7 +21,7 @@ const whyNot = missing === undefined ? whyNoPrivateEngine() : `no ${missing}`;
 it.skipIf(whyNot !== undefined && skipLoudly('capacity from a file', whyNot)).for([
   ['simulated', 'cluster: sim'],
   ['measured', 'image: service\nbuild: CGO_ENABLED=0 go build -o service . && docker build -t service .'],
-])('gives %s values for a service', { timeout: 600_000 }, async ([basis, lines], context) => {
+])('gives %s values for a service', async ([basis, lines], context) => {
   const skipIfOverloaded = watchHostLoad(context);
   const cwd = mkdtempSync(join(tmpdir(), 'hearsay-capacity-'));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));

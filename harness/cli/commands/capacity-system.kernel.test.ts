@@ -17,7 +17,7 @@ const skipReason = !hasProgram(process.env, 'redis-server')
   : (await netnsSkipReason('root')) && (await netnsSkipReason('rootless'));
 if (skipReason !== undefined) console.error(`SKIPPED: the capacity of real Redis: ${skipReason}`);
 
-it.skipIf(skipReason !== undefined)('measures real clusters, and resumes', { timeout: 400_000 }, async (context) => {
+it.skipIf(skipReason !== undefined)('measures real clusters, and resumes', async (context) => {
   const skipIfOverloaded = watchHostLoad(context);
   const cwd = mkdtempSync(join(tmpdir(), 'hearsay-capacity-'));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));

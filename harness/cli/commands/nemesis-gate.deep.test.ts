@@ -72,7 +72,6 @@ test('both sides get the same seeds and fault times, and compare repeats the res
 
 test('a killed gate loses no finished run, and reuses none of a side whose build changed', {
   tags: ['slow'],
-  timeout: 180_000,
 }, async () => {
   const [out, old, next] = ['killed', 'old.mjs', 'next.mjs'].map((name) => join(root, name)) as [
     string,
@@ -108,7 +107,7 @@ test('a killed series resumes to the result of one that was not, and is then clo
   expect(finishedRuns(killed)).toMatchObject(kept);
   expect(summaryIn(killed)).toEqual(summaryIn(whole));
   expect((await callCli(...args, killed)).stderr).toContain('not empty');
-}, 180_000);
+});
 
 test.each([
   [['--max-runs', '20'], 'no effect without --against'],

@@ -52,17 +52,13 @@ test.each([
   ['undecided', 2, ['compare', at('old'), at('few')]],
   ['missed', 3, ['compare', at('old'), at('few'), '--gate']],
   ['no-baseline', 2, ['compare', at('gone'), at('old'), '--gate']],
-])(
-  'the files of "%s" agree with exit code %d, also when regenerated',
-  { timeout: 120_000 },
-  async (name, code, args) => {
-    expect(await callCli(...args, '--out', at(name))).toMatchObject({ code });
-    expectAgreement(at(name), code);
-    for (const file of ['junit.xml', 'metrics.prom', 'summary.md']) rmSync(join(at(name), file));
-    expect(await callCli('check', at(name), '--write')).toMatchObject({ code });
-    expectAgreement(at(name), code);
-  },
-);
+])('the files of "%s" agree with exit code %d, also when regenerated', async (name, code, args) => {
+  expect(await callCli(...args, '--out', at(name))).toMatchObject({ code });
+  expectAgreement(at(name), code);
+  for (const file of ['junit.xml', 'metrics.prom', 'summary.md']) rmSync(join(at(name), file));
+  expect(await callCli('check', at(name), '--write')).toMatchObject({ code });
+  expectAgreement(at(name), code);
+});
 
 const plan = testPlan([], [{ id: 'k', type: 'kill', targets: ['n1'], restart: 'with-state', atMs: 0, untilMs: 900 }]);
 const mostly = <const T>(usual: T, ...rare: T[]) =>
@@ -94,7 +90,7 @@ const experiment = fc.record({
   interruptedOf: mostly<number | undefined>(undefined, 20),
 });
 
-test('the files of random series and comparisons agree with their exit codes', { timeout: 120_000 }, async () => {
+test('the files of random series and comparisons agree with their exit codes', async () => {
   const codes = new Set<number>();
   const property = fc.asyncProperty(experiment, async ({ before, after, lines, ...context }) => {
     const dir = mkdtempSync(at('random-'));

@@ -127,7 +127,7 @@ for (const [where, why, backendOf, twinTags, tags] of [
   ['docker', whyNoEngine(), async () => dockerBackend({ hosts: [await dockerHost()] }), [], SLOW],
   ['a Swarm', whyNoSwarm(), swarmBackend, SLOW, SLOW],
 ] as const) {
-  describe.skipIf(why !== undefined && skipLoudly(where, why))(`copies on ${where}`, { timeout: 180_000 }, () => {
+  describe.skipIf(why !== undefined && skipLoudly(where, why))(`copies on ${where}`, () => {
     it('gives each peer one of two processes at an address, under other faults', { tags: [...twinTags] }, async () => {
       const twin: PlannedFault = { ...COPY, type: 'twin', targets: ['n1', 'n2'], peers: ['n4'] };
       const others: PlannedFault[] = [
@@ -199,7 +199,7 @@ for (const [cluster, why] of [
   ['netns', await netnsSkipReason('root')],
   ['docker', whyNoEngine()],
 ] as const) {
-  describe.skipIf(why !== undefined)(`a run with a twin on ${cluster}`, { timeout: 180_000 }, () => {
+  describe.skipIf(why !== undefined)(`a run with a twin on ${cluster}`, () => {
     /** `prelude` is code that each member runs first. */
     async function startRun(prelude: string) {
       const scratch = new Scratch();

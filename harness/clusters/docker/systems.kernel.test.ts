@@ -27,7 +27,7 @@ const SUBNET = '198.18.249';
 const skipReason = hasProgram(process.env, 'serf') ? undefined : 'apt-get install serf';
 const isSkipped = skipLoudly('products in containers', skipReason) || skipLoudly('products in containers');
 
-describe.skipIf(isSkipped)('real systems in containers', { timeout: 240_000 }, () => {
+describe.skipIf(isSkipped)('real systems in containers', () => {
   let server: TestEngine;
   let engine: Docker;
   let directory = '';

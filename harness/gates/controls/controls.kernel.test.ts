@@ -8,7 +8,7 @@ import { runControls } from './run-controls.ts';
 const skipReason = await netnsSkipReason('root');
 if (skipReason !== undefined) console.error(`SKIPPED: negative controls: ${skipReason}`);
 
-describe.skipIf(skipReason !== undefined)('negative controls', { timeout: 240_000 }, () => {
+describe.skipIf(skipReason !== undefined)('negative controls', () => {
   it.concurrent.each([
     ['constant-view.mjs', 'views'],
     ['one-reader.mjs', 'reads'],

@@ -73,7 +73,7 @@ function expectRate(cases: readonly boolean[], rate: number): void {
   expect(found).toBeGreaterThanOrEqual(rate - 3 * Math.sqrt((rate * (1 - rate)) / cases.length));
 }
 
-describe.for(['go', 'node', 'jvm'] as const)('a service like %s', { timeout: 120_000 }, (runtime) => {
+describe.for(['go', 'node', 'jvm'] as const)('a service like %s', (runtime) => {
   it('passes against itself at the first look', () => {
     const gates = gatesOf(runtime, {});
     expectRate(

@@ -11,32 +11,30 @@ const FLAGS = ['--workload', 'broadcast', '--strict', '--time', '4s'];
 const namesOf = ({ properties }: RunVerdict, wanted: string): string[] =>
   properties.filter(({ verdict }) => verdict === wanted).map(({ name }) => name);
 
-describe
-  .skipIf(skipReason !== undefined)
-  .concurrent('a service that claims reliable broadcast', { timeout: 120_000 }, () => {
-    it('is refused if its adapter reports no deliveries', async ({ expect }) => {
-      const { code, output } = await nemesis('claims.mjs', ...FLAGS, '--set', 'service.flaw=drop');
-      expect(code, output).toBe(EXIT.usage);
-      expect(output).toMatch(/broadcast-safety.*onDelivery\(\) or deliveries\(\)/);
-    });
-
-    it('is invalid if it forwards nothing', async ({ expect }) => {
-      const { code, output, verdict } = await nemesis('deliveries.mjs', ...FLAGS, '--set', 'service.flaw=drop');
-      expect(code, output).toBe(EXIT.invalid);
-      expect(namesOf(verdict(), 'invalid')).toContain('coverage');
-      expect(verdict().properties.find(({ name }) => name === 'broadcast-safety')?.violations).toBeGreaterThan(0);
-      expect(verdict().metrics.broadcasts_complete_share).toBe(0);
-    });
-
-    it('is valid without the flaw, although its list has the values of other workloads', async ({ expect }) => {
-      const { code, output, verdict } = await nemesis('deliveries.mjs', '--strict', '--time', '4s');
-      expect(code, output).toBe(EXIT.ok);
-      expect(namesOf(verdict(), 'valid')).toEqual(expect.arrayContaining(['delivery', 'coverage', 'broadcast-safety']));
-      expect(verdict().metrics.broadcasts_complete_share).toBe(1);
-    });
+describe.skipIf(skipReason !== undefined).concurrent('a service that claims reliable broadcast', () => {
+  it('is refused if its adapter reports no deliveries', async ({ expect }) => {
+    const { code, output } = await nemesis('claims.mjs', ...FLAGS, '--set', 'service.flaw=drop');
+    expect(code, output).toBe(EXIT.usage);
+    expect(output).toMatch(/broadcast-safety.*onDelivery\(\) or deliveries\(\)/);
   });
 
-describe.skipIf(skipReason !== undefined).concurrent('a bus without views or claims', { timeout: 120_000 }, () => {
+  it('is invalid if it forwards nothing', async ({ expect }) => {
+    const { code, output, verdict } = await nemesis('deliveries.mjs', ...FLAGS, '--set', 'service.flaw=drop');
+    expect(code, output).toBe(EXIT.invalid);
+    expect(namesOf(verdict(), 'invalid')).toContain('coverage');
+    expect(verdict().properties.find(({ name }) => name === 'broadcast-safety')?.violations).toBeGreaterThan(0);
+    expect(verdict().metrics.broadcasts_complete_share).toBe(0);
+  });
+
+  it('is valid without the flaw, although its list has the values of other workloads', async ({ expect }) => {
+    const { code, output, verdict } = await nemesis('deliveries.mjs', '--strict', '--time', '4s');
+    expect(code, output).toBe(EXIT.ok);
+    expect(namesOf(verdict(), 'valid')).toEqual(expect.arrayContaining(['delivery', 'coverage', 'broadcast-safety']));
+    expect(verdict().metrics.broadcasts_complete_share).toBe(1);
+  });
+});
+
+describe.skipIf(skipReason !== undefined).concurrent('a bus without views or claims', () => {
   it.for([
     ['drop', ['coverage']],
     ['duplicate', ['delivery']],
@@ -47,9 +45,7 @@ describe.skipIf(skipReason !== undefined).concurrent('a bus without views or cla
     expect(namesOf(verdict(), 'invalid')).toEqual(violated);
   });
 
-  it('fails for what it loses to a twin only with --strict', { tags: ['slow'], timeout: 240_000 }, async ({
-    expect,
-  }) => {
+  it('fails for what it loses to a twin only with --strict', { tags: ['slow'] }, async ({ expect }) => {
     const withTwin = (...flags: string[]) => nemesis('bus-adapter.mjs', '--time', '8s', '--byzantine', '1', ...flags);
     const [plain, strict] = await Promise.all([withTwin(), withTwin('--strict')]);
     expect(plain.code, plain.output).toBe(EXIT.ok);
@@ -66,7 +62,7 @@ describe.skipIf(skipReason !== undefined).concurrent('a bus without views or cla
 for (const [system, program] of Object.entries({ serf: 'serf', redis: 'redis-server', consul: 'consul' })) {
   const isMissing = (await whySystemCannotRun(program, `install ${program}`)) !== undefined;
   // Only the full run of CI builds Consul.
-  const options = { timeout: 180_000, tags: system === 'consul' ? ['slow'] : [] };
+  const options = { tags: system === 'consul' ? ['slow'] : [] };
   it.skipIf(isMissing).concurrent(`${system} delivers its broadcasts`, options, async ({ expect }) => {
     const { code, output, verdict } = await nemesis(
       system,

@@ -16,7 +16,7 @@ const SUBNET = '198.18.94';
 
 const jsonIn = (output: string) => JSON.parse(/^\{.*\}$/ms.exec(output)?.[0] ?? '');
 
-describe.skipIf(skipLoudly('a service in containers'))('a service in containers', { timeout: 400_000 }, () => {
+describe.skipIf(skipLoudly('a service in containers'))('a service in containers', () => {
   let server: TestEngine;
   let image: string;
   const directory = mkdtempSync(join(tmpdir(), 'hearsay-containers-'));

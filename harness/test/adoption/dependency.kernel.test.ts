@@ -26,19 +26,15 @@ async function expectPrepared(...flags: string[]): Promise<void> {
     expect(readFileSync(join(file.parentPath, file.name), 'utf8'), file.name).not.toContain('canary-');
 }
 
-describe.skipIf(skipReason !== undefined || !hasRedis)('a dependency', { timeout: 120_000 }, () => {
+describe.skipIf(skipReason !== undefined || !hasRedis)('a dependency', () => {
   it('serves members and twins through a partition, and the token is not stored', () => expectPrepared());
 
-  it.skipIf(skipLoudly('a dependency in a container'))(
-    'runs in a container',
-    { tags: ['slow'], timeout: 400_000 },
-    async () => {
-      const server = await startTestEngine();
-      onTestFinished(() => server.stop());
-      await expectPrepared('--cluster', 'docker', '--docker-host', server.host, '--time', '20s');
-      expect(await engineAt(server.host).listContainers({ all: true })).toEqual([]);
-    },
-  );
+  it.skipIf(skipLoudly('a dependency in a container'))('runs in a container', { tags: ['slow'] }, async () => {
+    const server = await startTestEngine();
+    onTestFinished(() => server.stop());
+    await expectPrepared('--cluster', 'docker', '--docker-host', server.host, '--time', '20s');
+    expect(await engineAt(server.host).listContainers({ all: true })).toEqual([]);
+  });
 
   it('is named if it does not start', async () => {
     const { code, output } = await run('--set', 'registry.redisFlag=nonsense');

@@ -35,57 +35,53 @@ async function watchSockets(fault: string, cluster: string, ...flags: string[]) 
   };
 }
 
-describe
-  .skipIf(await whySystemCannotRun('node', 'install Node'))
-  .concurrent("a peer's sockets", { timeout: 240_000 }, () => {
-    it('get a FIN, a RST and an ICMP error after a kill', async () => {
-      const { wasNotified, log } = await watchSockets('--kill', 'netns');
-      expect(wasNotified).toBe(true);
-      for (const event of ['connection FIN', 'connect ECONNREFUSED', 'datagram ECONNREFUSED'])
-        expect(log).toContain(event);
-    });
-
-    it('get nothing from a failed host', async () => {
-      const { wasNotified, log } = await watchSockets('--host-failure', 'netns');
-      expect(wasNotified, log).toBe(false);
-    });
-
-    it.skipIf(skipLoudly('a host failure in containers'))('get nothing from a failed container', async () => {
-      const engine = await startTestEngine();
-      const { wasNotified, log } = await watchSockets('--host-failure', 'docker', '--docker-host', engine.host).finally(
-        engine.stop,
-      );
-      expect(wasNotified, log).toBe(false);
-    });
+describe.skipIf(await whySystemCannotRun('node', 'install Node')).concurrent("a peer's sockets", () => {
+  it('get a FIN, a RST and an ICMP error after a kill', async () => {
+    const { wasNotified, log } = await watchSockets('--kill', 'netns');
+    expect(wasNotified).toBe(true);
+    for (const event of ['connection FIN', 'connect ECONNREFUSED', 'datagram ECONNREFUSED'])
+      expect(log).toContain(event);
   });
 
-describe
-  .skipIf(await whySystemCannotRun('nats-server', 'apt-get install nats-server'))
-  .concurrent('NATS', { timeout: 300_000 }, () => {
-    const run = async (pingSeconds: number, ...fault: string[]) => {
-      const flags = ['--set', `nats.pingSeconds=${pingSeconds}`, '--time', '20s', '--slo', fixture('detection.yaml')];
-      return (await nemesis('nats.mjs', ...flags, ...fault)).verdict();
-    };
-
-    it('detects a host failure by its pings, and misses the SLO if they are rare', async () => {
-      const [often, rare] = await Promise.all([run(1, '--host-failure', 'n3'), run(120, '--host-failure', 'n3')]);
-      expect(readMetric(often, 'detection_ms.min')?.low).toBeGreaterThan(1000);
-      expect(readMetric(often, 'detection_ms.max')?.high).toBeLessThan(Infinity);
-      expect(readMetric(rare, 'detection_ms.min')?.high).toBe(Infinity);
-      expect(readMetric(rare, 'detection_ms.max')?.low).toBeGreaterThan(10_000);
-      expect(rare.slos).not.toMatchObject([{ met: true }]);
-    });
-
-    it('detects an isolated member by its pings', async () => {
-      const [often, rare] = await Promise.all([run(1, '--partition', 'n3'), run(120, '--partition', 'n3')]);
-      expect(readMetric(often, 'partition_detection_ms.min')?.low).toBeGreaterThan(1000);
-      expect(readMetric(often, 'partition_detection_ms.min')?.high).toBeLessThan(Infinity);
-      expect(readMetric(rare, 'partition_detection_ms.min')?.high).toBe(Infinity);
-    });
-
-    it('detects a kill without pings, and both observers count', async () => {
-      const verdict = await run(120, '--kill', 'n3');
-      expect(readMetric(verdict, 'detection_ms.count')?.value).toBe(2);
-      expect(readMetric(verdict, 'detection_ms.max')?.high).toBeLessThan(Infinity);
-    });
+  it('get nothing from a failed host', async () => {
+    const { wasNotified, log } = await watchSockets('--host-failure', 'netns');
+    expect(wasNotified, log).toBe(false);
   });
+
+  it.skipIf(skipLoudly('a host failure in containers'))('get nothing from a failed container', async () => {
+    const engine = await startTestEngine();
+    const { wasNotified, log } = await watchSockets('--host-failure', 'docker', '--docker-host', engine.host).finally(
+      engine.stop,
+    );
+    expect(wasNotified, log).toBe(false);
+  });
+});
+
+describe.skipIf(await whySystemCannotRun('nats-server', 'apt-get install nats-server')).concurrent('NATS', () => {
+  const run = async (pingSeconds: number, ...fault: string[]) => {
+    const flags = ['--set', `nats.pingSeconds=${pingSeconds}`, '--time', '20s', '--slo', fixture('detection.yaml')];
+    return (await nemesis('nats.mjs', ...flags, ...fault)).verdict();
+  };
+
+  it('detects a host failure by its pings, and misses the SLO if they are rare', async () => {
+    const [often, rare] = await Promise.all([run(1, '--host-failure', 'n3'), run(120, '--host-failure', 'n3')]);
+    expect(readMetric(often, 'detection_ms.min')?.low).toBeGreaterThan(1000);
+    expect(readMetric(often, 'detection_ms.max')?.high).toBeLessThan(Infinity);
+    expect(readMetric(rare, 'detection_ms.min')?.high).toBe(Infinity);
+    expect(readMetric(rare, 'detection_ms.max')?.low).toBeGreaterThan(10_000);
+    expect(rare.slos).not.toMatchObject([{ met: true }]);
+  });
+
+  it('detects an isolated member by its pings', async () => {
+    const [often, rare] = await Promise.all([run(1, '--partition', 'n3'), run(120, '--partition', 'n3')]);
+    expect(readMetric(often, 'partition_detection_ms.min')?.low).toBeGreaterThan(1000);
+    expect(readMetric(often, 'partition_detection_ms.min')?.high).toBeLessThan(Infinity);
+    expect(readMetric(rare, 'partition_detection_ms.min')?.high).toBe(Infinity);
+  });
+
+  it('detects a kill without pings, and both observers count', async () => {
+    const verdict = await run(120, '--kill', 'n3');
+    expect(readMetric(verdict, 'detection_ms.count')?.value).toBe(2);
+    expect(readMetric(verdict, 'detection_ms.max')?.high).toBeLessThan(Infinity);
+  });
+});

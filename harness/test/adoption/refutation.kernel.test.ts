@@ -6,7 +6,7 @@ import { useNemesis } from './adoption.testkit.ts';
 const skipReason = await netnsSkipReason('root');
 const nemesis = useNemesis();
 
-describe.skipIf(skipReason !== undefined)('refutation', { timeout: 180_000 }, () => {
+describe.skipIf(skipReason !== undefined)('refutation', () => {
   it.concurrent.each([
     ['none', 0, []],
     ['n1', 2, ['refutation']],

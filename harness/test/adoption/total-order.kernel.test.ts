@@ -19,7 +19,7 @@ async function run(client: string, flaw: string, faults: readonly string[]) {
   return { code, output, held, found };
 }
 
-describe.skipIf(skipReason !== undefined).concurrent('a sequencer', { timeout: 120_000 }, () => {
+describe.skipIf(skipReason !== undefined).concurrent('a sequencer', () => {
   for (const client of ['poll', 'replay', 'resume'])
     it(`passes a kill and a partition (${client})`, client === 'replay' ? {} : SLOW, async ({ expect }) => {
       const { code, output, held } = await run(client, 'none', FAULTS);

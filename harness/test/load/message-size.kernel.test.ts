@@ -10,7 +10,7 @@ import { useNemesis } from '../adoption/adoption.testkit.ts';
 const skipReason = await whySystemCannotRun('node', 'install Node');
 const nemesis = useNemesis();
 
-describe.skipIf(skipReason !== undefined).concurrent('the relay', { timeout: 180_000 }, () => {
+describe.skipIf(skipReason !== undefined).concurrent('the relay', () => {
   it.for([100, 1000, 50_000])('has the bandwidth of its formula with %i bytes', async (bytes, { expect }) => {
     // The first traffic line may be half without load, and on a busy host it is long.
     const [members, rate, seconds] = [3, 10, 40];
@@ -25,7 +25,7 @@ describe.skipIf(skipReason !== undefined).concurrent('the relay', { timeout: 180
   });
 });
 
-describe.skipIf(skipReason !== undefined).concurrent('a service for small values', { timeout: 180_000 }, () => {
+describe.skipIf(skipReason !== undefined).concurrent('a service for small values', () => {
   const run = async (damage: string) => {
     const flags = ['--workload', 'broadcast,register', '--time', '4s', '--message-size', '200B'];
     const result = await nemesis('damaged-values.mjs', ...flags, '--set', `service.damage=${damage}`);

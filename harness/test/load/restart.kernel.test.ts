@@ -22,20 +22,16 @@ async function runWith(flaw: string) {
   return (name: string): number => readMetric(verdict, name)?.high ?? Number.NaN;
 }
 
-it.skipIf(await whySystemCannotRun('node', 'install Node.js'))(
-  'a host failure of a relay',
-  async () => {
-    const [sound, flawed, leaking] = await Promise.all([runWith('none'), runWith('restart'), runWith('memory')]);
-    for (const read of [sound, flawed]) {
-      expect(read('broadcast_all_ms.p50')).toBeLessThan(Number.POSITIVE_INFINITY);
-      // What is sent before the peers have connected again is lost to a running member.
-      expect(read('missed_while_down')).toBeGreaterThan(5 * read('missed_deliveries'));
-    }
-    expect(flawed('return_ms.min')).toBeGreaterThan(2000);
-    expect(flawed('convergence_ms.max')).toBeGreaterThan(2000);
-    expect(flawed('retained_open_files')).toBeGreaterThan(sound('retained_open_files') + 10);
-    expect(flawed('disk_growth_bytes_per_second')).toBeGreaterThan(sound('disk_growth_bytes_per_second') + 30e3);
-    expect(leaking('memory_bytes')).toBeGreaterThan(sound('memory_bytes') + 20e6);
-  },
-  180_000,
-);
+it.skipIf(await whySystemCannotRun('node', 'install Node.js'))('a host failure of a relay', async () => {
+  const [sound, flawed, leaking] = await Promise.all([runWith('none'), runWith('restart'), runWith('memory')]);
+  for (const read of [sound, flawed]) {
+    expect(read('broadcast_all_ms.p50')).toBeLessThan(Number.POSITIVE_INFINITY);
+    // What is sent before the peers have connected again is lost to a running member.
+    expect(read('missed_while_down')).toBeGreaterThan(5 * read('missed_deliveries'));
+  }
+  expect(flawed('return_ms.min')).toBeGreaterThan(2000);
+  expect(flawed('convergence_ms.max')).toBeGreaterThan(2000);
+  expect(flawed('retained_open_files')).toBeGreaterThan(sound('retained_open_files') + 10);
+  expect(flawed('disk_growth_bytes_per_second')).toBeGreaterThan(sound('disk_growth_bytes_per_second') + 30e3);
+  expect(leaking('memory_bytes')).toBeGreaterThan(sound('memory_bytes') + 20e6);
+});

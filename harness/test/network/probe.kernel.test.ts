@@ -26,22 +26,18 @@ function expectNetwork({ run, firstMs, roundTripsMs }: Awaited<ReturnType<typeof
   expect(offered).toBeGreaterThanOrEqual(firstMs.length + roundTripsMs.length);
 }
 
-it.skipIf(isSkipped)(
-  'holds for a replaced member on netns, and leaves the host as it was',
-  { timeout: 120_000 },
-  async () => {
-    const machine = await TestMachine.create();
-    onTestFinished(() => machine.end());
-    const before = await machine.state();
-    expectNetwork(await probeNetwork(join(directory, 'netns'), { flags: FLAGS, prefix: machine.prefix }));
-    expect(await machine.state()).toBe(before);
-  },
-);
+it.skipIf(isSkipped)('holds for a replaced member on netns, and leaves the host as it was', async () => {
+  const machine = await TestMachine.create();
+  onTestFinished(() => machine.end());
+  const before = await machine.state();
+  expectNetwork(await probeNetwork(join(directory, 'netns'), { flags: FLAGS, prefix: machine.prefix }));
+  expect(await machine.state()).toBe(before);
+});
 
 it.skipIf(isSkipped || skipLoudly('the network of containers')).each([
   ['local', []],
   ['remote', AS_IF_REMOTE],
-])('holds for a replaced container of a %s engine', { timeout: 240_000, tags: ['slow'] }, async (name, prefix) => {
+])('holds for a replaced container of a %s engine', { tags: ['slow'] }, async (name, prefix) => {
   const engine = await startTestEngine(name);
   onTestFinished(() => engine.stop());
   const flags = [...FLAGS, '--time', '45s', '--cluster', 'docker', '--docker-host', engine.host];

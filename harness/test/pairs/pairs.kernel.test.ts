@@ -98,7 +98,7 @@ describe.skipIf(await netnsSkipReason('root'))('on netns', { timeout: 900_000 },
   });
 });
 
-describe.skipIf(skipLoudly('traffic by pair'))('on docker', { tags: ['slow'], timeout: 400_000 }, () => {
+describe.skipIf(skipLoudly('traffic by pair'))('on docker', { tags: ['slow'] }, () => {
   let server: TestEngine;
   let flags: string[];
   beforeAll(async () => {

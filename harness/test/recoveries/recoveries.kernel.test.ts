@@ -15,7 +15,6 @@ const VIOLATED = { data: ['convergence'], view: ['convergence'], service: ['fina
 for (const [bug, violated] of Object.entries(VIOLATED))
   it(`judges the recovery before a later restart, with the bug "${bug}"`, {
     tags: bug === 'data' ? [] : ['slow'],
-    timeout: 180_000,
   }, async () => {
     const cwd = enterProject({});
     const nemesis = (flags: string) =>

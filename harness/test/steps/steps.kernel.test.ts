@@ -22,7 +22,6 @@ const STEPS: readonly Step[] = [
 for (const [bug, violated] of Object.entries(VIOLATED))
   it(`checks a recovery with the bug "${bug}"`, {
     tags: bug === 'view' ? ['slow'] : [],
-    timeout: 180_000,
   }, async () => {
     const out = join(enterProject({}), 'run');
     const { properties } = await run({ system, steps: STEPS, set: { 'masked.bug': bug }, seed: 1, out });
@@ -34,7 +33,7 @@ for (const [bug, violated] of Object.entries(VIOLATED))
     else expect(properties.filter(({ verdict }) => verdict === 'invalid')).toEqual([]);
   });
 
-it('gives startCluster the same targets and waits', { timeout: 180_000 }, async () => {
+it('gives startCluster the same targets and waits', async () => {
   const cluster = await startCluster({ system, out: join(enterProject({}), 'run') });
   try {
     await cluster.partition({ between: ['n1', 'n2'] });
@@ -54,23 +53,19 @@ it('gives startCluster the same targets and waits', { timeout: 180_000 }, async 
   }
 });
 
-it.skipIf(!hasProgram(process.env, 'etcd'))(
-  'replaces a member of etcd',
-  { tags: ['slow'], timeout: 300_000 },
-  async () => {
-    const etcd = new URL('../../../examples/systems/etcd.mjs', import.meta.url);
-    const steps: Step[] = [
-      { remove: 'follower', as: 'old' },
-      { operator: 'remove-member', at: 'old' },
-      { operator: 'add-member', at: 'n4' },
-      { add: 1 },
-      'check',
-    ];
-    const { properties } = await run({ system: etcd, members: 3, steps, out: join(enterProject({}), 'run') });
-    expect(properties.find(({ name }) => name === 'steps')?.reason).toContain('1 check passed');
-    expect(properties.filter(({ verdict }) => verdict === 'invalid')).toEqual([]);
-  },
-);
+it.skipIf(!hasProgram(process.env, 'etcd'))('replaces a member of etcd', { tags: ['slow'] }, async () => {
+  const etcd = new URL('../../../examples/systems/etcd.mjs', import.meta.url);
+  const steps: Step[] = [
+    { remove: 'follower', as: 'old' },
+    { operator: 'remove-member', at: 'old' },
+    { operator: 'add-member', at: 'n4' },
+    { add: 1 },
+    'check',
+  ];
+  const { properties } = await run({ system: etcd, members: 3, steps, out: join(enterProject({}), 'run') });
+  expect(properties.find(({ name }) => name === 'steps')?.reason).toContain('1 check passed');
+  expect(properties.filter(({ verdict }) => verdict === 'invalid')).toEqual([]);
+});
 
 const MIXED: readonly Step[] = [
   { partition: { from: 'one' }, as: 'mute' },
@@ -88,7 +83,7 @@ for (const [cluster, subject] of [
 ] as const)
   it.skipIf(cluster === 'docker' && whyNoEngine() !== undefined)(
     `runs the steps of a ${Object.keys(subject)} on ${cluster}`,
-    { tags: cluster === 'local' ? [] : ['slow'], timeout: 400_000 },
+    { tags: cluster === 'local' ? [] : ['slow'] },
     async () => {
       const engine = cluster === 'docker' ? await startTestEngine() : undefined;
       try {

@@ -29,7 +29,7 @@ const IN_MEMORY = inStore('existsSync(FILE)', 'false');
 
 const skipReason = await whySystemCannotRun('node', 'install Node.js');
 
-describe.skipIf(skipReason !== undefined)('an upgrade of a store', { timeout: 400_000 }, () => {
+describe.skipIf(skipReason !== undefined)('an upgrade of a store', () => {
   async function expectLostFile(options: object): Promise<void> {
     const upgradePaths = { stop: ['checkpoint', { upgrade: 'all', atOnce: true }, 'checkpoint'] };
     release(FILES, { system: './adapter.mjs', upgradePaths, ...options });

@@ -14,7 +14,6 @@ const protocols = new Map([[service.name, service]]);
 
 it.skipIf(!hasGo).each(['a', 'b', 'c'])(
   'the ports work, and databases keep their data across a host failure (seed %s, needs go)',
-  { timeout: 600_000 },
   (seed) => {
     const request = requestOf(seed, { 'host-failure': 'n1' }, { protocols: [service.name], nodes: 2, timeMs: 10_000 });
     const plan = makePlan(request, { protocols: [service], workloads: [...workloads.values()] });

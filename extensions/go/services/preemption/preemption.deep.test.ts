@@ -43,7 +43,7 @@ const PLANS = Array.from({ length: seedCount(12) }, (_, seed) => planOf(seed, { 
 const failing = (plans: readonly Plan[], ...given: readonly string[]): Plan[] =>
   plans.filter((plan) => simulate(plan, ...given).verdict !== 'valid');
 
-describe.skipIf(!hasGo)('preempted goroutines', { timeout: 600_000 }, () => {
+describe.skipIf(!hasGo)('preempted goroutines', () => {
   it.each([
     ['lock-order', /deadlock: main.nest waits for a lock that main.nest took, and main.nest/],
     ['recursive-read-lock', /deadlock: main.nest waits for a lock that main.nest took/],

@@ -36,7 +36,7 @@ const timesOf = (plans: readonly Plan[]) => plans.map(({ faults }) => faults.map
 const partsOf = (plans: readonly Plan[], nominalMs: number, windowMs: number): number[] =>
   plans.map(({ faults }) => Math.floor((((faults[0]?.untilMs ?? 0) - nominalMs) * plans.length) / windowMs));
 
-test('recovery times cover the period of the retry timer', { timeout: 120_000 }, async () => {
+test('recovery times cover the period of the retry timer', async () => {
   const sides = [];
   for (const retryMs of [15_000, 13_900]) {
     const runs = await nemesis(...detector(retryMs, '--runs', '10'));
@@ -94,7 +94,7 @@ test('seeds and shortened timers do not change the times, and the default suite 
   expect(timesOf(await plansOf({ faultShift: 0 }))).toEqual(Array(4).fill([[4000, 14_000]]));
 });
 
-test("a sweep over the longest timer gives all values the longest one's times", { timeout: 60_000 }, async () => {
+test("a sweep over the longest timer gives all values the longest one's times", async () => {
   const flags = ['--partition', '--runs', '2', '--json', '--set', 'exact-detector.retryMs=4000,10000'];
   const { stdout } = await nemesis(...flagsOf({ protocol: 'exact-detector', flags }));
   const values: { value: string; runs: SummarizedRun[] }[] = JSON.parse(stdout).values;
@@ -107,14 +107,14 @@ test("a sweep over the longest timer gives all values the longest one's times", 
   expect(errors.filter((ms) => ms < 20)).toHaveLength(4);
 });
 
-test("--baseline takes the baseline's times, and warns if they miss part of a timer", { timeout: 60_000 }, async () => {
+test("--baseline takes the baseline's times, and warns if they miss part of a timer", async () => {
   const before = await nemesis(...detector(1000, '--runs', '2'));
   const after = await nemesis(...detector(15_000, '--baseline', before.out));
   expect(timesOf(after.plans())).toEqual(timesOf(before.plans()));
   expect(after.stderr).toContain('--fault-shift 15s');
 });
 
-test('a single run and a stored plan keep their times', { timeout: 60_000 }, async () => {
+test('a single run and a stored plan keep their times', async () => {
   expect(timesOf((await nemesis(...detector(15_000, '--runs', '1'))).plans())).toEqual([[[4000, 14_000]]]);
   const runs = await nemesis('--cluster', 'sim', '--protocol', 'swim', '--partition', '--runs', '2');
   const stored = ['--plan', join(runs.out, 'run-2', 'plan.json')];

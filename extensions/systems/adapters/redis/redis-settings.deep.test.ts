@@ -74,5 +74,4 @@ it.skipIf(process.platform !== 'linux' || !hasProgram(process.env, 'redis-server
     expect(named).toMatchObject({ code: 0, stdout: expect.stringContaining('redis.nodeTimeoutMs=') });
     expect(unnamed).toMatchObject({ code: 69, stdout: expect.stringContaining('HEARSAY_USERNAME') });
   },
-  120_000,
 );

@@ -23,7 +23,7 @@ for (const system of Object.keys(PLANTED) as SystemName[]) {
   it.skipIf(await whySystemCannotRun(program, `install ${program}`)).concurrent(
     `a run of ${system} writes no secret`,
     // Only the full run of CI builds Consul.
-    { timeout: 240_000, tags: system === 'consul' ? ['slow'] : [] },
+    { tags: system === 'consul' ? ['slow'] : [] },
     async ({ expect }) => {
       vi.stubEnv('HEARSAY_PASSWORD', 'zq7xj9password');
       const path = writeFiles(join(root, system), { [CONTROL]: formatsOf(system).manifest.m });

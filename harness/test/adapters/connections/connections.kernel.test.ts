@@ -23,7 +23,7 @@ async function expectRecovery(...flags: readonly string[]): Promise<void> {
   expect(new Set(connections.map(({ port }) => port))).toEqual(new Set([7000]));
 }
 
-describe.skipIf((await netnsSkipReason('root')) !== undefined)('TCP faults', { timeout: 180_000 }, () => {
+describe.skipIf((await netnsSkipReason('root')) !== undefined)('TCP faults', () => {
   it('leave a correct service valid', () => expectRecovery());
 
   it.skipIf(skipLoudly('TCP faults in containers'))('work in containers that restart', { tags: SLOW }, async () => {

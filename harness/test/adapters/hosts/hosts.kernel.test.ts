@@ -54,7 +54,7 @@ async function run(options: object, flags: string) {
   };
 }
 
-describe.skipIf(skipReason !== undefined)('a member on netns', { timeout: 300_000 }, () => {
+describe.skipIf(skipReason !== undefined)('a member on netns', () => {
   it('has its host name, resolves names and uses cubic, also after a graceful stop and a new address', async () => {
     const { code, stderr, verdict, logged } = await run({ hasDaemon: true, hasStore: true }, ROLLOUT);
     expect([EXIT.ok, EXIT.unknown], stderr).toContain(code);
@@ -97,7 +97,7 @@ describe.skipIf(skipReason !== undefined)('a member on netns', { timeout: 300_00
   });
 });
 
-describe.skipIf(skipLoudly('a member in a container'))('a member in a container', { timeout: 300_000 }, () => {
+describe.skipIf(skipLoudly('a member in a container'))('a member in a container', () => {
   it('has the same names, cubic, and no violation for multicast', SLOW, async () => {
     const engine = await startTestEngine();
     onTestFinished(() => engine.stop());
@@ -111,7 +111,7 @@ describe.skipIf(skipLoudly('a member in a container'))('a member in a container'
   });
 });
 
-describe.skipIf(skipReason !== undefined)('doctor', { timeout: 600_000 }, () => {
+describe.skipIf(skipReason !== undefined)('doctor', () => {
   it('says that the network lacks multicast, and does not blame the adapter', SLOW, async () => {
     const { root, adapter } = writeAdapter({ multicast: 'messages', survivesCrash: true });
     const args = [programPath('cli.js'), 'doctor', '--system', adapter, '--json'];

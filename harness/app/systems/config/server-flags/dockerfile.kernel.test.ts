@@ -83,5 +83,5 @@ describe.skipIf(skipLoudly('Dockerfiles against docker build'))('a Dockerfile', 
         config.WorkingDir || '/',
       ]);
     }
-  }, 600_000);
+  });
 });
