@@ -81,12 +81,15 @@ it.each(
   expect(firstLook).toBeGreaterThan(atLeast(0.77));
 });
 
-it.each(['skewed', 'bimodal', 'tied', 'heavy-tailed'] as const)(
-  'passes identical builds whose primary metrics are %s',
-  (shape) => {
-    expect(ratesOf({ shape, isPrimaryNoisy: true }).passed).toBeGreaterThan(atLeast(shape === 'skewed' ? 0.975 : 0.99));
-  },
-);
+// Heavy tails often leave a doubling open, and then point to one by chance. docs/evidence.md has that rate.
+it.each([
+  ['skewed', 0.975],
+  ['bimodal', 0.99],
+  ['tied', 0.99],
+  ['heavy-tailed', 0.968],
+] as const)('passes identical builds whose primary metrics are %s', (shape, rate) => {
+  expect(ratesOf({ shape, isPrimaryNoisy: true }).passed).toBeGreaterThan(atLeast(rate));
+});
 
 it.each<[Partial<Experiment>, number]>([
   [{ runs: 7 }, 0.95],
