@@ -63,11 +63,11 @@ const MATRIX_STYLE = `${[1, 0.68, 0.44, 0.26, 0.12].map((opacity, shade) => `.sh
 `;
 
 /** The list of events/section.ts. */
-const EVENTS_STYLE = `.event-lanes{display:grid;grid-template-columns:max-content minmax(0,1fr);gap:2px 8px;align-items:center;font-size:12px;line-height:1.2;color:var(--soft);user-select:none}
+const EVENTS_STYLE = `.event-lanes{display:grid;grid-template-columns:fit-content(35%) minmax(0,1fr);gap:2px 8px;align-items:center;font-size:12px;line-height:1.2;color:var(--soft);user-select:none}
 .event-lanes svg{width:100%;height:16px;background:var(--panel);cursor:crosshair;touch-action:pan-y}.event-lanes path{stroke:var(--soft);vector-effect:non-scaling-stroke}
 .event-lanes .loud{stroke:${PALETTE.suspect};stroke-width:2}.event-lanes .violated{stroke:var(--bad);stroke-width:3}.event-lanes .range{fill:${PALETTE.new};opacity:.3}.event-lanes .axis{display:flex;justify-content:space-between}
 #events .note{max-width:none;margin:6px 0}.event-filters:not([hidden]),.event-filters fieldset{display:flex;flex-wrap:wrap;align-items:center;gap:6px 16px;margin:0 0 6px;padding:0;border:0;font-size:13px}
-.event-filters fieldset{flex-basis:100%;margin:0}.event-filters legend{float:left;padding:0}.event-filters [type=number]{width:6em}
+.event-filters fieldset{flex-basis:100%;margin:0}.event-filters legend{float:left;padding:0}.event-filters [type=number]{width:6em}.event-filters select{max-width:60vw}
 .event-list{position:relative;max-height:min(70vh,560px);overflow:auto;overflow-anchor:none;border:1px solid var(--line);border-radius:5px}.event-list button:not([hidden]){display:block;margin:6px auto}
 .event-list table{margin:0;font:12px/1.45 ui-monospace,SFMono-Regular,Menlo,Consolas,monospace}.event-list :is(th,td){padding:1px 6px;border:0;white-space:nowrap}.event-list tr>:first-child{text-align:right}.event-list tbody th{font-weight:inherit}
 .event-list thead th{position:sticky;top:0;background:var(--page)}.event-list td:last-child{width:100%;white-space:pre-wrap;overflow-wrap:anywhere}
