@@ -76,5 +76,5 @@ export function isCleanExit(text: string): boolean {
  */
 export function foregroundHint(text: string): string | undefined {
   if (!isCleanExit(text)) return undefined;
-  return 'it must stay in the foreground: start a server with exec, without & or a daemon option';
+  return 'if it only started the server, it must stay in the foreground: use exec, without & or a daemon option';
 }
