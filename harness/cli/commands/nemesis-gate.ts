@@ -3,7 +3,8 @@
 import { publishDirectory } from '../../app/execution/latest-link.ts';
 import { readSlo } from '../../app/options/read-slo.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
-import { type GateSide, gateDirectories, runGate } from '../../gates/multi-run/gate.ts';
+import { type GateSide, runGate } from '../../gates/multi-run/gate.ts';
+import { gateDirectories } from '../../gates/multi-run/output-files.ts';
 import { type GateFlags, planGate } from '../../gates/multi-run/plan-gate.ts';
 import { inResumableDirectory } from '../../gates/runner/resumable-directory.ts';
 import { EXIT } from '../../model/verdict.ts';

@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -56,8 +56,20 @@ test('a gate takes enough runs to show a regression', async () => {
   const { code, out, stdout, stderr } = await runTest(...slower);
   expect(stdout.replace(/ \\\n +/g, ' ')).toMatch(/ test crash --file \S+ --against \S+ --seed 1\n/);
   expect(readFileSync(join(out, 'report.html'), 'utf8')).toMatch(
-    /Regressions in .*?detection_ms.*id="scenario-crash"/s,
+    /Regressions in .*?probeIntervalMs 200 → 600.*?detection_ms.*id="scenario-crash"/s,
   );
+  const linkedRuns = () => {
+    const page = readFileSync(join(out, 'crash/comparison/report.html'), 'utf8');
+    return page.match(/(?<=href=")[^"]*run-0?1\/report.html/g) ?? [];
+  };
+  expect(linkedRuns().map((path) => [path.split('/')[1], existsSync(join(out, 'crash/comparison', path))])).toEqual([
+    ['after', true],
+    ['before', true],
+  ]);
+  // Other runs beside a comparison are not its own.
+  for (const side of ['before', 'after']) appendFileSync(join(out, 'crash', side, 'summary.json'), ' ');
+  await callCli('check', join(out, 'crash/comparison'), '--write');
+  expect(linkedRuns()).toEqual([]);
   // Only one of the file's scenarios ran.
   expect(readFileSync(join(out, 'summary.md'), 'utf8')).toContain('shared by 2 scenarios');
   expect(stderr).toContain('crash: 10 runs of each build');

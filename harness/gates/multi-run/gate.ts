@@ -3,7 +3,6 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { join } from 'node:path';
 import { planForSlos } from '../../app/execution/execute.ts';
 import type { OutputDirectory } from '../../app/execution/files.ts';
 import { removeResults } from '../../app/execution/remove-results.ts';
@@ -18,15 +17,9 @@ import { DEFAULT_PRIMARY } from '../../slo/recoveries/compare-recoveries.ts';
 import type { Pairing, Summary } from '../../slo/summary.ts';
 import { createNextLook, invalidRuns, type LookRules } from './next-look.ts';
 import { DECISIVE_RUNS, oldFailures, risingPairs } from './old-failures.ts';
-import { writeRunsPage } from './output-files.ts';
+import { gateDirectories, writeRunsPage } from './output-files.ts';
 import { runSeries, type SeriesExperiment, type SeriesRequest, seriesArm } from './repeat-series.ts';
 import { writeSeriesFiles } from './result-files.ts';
-
-export const gateDirectories = (out: string) => ({
-  before: join(out, 'before'),
-  after: join(out, 'after'),
-  comparison: join(out, 'comparison'),
-});
 
 export interface GateSide {
   readonly subject: Subject;

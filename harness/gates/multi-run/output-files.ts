@@ -7,10 +7,16 @@ import type { CheckContext } from '../../facts/checker.ts';
 import { eventsOf } from '../../facts/events.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { FILES, MARKERS, writeAtomically } from '../../run/store/store.ts';
-import type { Summary } from '../../slo/summary.ts';
+import { SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
 import { csvLine } from '../../util/csv.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import { type RunsPage, runsPage } from './page.ts';
+
+export const gateDirectories = (out: string) => ({
+  before: join(out, 'before'),
+  after: join(out, 'after'),
+  comparison: join(out, 'comparison'),
+});
 
 const COLUMNS = ['run', 'seed', 'kind', 'channel', 'member', 'time_ms', 'duration_ms'];
 
@@ -46,25 +52,45 @@ export function runDirectoriesIn(dir: string): ReadonlyMap<number, string> {
   return new Map(names.map((name) => [Number(name.slice(4)), name]));
 }
 
-/** Returns the path of each run's report, relative to `dir`, or undefined where it is gone. */
-export function runReportsIn(dir: string, { runs }: Summary): (string | undefined)[] {
-  const stored = runDirectoriesIn(dir);
+/** A gate's comparison holds no runs. They are in the directory beside it that has the same summary. */
+function sourceOf(dir: string, file: string, side: 'before' | 'after'): string | undefined {
+  const source = gateDirectories('..')[side];
+  const [own, other] = [join(dir, file), join(dir, source, SUMMARY_FILE)];
+  const isCopy = existsSync(own) && existsSync(other) && readFileSync(own).equals(readFileSync(other));
+  return isCopy ? source : undefined;
+}
+
+function reportsAt(dir: string, source: string, { runs }: Summary): (string | undefined)[] {
+  const stored = runDirectoriesIn(join(dir, source));
   return runs.map((_, index) => {
     const run = stored.get(index + 1);
-    return run !== undefined && existsSync(join(dir, run, FILES.report)) ? `${run}/${FILES.report}` : undefined;
+    const report = run && join(source, run, FILES.report);
+    return report && existsSync(join(dir, report)) ? report : undefined;
   });
+}
+
+/** Returns the path of each run's report, relative to `dir`, or undefined where it is gone. */
+export function runReportsIn(dir: string, summary: Summary): (string | undefined)[] {
+  const source = runDirectoriesIn(dir).size > 0 ? undefined : sourceOf(dir, SUMMARY_FILE, 'after');
+  return reportsAt(dir, source ?? '.', summary);
+}
+
+function baselineReportsIn(dir: string, baseline: Summary): (string | undefined)[] {
+  const source = sourceOf(dir, MARKERS.baseline, 'before');
+  return source === undefined ? [] : reportsAt(dir, source, baseline);
 }
 
 /** Writes the combined report and returns its path. */
 export async function writeRunsPage(
   dir: string,
   summary: Summary,
-  context?: Omit<RunsPage, 'summary' | 'reports' | 'events'>,
+  context?: Omit<RunsPage, 'summary' | 'reports' | 'baselineReports' | 'events'>,
 ): Promise<string> {
   const reports = runReportsIn(dir, summary);
+  const baselineReports = context?.baseline && baselineReportsIn(dir, context.baseline);
   const events = existsSync(join(dir, MARKERS.events)) ? MARKERS.events : undefined;
   const path = join(dir, FILES.report);
-  writeAtomically(path, runsPage({ ...context, summary, reports, events }, await loadCharts()));
+  writeAtomically(path, runsPage({ ...context, summary, reports, baselineReports, events }, await loadCharts()));
   return path;
 }
 

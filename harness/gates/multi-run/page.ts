@@ -35,6 +35,8 @@ export interface RunsPage extends GateContext, Pick<RunsContext, 'interruptedOf'
   readonly change?: number | undefined;
   /** The relative path of each run's report, or undefined if it has none. */
   readonly reports: readonly (string | undefined)[];
+  /** Likewise for the baseline's runs. */
+  readonly baselineReports?: readonly (string | undefined)[] | undefined;
   /** The path of the events CSV, or undefined if there is none. */
   readonly events: string | undefined;
 }
@@ -95,7 +97,8 @@ function overview(model: RunsSummary, { totals }: Summary, charts: ChartRegistry
 <div class="halves">${sloPanel(model.slos)}<section id="bandwidth"><h2>Bandwidth</h2>${bandwidth}<p class="note">${bandwidth === undefined ? 'No traffic was recorded.' : legend}</p></section></div></div>`;
 }
 
-function runsTable({ summary: { runs, pairing }, reports }: RunsPage): Markup {
+function runsTable({ summary: { runs, pairing }, reports, baselineReports = [] }: RunsPage): Markup {
+  const hasBaseline = baselineReports.some(Boolean);
   const rows = runs.map((run, index) => {
     const { seed, verdict, isOverloaded, harm: anomalies = [] } = run;
     const report = reports[index];
@@ -103,7 +106,10 @@ function runsTable({ summary: { runs, pairing }, reports }: RunsPage): Markup {
     const anomalyNote = anomalies.length > 0 && ` allowed anomalies: ${listed(anomalies)}`;
     const expectedNote = run.expected && ` expected failures: ${listed(Object.keys(run.expected))}`;
     const result = html`<span class="badge ${verdict}">${verdict}</span>${expectedNote}${anomalyNote}${isOverloaded && ` (${pairing ? 'not pooled' : 'excluded'}: the host was overloaded)`}`;
-    return { title: number, cells: [result, seed] };
+    const before = baselineReports[index];
+    const baseline = before === undefined ? '' : html`<a href="${before}">run ${index + 1}</a>`;
+    return { title: number, cells: [result, seed, ...(hasBaseline ? [baseline] : [])] };
   });
-  return htmlTable({ title: 'run', columns: [{ text: 'verdict' }, { text: 'seed' }], rows }, 'narrow');
+  const columns = ['verdict', 'seed', ...(hasBaseline ? ['baseline'] : [])].map((text) => ({ text }));
+  return htmlTable({ title: 'run', columns, rows }, 'narrow');
 }

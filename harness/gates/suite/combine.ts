@@ -14,7 +14,7 @@ import { EXIT } from '../../model/verdict.ts';
 import { HEARSAY_VERSION } from '../../model/version.ts';
 import { FILES } from '../../run/store/store.ts';
 import { UNKNOWN_RUNS } from '../../slo/slo-file.ts';
-import { gateDirectories } from '../multi-run/gate.ts';
+import { gateDirectories } from '../multi-run/output-files.ts';
 import { readSummary, storedSeries } from '../multi-run/read-summary.ts';
 import { summarizeSeries } from '../multi-run/series-summary.ts';
 import { readSuiteText } from './file/find-file.ts';

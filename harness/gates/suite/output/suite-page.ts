@@ -9,6 +9,7 @@ import { stepsTable } from '../../../../reports/sections/steps.ts';
 import { bandwidthTable, latencyTable, mark, sloTable } from '../../../../reports/sections/summary-tables.ts';
 import { setupFacts } from '../../../../reports/summary/setup.ts';
 import { plural } from '../../../util/format.ts';
+import { setupChanges } from '../../multi-run/comparison.ts';
 import { htmlOtherChanges, htmlRows } from '../../multi-run/comparison-table.ts';
 import { regressionCharts } from '../../multi-run/metric-charts.ts';
 import { pooledText } from '../../multi-run/page.ts';
@@ -52,7 +53,11 @@ function regressionSection(row: ScenarioRow, charts: ChartRegistry): Markup | un
   const table = row.series?.compared;
   if (table === undefined) return undefined;
   const cards = regressionCharts({ ...table, summary: table.after, baseline: table.before, charts }, `${row.name}-`);
-  return cards && html`<section><h2>Regressions in ${link(row)}</h2>${htmlRows(table, 'worse')}${cards}</section>`;
+  const changes = setupChanges(table.before, table.after);
+  const note = changes.length > 0 && html`<p class="note">changed: ${changes.join('; ')}</p>`;
+  return (
+    cards && html`<section><h2>Regressions in ${link(row)}</h2>${note}${htmlRows(table, 'worse')}${cards}</section>`
+  );
 }
 
 function phases({ name, upgrade }: ScenarioRow): Markup | undefined {
