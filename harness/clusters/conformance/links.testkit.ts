@@ -288,18 +288,24 @@ export function linkConformance(runScenario: RunScenario, precision: Precision):
       untilMs: 1500,
     };
     let healedAt = Number.POSITIVE_INFINITY;
+    let isPartitioned = false;
     const fixture = await runScenario({
       plan: planOf(PAIR, { 'anti-entropy': { intervalMs: 50 } }, [partition]),
       script(fixture) {
-        fixture.at(0, (cluster) => cluster.setFaults([partition]));
+        fixture.at(0, async (cluster) => {
+          cluster.setFaults([partition]);
+          // On a busy host, the kernel's rules can come later than the members.
+          if (cluster.settled !== undefined) await cluster.settled();
+          isPartitioned = true;
+        });
         fixture.startAll();
         fixture.sequence([
           [
-            () => fixture.ups.length === 2,
+            () => isPartitioned && fixture.ups.length === 2,
             (cluster) => {
               // Too much data for a datagram, so anti-entropy must use a stream.
               for (let i = 0; i < 20; i++) {
-                const write = { key: `k${i}`, value: 'x'.repeat(400) };
+                const write = { key: `k${i}`, value: 'x'.repeat(800) };
                 cluster.invoke('n1', i, 'anti-entropy', 'write', write);
               }
             },
