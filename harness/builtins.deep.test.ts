@@ -1,4 +1,5 @@
 /** The core stands alone, and a run loads no extension that it does not need. */
+// @module-tag slow
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
@@ -71,7 +72,7 @@ test('without any extension, the main run has the same history, and an adapter l
   expect(planned).toMatchObject({ exitCode: EXIT.ok });
 });
 
-test('a command loads only the extensions that it uses', { tags: ['slow'] }, async () => {
+test('a command loads only the extensions that it uses', async () => {
   const { run } = await bundle('whole');
   const extensionsIn = (files: readonly string[]): string[] => [
     ...new Set(files.flatMap((file) => /^extensions\/(\w+)\/(?!index\.ts|extension-points\.ts)/.exec(file)?.[1] ?? [])),

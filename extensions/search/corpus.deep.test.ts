@@ -2,6 +2,7 @@
  * Regression corpus: each plan in corpus/ once violated a property and was shrunk. With its seeded bug it must still
  * violate that property, and the correct protocol must pass. See corpus/README.md.
  */
+// @module-tag slow
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';

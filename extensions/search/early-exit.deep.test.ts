@@ -2,6 +2,7 @@
  * A trial that exits early after restarts must have the same verdicts as a full run. HEARSAY_SEEDS sets the number of
  * plans.
  */
+// @module-tag slow
 import { expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.testkit.ts';
 import type { Plan } from '../../harness/model/plan.ts';

@@ -1,4 +1,5 @@
 /** Runs the compiled programs as a CI job does, with users' text that looks like workflow commands. */
+// @module-tag slow
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,5 @@
 /** What the commands say about a user's protocol or adapter: its mistakes, and its caveat. */
+// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

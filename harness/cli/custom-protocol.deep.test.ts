@@ -16,9 +16,9 @@ afterAll(() => rmSync(dir, { recursive: true, force: true }));
 const cli = chartlessCli(dir);
 const hearsay = (...args: string[]) => execa(process.execPath, [cli, ...args], { cwd: dir, reject: false });
 
-it.concurrent('new-protocol writes a protocol that runs unchanged in sim, as processes, and in a search', async ({
-  expect,
-}) => {
+it.concurrent('new-protocol writes a protocol that runs unchanged in sim, as processes, and in a search', {
+  tags: ['slow'],
+}, async ({ expect }) => {
   expect((await hearsay('new-protocol', 'mine')).exitCode).toBe(0);
   expect(errorLine((await hearsay('new-protocol', 'mine')).stderr)).toMatchInlineSnapshot(
     `"hearsay: the file already exists (given: mine.mjs); choose another name, or move the file"`,

@@ -2,6 +2,7 @@
  * Runs commands on a small tmpfs, in a private mount namespace. The disk is full from the start or fills up during the
  * command.
  */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

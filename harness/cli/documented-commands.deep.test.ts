@@ -1,4 +1,5 @@
 /** Every command in the manual, the examples and the help must be accepted by the real parser. */
+// @module-tag slow
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

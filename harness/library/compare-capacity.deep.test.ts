@@ -89,6 +89,6 @@ it.each<[string, () => Promise<unknown>]>([
   ['folder', () => compare({} as never, 'b')],
   ['partition', () => capacity({ partition: true } as never)],
   ['--system', () => capacity({ image: 'a' })],
-])('rejects invalid input, and names %s', async (name, call) => {
+])('rejects invalid input, and names %s', { tags: ['slow'] }, async (name, call) => {
   await expect(call()).rejects.toMatchObject({ name: 'UserError', message: expect.stringContaining(name) });
 });

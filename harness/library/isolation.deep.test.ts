@@ -65,7 +65,7 @@ it('reloads a protocol file for every run', async () => {
   expect(read(await runShort({ protocol }), 'history.jsonl')).toContain('edited');
 });
 
-it('isolates concurrent runs whose protocols have the same name', { tags: ['slow'] }, async () => {
+it('isolates concurrent runs whose protocols have the same name', async () => {
   const kinds = ['apple', 'pear'];
   const files = kinds.map((kind) =>
     writeProtocol(`${kind}.mjs`, { header: `console.log('${kind}');`, kind: `'${kind}'` }),

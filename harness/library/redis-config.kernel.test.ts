@@ -1,4 +1,5 @@
 /** Real Redis members with TLS, ACL users and renamed commands. */
+// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

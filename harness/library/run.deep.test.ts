@@ -20,7 +20,7 @@ it('returns the verdict and metrics of a run', async () => {
   expect(existsSync(join(result.folder, 'report.html'))).toBe(true);
 });
 
-it.each([undefined, 3])('a missed SLO is named and does not pass, with runs: %s', async (runs) => {
+it.each([undefined, 3])('a missed SLO is named and does not pass, with runs: %s', { tags: ['slow'] }, async (runs) => {
   const slo = join(tempDir, 'slo.yaml');
   writeFileSync(slo, 'detection_ms.max: "< 1ms"\nbytes_per_member_second: "< 1MB"\ndelivery_ms.max: "< 1s"');
   const result = await run({ ...sim, protocol: 'swim', kill: 'one', slo, runs, out: join(tempDir, `slo-${runs}`) });
@@ -59,12 +59,16 @@ it('rejects an invalid option with a one-line error and leaves nothing behind', 
   expect(existsSync(out)).toBe(false);
 });
 
-it.each([undefined, 2])('rejects and leaves nothing behind if its signal is aborted, with runs: %s', async (runs) => {
-  const signal = AbortSignal.abort();
-  const out = join(tempDir, 'aborted');
-  await expect(run({ ...sim, protocol: 'swim', signal, runs, out })).rejects.toThrow();
-  expect(existsSync(out)).toBe(false);
-});
+it.each([undefined, 2])(
+  'rejects and leaves nothing behind if its signal is aborted, with runs: %s',
+  { tags: ['slow'] },
+  async (runs) => {
+    const signal = AbortSignal.abort();
+    const out = join(tempDir, 'aborted');
+    await expect(run({ ...sim, protocol: 'swim', signal, runs, out })).rejects.toThrow();
+    expect(existsSync(out)).toBe(false);
+  },
+);
 
 it('names every obstacle in one refusal', async () => {
   const refused = run({ system: 'redis', cluster: 'sim', slow: true, timerDrift: 1.5 });

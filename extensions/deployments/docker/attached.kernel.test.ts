@@ -3,6 +3,7 @@
  * with job control, which exits if it sees the server stop. Member state is read from the host, independently of
  * hearsay's code.
  */
+// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -170,9 +171,7 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
     expect([await state(), await leftoversOf(server.host)]).toEqual([before, []]);
   });
 
-  it('refuses a concurrent run without healing, and is restored by a new injector if the first is removed', {
-    tags: ['slow'],
-  }, async () => {
+  it('refuses a concurrent run without healing, and is restored by a new injector if the first is removed', {}, async () => {
     const { ended, container } = await startFaultyRun('injector');
     const second = await nemesis('second', '--pause', 'redis-1', '--anyway');
     expect([second.exitCode, second.all.split('\n').at(-1)]).toEqual([64, expect.stringContaining('another run')]);
@@ -183,9 +182,7 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
     expect([await state(), await leftoversOf(server.host)]).toEqual([before, []]);
   });
 
-  it('is restored by the restarted injector if controller, guardian and injector are killed together', {
-    tags: ['slow'],
-  }, async () => {
+  it('is restored by the restarted injector if controller, guardian and injector are killed together', {}, async () => {
     const { ended, pids } = await startFaultyRun('killed');
     for (const signal of ['SIGSTOP', 'SIGKILL']) for (const pid of Object.values(pids)) process.kill(pid, signal);
     await ended;
@@ -194,9 +191,7 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
     expect(await leftoversOf(server.host)).toEqual([]);
   });
 
-  it('heals a partition by lease expiry once all of hearsay is dead, and `clean` removes the rest', {
-    tags: ['slow'],
-  }, async () => {
+  it('heals a partition by lease expiry once all of hearsay is dead, and `clean` removes the rest', {}, async () => {
     const { ended, container, pids } = await startFaultyRun('expired');
     for (const pid of Object.values(pids)) process.kill(pid, 'SIGSTOP');
     await container.remove({ force: true });
@@ -214,9 +209,7 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
 
   // Only the first member announces the host's address. Its own connections are direct, so every pair also has direct
   // traffic.
-  it('refuses packet faults if a member is reached through a published port, in the library only when asked for one', {
-    tags: ['slow'],
-  }, async () => {
+  it('refuses packet faults if a member is reached through a published port, in the library only when asked for one', {}, async () => {
     const host = `${SUBNET}.1`;
     const announced = [host, `${SUBNET}.22`, `${SUBNET}.23`];
     const pids: number[] = [];

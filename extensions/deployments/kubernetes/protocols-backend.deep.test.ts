@@ -1,4 +1,5 @@
 /** The fake kubectl runs the pods of two nodes as local processes. */
+// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';

@@ -4,6 +4,7 @@
  * tested with those.
  * The credentials are tested in credential-options.test.ts.
  */
+// @module-tag slow
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

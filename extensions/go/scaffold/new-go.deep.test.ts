@@ -93,7 +93,7 @@ describe.skipIf(!hasGo)('hearsay new --go (needs go)', () => {
     expect(await run()).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/✓ mine +convergence/) });
   });
 
-  it('NameOf follows members to new addresses, without lookups', { tags: ['slow'] }, async () => {
+  it('NameOf follows members to new addresses, without lookups', async () => {
     const flags = ['--protocol', './mine.mjs', '--time', '10s', '--json', ...RUN];
     const { properties } = JSON.parse((await hearsay('nemesis', '--replace', 'n3', ...flags)).stdout);
     expect(properties).toContainEqual(expect.objectContaining({ name: 'convergence', verdict: 'valid' }));
@@ -101,9 +101,7 @@ describe.skipIf(!hasGo)('hearsay new --go (needs go)', () => {
     expect([history.includes('"subject":"n3"'), history.includes('"subject":""')]).toEqual([true, false]);
   });
 
-  it("checks the template's claims about data, and does not count a Mismatch as a failure", {
-    tags: ['slow'],
-  }, async () => {
+  it("checks the template's claims about data, and does not count a Mismatch as a failure", async () => {
     const claims = read('mine.mjs').replaceAll('// claim(', 'claim(');
     go.write('.', { 'data.mjs': claims.replace("workloads: ['membership'", "$&, 'register', 'lin-kv'") });
     const nemesis = async (...flags: string[]) =>
@@ -141,7 +139,7 @@ describe.skipIf(!hasGo)('hearsay new --go (needs go)', () => {
     expect(errorLine(stderr)).toMatch(/mine failed to start: .* flag provided but not defined: -nme;/);
   });
 
-  it('replay --break says that a member has no view yet', { tags: ['slow'] }, async () => {
+  it('replay --break says that a member has no view yet', async () => {
     go.write('.', {
       'one.mjs': read('mine.mjs').replace(
         "['-name', name, '-listen', address",
@@ -154,7 +152,7 @@ describe.skipIf(!hasGo)('hearsay new --go (needs go)', () => {
     expect(stdout).toContain('n1 has reported no view before this step');
   });
 
-  it('writes an adapter that runs in the simulator once its command is filled in', { tags: ['slow'] }, async () => {
+  it('writes an adapter that runs in the simulator once its command is filled in', async () => {
     expect(await hearsay('new', 'system', 'theirs', '--go', 'service')).toMatchObject({ exitCode: 0 });
     edit('theirs.mjs', 'args: [],', `${ARGS} env: {},`);
     edit('theirs.mjs', 'detectionMs:', 'detection: 1, detectionMs:');
@@ -166,9 +164,7 @@ describe.skipIf(!hasGo)('hearsay new --go (needs go)', () => {
     ]);
   });
 
-  it('writes a main package for a library, and refuses a search if it needs a child process', {
-    tags: ['slow'],
-  }, async () => {
+  it('writes a main package for a library, and refuses a search if it needs a child process', async () => {
     expect(await hearsay('new', 'protocol', 'shiny', '--go', './lib')).toMatchObject({ exitCode: 0 });
     expect(read('shiny-glue.go')).toContain('_ "example.test/lib"');
     go.write('lib', {

@@ -1,4 +1,5 @@
 /** Pooling the instances of a Go library does not change histories. The example library needs no downloads. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';

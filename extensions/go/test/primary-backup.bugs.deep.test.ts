@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, it } from 'vitest';
 import { failuresOf, propertyOf } from '../../../harness/test/e2e/scenario.testkit.ts';
 import { testSeededBugs } from '../../../harness/test/seeded-bugs/seeded-bug.testkit.ts';

@@ -150,7 +150,7 @@ test.each([
   await expect(simulate({ system: variant(fields) })).rejects.toThrow(message);
 });
 
-test('an upgrade to a build with a seeded bug is caught, and its plan replays', { tags: ['slow'] }, async () => {
+test('an upgrade to a build with a seeded bug is caught, and its plan replays', async () => {
   const mutant = join(root, 'mutant');
   cpSync(EXAMPLE, mutant, { recursive: true });
   // It ignores the deletions of other members.

@@ -2,6 +2,7 @@
  * Thirty Maelstrom programs with one defect each: every run must name the defect in one line. See also
  * flooding-node.deep.test.ts.
  */
+// @module-tag slow
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';

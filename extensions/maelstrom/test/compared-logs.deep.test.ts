@@ -1,4 +1,5 @@
 /** The comparison of logs, from a program's stderr to each command's result. */
+// @module-tag slow
 import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { expect, it } from 'vitest';

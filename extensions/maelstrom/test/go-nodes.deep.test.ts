@@ -131,7 +131,7 @@ describe.skipIf(!hasGo)('Go programs in the simulator (needs go)', () => {
     expect(found.get('lost-writes')).toMatchObject({ verdict: 'invalid' });
   });
 
-  it('a search finds the missing retransmission, and shrinking leaves one operation', { tags: ['slow'] }, () => {
+  it('a search finds the missing retransmission, and shrinking leaves one operation', () => {
     const noRetry = patchedExample(
       'send(neighbour, body{Type: "gossip", Messages: list(waiting)})',
       '$&\nclear(waiting)',
@@ -176,7 +176,7 @@ describe.skipIf(!hasGo)('Go programs in the simulator (needs go)', () => {
     for (const name of ['lost-writes', 'no-crash']) expect(found.get(name)).toMatchObject({ verdict: 'valid' });
   });
 
-  it('replay warns that the program has changed', { tags: ['slow'] }, () => {
+  it('replay warns that the program has changed', () => {
     const dir = patchedExample('200 * time', '200 * time');
     const call = (...args: string[]) =>
       spawnSync(process.execPath, [cli, ...args, '--node', dir], { encoding: 'utf8' }).stdout;
@@ -222,7 +222,7 @@ describe.skipIf(!hasGo)('Go programs in the simulator (needs go)', () => {
     expect(emptied.get('no-crash')).toMatchObject({ verdict: 'valid' });
   });
 
-  it('an infinite loop crashes only its own node', { tags: ['slow'] }, async () => {
+  it('an infinite loop crashes only its own node', async () => {
     const dir = patchedExample('case "read", "recall":', '$&\nfor len(messages) > 20 && me == "n1" {\n}');
     const { found, lines } = await rerunIfStalledAsync(() => run(dir, {}));
     expect(found.get('no-crash')?.witness?.summary).toMatch(/^n1 /);

@@ -1,4 +1,5 @@
 /** Rust programs run unmodified in the simulator. Skipped if cargo, its WASI target or wasm-opt is missing. */
+// @module-tag slow
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe } from 'vitest';
 import { testSeededBugs } from '../../../harness/test/seeded-bugs/seeded-bug.testkit.ts';
 import { hasGo } from '../../go/services/build/go-modules.testkit.ts';

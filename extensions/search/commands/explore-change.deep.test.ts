@@ -90,7 +90,7 @@ describe.skipIf(!hasGo)('a search of a change to Go source (needs go)', () => {
     expect(counts).toMatchObject({ newOnly: counts.trials - counts.reached, equal: counts.reached });
   });
 
-  it('shows the error of a failing call, and prints a command that shows it again', { tags: ['slow'] }, async () => {
+  it('shows the error of a failing call, and prints a command that shows it again', async () => {
     const { code, stdout, regressions } = await search(inRareBranch('return errors.New("too large")'));
     expect([code, regressions.length, stdout]).toEqual([3, 1, expect.stringContaining('the first error: too large')]);
     const again = await cli(
@@ -133,7 +133,7 @@ describe.skipIf(!hasGo)('a search of a change to Go source (needs go)', () => {
     expect(stdout).toMatch(/example\.test\/lib\/made\.go;.*go\.cover/s);
   });
 
-  it('needs no trial for comments and tests, or for a file outside the program', { tags: ['slow'] }, async () => {
+  it('needs no trial for comments and tests, or for a file outside the program', async () => {
     const test = 'package lib\n\nfunc helper() {}\n';
     expect(await search({ 'lib.go': `// Package lib.\n${LIBRARY}`, 'lib_test.go': test })).toMatchObject({
       code: 0,

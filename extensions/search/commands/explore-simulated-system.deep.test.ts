@@ -38,7 +38,7 @@ describe.skipIf(spawnSync('go', ['version']).status !== 0)('a system in the simu
     expect((JSON.parse(result.stdout) as ExploreFile).tally).toMatchObject({ valid: 3, counted: 3 });
   });
 
-  it('has the same history in a trial as in nemesis', { tags: ['slow'] }, async () => {
+  it('has the same history in a trial as in nemesis', async () => {
     const adapter = join(EXAMPLE, 'adapter.mjs');
     // With this seed, the history changes if a trial leaves out the plan's probes.
     const run = ['--system', adapter, '--cluster', 'sim', '--members', '3', '--time', '4s', '--kill', '--seed', 'z2'];
@@ -63,7 +63,7 @@ describe.skipIf(spawnSync('go', ['version']).status !== 0)('a system in the simu
     expect(result.stdout).toMatch(/^unknown: no trial tested go-service\/detection;/m);
   });
 
-  it('has its failure shrunk, with a command for real processes', { tags: ['slow'] }, () => {
+  it('has its failure shrunk, with a command for real processes', () => {
     writeFileSync(join(workDir, 'mutant.mjs'), MUTANT);
     const system = ['--system', './mutant.mjs'];
     const found = hearsay(...SEARCH, ...SHORT, ...system, '--runs', '10', '--out', 'found');

@@ -2,6 +2,7 @@
  * Liveness mode, in which only a core is healed: correct protocols keep their claims, and bugs that need this mode are
  * found. HEARSAY_SEEDS sets the number of generated plans per protocol.
  */
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import type { Plan } from '../../../harness/model/plan.ts';

@@ -113,7 +113,6 @@ const SAMPLE_MUTANTS = ['swimSyncsOften', 'antiEntropyRestsLonger', 'consensusTe
 
 it.each(SLOW_MUTANTS.filter(({ name }) => IS_THOROUGH || SAMPLE_MUTANTS.includes(name)))(
   'detects $name by comparing searches',
-  { tags: ['slow'] },
   async ({ name, of }) => {
     const before = baselineSearches.get(of) ?? new Search(of);
     baselineSearches.set(of, before);

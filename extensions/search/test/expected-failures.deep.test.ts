@@ -88,7 +88,7 @@ it('passes once the bug is fixed, and reports that', async () => {
 it.each([
   ['keeps-old-generations', 0, []],
   ['none', 3, ['worse']],
-])('a gate against a baseline with the bug %s exits with %d', { tags: ['slow'] }, async (bug, code, changes) => {
+])('a gate against a baseline with the bug %s exits with %d', async (bug, code, changes) => {
   const { exitCode, series } = await test(`gate-${bug}`, KNOWN_BUG, {}, `generations.bug=${bug}`);
   const rows = series.compared?.comparison.rows.filter(
     ({ figure }) => figure.name === 'expected' || figure.name === 'remaining_ghosts',

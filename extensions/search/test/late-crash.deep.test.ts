@@ -1,4 +1,5 @@
 /** A Go program that crashes some time after a restart, while all views are correct. Skipped if Go is not installed. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { API_WORKLOAD, type Api, CALL_API } from '../../../harness/model/systems/api.ts';
@@ -30,20 +31,16 @@ function withCalls(plan: Plan, actions: Api['actions'], options: Record<string, 
 }
 
 describe.skipIf(!hasGo)('the glue of memberlist and Serf', () => {
-  it.for(['memberlist', 'serf-library'])(
-    'passes the largest call of each action of %s, with all options',
-    { tags: ['slow'] },
-    (name) => {
-      const { actions, options } = discoverApi(planOf(name), deps) as Api;
-      const { unguarded: _, ...chosen } = Object.fromEntries(
-        Object.entries(options).map(([option, values]) => [option, values.at(-1) as Data]),
-      );
-      const { properties } = runTrial(withCalls(planOf(name), actions, chosen), deps);
-      expect(violatedProperties(properties)).toEqual([]);
-      const calls = properties.find((property) => property.name === 'api-calls');
-      expect(calls?.details).toMatchObject({ healthy: Object.keys(actions).length, rejected: 0 });
-    },
-  );
+  it.for(['memberlist', 'serf-library'])('passes the largest call of each action of %s, with all options', (name) => {
+    const { actions, options } = discoverApi(planOf(name), deps) as Api;
+    const { unguarded: _, ...chosen } = Object.fromEntries(
+      Object.entries(options).map(([option, values]) => [option, values.at(-1) as Data]),
+    );
+    const { properties } = runTrial(withCalls(planOf(name), actions, chosen), deps);
+    expect(violatedProperties(properties)).toEqual([]);
+    const calls = properties.find((property) => property.name === 'api-calls');
+    expect(calls?.details).toMatchObject({ healthy: Object.keys(actions).length, rejected: 0 });
+  });
 
   it.for([
     [{ partition: true }, [['loopback-broadcast']]],

@@ -1,4 +1,5 @@
 /** The search finds mutants (hunt.testkit.ts), and a search trial gives the same verdicts as a full run. */
+// @module-tag slow
 import { expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES } from '../../../harness/app/registry.testkit.ts';
 import { measureOnSim, randomPlan } from '../../../harness/test/e2e/scenario.testkit.ts';

@@ -1,4 +1,5 @@
 /** A stall of the host changes neither the verdict nor the history of a simulation. */
+// @module-tag slow
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

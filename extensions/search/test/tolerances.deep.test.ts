@@ -6,6 +6,7 @@
  * - 7, 4, 10 and 13 members; the claimed number of Byzantine members and half of it
  * - no other fault, packet loss, and a crash
  */
+// @module-tag slow
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES } from '../../../harness/app/registry.testkit.ts';
@@ -109,7 +110,7 @@ function byzantineMembersIn(plan: Plan): number {
 describe.each(CLAIMED)(
   '$name against Byzantine members ($byzantineBehaviours)',
   ({ name, byzantineBehaviours, variants, properties, byzantineMembers }) => {
-    it('upholds its claims, also under packet loss and crashes', { tags: ['slow'], timeout: TIMEOUT_MS }, async () => {
+    it('upholds its claims, also under packet loss and crashes', { timeout: TIMEOUT_MS }, async () => {
       const seen = new Map(properties.map((property) => [property, { valid: 0, checked: 0 }]));
       const violated: string[] = [];
       const logProgress = (plans: number): void => {
@@ -265,7 +266,6 @@ it('Byzantine members in the membership protocol exempt only the liveness of a p
 
 it.each(VARIANTS)(
   '$name, signed $signed: the codec accepts all messages from Byzantine members that $behaviour',
-  { tags: ['slow'] },
   (variant) => {
     // 8 s is enough for a Byzantine member to send nearly every kind of message that it can.
     const plan = planFor(variant, 'codec', 5, 1, {}, 8000);

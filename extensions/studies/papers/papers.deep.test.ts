@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { type PaperCell, verdictOf } from './cell.ts';
 import { lifeguard } from './lifeguard/paper.ts';

@@ -2,6 +2,7 @@
  * Runs a real Redis Cluster through the CLI: a crashed master fails over, unless all wall clocks were set back; members
  * leave and restart.
  */
+// @module-tag slow
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -50,9 +51,7 @@ describe.skipIf(skipReason !== undefined)('six real Redis Cluster members', () =
     expect(high).toBeGreaterThan(unservedMs - marginMs);
   });
 
-  it('find each other after a rolling replacement, but never if all are replaced at the same time', {
-    tags: ['slow'],
-  }, async () => {
+  it('find each other after a rolling replacement, but never if all are replaced at the same time', {}, async () => {
     const { plan, remedy: workaround } = await readKnownFailure('redis-alone-at-new-addresses');
     for (const [replaced, expected] of [
       [workaround.plan, 'valid'],
@@ -67,9 +66,7 @@ describe.skipIf(skipReason !== undefined)('six real Redis Cluster members', () =
     }
   });
 
-  it('never serve the slots of a master that is back without its state within a second', {
-    tags: ['slow'],
-  }, async () => {
+  it('never serve the slots of a master that is back without its state within a second', {}, async () => {
     const file = join(runs.root, 'back-empty.json');
     writeFileSync(file, JSON.stringify((await readKnownFailure('redis-master-back-empty')).plan));
     const { verdict, lines } = await runs.run('--plan', file);
@@ -80,7 +77,7 @@ describe.skipIf(skipReason !== undefined)('six real Redis Cluster members', () =
     );
   });
 
-  it("promote a replica on an operator's request", { tags: ['slow'] }, async () => {
+  it("promote a replica on an operator's request", async () => {
     const { plan } = await readKnownFailure('redis-dead-master-unnoticed');
     const targets = plan.members.map(({ name }) => name);
     const promote = { id: 'promote', type: 'operator', step: 'promote', targets, atMs: 2000, untilMs: 6000 };
@@ -95,7 +92,7 @@ describe.skipIf(skipReason !== undefined)('six real Redis Cluster members', () =
     expect(serving).toContain(found);
   });
 
-  it('let a master hand over its slots, leave, and rejoin as a replica', { tags: ['slow'] }, async () => {
+  it('let a master hand over its slots, leave, and rejoin as a replica', async () => {
     const { plan } = await readKnownFailure('redis-dead-master-unnoticed');
     const leave = { id: 'leave', type: 'leave', targets: ['n1'], rejoin: true, atMs: 2000, untilMs: 9000 };
     const file = join(runs.root, 'leave.json');

@@ -1,4 +1,5 @@
 /** An adapter that blocks hides no latency, and is not taken for a stall of the host. */
+// @module-tag slow
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** Rolls out a real Redis Cluster, with an upgrade of its settings. */
+// @module-tag slow
 import { expect, it } from 'vitest';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
 import { SystemTestRunner } from './system-runs.testkit.ts';

@@ -44,7 +44,9 @@ test('an existing file is measured and left alone, and its failure is proposed f
   );
 });
 
-test('an existing file is offered what it lacks, keeps its bytes, and passes with the offer', async () => {
+test('an existing file is offered what it lacks, keeps its bytes, and passes with the offer', {
+  tags: ['slow'],
+}, async () => {
   const text =
     '\ufeffprotocol:  swim # ours\r\ncluster: sim\r\nmembers: 3\r\nslo: { convergence_ms.max: "< 1ms" }\r\nscenarios:\r\n    Bridge: { slo: false }\r\n';
   enterProject({ 'hearsay.yaml': text });

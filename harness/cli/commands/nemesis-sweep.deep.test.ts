@@ -1,3 +1,4 @@
+// @module-tag slow
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -92,7 +93,6 @@ function sweepLibrary(flags: readonly string[]) {
 
 test.runIf(hasProgram(process.env, 'go')).each([[[]], [['--cluster', 'auto']]])(
   'a sweep of a library runs in the simulator with the flags %j',
-  { tags: ['slow'] },
   async (flags) => {
     const { exitCode, stdout, stderr } = await sweepLibrary(flags);
     expect(exitCode, stderr).toBe(0);

@@ -90,7 +90,7 @@ const experiment = fc.record({
   interruptedOf: mostly<number | undefined>(undefined, 20),
 });
 
-test('the files of random series and comparisons agree with their exit codes', async () => {
+test('the files of random series and comparisons agree with their exit codes', { tags: ['slow'] }, async () => {
   const codes = new Set<number>();
   const property = fc.asyncProperty(experiment, async ({ before, after, lines, ...context }) => {
     const dir = mkdtempSync(at('random-'));

@@ -116,12 +116,15 @@ async function expectSameAsCommand(change: Record<string, string>, labels: strin
   for (const scenario of combined.scenarios) expect(existsSync(join(report, scenario.report))).toBe(true);
 }
 
-test('a regression has the result of the single command, also in a scenario that was added later', () =>
-  expectSameAsCommand(HARMFUL, [], 3));
+test(
+  'a regression has the result of the single command, also in a scenario that was added later',
+  { tags: ['slow'] },
+  () => expectSameAsCommand(HARMFUL, [], 3),
+);
 test('so has a harmless change', SLOW, () => expectSameAsCommand({}, [], 0));
 test('so has an accepted regression', SLOW, () => expectSameAsCommand(HARMFUL, ['allow-regression'], 0));
 
-test('a lost job fails the check until it is run again', async () => {
+test('a lost job fails the check until it is run again', { tags: ['slow'] }, async () => {
   const { start, push } = await openPullRequest(ADDED);
   const run = start(push);
   expect(await run.attempt({ lossy: 'failure' })).toMatchObject({
@@ -134,7 +137,7 @@ test('a lost job fails the check until it is run again', async () => {
   });
 });
 
-test('a job that is run again replaces its earlier result', async () => {
+test('a job that is run again replaces its earlier result', { tags: ['slow'] }, async () => {
   const suite = `${SUITE}    slo: { messages_per_operation: "< 25" }\n`.replace(' {}', '');
   const { start, push, text } = await openPullRequest({ 'hearsay.yaml': suite, 'bad.mjs': protocolWithFanout(5) });
   const variables = { SOURCE: 'bad.mjs' };
@@ -184,7 +187,7 @@ test('a merge queue that rebases compares with its base, and follows the label',
   expect((await queued(404)).result).toBe('failure');
 });
 
-test('a tag is compared with the previous release, and its name stays text', async () => {
+test('a tag is compared with the previous release, and its name stays text', { tags: ['slow'] }, async () => {
   const { start, fork, head } = await openPullRequest(HARMFUL);
   const prefix = '$(false)`false`";\'/v';
   git('.', 'tag', '--message', 'Release', `${prefix}1.9.0`, fork);

@@ -1,4 +1,5 @@
 /** Twins, clones and stale restarts on every backend that has them, as the members' programs see them. */
+// @module-tag slow
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -120,15 +121,14 @@ async function swarmBackend(): Promise<OpenBackend> {
   return dockerBackend({ hosts: swarm.engines.slice(0, 2).map(({ host }) => host) });
 }
 
-const SLOW = ['slow'];
-for (const [where, why, backendOf, twinTags, tags] of [
-  ['netns, rootless', await netnsSkipReason('rootless'), async () => netnsBackend({ rootless: true }), [], []],
-  ['netns, root', await netnsSkipReason('root'), async () => netnsBackend({ rootless: false }), SLOW, SLOW],
-  ['docker', whyNoEngine(), async () => dockerBackend({ hosts: [await dockerHost()] }), [], SLOW],
-  ['a Swarm', whyNoSwarm(), swarmBackend, SLOW, SLOW],
+for (const [where, why, backendOf] of [
+  ['netns, rootless', await netnsSkipReason('rootless'), async () => netnsBackend({ rootless: true })],
+  ['netns, root', await netnsSkipReason('root'), async () => netnsBackend({ rootless: false })],
+  ['docker', whyNoEngine(), async () => dockerBackend({ hosts: [await dockerHost()] })],
+  ['a Swarm', whyNoSwarm(), swarmBackend],
 ] as const) {
   describe.skipIf(why !== undefined && skipLoudly(where, why))(`copies on ${where}`, () => {
-    it('gives each peer one of two processes at an address, under other faults', { tags: [...twinTags] }, async () => {
+    it('gives each peer one of two processes at an address, under other faults', async () => {
       const twin: PlannedFault = { ...COPY, type: 'twin', targets: ['n1', 'n2'], peers: ['n4'] };
       const others: PlannedFault[] = [
         { ...WINDOW, id: 'cut', type: 'partition', shape: 'chosen', cuts: linksBetween(['n1', 'n2', 'n3'], ['n4']) },
@@ -162,7 +162,7 @@ for (const [where, why, backendOf, twinTags, tags] of [
       for (const id of ['copy', 'cut', 'delay', 'loss']) expect(effects?.[id]?.[1], id).toBeGreaterThan(0);
     });
 
-    it('clones a paused member to a new address, and leaves it paused', { tags: [...tags] }, async () => {
+    it('clones a paused member to a new address, and leaves it paused', async () => {
       const clone: PlannedFault = { ...COPY, type: 'clone', targets: ['n1'], peers: ['n2'] };
       const { backend, processes, start, shows, heard } = await openCluster(await backendOf(), 3, [clone]);
       processes.get('n1')?.signal('SIGSTOP');
@@ -174,9 +174,7 @@ for (const [where, why, backendOf, twinTags, tags] of [
       expect((await backend.faults?.effects?.())?.copy?.[1]).toBeGreaterThan(0);
     });
 
-    it('restores a saved directory, and counts no effect for a twin that never sends', {
-      tags: [...tags],
-    }, async () => {
+    it('restores a saved directory, and counts no effect for a twin that never sends', async () => {
       const { backend, start, kill, shows, talks, mesh } = await openCluster(await backendOf(), 2, [
         { ...COPY, id: 'stale', type: 'stale', targets: ['n2'], ageMs: 1 },
         { ...COPY, type: 'twin', targets: ['n1'], peers: ['n2'] },
@@ -229,9 +227,7 @@ for (const [cluster, why] of [
     }
 
     for (const signal of ['SIGINT', 'SIGKILL'] as const)
-      it(`leaves nothing after ${signal}`, {
-        tags: cluster === 'netns' && signal === 'SIGKILL' ? [] : SLOW,
-      }, async () => {
+      it(`leaves nothing after ${signal}`, async () => {
         const controller = await startRun('');
         await until(() => /"n1-twin".*"up"/.test(controller.history()), 'the twin is up');
         await controller.signalGroup(signal);
@@ -239,7 +235,7 @@ for (const [cluster, why] of [
         expect([null, 130]).toContain(code);
       });
 
-    it('is refused with the limit if the directory is too large', { tags: SLOW }, async () => {
+    it('is refused with the limit if the directory is too large', async () => {
       const controller = await startRun(`const fs = require('fs');
         if (!fs.readFileSync('member.json', 'utf8').includes('"n1"'))
           for (let i = 0; i < 103; i++) fs.appendFileSync('large', Buffer.alloc(10 << 20, 1));`);

@@ -64,7 +64,7 @@ describe.skipIf(isSkipped)('real systems in containers', () => {
   ] as const)
     it.runIf(hasProgram(process.env, program))(
       `runs ${system} through the Engine API alone, kills a member, and leaves nothing behind`,
-      { tags: system === 'redis' ? [] : ['slow'] },
+      { tags: ['slow'] },
       async () => {
         const all = ['--system', system, '--cluster', 'docker', '--kill', 'n2', ...flags];
         const verdicts = await verdictsOf(start(system, all, AS_IF_REMOTE));

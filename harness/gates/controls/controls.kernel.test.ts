@@ -1,4 +1,5 @@
 /** The negative controls of `doctor` reject adapters that lie about a correct service. */
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { resolveSystem } from '../../app/systems/real-system.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, it } from 'vitest';
 import { seedCount } from '../../test/e2e/scenario.testkit.ts';
 import { eventRates } from './event-rates.testkit.ts';

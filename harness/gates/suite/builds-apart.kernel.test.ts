@@ -1,4 +1,5 @@
 /** Builds that reach outside their checkout. */
+// @module-tag slow
 
 import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -54,7 +55,7 @@ test.each([
   ['an editable install by import hook', 'service', '-e .', false],
   ['an editable install that each build repeats', 'service', '-e .', true],
   ['a copy that each build installs', 'src/service', '.', true],
-])('members of each side import their own code from %s', { tags: ['slow'] }, async (_, directory, what, isBuilt) => {
+])('members of each side import their own code from %s', async (_, directory, what, isBuilt) => {
   const install = `python ${PIP_INSTALL} ${what}`;
   const main = (word: string): Files => ({ [`${directory}/__main__.py`]: `print("${word}")` });
   project(
@@ -157,7 +158,7 @@ test('an outdated copy of a package in node_modules is not compared with itself'
   await expect(oldSide()).rejects.toMatchObject(unknownFor('lib/index.js'));
 });
 
-test('a Python package that only the user installs is not compared with itself', { tags: ['slow'] }, async () => {
+test('a Python package that only the user installs is not compared with itself', async () => {
   const files = { 'a.mjs': adapterOf('python', 'none'), 'lib/pyproject.toml': PYPROJECT, 'lib/service.py': '# OLD' };
   project({ ...suiteOf('system: ./a.mjs'), ...files }, { 'lib/service.py': '# NEW' });
   vi.stubEnv('PATH', `${resolve('../venv/bin')}:${process.env.PATH}`);
@@ -165,7 +166,7 @@ test('a Python package that only the user installs is not compared with itself',
   await expect(oldSide()).rejects.toMatchObject(unknownFor('lib/service.py'));
 });
 
-test('a Maven module that only the user installs is not compared with itself', { tags: ['slow'] }, async () => {
+test('a Maven module that only the user installs is not compared with itself', async () => {
   project({ ...POMS, ...suiteOf('protocol: swim\nbuild: cd server && mvn -B -q package') });
   vi.stubEnv('MAVEN_OPTS', `-Dmaven.repo.local=${resolve('../m2')}`);
   await execa('sh', ['-c', 'mvn -B -q install']);

@@ -1,4 +1,5 @@
 /** Whatever the old build leaves outside its checkout, both sides are right and the user's next build is new. */
+// @module-tag slow
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { execa, execaNode } from 'execa';
@@ -126,7 +127,7 @@ describe('without an overlay', () => {
     expect(read('../app.d')).toBe(`bin/app: ${resolve('source')}\n`);
   });
 
-  test("a loosened pin does not leave the old version in the user's environment", { tags: ['slow'] }, async () => {
+  test("a loosened pin does not leave the old version in the user's environment", async () => {
     const files = { 'lib/pyproject.toml': PYPROJECT, 'lib/service.py': '', 'requirements.txt': 'service==1' };
     building(`${INSTALL}; @/venv/bin/python ${PIP_INSTALL} -f @/wheels -r requirements.txt`, files);
     const wheel = `../venv/bin/python ${PIP_INSTALL.replace('install', 'wheel')} -w ../wheels ./lib`;
@@ -195,9 +196,7 @@ describe('without an overlay', () => {
     await expect(oldSide()).rejects.toMatchObject(unknownFor('/classes/main'));
   });
 
-  test('an editable install that only the first build makes leads to the working tree', {
-    tags: ['slow'],
-  }, async () => {
+  test('an editable install that only the first build makes leads to the working tree', {}, async () => {
     const build = `test -e @/venv || { ${VENV} @/venv && @/venv/bin/python ${PIP_INSTALL} -e .; }; ${INSTALL}`;
     building(build, { 'pyproject.toml': PYPROJECT, 'src/service.py': 'print("OLD")' });
     writeFiles('.', { 'src/service.py': 'print("NEW")' });

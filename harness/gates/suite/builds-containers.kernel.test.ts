@@ -1,4 +1,5 @@
 /** Builds that start containers beside the user's, on a real engine and with the real clients. */
+// @module-tag slow
 import { resolve } from 'node:path';
 import { execa, execaNode } from 'execa';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -120,10 +121,8 @@ docker network prune -f; docker rmi work-app || :`;
     ],
     ['a filter by name', `test -n "$(docker ps -qf name=db)" || ${DATABASE}; ${COPY}`, {}],
   ];
-  for (const [index, [name, build, files]] of cases.entries())
-    test(`leaves the engine as the user's own build does, with ${name}`, {
-      tags: index < 3 ? [] : ['slow'],
-    }, async () => {
+  for (const [name, build, files] of cases)
+    test(`leaves the engine as the user's own build does, with ${name}`, async () => {
       await enter(build, files);
       await shell(build);
       const before = await engineState();

@@ -145,7 +145,7 @@ test("refuses an adapter that would run the working tree's service", async () =>
 test.each([
   ['false', 'true', EXIT.unknown],
   ['true', 'false', EXIT.invalid],
-])('a failed build leaves nothing behind (old: %s, new: %s)', async (old, next, exitCode) => {
+])('a failed build leaves nothing behind (old: %s, new: %s)', { tags: ['slow'] }, async (old, next, exitCode) => {
   const expectUnchanged = project({ ...suiteOf('protocol: swim\nbuild: sh make'), make: old }, { make: next });
   await expect(oldSide()).rejects.toMatchObject({ exitCode });
   if (next === 'true') expect((await oldSide(undefined, { allowRegression: true })).side).toBeUndefined();
@@ -162,7 +162,7 @@ test('tells an unknown revision from a value of nemesis --against', async () => 
   await expect(oldSide('../shallow', { against: 'HEAD^1' })).rejects.toThrow(/shallow.*fetch-depth/);
 });
 
-test('Ctrl-C ends a build with its children, whose output went to stderr', async () => {
+test('Ctrl-C ends a build with its children, whose output went to stderr', { tags: ['slow'] }, async () => {
   const expectUnchanged = project(suiteOf('protocol: swim\nbuild: echo $((6 * 7)); sleep 600; true'));
   const child = execaNode(programPath('cli.js'), ['test', '--against', 'HEAD'], { reject: false });
   for await (const line of child.iterable({ from: 'stderr' })) if (line === '42') child.kill('SIGINT');
@@ -170,7 +170,7 @@ test('Ctrl-C ends a build with its children, whose output went to stderr', async
   expectUnchanged();
 });
 
-test("variables that name the working tree lead the old build to the old one's files", async () => {
+test("variables that name the working tree lead the old build to the old one's files", { tags: ['slow'] }, async () => {
   const build = 'build: mkdir -p bin && cp "$SOURCES/source" bin/app && echo "$PWD" >> "$GITHUB_ENV"';
   project(
     {
@@ -205,15 +205,19 @@ test('a git dependency is installed at its old commit, although its version is t
   expect((await oldSide()).versions).toEqual(['OLD']);
 });
 
-test.each(['relative', 'absolute'])('a committed %s link to node_modules becomes a copy', async (kind) => {
-  const build = 'build: echo "// OLD" > node_modules/gossip/index.js';
-  project({ ...ADAPTER, ...suiteOf(`system: ./hearsay/adapter.mjs\n${build}`), '.gitignore': '' });
-  writeFiles('..', { 'packages/gossip/index.js': '// NEW' });
-  symlinkSync(kind === 'relative' ? '../packages' : resolve('../packages'), 'node_modules');
-  commit('.', { 'service.mjs': "import 'gossip';" });
-  expect((await oldSide(undefined, { build: false })).versions).toEqual(['OLD']);
-  expect(readFileSync('../packages/gossip/index.js', 'utf8')).toBe('// NEW');
-});
+test.each(['relative', 'absolute'])(
+  'a committed %s link to node_modules becomes a copy',
+  { tags: ['slow'] },
+  async (kind) => {
+    const build = 'build: echo "// OLD" > node_modules/gossip/index.js';
+    project({ ...ADAPTER, ...suiteOf(`system: ./hearsay/adapter.mjs\n${build}`), '.gitignore': '' });
+    writeFiles('..', { 'packages/gossip/index.js': '// NEW' });
+    symlinkSync(kind === 'relative' ? '../packages' : resolve('../packages'), 'node_modules');
+    commit('.', { 'service.mjs': "import 'gossip';" });
+    expect((await oldSide(undefined, { build: false })).versions).toEqual(['OLD']);
+    expect(readFileSync('../packages/gossip/index.js', 'utf8')).toBe('// NEW');
+  },
+);
 
 test.runIf(process.getuid?.() === 0)(
   "reads another user's repository only if hearsay.yaml is that user's too",
@@ -256,12 +260,16 @@ test.each<[string, string, Files]>([
   ['version', "import 'gossip';", installed('2')],
   ['version behind a computed import', 'await import(process.env.NAME);', installed('2')],
   ['file', "import 'gossip';", { 'node_modules/gossip/index.js': `${OPTIONAL} // patched` }],
-])("a dependency's new %s is a new build, also if it has optional imports", async (_, service, next) => {
-  dependingOn(service, OPTIONAL, {});
-  expect((await oldSide()).against).toContain('the same build');
-  writeFiles('.', next);
-  expect((await oldSide()).against).not.toContain('the same build');
-});
+])(
+  "a dependency's new %s is a new build, also if it has optional imports",
+  { tags: ['slow'] },
+  async (_, service, next) => {
+    dependingOn(service, OPTIONAL, {});
+    expect((await oldSide()).against).toContain('the same build');
+    writeFiles('.', next);
+    expect((await oldSide()).against).not.toContain('the same build');
+  },
+);
 
 test.each<[string, (version: string) => Files]>([
   ['npm', locked],
@@ -270,7 +278,7 @@ test.each<[string, (version: string) => Files]>([
     'Yarn',
     (version) => ({ 'yarn.lock': `gossip@*:\n  resolved "https://example.invalid/gossip/-/gossip-${version}.tgz#0"` }),
   ],
-])("an update of %s's lock file is compared only once it is installed", async (_, lockOf) => {
+])("an update of %s's lock file is compared only once it is installed", { tags: ['slow'] }, async (_, lockOf) => {
   dependingOn("import 'gossip';", '', {});
   commit('.', lockOf('1'));
   writeFiles('.', lockOf('12'));
@@ -282,15 +290,19 @@ test.each<[string, (version: string) => Files]>([
 test.each([
   ['build: echo installing', undefined],
   ['', ['uv.lock']],
-])("a script's lock file changes its build if something installs it: %j", async (build, untested) => {
-  project(
-    { ...suiteOf(`system: serf\nbinary: ./start\n${build}`), start: script(''), 'uv.lock': '1' },
-    { 'uv.lock': '2' },
-  );
-  expect((await oldSide()).untestedChanges).toEqual(untested);
-});
+])(
+  "a script's lock file changes its build if something installs it: %j",
+  { tags: ['slow'] },
+  async (build, untested) => {
+    project(
+      { ...suiteOf(`system: serf\nbinary: ./start\n${build}`), start: script(''), 'uv.lock': '1' },
+      { 'uv.lock': '2' },
+    );
+    expect((await oldSide()).untestedChanges).toEqual(untested);
+  },
+);
 
-test('the copy of the working tree has its staged files and its .env', async () => {
+test('the copy of the working tree has its staged files and its .env', { tags: ['slow'] }, async () => {
   const suite = suiteOf('protocol: swim\nbuild: sh -e $(git ls-files src)');
   project({ ...suite, '.gitignore': '.env', 'src/a': '' }, { '.env': '', 'src/a': '. ./.env' });
   git('.', 'mv', 'src/a', 'src/b');

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { appendFileSync, cpSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { commit, enterProject } from '../../app/subjects/project.testkit.ts';

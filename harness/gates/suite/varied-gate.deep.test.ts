@@ -36,7 +36,7 @@ test('a regression in one variant of five fails the gate', async () => {
   expect(worse?.join()).toContain('bytes_per_member_second');
 });
 
-test('a gate that stops at a violation is invalid, and not interrupted', async () => {
+test('a gate that stops at a violation is invalid, and not interrupted', { tags: ['slow'] }, async () => {
   const stopping = (planned: PlannedScenario) => ({ ...planned, minRuns: 6, stopsAtViolation: true });
   const result = await gate('protocol: textbook/swim, members: 4', 'textbook/swim.probeIntervalMs=201', stopping);
   expect(result).toMatchObject({ exitCode: 1, pairs: 3 });
@@ -67,7 +67,7 @@ test.each<[string, number[], number[], { exitCode: number; pairs?: number }]>([
   ['that may have become more frequent', [2], [2, 4, 6, 8], { exitCode: 0, pairs: 14 }],
   ['that became frequent', [2], ALL, { exitCode: 3 }],
   ['that both builds always have', ALL, ALL, { exitCode: 1, pairs: 6 }],
-])('acceptOldFailures with a violation %s', async (_, oldRuns, newRuns, result) => {
+])('acceptOldFailures with a violation %s', { tags: ['slow'] }, async (_, oldRuns, newRuns, result) => {
   const fields = 'protocol: textbook/swim, members: 4, acceptOldFailures: true';
   expect(await gate(fields, 'textbook/swim.probeIntervalMs=201', withBugIn(oldRuns, newRuns))).toMatchObject(result);
 });

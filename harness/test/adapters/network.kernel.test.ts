@@ -1,4 +1,5 @@
 /** Through an adapter, dissemination takes what the network needs. The relay sends each value to every peer itself. */
+// @module-tag slow
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

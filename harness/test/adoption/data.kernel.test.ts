@@ -1,4 +1,5 @@
 /** Flaws in a store's data, seen through an adapter that declares nothing about it. */
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
 import { readMetric } from '../../model/results/measurements.ts';

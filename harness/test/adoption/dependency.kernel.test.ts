@@ -1,4 +1,5 @@
 /** A service whose members find each other through Redis, with a token that is made for each cluster. */
+// @module-tag slow
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -29,7 +30,7 @@ async function expectPrepared(...flags: string[]): Promise<void> {
 describe.skipIf(skipReason !== undefined || !hasRedis)('a dependency', () => {
   it('serves members and twins through a partition, and the token is not stored', () => expectPrepared());
 
-  it.skipIf(skipLoudly('a dependency in a container'))('runs in a container', { tags: ['slow'] }, async () => {
+  it.skipIf(skipLoudly('a dependency in a container'))('runs in a container', async () => {
     const server = await startTestEngine();
     onTestFinished(() => server.stop());
     await expectPrepared('--cluster', 'docker', '--docker-host', server.host, '--time', '20s');

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, it } from 'vitest';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
 import { propertyOf } from '../e2e/scenario.testkit.ts';

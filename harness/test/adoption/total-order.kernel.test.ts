@@ -1,4 +1,5 @@
 /** A sequencer whose adapter declares `broadcast: 'total-order'`. */
+// @module-tag slow
 import { describe, it } from 'vitest';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
 import { EXIT } from '../../model/verdict.ts';
@@ -8,7 +9,7 @@ const skipReason = await whySystemCannotRun('node', 'install Node');
 const nemesis = useNemesis();
 const FAULTS = ['--kill', 'n3', '--partition', 'n2'];
 /** All clusters at once would overload a small machine. */
-const SLOW = { tags: ['slow'], concurrent: false };
+const SEQUENTIAL = { concurrent: false };
 
 async function run(client: string, flaw: string, faults: readonly string[]) {
   const settings = ['--set', `sequencer.client=${client}`, '--set', `sequencer.flaw=${flaw}`];
@@ -21,7 +22,7 @@ async function run(client: string, flaw: string, faults: readonly string[]) {
 
 describe.skipIf(skipReason !== undefined).concurrent('a sequencer', () => {
   for (const client of ['poll', 'replay', 'resume'])
-    it(`passes a kill and a partition (${client})`, client === 'replay' ? {} : SLOW, async ({ expect }) => {
+    it(`passes a kill and a partition (${client})`, SEQUENTIAL, async ({ expect }) => {
       const { code, output, held } = await run(client, 'none', FAULTS);
       expect(code, output).toBe(EXIT.ok);
       expect(held).toEqual(expect.arrayContaining(['delivery', 'broadcast-safety', 'total-order']));
@@ -35,7 +36,7 @@ describe.skipIf(skipReason !== undefined).concurrent('a sequencer', () => {
     expect(output).not.toContain('never reached');
   });
 
-  it('must deliver again after a twin that it does not tolerate', SLOW, async ({ expect }) => {
+  it('must deliver again after a twin that it does not tolerate', SEQUENTIAL, async ({ expect }) => {
     const withTwin = (flaw: string) =>
       nemesis(
         'reliable-sequencer-adapter.mjs',
@@ -60,7 +61,7 @@ describe.skipIf(skipReason !== undefined).concurrent('a sequencer', () => {
     ['duplicate', 'poll', [], 'broadcast-safety/duplicate'],
     ['loss', 'resume', [], 'total-order/skipped'],
   ] as const)
-    it(`fails with the flaw ${flaw}`, SLOW, async ({ expect }) => {
+    it(`fails with the flaw ${flaw}`, SEQUENTIAL, async ({ expect }) => {
       const { code, output, found } = await run(client, flaw, faults);
       expect(code, output).toBe(EXIT.invalid);
       expect(found).toContain(violation);

@@ -1,4 +1,5 @@
 /** What a failed run of a user's service leaves for debugging, on each backend. */
+// @module-tag slow
 import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,7 +19,6 @@ import { ENGINES, type Engine } from '../machines/engines.testkit.ts';
 const SYSTEM = ['--system', fileURLToPath(new URL('adapter.mjs', import.meta.url))];
 const CANARY = 'zqxjkvbwpfgm';
 const AS_NOBODY = ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups'];
-const SLOW = { tags: ['slow'] };
 const PYTHON = ['python3', '-c', 'import time\ndef python_waits(): time.sleep(600)\npython_waits()'];
 
 async function start(flags: readonly string[], { prefix = [], environment }: ControllerSpawnOptions = {}) {
@@ -146,7 +146,7 @@ describe.skipIf((await netnsSkipReason('root')) !== undefined)('on netns', () =>
   it('a held cluster keeps its fault, and is gone after SIGKILL', () => expectHold('SIGKILL', []));
   it('a held cluster is gone after Ctrl-C, without root', () => expectHold('SIGINT', [], { prefix: AS_NOBODY }));
 
-  it('the stacks of Go and the JVM are taken without root', SLOW, async ({ skip }) => {
+  it('the stacks of Go and the JVM are taken without root', async ({ skip }) => {
     skip(!['go', 'javac'].every((program) => hasProgram(process.env, program)), 'needs go and javac');
     const dir = await buildGoProgram();
     const java =
@@ -174,9 +174,9 @@ describe.skipIf(skipLoudly('diagnostics in containers'))('on docker', () => {
     await expect.poll(() => leftoversOf(engine.host), { timeout: 60_000 }).toEqual([]);
   }
 
-  it('a hang leaves the same', SLOW, () => withEngine((flags) => expectDiagnosis(flags)));
-  it('also on a remote engine', SLOW, () => withEngine((flags) => expectDiagnosis(flags, { prefix: AS_IF_REMOTE })));
-  it('the stack of Go is taken on a rootless engine', SLOW, async ({ skip }) => {
+  it('a hang leaves the same', () => withEngine((flags) => expectDiagnosis(flags)));
+  it('also on a remote engine', () => withEngine((flags) => expectDiagnosis(flags, { prefix: AS_IF_REMOTE })));
+  it('the stack of Go is taken on a rootless engine', async ({ skip }) => {
     const programs = ['go', 'rootlesskit', 'slirp4netns', 'newuidmap'];
     skip(!programs.every((program) => hasProgram(process.env, program)), `needs ${programs.join(', ')}`);
     const environment = {
@@ -189,5 +189,5 @@ describe.skipIf(skipLoudly('diagnostics in containers'))('on docker', () => {
     );
   });
   for (const signal of ['SIGINT', 'SIGKILL'] as const)
-    it(`a held cluster is gone after ${signal}`, SLOW, () => withEngine((flags) => expectHold(signal, flags)));
+    it(`a held cluster is gone after ${signal}`, () => withEngine((flags) => expectHold(signal, flags)));
 });

@@ -1,4 +1,5 @@
 /** `--byzantine` gives a verdict, or is refused before the run with a fix that works. */
+// @module-tag slow
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

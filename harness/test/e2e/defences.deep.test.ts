@@ -2,6 +2,7 @@
  * `--byzantine` without behaviours: correct protocols pass under random other faults, and bugs in their defences are
  * found. HEARSAY_SEEDS sets the number of plans per subject, and HEARSAY_PREFIX selects other seeds.
  */
+// @module-tag slow
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { protocols } from '../../../impl/registry.ts';

@@ -1,6 +1,7 @@
 /**
  * A cluster that starts formed (all members already know each other) is checked as strictly as one whose members join.
  */
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES } from '../../app/registry.testkit.ts';
 import type { HistoryLine } from '../../model/history.ts';

@@ -2,6 +2,7 @@
  * Resource faults (CPU quota, full disk, wrong clock) combined with all other faults. They need a heavy load, so their
  * plans are generated separately here. HEARSAY_SEEDS sets the number of plans.
  */
+// @module-tag slow
 import { expect, it } from 'vitest';
 import { protocols } from '../../../impl/registry.ts';
 import { SUITE } from '../../../impl/suite.ts';

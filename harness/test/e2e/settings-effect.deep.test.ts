@@ -2,6 +2,7 @@
  * Each setting of a built-in protocol changes a simulated history, and `--set` refuses one that another setting makes
  * irrelevant.
  */
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import type { Setting } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';

@@ -1,4 +1,5 @@
 /** Three relays that take 20 ms for each message from a peer carry 1000 / 20 × 3 / 2 = 75 broadcasts a second. */
+// @module-tag slow
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** The driver sends operations that it got in advance, while members crash and shut down. */
+// @module-tag slow
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';

@@ -1,4 +1,5 @@
 /** Runs hearsay from its packed files in a user's project, and then the commands that it prints. */
+// @module-tag slow
 import {
   cpSync,
   existsSync,
@@ -87,7 +88,7 @@ test.each([
   expect(codes, all).toEqual(expected);
 });
 
-test('the commands that init prints and writes work', { tags: ['slow'] }, async () => {
+test('the commands that init prints and writes work', async () => {
   const dir = join(project, 'new');
   mkdirSync(dir);
   const { all } = await shell('npx --no hearsay init --protocol swim --members 3 --runs 3 --seed 1', dir);
@@ -99,7 +100,7 @@ test('the commands that init prints and writes work', { tags: ['slow'] }, async 
   }
 });
 
-test('the commands that a search prints work', { tags: ['slow'] }, async () => {
+test('the commands that a search prints work', async () => {
   const { all } = await hearsay('explore --protocol textbook/swim --runs 30 --parallel 1 --seed 1');
   const commands = commandsIn(all);
   expect(commands, all).not.toEqual([]);

@@ -1,4 +1,5 @@
 /** The network holds from a process's first packet. `npm run tool -- network` measures how exact it is. */
+// @module-tag slow
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -37,7 +38,7 @@ it.skipIf(isSkipped)('holds for a replaced member on netns, and leaves the host 
 it.skipIf(isSkipped || skipLoudly('the network of containers')).each([
   ['local', []],
   ['remote', AS_IF_REMOTE],
-])('holds for a replaced container of a %s engine', { tags: ['slow'] }, async (name, prefix) => {
+])('holds for a replaced container of a %s engine', async (name, prefix) => {
   const engine = await startTestEngine(name);
   onTestFinished(() => engine.stop());
   const flags = [...FLAGS, '--time', '45s', '--cluster', 'docker', '--docker-host', engine.host];

@@ -1,4 +1,5 @@
 /** The simulated network against arithmetic, and what a full uplink may and may not explain. */
+// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -50,7 +50,7 @@ test('an SLO on recoveries is met with its confidence, also from the stored runs
 test.each([
   [REPEATED, 'recoveries after partition one-way'],
   [VARIED, 'variant 3 missed it in 5 of its 5 runs'],
-])('a shape that keeps missing fails the SLO: %#', async (fields, text) => {
+])('a shape that keeps missing fails the SLO: %#', { tags: ['slow'] }, async (fields, text) => {
   const { exitCode, stdout } = await testWith(fields, 8000);
   expect([exitCode, stdout]).toEqual([3, expect.stringContaining(text)]);
 });
@@ -73,9 +73,13 @@ test.each([
   [REPEATED, 1001, 0, 'no regression'],
   [REPEATED, 2200, 3, 'convergence'],
   [VARIED, 2200, 3, 'convergence'],
-])('a comparison finds a doubling in one shape that meets the SLO: %#', async (fields, oneWayMs, exitCode, text) => {
-  const scenario = parseSuite(enter(fields, oneWayMs), 'hearsay.yaml').scenarios[0] as Scenario;
-  const planned = await planScenario(scenario, { seed: '1', against: ['./old.mjs'], log });
-  const { model } = await runScenario(planned, { dir: 'out', host: new Host(), log, onRun: log });
-  expect(model.result).toMatchObject({ exitCode, reason: expect.stringContaining(text) });
-});
+])(
+  'a comparison finds a doubling in one shape that meets the SLO: %#',
+  { tags: ['slow'] },
+  async (fields, oneWayMs, exitCode, text) => {
+    const scenario = parseSuite(enter(fields, oneWayMs), 'hearsay.yaml').scenarios[0] as Scenario;
+    const planned = await planScenario(scenario, { seed: '1', against: ['./old.mjs'], log });
+    const { model } = await runScenario(planned, { dir: 'out', host: new Host(), log, onRun: log });
+    expect(model.result).toMatchObject({ exitCode, reason: expect.stringContaining(text) });
+  },
+);

@@ -1,4 +1,5 @@
 /** Each side of `test --against` runs its own code, and the user's files are as after plain `test`, whatever is cached. */
+// @module-tag slow
 import { appendFileSync, lstatSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -42,10 +43,7 @@ for (const [name, { source, project, needsEngine, escapesOverlay }] of Object.en
   ...DAEMONS,
 }))
   for (const isShared of [true, false]) {
-    const tags = name === 'make' && isShared ? [] : ['slow'];
-    test(`${name} ${isShared ? 'with' : 'without'} a shared cache`, { tags, timeout: 3_600_000 }, async ({
-      annotate,
-    }) => {
+    test(`${name} ${isShared ? 'with' : 'without'} a shared cache`, { timeout: 3_600_000 }, async ({ annotate }) => {
       const root = enterProject({});
       const [cwd, temporary] = [join(root, 'work'), join(root, 'tmp')];
       const {

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -44,7 +45,7 @@ describe.runIf(process.platform === 'linux')('test --against', () => {
     );
   });
 
-  test('a command leaves the checkout of another that still runs', { tags: ['slow'] }, async () => {
+  test('a command leaves the checkout of another that still runs', async () => {
     const world = enterWorld();
     writeFileSync(join(world.control, 'old-hangs'), '');
     const { output } = startHearsay(world, world.environment, AGAINST);
@@ -54,7 +55,7 @@ describe.runIf(process.platform === 'linux')('test --against', () => {
     expect([scratchesIn(world), processesOf(world).join()]).toEqual([before, expect.stringContaining('sleep 600')]);
   });
 
-  test('every result says that the comparison was skipped', { tags: ['slow'] }, async () => {
+  test('every result says that the comparison was skipped', async () => {
     const world = enterWorld();
     const [out, why] = [join(world.root, 'out'), 'not compared with base: its build failed'];
     const args = [...AGAINST, '--allow-regression', '--out', out];

@@ -70,17 +70,21 @@ function allowedStatuses(ending: Ending): unknown[] {
 
 describe.runIf(process.platform === 'linux')('test --against', () => {
   const sample = fc.sample(draws, { seed: SEED, numRuns: DRAWS, unbiased: true });
-  test.each(sample.map((draw) => [JSON.stringify(draw), draw] as const))('leaves no trace: %s', async (_, draw) => {
-    const world = enterWorld(draw.layout);
-    await asCaller(draw.caller, world, async (environment) => {
-      const args = ['--against', 'base', '--runs', '2', '--max-runs', '2', '--allow-regression'];
-      const { status, stdout, stderr } = await runWithoutTrace(world, environment, draw.ending, args);
-      expect(allowedStatuses(draw.ending), stderr).toContain(status);
-      if (draw.ending.type !== 'success') return;
-      expect(stdout).toContain('against base');
-      expectStamps(world, stderr);
-    });
-  });
+  test.each(sample.map((draw) => [JSON.stringify(draw), draw] as const))(
+    'leaves no trace: %s',
+    { tags: ['slow'] },
+    async (_, draw) => {
+      const world = enterWorld(draw.layout);
+      await asCaller(draw.caller, world, async (environment) => {
+        const args = ['--against', 'base', '--runs', '2', '--max-runs', '2', '--allow-regression'];
+        const { status, stdout, stderr } = await runWithoutTrace(world, environment, draw.ending, args);
+        expect(allowedStatuses(draw.ending), stderr).toContain(status);
+        if (draw.ending.type !== 'success') return;
+        expect(stdout).toContain('against base');
+        expectStamps(world, stderr);
+      });
+    },
+  );
 
   const gates: [string, Layout, Caller][] = [
     ['pre-commit', 'plain', { type: 'hook', hook: 'pre-commit' }],

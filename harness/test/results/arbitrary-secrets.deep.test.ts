@@ -1,4 +1,5 @@
 /** Variables that are named like secrets get pieces of hearsay's own results as their values. */
+// @module-tag slow
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

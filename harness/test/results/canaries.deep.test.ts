@@ -20,7 +20,7 @@ test.for(['sim', 'local'])('a crash on %s is quoted without its secrets', async 
   expect(leaks()).toEqual([]);
 });
 
-test('a run is checked without its secret settings, and replayed with them', async (context) => {
+test('a run is checked without its secret settings, and replayed with them', { tags: ['slow'] }, async (context) => {
   const { hearsay, set, leaks, read } = canaryProject(context);
   // authToken keeps its default, which is masked too, but need not be passed.
   const given = set.slice(2);
@@ -54,7 +54,9 @@ test('a sweep, an upgrade, a comparison and capacity leak nothing', SLOW, async 
   expect(leaks()).toEqual([]);
 });
 
-test('test masks the output of its build, and leaves no earlier result under latest if that fails', async (context) => {
+test('test masks the output of its build, and leaves no earlier result under latest if that fails', {
+  tags: ['slow'],
+}, async (context) => {
   const { hearsay, write, dir, leaks } = canaryProject(context);
   const build =
     'echo "key $GOSSIP_KEY $DB_CREDENTIALS $APP_SECRETS"; printf %s "$DB_PASSWORD" >/dev/stderr; test -z "$BROKEN"';

@@ -1,4 +1,5 @@
 /** The results of real systems are safe to publish. */
+// @module-tag slow
 import { once } from 'node:events';
 import { readFileSync, statSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
@@ -9,7 +10,6 @@ import type { RunVerdict } from '../../model/verdict.ts';
 import { canaryProject, pathOf } from './canaries.testkit.ts';
 
 const SYSTEM = ['--system', pathOf('adapter.mjs')];
-const SLOW = { tags: ['slow'] };
 /** On a busy machine, a run may be unknown. */
 const NO_VIOLATION = [0, 2];
 const verdictsIn = (json: string) => (JSON.parse(json) as RunVerdict).properties.map((one) => [one.name, one.verdict]);
@@ -58,7 +58,7 @@ test.concurrent('a failed run behind a proxy quotes its errors masked, and keeps
   context.expect(statSync(kept).mode & 0o777).toBe(0o700);
 });
 
-test.skipIf(skipLoudly('canaries in containers')).concurrent('so does one in containers', SLOW, async (context) => {
+test.skipIf(skipLoudly('canaries in containers')).concurrent('so does one in containers', async (context) => {
   const engine = await startTestEngine('canary');
   context.onTestFinished(() => engine.stop());
   await checkCrash(context, ['--cluster', 'docker', '--docker-host', engine.host]);
@@ -71,7 +71,7 @@ test.skipIf(image === '')('so does one in pods', { tags: ['host'] }, async (cont
   await checkCrash(context, ['--cluster', 'kubernetes', '--image', image], { HEARSAY_IMAGE: image });
 });
 
-test.concurrent('test and capacity leak nothing, and capacity resumes', SLOW, async (context) => {
+test.concurrent('test and capacity leak nothing, and capacity resumes', async (context) => {
   const { hearsay, write, leaks, set, settings } = canaryProject(context);
   const named = Object.fromEntries(Object.entries(settings).map(([key, value]) => [`beat.${key}`, value]));
   write('hearsay.yaml', JSON.stringify({ system: SYSTEM[1], set: named, runs: 2, scenarios: { a: { kill: 'one' } } }));
@@ -83,7 +83,7 @@ test.concurrent('test and capacity leak nothing, and capacity resumes', SLOW, as
   context.expect(leaks()).toEqual([]);
 });
 
-test.concurrent('etcd runs behind a proxy, and leaves under 10 MB', SLOW, async (context) => {
+test.concurrent('etcd runs behind a proxy, and leaves under 10 MB', async (context) => {
   const { hearsay, list, dir } = canaryProject(context);
   const args = ['nemesis', '--system', pathOf('../../../examples/systems/etcd.mjs'), '--members', '3', '--time', '8s'];
   const { code, output } = await hearsay([...args, '--out', 'runs/a'], await mockProxy(context));

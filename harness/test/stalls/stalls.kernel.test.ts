@@ -1,4 +1,5 @@
 /** A stall of the host is not blamed on the subject, and is no excuse for it either. */
+// @module-tag slow
 import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,7 +17,6 @@ const directory = mkdtempSync(join(tmpdir(), 'hearsay-stalls-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 const cli = chartlessCli(directory);
 const HEARTBEAT = ['--system', fileURLToPath(new URL('heartbeat.mjs', import.meta.url)), '--cluster', 'netns'];
-const SLOW = { tags: ['slow'] };
 const whyNot = await whySystemCannotRun('serf', 'apt-get install serf');
 
 const run = (flags: readonly string[], options: Partial<StalledRunOptions>) =>
@@ -81,7 +81,7 @@ describe.skipIf(whyNot).concurrent('stalls', () => {
     expect(output).toMatch(/wall\s+clock\s+jumped\s+forward/);
   });
 
-  it.for(['block', 'spin'])('a member is blamed if it is slow by its own fault: %s', SLOW, async (FLAW, context) => {
+  it.for(['block', 'spin'])('a member is blamed if it is slow by its own fault: %s', async (FLAW, context) => {
     const { expect } = context;
     const skipIfOverloaded = watchHostLoad(context);
     const { verdict, output } = await run([...HEARTBEAT, '--kill', 'n2', '--time', '15s'], { env: { FLAW } });

@@ -1,4 +1,5 @@
 /** Steps through a user's adapter. A pause breaks a member, and a later restart would repair it. */
+// @module-tag slow
 
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -20,9 +21,7 @@ const STEPS: readonly Step[] = [
 ];
 
 for (const [bug, violated] of Object.entries(VIOLATED))
-  it(`checks a recovery with the bug "${bug}"`, {
-    tags: bug === 'view' ? ['slow'] : [],
-  }, async () => {
+  it(`checks a recovery with the bug "${bug}"`, async () => {
     const out = join(enterProject({}), 'run');
     const { properties } = await run({ system, steps: STEPS, set: { 'masked.bug': bug }, seed: 1, out });
     const reasonOf = (wanted?: string) =>
@@ -53,7 +52,7 @@ it('gives startCluster the same targets and waits', async () => {
   }
 });
 
-it.skipIf(!hasProgram(process.env, 'etcd'))('replaces a member of etcd', { tags: ['slow'] }, async () => {
+it.skipIf(!hasProgram(process.env, 'etcd'))('replaces a member of etcd', async () => {
   const etcd = new URL('../../../examples/systems/etcd.mjs', import.meta.url);
   const steps: Step[] = [
     { remove: 'follower', as: 'old' },
@@ -83,7 +82,6 @@ for (const [cluster, subject] of [
 ] as const)
   it.skipIf(cluster === 'docker' && whyNoEngine() !== undefined)(
     `runs the steps of a ${Object.keys(subject)} on ${cluster}`,
-    { tags: cluster === 'local' ? [] : ['slow'] },
     async () => {
       const engine = cluster === 'docker' ? await startTestEngine() : undefined;
       try {

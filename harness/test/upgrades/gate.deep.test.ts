@@ -54,12 +54,12 @@ it.each<[object, Edit[], number, string]>([
   [{ rolling: false }, NEW_FILE, 1, 'skipped, skipped, skipped, passed, failed'],
   [intended('v1', 'mixed'), [...NEW_WIRE, ...NEW_FILE], 1, 'excused, not tested, not tested, passed, failed'],
   [intended('v1', 'mixed-rollback', 'rollback'), NEW_FILE, 0, 'passed, excused, passed, passed, excused'],
-])('the policy %j excuses only its phases', async (upgradePolicy, edits, code, statuses) => {
+])('the policy %j excuses only its phases', { tags: ['slow'] }, async (upgradePolicy, edits, code, statuses) => {
   change(edits, { upgradePolicy });
   expect(await gate()).toMatchObject({ code, statuses });
 });
 
-it('ties a break to the revision before it, and to earlier releases', async () => {
+it('ties a break to the revision before it, and to earlier releases', { tags: ['slow'] }, async () => {
   change([], { upgradePolicy: { ...intended('v2', 'mixed'), rollback: 'never' } });
   commit('.');
   git('.', 'tag', 'v2');
@@ -70,7 +70,7 @@ it('ties a break to the revision before it, and to earlier releases', async () =
   expect(await gate()).toMatchObject({ code: 1, text: expect.stringContaining('the break from v2 excuses nothing') });
 });
 
-it('takes no branch as the revision of a break', async () => {
+it('takes no branch as the revision of a break', { tags: ['slow'] }, async () => {
   change(NEW_WIRE, { upgradePolicy: intended('HEAD', 'mixed') });
   expect(await gate()).toMatchObject({ code: 1, text: expect.stringContaining('nor a tag') });
 });
@@ -84,12 +84,16 @@ it("upgrades in a user's own steps, also under a fault", async () => {
 it.each([
   [{}, 1, 'failed'],
   [{ rolling: false }, 2, 'skipped'],
-])('does not pass a break within one rolling step, with the policy %j', async (upgradePolicy, code, statuses) => {
-  change(NEW_WIRE, { upgradePolicy, upgradePaths: { all: ['checkpoint', { upgrade: 'all' }, 'checkpoint'] } });
-  expect(await gate()).toMatchObject({ code, statuses });
-});
+])(
+  'does not pass a break within one rolling step, with the policy %j',
+  { tags: ['slow'] },
+  async (upgradePolicy, code, statuses) => {
+    change(NEW_WIRE, { upgradePolicy, upgradePaths: { all: ['checkpoint', { upgrade: 'all' }, 'checkpoint'] } });
+    expect(await gate()).toMatchObject({ code, statuses });
+  },
+);
 
-it('does not pass the phases in which an excused violation may go on', async () => {
+it('does not pass the phases in which an excused violation may go on', { tags: ['slow'] }, async () => {
   const twice = "if (news.origin === ctx.self) ctx.emit({ ...news, kind: 'deliver', originLife: news.life });";
   change([['p.mjs', 'ctx.persist(news);', `ctx.persist(news); ${twice}`]], { upgradePolicy: intended('v1', 'mixed') });
   expect(await gate()).toMatchObject({

@@ -1,4 +1,5 @@
 /** Fault times vary between runs, over the subject's longest timer, and alike on both sides of a comparison. */
+// @module-tag slow
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

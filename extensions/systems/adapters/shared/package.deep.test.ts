@@ -1,4 +1,5 @@
 /** The published package must provide adapter types and a Docker client that depend on no other package. */
+// @module-tag slow
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** TCP faults through a custom adapter: each mode finds its seeded bug, and the correct service passes all of them. */
+// @module-tag slow
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { SystemTestRunner } from '../../../adapters/driver/system-runs.testkit.ts';
@@ -7,7 +8,6 @@ import { netnsSkipReason } from '../../../clusters/netns/requirements.testkit.ts
 import { wasAffected } from '../../../model/recorded/connections.ts';
 
 const ADAPTER = fileURLToPath(new URL('adapter.mjs', import.meta.url));
-const SLOW = ['slow'];
 
 async function run(...flags: readonly string[]) {
   const runs = await SystemTestRunner.create();
@@ -26,25 +26,25 @@ async function expectRecovery(...flags: readonly string[]): Promise<void> {
 describe.skipIf((await netnsSkipReason('root')) !== undefined)('TCP faults', () => {
   it('leave a correct service valid', () => expectRecovery());
 
-  it.skipIf(skipLoudly('TCP faults in containers'))('work in containers that restart', { tags: SLOW }, async () => {
+  it.skipIf(skipLoudly('TCP faults in containers'))('work in containers that restart', async () => {
     const engine = await startTestEngine();
     onTestFinished(() => engine.stop());
     const where = ['--cluster', 'docker', '--docker-host', engine.host];
     await expectRecovery(...where, '--members', '4', '--kill', 'n2', '--time', '12s', '--fault-for', '4s');
   });
 
-  for (const [flaw, modes, tags] of [
-    ['no-redial', 'reset', []],
-    ['no-read-deadline', 'silence,permanent', SLOW],
-    ['no-handshake-timeout', 'handshake,permanent', SLOW],
-    ['no-connect-timeout', 'syn,permanent', SLOW],
+  for (const [flaw, modes] of [
+    ['no-redial', 'reset'],
+    ['no-read-deadline', 'silence,permanent'],
+    ['no-handshake-timeout', 'handshake,permanent'],
+    ['no-connect-timeout', 'syn,permanent'],
   ] as const)
-    it(`find ${flaw} with ${modes}`, { tags: [...tags] }, async () => {
+    it(`find ${flaw} with ${modes}`, async () => {
       const { verdictOf } = await run('--tcp-fault', modes, '--set', `dialer.flaw=${flaw}`);
       expect(verdictOf('convergence')).toBe('invalid');
     });
 
-  it('find no-handshake-retry with flap', { tags: SLOW }, async () => {
+  it('find no-handshake-retry with flap', async () => {
     const { verdictOf } = await run(
       '--tcp-fault',
       'flap',
@@ -58,7 +58,7 @@ describe.skipIf((await netnsSkipReason('root')) !== undefined)('TCP faults', () 
     expect(verdictOf('convergence')).toBe('invalid');
   });
 
-  it("allow for TCP's backoff, even if that is longer than the bound", { tags: SLOW }, async () => {
+  it("allow for TCP's backoff, even if that is longer than the bound", async () => {
     // Retransmissions come about 13 and 26 s after the first attempt.
     const window = ['--time', '17s', '--fault-for', '15s'];
     const { verdictOf } = await run('--tcp-fault', 'silence', '--set', 'dialer.flaw=no-read-deadline', ...window);

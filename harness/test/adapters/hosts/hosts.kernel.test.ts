@@ -1,4 +1,5 @@
 /** A member is a host: its names, its signals, its congestion control, and the multicast that it cannot send. */
+// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,7 +14,6 @@ import { programPath } from '../../../host/program-path.ts';
 import { EXIT, type RunVerdict } from '../../../model/verdict.ts';
 
 const skipReason = await whySystemCannotRun('ss', 'apt-get install iproute2');
-const SLOW = { tags: ['slow'] };
 const GROUP = '239.255.77.1:7000';
 const ROLLOUT = '--workload membership --time 8s --grace 2s --rollout n3';
 const BROADCASTS = '--workload broadcast --rate 20/s --time 3s';
@@ -67,7 +67,7 @@ describe.skipIf(skipReason !== undefined)('a member on netns', () => {
     expect(verdict().congestionControl).toBe('cubic');
   });
 
-  it('gets no SIGTERM from a start script that does not pass it on', SLOW, async () => {
+  it('gets no SIGTERM from a start script that does not pass it on', async () => {
     const { code, verdict } = await run({ script: 'trap : TERM; node "$0"' }, `${ROLLOUT},same-address`);
     expect(code).toBe(EXIT.invalid);
     expect(verdict().properties).toContainEqual(expect.objectContaining({ name: 'no-crash', verdict: 'invalid' }));
@@ -85,20 +85,20 @@ describe.skipIf(skipReason !== undefined)('a member on netns', () => {
     expect(await run({}, '--congestion-control nonesuch')).toMatchObject(refusal);
   });
 
-  it('fails for lost messages although it also sends mDNS', SLOW, async () => {
+  it('fails for lost messages although it also sends mDNS', async () => {
     const { code, verdict } = await run({ sendsMdns: true, losesMessages: true }, BROADCASTS);
     expect(code).toBe(EXIT.invalid);
     expect(verdict().caveats?.join()).toContain('224.0.0.251:5353');
   });
 
-  it('is told of its multicast if the cluster never forms', SLOW, async () => {
+  it('is told of its multicast if the cluster never forms', async () => {
     const refusal = { code: EXIT.unavailable, stderr: expect.stringContaining(GROUP) };
     expect(await run({ multicast: 'all' }, BROADCASTS)).toMatchObject(refusal);
   });
 });
 
 describe.skipIf(skipLoudly('a member in a container'))('a member in a container', () => {
-  it('has the same names, cubic, and no violation for multicast', SLOW, async () => {
+  it('has the same names, cubic, and no violation for multicast', async () => {
     const engine = await startTestEngine();
     onTestFinished(() => engine.stop());
     const flags = `${BROADCASTS} --cluster docker --docker-host ${engine.host}`;
@@ -112,7 +112,7 @@ describe.skipIf(skipLoudly('a member in a container'))('a member in a container'
 });
 
 describe.skipIf(skipReason !== undefined)('doctor', () => {
-  it('says that the network lacks multicast, and does not blame the adapter', SLOW, async () => {
+  it('says that the network lacks multicast, and does not blame the adapter', async () => {
     const { root, adapter } = writeAdapter({ multicast: 'messages', survivesCrash: true });
     const args = [programPath('cli.js'), 'doctor', '--system', adapter, '--json'];
     const doctor = await execa(process.execPath, args, { cwd: root, reject: false });
