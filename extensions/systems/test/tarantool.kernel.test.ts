@@ -1,4 +1,5 @@
 /** Runs Tarantool's real SWIM through the CLI: members detect a crash and report incarnations. */
+// @module-tag slow
 import { expect, it } from 'vitest';
 import { SystemTestRunner } from '../../../harness/adapters/driver/system-runs.testkit.ts';
 import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';

@@ -1,4 +1,5 @@
 /** A build that ends in `docker build -t app`, on a real engine. */
+// @module-tag slow
 
 import { readFileSync } from 'node:fs';
 import { execa, execaNode } from 'execa';
@@ -105,9 +106,7 @@ LABEL team=ours
     expect(tags.sort()).toEqual(['derived:latest', 'team/hearsay:pushed']);
   });
 
-  it('is the one that was built, although another job moves the tag before members start', {
-    tags: ['slow'],
-  }, async () => {
+  it('is the one that was built, although another job moves the tag before members start', async () => {
     vi.stubEnv('DOCKER_HOST', server.host);
     onTestFinished(() => void vi.unstubAllEnvs());
     const engine = engineAt(server.host);

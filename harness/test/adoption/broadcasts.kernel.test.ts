@@ -52,7 +52,7 @@ describe.skipIf(skipReason !== undefined).concurrent('a bus without views or cla
     expect(namesOf(strict.verdict(), 'invalid'), strict.output).toContain('broadcast-safety');
   });
 
-  it('may lose messages during faults', async ({ expect }) => {
+  it('may lose messages during faults', { tags: ['slow'] }, async ({ expect }) => {
     const { code, output, verdict } = await nemesis('bus-adapter.mjs', '--time', '8s', '--partition', '--kill');
     expect(code, output).toBe(EXIT.ok);
     expect(verdict().metrics.broadcasts_missing).toBeGreaterThan(0);
@@ -61,9 +61,7 @@ describe.skipIf(skipReason !== undefined).concurrent('a bus without views or cla
 
 for (const [system, program] of Object.entries({ serf: 'serf', redis: 'redis-server', consul: 'consul' })) {
   const isMissing = (await whySystemCannotRun(program, `install ${program}`)) !== undefined;
-  // Only the full run of CI builds Consul.
-  const options = { tags: system === 'consul' ? ['slow'] : [] };
-  it.skipIf(isMissing).concurrent(`${system} delivers its broadcasts`, options, async ({ expect }) => {
+  it.skipIf(isMissing).concurrent(`${system} delivers its broadcasts`, { tags: ['slow'] }, async ({ expect }) => {
     const { code, output, verdict } = await nemesis(
       system,
       '--workload',
