@@ -113,9 +113,9 @@ async function kubeconfigIn(namespace: string) {
 
 const lastLine = (text: string): string => text.split('\n').at(-1) ?? '';
 const RESTORED = expect.stringMatching(/^restored: 6 pods running/);
-/** Shell script that kills the injector of the container it runs in. */
+/** Shell script that kills the injector of the container it runs in. hearsay's image has few programs. */
 const KILL_INJECTOR =
-  'for p in /proc/[0-9]*; do case $(cat $p/comm) in hearsay-inject*) [ "$(cat $p/cgroup)" != "$(cat /proc/self/cgroup)" ] || kill -9 $(basename $p);; esac; done';
+  'cd /proc; for p in [0-9]*; do case $(cat $p/comm) in hearsay-inject*) [ "$(cat $p/cgroup)" != "$(cat /proc/self/cgroup)" ] || kill -9 $p;; esac; done';
 
 describe.skipIf(isSkipped)("a user's pods", () => {
   it("receive all of a run's requests, even if the kubectl context is switched mid-run", async () => {
