@@ -1,10 +1,12 @@
 /** The fake kubectl runs the pod's shell as a local process. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { execaSync } from 'execa';
 import { expect, test } from 'vitest';
 import type { InjectionTarget } from '../../../harness/clusters/agents/injector-client.ts';
 import type { MemberTask } from '../../../harness/clusters/common/backend.ts';
 import { until } from '../../../harness/clusters/common/context.testkit.ts';
+import type { MemberEvents } from '../../../harness/clusters/common/deployment.ts';
 import { stubProgramsDir } from '../../../harness/clusters/stub-programs.testkit.ts';
 import type { ReadUsage } from '../../../harness/clusters/usage/usage-reader.ts';
 import type { MemberCommand } from '../../../harness/model/system.ts';
@@ -52,8 +54,8 @@ async function run(pod: SystemPod, life: number, command: MemberCommand, kill?: 
   const log = join(dir, `${life}.log`);
   writeFileSync(log, '');
   let exitReason = '';
-  const ended = (reason: string): void => {
-    exitReason = reason;
+  const ended: MemberEvents['ended'] = (reason, details) => {
+    exitReason = details?.infraError?.message ?? reason;
   };
   const events = { ended, report: () => undefined, garbled: () => undefined };
   const process = pod.start({ life, log, system: { command } } as unknown as MemberTask, events, site);
@@ -124,4 +126,19 @@ test('gives a one-line error for an image that lacks the program or a shell, or 
   await expect(startPod('sh')).rejects.toThrowErrorMatchingInlineSnapshot(
     `[UnavailableError: Kubernetes cannot start a pod with this image (ErrImagePull) (given: any); push it to a registry that the nodes can pull from]`,
   );
+});
+
+test.each([
+  [['sh', 'base64'], {}, /^this image has no mkdir, /],
+  [['sh', 'mkdir'], { 'a.conf': 'text' }, /^this image has no base64, /],
+  [['sh'], { 'a.conf': 'text' }, /^this image has no mkdir or base64, /],
+  [['sh', 'mkdir'], {}, /^exit code 0$/],
+])('an image with only %j starts a member with the files %j, or names what it lacks', async (has, files, result) => {
+  const bin = mkdtempSync(join(dir, 'bin-'));
+  for (const name of has) symlinkSync(execaSync('sh', ['-c', `command -v ${name}`]).stdout, join(bin, name));
+  stubKubectl(`env PATH=${bin} sh`);
+  const pod = await startPod('sh');
+  const [exitReason] = await run(pod, 4, { args: ['-c', 'true'], files });
+  expect(exitReason).toMatch(result);
+  await pod.end();
 });

@@ -29,10 +29,17 @@ const STATUS_PREFIX = 'hearsay:';
 /** The shell is the container's first process. */
 const SHELL_PID = 1;
 
+interface PodImage {
+  readonly name: string;
+  /** Path of the system's program. */
+  readonly program: string;
+  /** The utilities of `launchScript` that the image lacks. */
+  readonly missing: ReadonlySet<string>;
+}
+
 export class SystemPod {
   readonly name: string;
-  /** Path of the system's program in the image. */
-  readonly #program: string;
+  readonly #image: PodImage;
   readonly #shell: RunningProgram;
 
   static async start(
@@ -49,21 +56,20 @@ export class SystemPod {
       isRealSystem: true,
     };
     const { name, program: shell } = await startPod(kubectl, spec);
-    const found = await new Promise<string>((resolve) => {
-      shell.onLine((line) => parseStatusLine(line) && resolve(parseStatusLine(line)?.[1] ?? ''));
-      void shell.ended.then(() => resolve(''));
-      const lookups = programs.map((candidate) => `command -v ${singleQuote(candidate)}`);
-      shell.write(printStatus('program', `"$(${lookups.join(' || ')})"`));
-    });
-    if (found !== '') return new SystemPod(name, found, shell);
-    await shell.stop();
-    const hint = 'use another image, or specify its executable with --binary';
-    throw new UserError(`this image has no executable ${programs.join(' or ')}`, image, hint);
+    const program = await findProgram(shell, programs);
+    if (program === '') {
+      await shell.stop();
+      const hint = 'use another image, or specify its executable with --binary';
+      throw new UserError(`this image has no executable ${programs.join(' or ')}`, image, hint);
+    }
+    const missing = new Set<string>();
+    for (const utility of ['mkdir', 'base64']) if ((await findProgram(shell, [utility])) === '') missing.add(utility);
+    return new SystemPod(name, { name: image, program, missing }, shell);
   }
 
-  private constructor(name: string, program: string, shell: RunningProgram) {
+  private constructor(name: string, image: PodImage, shell: RunningProgram) {
     this.name = name;
-    this.#program = program;
+    this.#image = image;
     this.#shell = shell;
   }
 
@@ -74,6 +80,7 @@ export class SystemPod {
     { injector, scope }: InjectionTarget,
     stopSignal?: StopSignal,
   ): MemberHandle {
+    const command = system?.command ?? { args: [] };
     const output = createWriteStream(log, { flags: 'a' }).on('error', () => undefined);
     /** Signals the processes in the pod whose container-local pids are selected. Resolves to whether that succeeded. */
     const signalSome = async (signal: Signal | StopSignal, isSelected: (pid: number) => boolean): Promise<boolean> => {
@@ -115,8 +122,10 @@ export class SystemPod {
         const infraError = new UnavailableError("a member's pod has terminated", this.name, 'see kubectl get events');
         void end('its pod has ended', infraError);
       });
+      const unusable = missingUtilityError(this.#image, command);
+      if (unusable === undefined) this.#shell.write(launchScript(this.#image.program, String(life), command));
+      else void end('it was not started', unusable);
     });
-    this.#shell.write(launchScript(this.#program, String(life), system?.command ?? { args: [] }));
     void pid.then(async (programPid) => {
       const all = await injector.call('processes', { scope }).catch(() => []);
       const program = all.find(({ innerPid }) => innerPid === programPid);
@@ -167,6 +176,25 @@ const printStatus = (key: string, text: string): string => `printf '\n${STATUS_P
 function parseStatusLine(line: string): readonly [key: string, text: string] | undefined {
   const [prefix, key, ...text] = line.split(' ');
   return prefix === STATUS_PREFIX && key !== undefined ? [key, text.join(' ')] : undefined;
+}
+
+/** Resolves to the path of the first candidate that the image has, or to an empty string. */
+function findProgram(shell: RunningProgram, candidates: readonly string[]): Promise<string> {
+  return new Promise((resolve) => {
+    shell.onLine((line) => parseStatusLine(line) && resolve(parseStatusLine(line)?.[1] ?? ''));
+    void shell.ended.then(() => resolve(''));
+    const lookups = candidates.map((candidate) => `command -v ${singleQuote(candidate)}`);
+    shell.write(printStatus('program', `"$(${lookups.join(' || ')})"`));
+  });
+}
+
+/** Without base64, the member would start with empty files, and its failure would look like the system's. */
+function missingUtilityError(image: PodImage, { files, copies }: MemberCommand): UnavailableError | undefined {
+  const needed = Object.keys({ ...files, ...copies }).length > 0 ? ['mkdir', 'base64'] : ['mkdir'];
+  const missing = needed.filter((utility) => image.missing.has(utility));
+  if (missing.length === 0) return undefined;
+  const message = `this image has no ${missing.join(' or ')}, which hearsay needs to start members in Kubernetes`;
+  return new UnavailableError(message, image.name, 'use an image with BusyBox or coreutils, or --cluster docker');
 }
 
 /**

@@ -1,6 +1,7 @@
 /**
  * The usage of members in pods agrees with /proc and with their cgroups, across a restart. The nodes must run on this
- * machine, as those of kind do, and HEARSAY_TEST_KUBERNETES must name hearsay's image as they know it.
+ * machine, as those of kind do, and HEARSAY_TEST_KUBERNETES must name hearsay's image as they know it. The
+ * system runs in HEARSAY_TEST_NODE_IMAGE, which needs Node, sh, mkdir and base64.
  */
 // @module-tag host
 import { existsSync, readFileSync } from 'node:fs';
@@ -9,6 +10,7 @@ import { skipLoudly } from '../../../harness/clusters/docker/engine.testkit.ts';
 import { expectUsage } from '../../../harness/clusters/usage/usage.testkit.ts';
 
 const image = process.env.HEARSAY_TEST_KUBERNETES;
+const systemImage = process.env.HEARSAY_TEST_NODE_IMAGE ?? 'node:22-slim';
 const isSkipped = skipLoudly('Kubernetes', image === undefined ? 'HEARSAY_TEST_KUBERNETES is not set' : undefined);
 
 /** Reads the working set of a process's container from the host's hierarchy, as the kubelet does. */
@@ -22,7 +24,7 @@ function workingSetOf(pid: string): number {
 }
 
 it.skipIf(isSkipped)('a system in pods', () =>
-  expectUsage('system', ['--cluster', 'kubernetes', '--image', image ?? ''], {
+  expectUsage('system', ['--cluster', 'kubernetes', '--image', systemImage], {
     environment: { HEARSAY_IMAGE: image ?? '' },
     memoryOf: workingSetOf,
   }),
