@@ -40,7 +40,7 @@ metadata: { name: hearsay-hurt, namespace: hearsay }
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: hearsay-hurt }
 subjects: [{ kind: ServiceAccount, name: hearsay, namespace: hearsay }]
 ---
-# Only for --replace. Without other faults, these two roles are enough, and hearsay needs no namespace.
+# Only for --replace and --rollout. Without other faults, these two roles are enough, and hearsay needs no namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: hearsay-replace, namespace: shop }
