@@ -60,7 +60,7 @@ function defaultClaims(adapter: Partial<AnySystem>) {
       ? "the adapter's bounds have no detectionMs"
       : undefined;
   // Many systems may lose writes by design, so a loss is reported, but fails the run only with `--strict`.
-  const { isLinearizable = false } = adapter;
+  const { isLinearizable = false, workloads = [] } = adapter;
   const beyond = isLinearizable ? whyMajorityMayLoseState : () => 'the adapter does not claim this';
   const dataClaims: FallbackClaim[] = [
     claim(
@@ -70,17 +70,22 @@ function defaultClaims(adapter: Partial<AnySystem>) {
     ),
     { ...phantomClaimOf(adapter), source: SOURCE, isDefault: true },
   ];
-  if (isLinearizable) {
-    const statement = 'every key is linearizable';
-    const source = 'isLinearizable in the adapter';
-    dataClaims.push({ ...claim('linearizability', statement, beyond), source, isDefault: false });
-  }
+  const linearizability: FallbackClaim = {
+    ...claim('linearizability', 'every key is linearizable', beyond),
+    source: 'isLinearizable in the adapter',
+    isDefault: false,
+  };
   const bound = (name: string, defaultMs: number): string =>
     adapter.bounds === undefined ? `${defaultMs / 1000} s` : `the adapter's ${name}`;
   const converges = `${bound('convergenceMs', CONVERGENCE_MS)} after the heal, all members list exactly the running members`;
   const detects = `${bound('detectionMs', DETECTION_MS)} after a member crashes, no other member marks it alive`;
-  const membershipClaims = [claim('convergence', converges), claim('detection', detects, whyNoDetectionBound)];
-  return adapter.workloads?.some(isDataWorkload) ? [...membershipClaims, ...dataClaims] : membershipClaims;
+  const isStore = workloads.some(isDataWorkload);
+  return [
+    claim('convergence', converges),
+    claim('detection', detects, whyNoDetectionBound),
+    ...(isStore ? dataClaims : []),
+    ...(isLinearizable && (isStore || workloads.includes('lin-kv')) ? [linearizability] : []),
+  ];
 }
 
 const REQUIRED_FIELDS = { name: 'string', program: 'string', command: 'function', connect: 'function' } as const;

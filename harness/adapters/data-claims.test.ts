@@ -25,3 +25,13 @@ it.each([true, 'why', { convergence: true }, { convergence: ' ' }, { converge: '
     expect(() => storeWith({ skipDataChecks })).toThrow('skipDataChecks');
   },
 );
+
+it.each([
+  ['register', true, true],
+  ['lin-kv', true, true],
+  ['lin-kv', false, false],
+  ['membership', true, false],
+])('with the workload %s and isLinearizable %s, linearizability is claimed: %s', (workload, isLinearizable, has) => {
+  const { claims } = storeWith({ workloads: [workload], isLinearizable });
+  expect(claims.some(({ property }) => property === 'linearizability')).toBe(has);
+});

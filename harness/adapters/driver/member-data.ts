@@ -114,7 +114,7 @@ export class MemberData {
   /** Runs a client's operation, with the keys and numbers of this run. */
   async operate(operation: number, f: string, argument: Data): Promise<Outcome> {
     const { member, written, keyPrefix, checks, operate, now } = this.#options;
-    const { key, value = null } = (f === 'add' ? { key: SET, value: argument } : argument) as {
+    const { key, value = null } = (f === 'add' ? { key: SET, value: argument } : (argument ?? {})) as {
       key?: string;
       value?: Data;
     };
