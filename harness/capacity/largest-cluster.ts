@@ -39,7 +39,7 @@ export const figureOf = ({ name, scope }: Slo): string => (scope === undefined ?
 
 function whyNotEvaluated(slo: Slo, estimates: Estimates): string | undefined {
   if (kindOfMetric(figureOf(slo)) === undefined || slo.statistic === 'count' || slo.threshold.recoveries !== undefined)
-    return 'capacity evaluates only bandwidth, CPU, memory, failure detection and dissemination; use nemesis --slo';
+    return 'capacity evaluates only bandwidth, CPU, memory, detection, dissemination and latency; use nemesis --slo';
   if (estimates.has(figureOf(slo), slo.scope ?? '')) return undefined;
   return estimates.has(figureOf(slo), '')
     ? 'capacity has no value for this scope; remove the scope'

@@ -94,9 +94,11 @@ test('the commands that init prints and writes work', async () => {
   const { all } = await shell('npx --no hearsay init --protocol swim --members 3 --runs 3 --seed 1', dir);
   const commands = commandsIn(`${all}\n${readFileSync(join(dir, 'hearsay.yaml'), 'utf8')}`);
   expect(commands.map((command) => command.split(' ')[3])).toEqual(['test', 'init', 'capacity']);
+  // With --runs, `test` would not add the runs that its SLOs on recoveries need.
+  const small: Record<string, string> = { init: '--runs 3', capacity: '--members 5 --runs 1' };
   for (const command of commands) {
-    const small = command.includes('capacity') ? '--members 5 --runs 1' : '--runs 3';
-    expect(await shell(`${command} ${small} --seed 1`, dir), command).toMatchObject({ exitCode: EXIT.ok });
+    const flags = small[command.split(' ')[3] ?? ''] ?? '';
+    expect(await shell(`${command} ${flags} --seed 1`, dir), command).toMatchObject({ exitCode: EXIT.ok });
   }
 });
 
