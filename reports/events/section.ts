@@ -102,7 +102,7 @@ function lanes({ timeline }: ReportModel, { axisMs, events }: ListData, members:
     .filter(({ kind }) => kind === 'violation')
     .map(({ ms }) => html`<path class="violated" d="M${xOf(ms)} 0v10"/>`);
   const lane = (label: string, member: string | undefined, content: readonly Markup[]): Markup =>
-    html`<span>${label}</span><svg viewBox="0 0 ${WIDTH} 10" preserveAspectRatio="none" aria-hidden="true"${member !== undefined && html` data-member="${member}"`}>${content}<path class="ticks"/><path class="ticks loud"/>${marks}<rect class="range" height="10" width="0"/></svg>`;
+    html`<span>${label}</span><svg viewBox="0 0 ${WIDTH} 10" width="${WIDTH}" height="16" preserveAspectRatio="none" aria-hidden="true"${member !== undefined && html` data-member="${member}"`}>${content}<path class="ticks"/><path class="ticks loud"/>${marks}<rect class="range" height="10" width="0"/></svg>`;
   const downtimes = (member: string) =>
     (timeline.actualUptimes.get(member) ?? []).flatMap(({ until }, index, all) =>
       until === Infinity ? [] : { from: until, until: all[index + 1]?.from ?? Infinity, colour: '#8a8a8a' },
