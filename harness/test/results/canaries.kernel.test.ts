@@ -66,9 +66,10 @@ test.skipIf(skipLoudly('canaries in containers')).concurrent('so does one in con
 
 /** hearsay's image, as the nodes of the current context know it. */
 const image = process.env.HEARSAY_TEST_KUBERNETES ?? '';
+const systemImage = process.env.HEARSAY_TEST_NODE_IMAGE ?? 'node:22-slim';
 
 test.skipIf(image === '')('so does one in pods', { tags: ['host'] }, async (context) => {
-  await checkCrash(context, ['--cluster', 'kubernetes', '--image', image], { HEARSAY_IMAGE: image });
+  await checkCrash(context, ['--cluster', 'kubernetes', '--image', systemImage], { HEARSAY_IMAGE: image });
 });
 
 test.concurrent('test and capacity leak nothing, and capacity resumes', async (context) => {
