@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { stubProgramsDir } from '../../../harness/clusters/stub-programs.testkit.ts';
 import { testKubectl } from './fake-kubectl.testkit.ts';
+import { toStartupError } from './kubectl.ts';
 
 const dir = stubProgramsDir();
 const stubKubectl = (script: string): void =>
@@ -22,4 +23,13 @@ test("a failing watch has kubectl's exit code and message, and its arguments are
   const watch = testKubectl().stream(['logs', '$(echo a) "b"']);
   watch.stdout.resume();
   expect(await watch).toMatchObject({ exitCode: 3, stderr: '$(echo a) "b"' });
+});
+
+test.each([
+  ['NotFound', 'namespaces "hearsay" not found', 'this Kubernetes cluster has no namespace hearsay; create it'],
+  ['Forbidden', 'pods is forbidden', 'Kubernetes denied a request'],
+])('a pod that is refused as %s gets a message that names the cause', async (reason, cause, message) => {
+  stubKubectl(`echo 'Error from server (${reason}): error when creating "STDIN": ${cause}' >&2; exit 1`);
+  const error = await testKubectl().run(['create']).catch(toStartupError);
+  expect(error).toMatchObject({ exitCode: 69, message: expect.stringContaining(message) });
 });

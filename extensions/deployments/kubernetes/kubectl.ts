@@ -23,6 +23,11 @@ export function toStartupError(error: unknown): unknown {
     const hint = 'check that kubectl get pods works, then retry';
     return new UnavailableError('Kubernetes is not responding', excerpt(error.message), hint);
   }
+  const namespace = /namespaces "([^"]+)" not found/.exec(error.message)?.[1];
+  if (namespace !== undefined) {
+    const hint = 'create it as docs/extensions/deployments.md shows';
+    return new UnavailableError(`this Kubernetes cluster has no namespace ${namespace}`, undefined, hint);
+  }
   const hint = 'see docs/extensions/deployments.md for the required permissions';
   return new UnavailableError(`Kubernetes denied a request: ${error.message}`, undefined, hint);
 }
