@@ -1,10 +1,11 @@
 /** Flaws in a store's data, seen through an adapter that declares nothing about it. */
 // @module-tag slow
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
 import { readMetric } from '../../model/results/measurements.ts';
 import { retryIfOverloaded } from '../e2e/overload.testkit.ts';
-import { fixture, useNemesis } from './adoption.testkit.ts';
+import { fixture, hearsay, useNemesis } from './adoption.testkit.ts';
 
 const skipReason = (await netnsSkipReason('root')) && (await netnsSkipReason('rootless'));
 const nemesis = useNemesis();
@@ -52,6 +53,17 @@ describe.skipIf(skipReason !== undefined).concurrent('a store', () => {
       fixture('convergence.yaml'),
     );
     expect(run.verdictsOf('lost-writes')).toEqual(['valid', 'valid']);
+  });
+
+  it('that loses writes fails a strict run, and its replay too', async () => {
+    const flags = ['--workload', 'g-set', '--set', 'service.flaw=drop', '--time', '7s', '--strict'];
+    const { out, output, verdict } = await nemesis('adapter.mjs', ...flags);
+    expect(verdict().properties.find(({ name }) => name === 'lost-writes')?.verdict, output).toBe('invalid');
+    const replay = ['--system', fixture('adapter.mjs'), '--cluster', 'netns', '--property', 'lost-writes'];
+    for (const path of [out, join(out, 'plan.json')]) {
+      const replayed = await hearsay('replay', path, ...replay);
+      expect(replayed.code, replayed.output).toBe(1);
+    }
   });
 
   it('that returns garbage is invalid', async () => {
