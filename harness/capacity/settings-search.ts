@@ -7,6 +7,7 @@ import type { ProtocolSet } from '../app/protocol-registry.ts';
 import type { MetricSpec } from '../facts/metrics/declaration.ts';
 import { formatMetric } from '../facts/metrics/format-metric.ts';
 import { UserError } from '../model/errors.ts';
+import { parseSetting } from '../plan/check-settings.ts';
 import type { SettingOverride } from '../plan/plan-request.ts';
 import { meetsThreshold, parseThreshold, type Threshold } from '../slo/threshold.ts';
 import { formatDuration } from '../util/format.ts';
@@ -89,7 +90,7 @@ export async function findSettings(
     const flags = overrides.map(({ protocol: name, key, text }) => `--set ${name}.${key}=${text}`).join(' ');
     const trial = {
       factor,
-      settings: factor === 1 ? 'default settings' : flags,
+      settings: factor === 1 && request.overrides.length === 0 ? 'default settings' : flags,
       detectionMs,
       bytes,
       meetsDetection: detect === undefined || meetsThreshold(detect, detectionMs),
@@ -145,11 +146,16 @@ async function bracket(passes: (factor: number) => Promise<boolean>, stepFactor:
   }
 }
 
-function scaledSettings(protocol: AnyDeclaration, { profile }: CapacityRequest, factor: number): SettingOverride[] {
-  const defaults = settingsOf<Record<string, unknown>>(protocol.settings, profile);
-  return Object.entries(defaults).flatMap(([key, value]) =>
-    TIMING_SETTING.test(key) && typeof value === 'number'
+/** Scales the timers that the run would have, from its profile or from `--set`. */
+function scaledSettings(protocol: AnyDeclaration, request: CapacityRequest, factor: number): SettingOverride[] {
+  const defaults = settingsOf<Record<string, unknown>>(protocol.settings, request.profile);
+  return Object.entries(protocol.settings).flatMap(([key, setting]) => {
+    if (!TIMING_SETTING.test(key)) return [];
+    const given = request.overrides.findLast((one) => one.protocol === protocol.name && one.key === key);
+    const value =
+      given === undefined ? defaults[key] : parseSetting(setting, given.text, `--set ${protocol.name}.${key}`);
+    return typeof value === 'number'
       ? [{ protocol: protocol.name, key, text: String(Math.round(factor * value)) }]
-      : [],
-  );
+      : [];
+  });
 }

@@ -186,6 +186,9 @@ test('finds the cheapest settings that meet a threshold, or reports the closest'
   expect(maskMeasurements(lastLine(both.stdout))).toMatchInlineSnapshot(
     `"no settings found for 5 members; closest: --set swim.probeIntervalMs=400 --set swim.probeTimeoutMs=160: failure detection #; bandwidth # per member"`,
   );
+  const timer = ['--set', 'swim.probeIntervalMs=300'];
+  const own = await callCli('capacity', ...flags, ...timer, '--max-detection', '5s', '--out', pathTo('own'));
+  expect(own.stdout).toMatch(/^--set swim\.probeIntervalMs=300 .*\n.*probeIntervalMs=600 /);
   const invalidBudget = await callCli('capacity', ...flags, '--max-bandwidth', 'little');
   expect([invalidBudget.code, invalidBudget.stderr.split('\n').length]).toEqual([64, 2]);
   expect((await callCli('capacity', '--protocol', 'rumor', '--max-detection', '5s')).stderr).toContain(
