@@ -12,8 +12,8 @@ import {
   chooseVictims,
   describeTargets,
   expandRegions,
+  FIXED_TARGETS_HELP,
   parseTargets,
-  TARGETS_HELP,
   type TargetSpec,
 } from './targets.ts';
 
@@ -49,7 +49,7 @@ export const byzantine: FaultDefinition<ByzantineFault, ByzantineArgument> = {
   summary: 'Byzantine members: 2:withhold, 1:twin',
   flag: '--byzantine <targets[:kinds]>',
   doc:
-    `makes members Byzantine for the whole run, or repeatedly with --fault-every. Targets: ${TARGETS_HELP}. ` +
+    `makes members Byzantine for the whole run, or repeatedly with --fault-every. Targets: ${FIXED_TARGETS_HELP}. ` +
     'Behaviours follow a colon: 2:withhold,replay. Each member gets one of them at random per protocol ' +
     '(hearsay list PROTOCOL shows them). Without any, defences such as signatures are switched on, and members use attacks that the claims cover. ' +
     'A real system has three, which start after 20% of the load: twin (default), a copy of the member at the same address, ' +
