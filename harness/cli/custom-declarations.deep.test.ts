@@ -43,6 +43,12 @@ it.each([
   expect([code, errorLine(stderr)]).toEqual([EXIT.usage, expect.stringMatching(`; pass it with ${other}$`)]);
 });
 
+it('refuses a custom protocol on docker before it looks for an engine', async () => {
+  const { code, stderr } = await callCli('nemesis', '--protocol', at('mine.mjs'), '--cluster', 'docker');
+  expect([code, errorLine(stderr)]).toEqual([EXIT.usage, expect.stringMatching(/mine is a custom protocol.*netns/)]);
+  expect(stderr.split('; ').at(-1)).not.toContain('docker');
+});
+
 it('shows the caveat beside each result', async () => {
   const environment = { HEARSAY_PROTOCOLS: declare('model.mjs', "...mine, caveat: 'only a model'") };
   const call = (...args: string[]) => callCliWithEnv(environment, ...args);

@@ -21,7 +21,7 @@ interface KubernetesNode {
 
 const PROGRAM = 'member.mjs';
 
-/** `kubectl` must be bound to hearsay's namespace. `image` can be any image with Node that the nodes can pull. */
+/** `kubectl` must be bound to hearsay's namespace. `image` must have Node at `NODE_PATH`. */
 export const kubernetesProtocolBackend =
   (kubectl: Kubectl, image: string, protocolFiles: readonly string[]): OpenBackend =>
   async ({ plan, cluster, guard }) => {

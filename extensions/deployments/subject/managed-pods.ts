@@ -38,7 +38,7 @@ export function managedPods(context: string | undefined) {
   };
 }
 
-/** Returns a subject that runs protocols in Kubernetes pods. `image` is any image with Node that the nodes can pull. */
+/** Returns a subject that runs protocols in Kubernetes pods. `image` must have Node at `NODE_PATH`. */
 export function protocolsInPods({ image, context }: PodFlags, protocols: ProtocolSet): Subject {
   const subject = protocolSubject(protocols);
   const pods = managedPods(context);

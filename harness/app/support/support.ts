@@ -9,6 +9,7 @@ import type { Obstacle } from '../../model/support/refusal.ts';
 import { subjectName, subjectSupport } from '../../model/support/subject-support.ts';
 import { dependencyNamesOf, type SystemWith } from '../../model/systems/system-capabilities.ts';
 import { type ClusterName, clustersFor } from '../cluster-registry.ts';
+import { customProtocolsIn } from '../protocol-registry.ts';
 import type { Subject } from '../subjects/subject.ts';
 
 export function supportOn(cluster: ClusterName, kind: SubjectKind, declarations: readonly AnyDeclaration[]): Support {
@@ -46,6 +47,14 @@ export const declarationsOf = ({ channels }: Plan, { only, registry }: Subject):
 const libraryOf = (plan: Plan, subject: Subject): AnyDeclaration | undefined =>
   declarationsOf(plan, subject).find((declaration) => 'inRun' in declaration);
 
+/** The image that members run on `docker` contains only the built-in protocols. */
+function customProtocolOf(plan: Plan, { kind, protocols }: Subject): AnyDeclaration | undefined {
+  if (kind !== 'protocols' || protocols === undefined) return undefined;
+  return customProtocolsIn(protocols.byName).find(({ name }) =>
+    plan.channels.some(({ protocol }) => protocol === name),
+  );
+}
+
 /** Whether members run in pods that hearsay manages. */
 export const isInPods = ({ kind, clusters }: Subject): boolean =>
   kind !== 'attached' && clusters.includes('kubernetes');
@@ -53,7 +62,8 @@ export const isInPods = ({ kind, clusters }: Subject): boolean =>
 /** Returns the backends of this machine that could run the plan's members, the subject's default first. */
 export function candidatesFor(plan: Plan, subject: Subject): readonly ClusterName[] {
   if (libraryOf(plan, subject) !== undefined) return ['sim'];
-  return isInPods(subject) ? clustersFor(subject.kind, 'docker') : subject.clusters;
+  const clusters = isInPods(subject) ? clustersFor(subject.kind, 'docker') : subject.clusters;
+  return customProtocolOf(plan, subject) === undefined ? clusters : clusters.filter((cluster) => cluster !== 'docker');
 }
 
 /** Returns the obstacle if `cluster` is Kubernetes and the subject has no image for its pods. */
@@ -82,6 +92,8 @@ function missingBinary({ kind, only, flags }: Subject, cluster: ClusterName): Ob
 export function whyNotOn(cluster: ClusterName, plan: Plan, subject: Subject): string | undefined {
   const library = libraryOf(plan, subject);
   if (library !== undefined && cluster !== 'sim') return `${library.name} runs only in the simulator`;
+  const custom = cluster === 'docker' ? customProtocolOf(plan, subject) : undefined;
+  if (custom !== undefined) return `${custom.name} is a custom protocol, and docker runs only the built-in ones`;
   if (
     cluster === 'kubernetes' &&
     subject.kind !== 'attached' &&
