@@ -11,6 +11,7 @@ import { KernelFaults } from '../../../harness/clusters/common/kernel-faults.ts'
 import { SystemTrafficMeter } from '../../../harness/clusters/common/traffic-meter.ts';
 import type { Termination } from '../../../harness/model/cluster.ts';
 import { excerpt, InvariantError, UnavailableError } from '../../../harness/model/errors.ts';
+import type { TrafficLine } from '../../../harness/model/history.ts';
 import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import type { KernelCapabilities } from '../../../nemesis/linux/capabilities.ts';
 import type { NamespaceShell, RunningProgram } from '../../../nemesis/linux/shell.ts';
@@ -210,9 +211,13 @@ export class AttachedBackend implements Backend {
 
   enrichReport(member: string, report: MemberReport): MemberReport | undefined {
     const { reportReady } = this.#slot(member);
-    if (report.type !== 'ready' || reportReady === undefined) return this.#traffic.enrichReport(member, report);
+    if (report.type !== 'ready' || reportReady === undefined) return report;
     reportReady(report);
     return undefined;
+  }
+
+  countTraffic(line: TrafficLine): Promise<TrafficLine | undefined> {
+    return this.#traffic.withCounts(line);
   }
 
   async close(): Promise<void> {

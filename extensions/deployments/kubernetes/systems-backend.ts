@@ -124,7 +124,7 @@ export const kubernetesSystemBackend = (kubectl: Kubectl, { image, hearsayImage 
           for (const [name, shell] of shells) traffic.started(name, shell);
           return driver.program;
         },
-        enrichReport: (member, report) => (traffic === undefined ? report : traffic.enrichReport(member, report)),
+        countTraffic: async (line) => (traffic === undefined ? line : traffic.withCounts(line)),
       } satisfies Backend;
     } catch (error) {
       await close();

@@ -230,6 +230,10 @@ export class SystemLauncher implements Launcher {
         // A container may respond before its helpers run, and would then miss the active faults.
         else if (completed?.type === 'ready' && started.prepared)
           void started.prepared.then(() => events.report(completed));
+        else if (completed?.type === 'traffic' && backend.countTraffic !== undefined)
+          void backend.countTraffic(completed.line).then((line) => {
+            if (line !== undefined && !hasExited()) events.report({ type: 'traffic', line });
+          });
         else if (completed !== undefined) events.report(completed);
         if (report.type === 'failed') killOrRelease(started);
       },
