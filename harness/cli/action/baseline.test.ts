@@ -41,6 +41,7 @@ test("a tag's default baseline is the previous release, or else the previous com
   expect(await baselineOf('tags/v1.1.0')).toBe(released);
   expect(await baselineOf('tags/v1.1.0', 'HEAD^1')).toBe(parent);
   for (const ref of ['tags/v0.1.0', 'tags/nightly', 'heads/v1.1.0']) expect(await baselineOf(ref)).toBe(parent);
+  expect(warn.mock.calls.splice(0)).toEqual(['v0.1.0', 'nightly'].map((tag) => [expect.stringContaining(tag)]));
 
   git(root, 'clone', '--depth', '2', `file://${root}`, 'shallow');
   process.chdir('shallow');

@@ -1,7 +1,7 @@
 /** Resolves the input `baseline` to a commit. */
 import { readFileSync } from 'node:fs';
 import { commitOf, type Repository, repositoryOf, tryGit } from '../../app/revisions/git.ts';
-import { previousRelease } from '../../app/revisions/previous-release.ts';
+import { previousRelease, tagOfJob } from '../../app/revisions/previous-release.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Environment } from './inputs.ts';
 
@@ -23,16 +23,23 @@ async function baseOfEvent({ GITHUB_EVENT_PATH: path, GITHUB_SHA }: Environment,
 
 type Warn = (text: string) => void;
 
-/** A shallow checkout is enough for every other push, so it does not fail that of a tag. */
-async function baseOfTag({ GITHUB_REF = '' }: Environment, repository: Repository, warn?: Warn) {
-  const tag = /^refs\/tags\/(.+)/.exec(GITHUB_REF)?.[1];
+/**
+ * Resolves to the previous release, if the job is to compare with that. A shallow checkout is enough for every other
+ * push, so it does not fail that of a tag.
+ */
+export async function baseOfTag(environment: Environment, warn?: Warn): Promise<string | undefined> {
+  const tag = tagOfJob(environment);
+  const repository = await repositoryOf('.');
+  if (environment.BASELINE !== 'auto' || tag === undefined || repository === undefined) return undefined;
   try {
-    return tag && (await previousRelease(tag, repository))?.commit;
+    const release = await previousRelease(tag, repository);
+    if (release.type === 'found') return release.commit;
+    if (release.type === 'none-fits') warn?.(`${release.notCompared}; the baseline is the previous commit`);
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
-    warn?.(`the baseline is the previous commit, because ${error.message}`);
-    return undefined;
+    warn?.(`not compared with a release: the baseline is the previous commit, because ${error.message}`);
   }
+  return undefined;
 }
 
 export async function baselineCommit(environment: Environment, warn?: Warn): Promise<string | undefined> {
@@ -41,7 +48,7 @@ export async function baselineCommit(environment: Environment, warn?: Warn): Pro
   const repository = await repositoryOf('.');
   const revision =
     given === 'auto' && repository !== undefined
-      ? ((await baseOfTag(environment, repository, warn)) ?? (await baseOfEvent(environment, repository)))
+      ? ((await baseOfTag(environment, warn)) ?? (await baseOfEvent(environment, repository)))
       : given;
   const commit = await commitOf(revision, repository);
   if (commit !== undefined) return commit;

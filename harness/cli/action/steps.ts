@@ -14,9 +14,10 @@ import { programPath } from '../../host/program-path.ts';
 import { UserError } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { FILES } from '../../run/store/store.ts';
+import { markdownText } from '../../util/markdown.ts';
 import { mask } from '../../util/mask.ts';
 import type { CliIo } from '../common/io.ts';
-import { baselineCommit } from './baseline.ts';
+import { baselineCommit, baseOfTag } from './baseline.ts';
 import { cacheKey, checkName, type Environment, requiredVariable, splitArgs } from './inputs.ts';
 import { Job } from './job.ts';
 import { printWarning } from './print-warning.ts';
@@ -84,6 +85,8 @@ async function runJob(job: Job, environment: Environment, log: (line: string) =>
 export async function gateStep({ environment }: CliIo): Promise<number> {
   const cwd = requiredVariable(environment, 'OUT');
   const summary = requiredVariable(environment, 'GITHUB_STEP_SUMMARY');
+  // A reader would take the comparison with the previous commit for one with the previous release.
+  await baseOfTag(environment, (line) => appendFileSync(summary, `**${markdownText(line)}**\n\n`));
   if (runsSuite(environment) || !environment.BASELINE) {
     appendFileSync(summary, readFileSync(join(cwd, runsSuite(environment) ? '.' : 'after', FILES.markdown)));
     return Number(requiredVariable(environment, 'CODE'));

@@ -12,6 +12,7 @@ export async function printPreviousRelease(tag: string, { path }: Suite, io: Cli
   if (repository === undefined)
     throw new UserError(`git finds no repository for ${path}`, tag, 'use --previous-release in a clone with its tags');
   const release = await previousRelease(tag.replace(/^refs\/tags\//, ''), repository);
-  io.stderr.write(`previous release: ${release?.tag ?? 'none'}\n`);
-  if (release !== undefined) io.stdout.write(`${release.commit}\n`);
+  const none = release.type === 'none-fits' ? `none, so the test is ${release.notCompared}` : 'none';
+  io.stderr.write(`previous release: ${release.type === 'found' ? release.tag : none}\n`);
+  if (release.type === 'found') io.stdout.write(`${release.commit}\n`);
 }

@@ -3,6 +3,7 @@
 import type { Command } from '@commander-js/extra-typings';
 import { publishDirectory } from '../../app/execution/latest-link.ts';
 import { parseRuns, parseSeed } from '../../app/options/parse-options.ts';
+import { uncomparedRelease } from '../../app/revisions/previous-release.ts';
 import { withBuilds } from '../../gates/suite/builds.ts';
 import { combineSuite, inputsOf } from '../../gates/suite/combine.ts';
 import { readSuite } from '../../gates/suite/file/read-suite.ts';
@@ -107,6 +108,8 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
       const repeated = Object.entries({ file, against, runs, 'max-runs': maxRuns });
       const result = {
         ...ran,
+        ...(against === undefined &&
+          flags.combine === undefined && { notCompared: await uncomparedRelease(suite.path) }),
         inputs,
         flags: repeated.flatMap(([flag, value]) => (value ? [`--${flag}`, `${value}`] : [])),
       };

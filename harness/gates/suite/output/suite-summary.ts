@@ -76,10 +76,10 @@ export function summarizeSuite(suite: SuiteResult): SuiteSummary {
     rows.some(({ series, outcome }) => series && read(series, outcome) !== undefined),
   );
   const facts = [
+    notCompared,
     ...new Set(rows.map(({ outcome: { subject, backend } }) => backend && `${subject} on ${backend}`)),
     revision && `revision ${revision}`,
     against && `against ${against}`,
-    notCompared,
     seed && `seed ${seed}`,
   ];
   return {
