@@ -84,6 +84,8 @@ runs:
         BASELINE: ${{ inputs.baseline }}
         ALLOW_REGRESSION: ${{ inputs.allow-regression }}
         SUDO: ${{ inputs.sudo }}
+        # Lets the baseline's build run any container. A self-hosted runner may have data to lose.
+        HEARSAY_DISPOSABLE: ${{ env.HEARSAY_DISPOSABLE || runner.environment == 'github-hosted' && '1' || '' }}
         OUT: ${{ steps.install.outputs.directory }}
       run: exec node "$GITHUB_ACTION_PATH/dist/action.js" run
 

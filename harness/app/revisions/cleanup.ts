@@ -9,10 +9,15 @@ interface Created {
 }
 
 export class Cleanup {
-  readonly #created: Created[] = [];
+  readonly #created: (Created | Cleanup)[] = [];
 
   add(created: Created): void {
     this.#created.unshift(created);
+  }
+
+  /** Runs `inner` at this place in the order, with all that is added to it until then. */
+  include(inner: Cleanup): void {
+    this.#created.unshift(inner);
   }
 
   /** Its processes are killed first, unless `mayRunOn` then says that they may stay. */
@@ -29,7 +34,12 @@ export class Cleanup {
   /** Removes the newest first. Resolves to the names of what may be left, and never rejects. */
   async run(): Promise<string[]> {
     const left: string[] = [];
-    for (const { name, remove, exists } of this.#created.splice(0)) {
+    for (const created of this.#created.splice(0)) {
+      if (created instanceof Cleanup) {
+        left.push(...(await created.run()));
+        continue;
+      }
+      const { name, remove, exists } = created;
       await Promise.allSettled([Promise.resolve().then(remove)]);
       if (
         await Promise.resolve()

@@ -20,7 +20,7 @@ export interface TagRecord {
 const REPOSITORY = 'hearsay-baseline';
 
 /** No build can move an id or a digest, and removing the only tag of such an image would delete it. */
-const isPinned = (name: string): boolean => name.includes('sha256:') || /^[0-9a-f]{12,}$/.test(name);
+export const isPinned = (name: string): boolean => name.includes('sha256:') || /^[0-9a-f]{12,}$/.test(name);
 
 /** Resolves to a name that the image keeps until the cleanup, or to undefined if the engine lacks the image. */
 export async function tagImage(image: Image, cleanup: Cleanup): Promise<string | undefined> {
@@ -31,8 +31,11 @@ export async function tagImage(image: Image, cleanup: Cleanup): Promise<string |
 
 /** Makes `cleanup` give the tag back to the image that has it now, or remove it if none has. */
 export async function preserveTag(image: Image, cleanup: Cleanup): Promise<void> {
-  if (isPinned(image.name)) return;
-  const id = await imageIdOf(image);
+  if (!isPinned(image.name)) await restoreTagLater(image, await imageIdOf(image), cleanup);
+}
+
+/** As `preserveTag`, for a tag that has been moved from the image `id`. */
+export async function restoreTagLater(image: Image, id: string | undefined, cleanup: Cleanup): Promise<void> {
   await keep(id, { host: engineHost(image.host), moved: { name: image.name, id } }, cleanup);
 }
 
@@ -61,7 +64,8 @@ const isMoved = async ({ host, moved }: TagRecord): Promise<boolean> =>
 export async function restoreTags(record: TagRecord): Promise<void> {
   const { host, kept, moved } = record;
   const engine = await connectEngine(host);
-  const untag = (name: string) => engine.getImage(name).remove({ noprune: true });
+  // Without `force`, an image keeps its last tag while a container uses it.
+  const untag = (name: string) => engine.getImage(name).remove({ noprune: true, force: true });
   if (moved !== undefined && (await isMoved(record)))
     await (moved.id === undefined ? untag(moved.name) : tag(moved.id, moved.name, host));
   if ((await inspectImage(engine, kept)) !== undefined) await untag(kept);

@@ -28,3 +28,14 @@ export function entriesBelow(directory: string, isWanted: (entry: Dirent) => boo
     return entry.isDirectory() ? entriesBelow(path, isWanted) : [];
   });
 }
+
+/** Returns a path and all that is below it, or undefined if that is more than `limit`, or cannot all be read. */
+export function entriesUpTo(root: string, limit: number): string[] | undefined {
+  const entries = [root];
+  for (const path of entries) {
+    const names = statsOf(path)?.isDirectory() ? attempt(() => readdirSync(path)) : [];
+    if (names === undefined || entries.length + names.length > limit) return undefined;
+    for (const name of names) entries.push(join(path, name));
+  }
+  return entries;
+}

@@ -1,10 +1,10 @@
 /** The tracked files of the working tree and of another revision's checkout. */
-import { cpSync, readlinkSync, utimesSync } from 'node:fs';
-import { dirname, extname, join } from 'node:path';
+import { appendFileSync, cpSync, existsSync, readlinkSync, utimesSync } from 'node:fs';
+import { dirname, extname, join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { removeDirectory } from '../../host/directories.ts';
+import { createNewDirectory, removeDirectory } from '../../host/directories.ts';
 import { digestOfFiles } from '../subjects/identity/digest.ts';
-import { listFiles, type Repository, tryGit } from './git.ts';
+import { type GitPlace, listFiles, type Repository, repositoryOf, tryGit } from './git.ts';
 import { realPathOf, statsOf } from './paths.ts';
 import type { Trees } from './trees.ts';
 
@@ -19,28 +19,45 @@ export interface Sources {
   readonly changed: readonly string[];
 }
 
+/** Returns the repository, and the submodules that are checked out in it. */
+export async function repositoriesOf(place: GitPlace): Promise<GitPlace[]> {
+  const paths = (await listFiles(place, '--stage')).flatMap((entry) => /^160000 .*?\t(.*)/s.exec(entry)?.[1] ?? []);
+  const all = [place];
+  for (const path of paths.map((name) => join(place.cwd, name)).filter((each) => existsSync(join(each, '.git')))) {
+    const submodule = await repositoryOf(path, place.cwd);
+    if (submodule?.cwd === path) all.push(...(await repositoriesOf(submodule)));
+  }
+  return all;
+}
+
+const isExecutable = (path: string): boolean => ((statsOf(path)?.mode ?? 0) & 0o100) !== 0;
+
 /** Compares what the builds will read. `git diff` would write the index, and see neither filters nor submodules' files. */
 export async function compareSources(repository: Repository, trees: Trees): Promise<Sources> {
   const lists = [repository, { cwd: trees.old }].map((place) => listFiles(place, '--recurse-submodules'));
   const names = [...new Set((await Promise.all(lists)).flat())].sort();
+  // Some file systems make every file executable.
+  const hasModes = (await tryGit(repository, 'config', '--type=bool', 'core.fileMode')).stdout !== 'false';
   const changed: string[] = [];
   for (const name of names) {
-    const [old, working] = await Promise.all([trees.old, trees.working].map((root) => contentOf(join(root, name))));
-    if (old !== working) changed.push(name);
+    const [old, working] = [join(trees.old, name), join(trees.working, name)];
+    const [before, after] = await Promise.all([old, working].map(contentOf));
+    const hasOtherMode = hasModes && before !== undefined && isExecutable(old) !== isExecutable(working);
+    if (before !== after || hasOtherMode) changed.push(name);
   }
   return { trees, names, changed };
 }
-
-/** Without these, the copy would leave output with other settings than the user's in caches and tags. */
-const LOCAL_SETTINGS = /\.env(\.[\w.]+)?$/;
 
 /** Gives a checkout the working tree's sources. An untracked file keeps its time, since it may be a build's output. */
 export async function copyChanges(repository: Repository, trees: Trees): Promise<void> {
   const { changed } = await compareSources(repository, trees);
   await sleep(FILE_CLOCK_TICK_MS);
-  const others = (...flags: string[]) => listFiles(repository, '--others', '--exclude-standard', ...flags);
-  const settings = (await others('--ignored', '--directory')).filter((name) => LOCAL_SETTINGS.test(name));
-  for (const name of [...changed, ...(await others()), ...settings]) {
+  const untracked = (await repositoriesOf(repository)).map(async (each) =>
+    (await listFiles(each, '--others', '--exclude-standard')).map((name) =>
+      relative(trees.working, join(each.cwd, name)),
+    ),
+  );
+  for (const name of [...changed, ...(await Promise.all(untracked)).flat()]) {
     const [from, to] = [join(trees.working, name), join(trees.old, name)];
     if (realPathOf(dirname(to)) !== dirname(to)) continue;
     if (statsOf(to) !== undefined) removeDirectory(to);
@@ -49,8 +66,11 @@ export async function copyChanges(repository: Repository, trees: Trees): Promise
   }
   // A build may ask git for its files.
   const tracked = new Set([...(await listFiles(repository)), ...(await listFiles({ cwd: trees.old }))]);
+  // Git would otherwise find some of the objects in the user's repository, and renew their times there.
+  const objects = createNewDirectory(join(trees.old, '.git/own-objects'));
+  appendFileSync(join(trees.old, '.git/objects/info/alternates'), '../own-objects\n');
   await tryGit(
-    { cwd: trees.old },
+    { cwd: trees.old, variables: { GIT_OBJECT_DIRECTORY: objects } },
     'update-index',
     '--add',
     '--remove',
@@ -61,6 +81,8 @@ export async function copyChanges(repository: Repository, trees: Trees): Promise
 }
 
 const SOURCE_CODE = /\.([ch](pp|xx)?|cc|hh|s|rs|go|zig|java|kt|scala|cs|swift|erl|exs?|hs|ml|pyx?|[cm]?[jt]sx?)$/i;
+
+export const isSourceCode = (name: string): boolean => SOURCE_CODE.test(name);
 
 /**
  * Gives unchanged files the working tree's times, as `git checkout` would leave them. A rule such as
@@ -73,7 +95,7 @@ export function keepTimes({ trees, names, changed }: Sources, alsoChanged: reado
   const kindOf = (name: string): string => extname(name) || name.replace(/\/[^/]*$/, '/');
   const incomplete = new Set([...renewed].filter((name) => statsOf(join(trees.old, name)) === undefined).map(kindOf));
   for (const name of names) {
-    if (renewed.has(name) || SOURCE_CODE.test(name) || incomplete.has(kindOf(name))) continue;
+    if (renewed.has(name) || isSourceCode(name) || incomplete.has(kindOf(name))) continue;
     const [stats, path] = [statsOf(join(trees.working, name)), join(trees.old, name)];
     if (stats?.isFile() && realPathOf(path) === path && statsOf(path)?.isFile())
       utimesSync(path, stats.atime, Math.floor(stats.mtimeMs) / 1000);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { removeDirectory } from '../../host/directories.ts';
 import { removeAbandoned, UNDO_FILE } from '../../host/scratch.ts';
-import { type ContainerRecord, removeContainers } from './containers/build-containers.ts';
+import { type ContainerRecord, removeContainers } from './containers/remove-containers.ts';
 import { restoreLeftTags, restoreTags, type TagRecord } from './image-tags.ts';
 
 export async function undoAndRemove(directory: string, undoTags = restoreTags): Promise<void> {
@@ -13,7 +13,7 @@ export async function undoAndRemove(directory: string, undoTags = restoreTags): 
     const record: TagRecord | ContainerRecord | object = JSON.parse(readFileSync(file, 'utf8'));
     // An earlier release may have left another kind of record.
     if ('kept' in record) await undoTags(record);
-    if ('wrappers' in record) removeContainers(record);
+    if ('id' in record) await removeContainers(record);
   }
   removeDirectory(directory);
 }

@@ -6,9 +6,11 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { checkOut } from '../../app/revisions/checkout.ts';
 import { Cleanup } from '../../app/revisions/cleanup.ts';
-import { BuildContainers } from '../../app/revisions/containers/build-containers.ts';
+import { BuildContainers, type CloneBuild } from '../../app/revisions/containers/build-containers.ts';
 import { git, repositoryOf } from '../../app/revisions/git.ts';
+import { buildLines } from '../../app/revisions/isolation/build-lines.ts';
 import { separateCacheMounts } from '../../app/revisions/isolation/cache-mounts.ts';
+import { copyLocalSettings, findLocalSettings, protectLocalSettings } from '../../app/revisions/local-settings.ts';
 import { oldBuildVariables } from '../../app/revisions/old-environment.ts';
 import { runBuild } from '../../app/revisions/run-build.ts';
 import { compareSources, copyChanges } from '../../app/revisions/sources.ts';
@@ -108,11 +110,24 @@ export class Job {
     const directory = inOldTree(realpathSync(cwd), trees);
     // Flags with an absolute path expect the build to write there, as through $GITHUB_WORKSPACE.
     const isAbsolute = this.#args.some((arg) => arg.includes(trees.working));
-    const build = (): Promise<boolean> =>
-      this.#buildCheckout(directory, scratch, isAbsolute ? {} : oldBuildVariables(trees));
+    const settings = copyLocalSettings(
+      await findLocalSettings(repository, this.buildCommand, realpathSync(cwd)),
+      trees,
+    );
     if (commit === undefined) await copyChanges(repository, trees);
-    else if (this.buildCommand !== '') await separateCacheMounts(await compareSources(repository, trees), commit);
-    return { directory, scratch: scratch.path, build };
+    const sources = await compareSources(repository, trees);
+    if (commit !== undefined && this.buildCommand !== '') await separateCacheMounts(sources, commit);
+    protectLocalSettings(settings, trees);
+    const lines = buildLines(this.buildCommand, directory, sources);
+    const clone = {
+      trees,
+      scratch: scratch.path,
+      lines,
+      settings,
+      version: commit ?? 'working-tree',
+      usesWorkingTree: isAbsolute,
+    };
+    return { directory, scratch: scratch.path, build: () => this.#buildCheckout(directory, scratch, clone) };
   }
 
   async installPackages(): Promise<void> {
@@ -133,23 +148,24 @@ export class Job {
     return this.#runBuild(cwd, this.#own, {});
   }
 
-  async #buildCheckout(cwd: string, scratch: Scratch, variables: Environment): Promise<boolean> {
-    const words = this.#args.flatMap((arg) => arg.split('='));
+  async #buildCheckout(cwd: string, scratch: Scratch, clone: CloneBuild): Promise<boolean> {
+    const variables = clone.usesWorkingTree ? {} : oldBuildVariables(clone.trees);
     // The build then deploys the very cluster that the flags name.
-    if (words.includes('--attach')) return this.#runBuild(cwd, scratch, variables);
+    if (this.#args.some((arg) => /^--attach(=|$)/.test(arg))) return this.#runBuild(cwd, scratch, variables);
     await this.#removeContainers();
-    const containers = new BuildContainers(cwd, scratch.path, this.#containers);
-    const isBuilt = await this.#runBuild(cwd, scratch, containers.addTo(variables));
-    for (const image of words.filter((_, index) => words[index - 1] === '--image')) containers.nameImage(image);
-    return isBuilt;
+    const containers = await BuildContainers.start(clone, this.#containers);
+    const isBuilt = await this.#runBuild(cwd, scratch, containers.addTo(variables), containers.prefix);
+    if (containers.refusal !== undefined)
+      printWarning(`the baseline cannot be compared: ${containers.refusal.message}`);
+    return isBuilt && containers.refusal === undefined;
   }
 
   async #removeContainers(): Promise<void> {
     for (const name of await this.#containers.run()) printWarning(`could not remove ${name}`);
   }
 
-  #runBuild(cwd: string, scratch: Scratch, variables: Environment): Promise<boolean> {
-    return runBuild(this.buildCommand, { cwd, variables, scratch, signal: this.#signal, output: 'stdout' });
+  #runBuild(cwd: string, scratch: Scratch, variables: Environment, prefix: string[] = []): Promise<boolean> {
+    return runBuild(this.buildCommand, { cwd, variables, prefix, scratch, signal: this.#signal, output: 'stdout' });
   }
 
   /** Resolves to undefined if the flags do not work there. The run itself then says why. */

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { stringify } from 'yaml';
 import { installedPrefix, portablePath } from '../../app/execution/self-command.ts';
+import { DISPOSABLE_VARIABLE } from '../../app/revisions/containers/refusal.ts';
 import { isAdapter } from '../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
@@ -118,7 +119,7 @@ export async function workflowFor(subject: Subject, options: Options, build: str
           ALLOW: ${planned('allow')}`;
   const text = `# Runs each scenario of hearsay.yaml in a job of its own. Make the last job, ${name}, the required check.
 # A pull request is also compared with its base, and the label allow-regression accepts a regression.
-# A tag with a version is compared with the previous release. To accept a regression, run the workflow on it by hand.
+# A tag with a number is compared with the previous release. To accept a regression, run the workflow on it by hand.
 name: ${name}
 on:
   pull_request:
@@ -126,7 +127,7 @@ on:
   merge_group:
   push:
     branches: [${branches}]
-    tags: ["**[0-9].[0-9]*"]
+    tags: ["**[0-9]*"]
   workflow_dispatch:
     inputs:
       allow-regression:
@@ -188,6 +189,8 @@ jobs:
       - name: Test
         env:
           SCENARIO: ${expression('matrix.scenario')}
+          # Lets the base's build run any container. A self-hosted runner may have data to lose.
+          ${DISPOSABLE_VARIABLE}: ${expression("runner.environment == 'github-hosted' && '1' || ''")}
           ${variables}
         run: |
           ${cluster === 'netns' ? asRoot : ''}${hearsay} "$SCENARIO" ${flags}

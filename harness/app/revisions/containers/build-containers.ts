@@ -1,136 +1,229 @@
 /**
- * Keeps a build in a temporary checkout from the user's containers, and removes those that it has started. The build
- * finds wrappers of the clients on its PATH, which see each command as it runs.
+ * Keeps a build in a clone from what the user has on container engines. The build reaches each engine through a proxy,
+ * which lets through what requests/routes.ts lists. Variables, wrappers and, where there is one, the build's mount
+ * namespace lead its clients there.
  */
 import { randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { hasProgram } from '../../../clusters/requirements.ts';
+import { configDirectoryOf } from '../../../clusters/docker/engine/contexts.ts';
+import { dialEngine } from '../../../clusters/docker/engine/engine.ts';
+import type { Image } from '../../../clusters/docker/image/image-ids.ts';
 import { createNewDirectory, removeFile } from '../../../host/directories.ts';
 import type { Environment } from '../../../host/environment.ts';
 import { UNDO_FILE } from '../../../host/scratch.ts';
 import { writeAtomically } from '../../../run/store/store.ts';
-import type { Cleanup } from '../cleanup.ts';
-import { textOf } from '../paths.ts';
-import {
-  BUILD_LABEL,
-  type Client,
-  CONFIG_DIRECTORY,
-  type EngineUse,
-  IMAGE_LABEL,
-  list,
-  outputOf,
-  PROJECT_LABEL,
-  pinned,
-  USES_FILE,
-} from './client.ts';
-import { writeWrappers } from './wrapper-files.ts';
+import { Cleanup } from '../cleanup.ts';
+import type { BuildLine } from '../isolation/build-lines.ts';
+import type { Overlay } from '../isolation/overlay.ts';
+import type { LocalSetting } from '../local-settings.ts';
+import { jsonOf, realPathOf, textOf } from '../paths.ts';
+import type { Trees } from '../trees.ts';
+import { connectsTo, isOnlyMounted } from './build-text.ts';
+import { defaultEngine, isSocket, type KnownEngine, knownEngines, podmanEngine, socketOf } from './engines.ts';
+import { BindMounts } from './mounts/bind-mounts.ts';
+import { BuildNamespace } from './mounts/build-namespace.ts';
+import { startProxy } from './proxy/server.ts';
+import { isDisposable, RefusalError } from './refusal.ts';
+import { type ContainerRecord, releaseFiles, removeContainers } from './remove-containers.ts';
+import { BuildEngine, type BuildScope } from './requests/build-engine.ts';
+import { decide } from './requests/routes.ts';
+import { REFUSED_FILE, writeWrappers } from './wrapper-files.ts';
 
-const CLIENTS = ['docker', 'docker-compose', 'podman', 'podman-compose'];
-
-/** Stored before the build starts, so that another process can remove its containers. */
-export interface ContainerRecord {
-  readonly id: string;
-  readonly wrappers: string;
-  /** For a build that bypasses the wrappers, and so has only COMPOSE_PROJECT_NAME. */
-  readonly defaultClient: Client;
+export interface CloneBuild {
+  readonly trees: Trees;
+  readonly scratch: string;
+  readonly lines: readonly BuildLine[];
+  /** The local settings that the clone has got. */
+  readonly settings: readonly LocalSetting[];
+  /** The commit, or a word for the working tree's sources. */
+  readonly version: string;
+  /** Without one, a mount that needs a stand-in is refused. It need not be open. */
+  readonly overlay?: Overlay;
+  /** Whether an absolute path into the working tree means that, and not the clone. */
+  readonly usesWorkingTree?: boolean;
+  /** The engines that the scenarios name. */
+  readonly hosts?: readonly string[];
+  readonly pushable?: readonly string[];
 }
 
-export class BuildContainers {
-  readonly #record: ContainerRecord;
-  readonly #variables: Environment = {};
+/** The path of a Unix socket has at most 103 bytes on macOS. */
+const MAX_DIRECTORY_BYTES = 90;
+/** Their clients speak another protocol. */
+const OTHER_SOCKETS = ['/run/containerd/containerd.sock', '/run/buildkit/buildkitd.sock'];
 
-  constructor(checkout: string, scratch: string, cleanup: Cleanup) {
-    const id = `hearsay-${randomBytes(4).toString('hex')}`;
-    const wrappers = createNewDirectory(join(scratch, '.wrappers'));
-    this.#record = { id, wrappers, defaultClient: pinned(['docker']) };
-    const isInstalled = (name: string): boolean => hasProgram(process.env, name);
-    if (!CLIENTS.some(isInstalled)) return;
-    writeWrappers(wrappers, id, [...CLIENTS, 'sudo'].filter(isInstalled));
-    this.#variables = {
-      DOCKER_CONFIG: join(wrappers, CONFIG_DIRECTORY),
-      ...(!readsProjectName(checkout) && { COMPOSE_PROJECT_NAME: id }),
-    };
-    writeAtomically(join(scratch, UNDO_FILE), JSON.stringify(this.#record));
-    let isRemoved = false;
-    const remove = (): void => {
-      isRemoved = removeContainers(this.#record);
-      removeFile(join(scratch, UNDO_FILE));
-    };
-    cleanup.add({ name: `the containers, networks and volumes of ${id}`, remove, exists: () => !isRemoved });
+export class BuildContainers {
+  readonly #id = `hearsay-${randomBytes(4).toString('hex')}`;
+  readonly #build: CloneBuild;
+  readonly #wrappers: string;
+  readonly #engines: BuildEngine[] = [];
+  readonly #proxies = new Cleanup();
+  readonly #withheld = new Set<string>();
+  #variables: Environment = {};
+  #namespace: BuildNamespace | undefined;
+  #binds: BindMounts | undefined;
+  #refusal: RefusalError | undefined;
+  #stopped: Promise<boolean> | undefined;
+
+  private constructor(build: CloneBuild) {
+    this.#build = build;
+    this.#wrappers = createNewDirectory(join(build.scratch, '.wrappers'));
+  }
+
+  /** `cleanup` removes the containers, networks and volumes, and then restores the image tags. */
+  static async start(build: CloneBuild, cleanup: Cleanup): Promise<BuildContainers> {
+    const [containers, tags] = [new BuildContainers(build), new Cleanup()];
+    cleanup.include(tags);
+    cleanup.add({
+      name: `the containers, networks and volumes of ${containers.#id}`,
+      remove: () => containers.stop(),
+      exists: async () => !(await containers.stop()),
+    });
+    await containers.#listen(tags);
+    return containers;
+  }
+
+  /** The words before the build's shell. */
+  get prefix(): string[] {
+    return this.#namespace?.prefix ?? [];
+  }
+
+  /** The first one, also if the build has ignored it. */
+  get refusal(): RefusalError | undefined {
+    const request = /.+/.exec(textOf(join(this.#wrappers, REFUSED_FILE)))?.[0];
+    return this.#refusal ?? (request === undefined ? undefined : new RefusalError(request));
+  }
+
+  /** What the build has named of the user's, and has not got. */
+  get withheld(): string[] {
+    return [...this.#withheld];
+  }
+
+  get pulled(): Image[] {
+    return this.#engines.flatMap(({ host, pulled }) => [...pulled].map((name) => ({ name, host })));
   }
 
   addTo(variables: Environment): Environment {
-    const { wrappers } = this.#record;
     return {
       ...variables,
       ...this.#variables,
-      PATH: wrappers + delimiter + (variables.PATH ?? process.env.PATH),
+      PATH: this.#wrappers + delimiter + (variables.PATH ?? process.env.PATH),
     };
   }
 
-  /** If the build has named an image after COMPOSE_PROJECT_NAME, also gives it the `name` of the user's project. */
-  nameImage(name: string): void {
-    const { id, defaultClient } = this.#record;
-    const matches = projectImages(defaultClient, id).filter((own) =>
-      [name, `${name}:latest`].some((each) => each.endsWith(own.slice(id.length))),
+  /** Ends the build's access, and resolves to whether all that it has created is gone. Its tags stay. */
+  stop(): Promise<boolean> {
+    this.#stopped ??= (async () => {
+      await this.#proxies.run();
+      const isGone = await removeContainers(this.#record());
+      for (const engine of this.#engines.filter(({ isUsed }) => isUsed))
+        await releaseFiles(engine).catch(() => undefined);
+      this.#binds?.moveToShadows();
+      removeFile(join(this.#build.scratch, UNDO_FILE));
+      return isGone;
+    })();
+    return this.#stopped;
+  }
+
+  #record(): ContainerRecord {
+    const used = this.#engines.filter(({ isUsed }) => isUsed);
+    return {
+      id: this.#id,
+      engines: used.map(({ host, anonymousVolumes }) => ({ host, anonymousVolumes: [...anonymousVolumes] })),
+    };
+  }
+
+  async #listen(tags: Cleanup): Promise<void> {
+    const { scratch, overlay, hosts = [] } = this.#build;
+    const directory = this.#shortPathOf(scratch);
+    const known = knownEngines(hosts).map((each, index) => ({ ...each, socket: join(directory, `.${index}.sock`) }));
+    const local = known.flatMap(({ address, socket }) =>
+      [socketOf(address) ?? []].flat().map((path) => [path, realPathOf(socket)] as const),
     );
-    const [own] = matches.sort((a, b) => b.length - a.length);
-    if (own !== undefined) outputOf([...defaultClient, 'tag', own, name]);
-  }
-}
-
-/** A script that derives names from the variable must find the user's value, or its images would get other names. */
-function readsProjectName(checkout: string): boolean {
-  const search = ['grep', '-qIE', '[$({]COMPOSE_PROJECT_NAME|COMPOSE_PROJECT_NAME *[?]='];
-  return outputOf(['git', '-C', checkout, ...search, '--', ':/', ':/!*.md', ':/!*compose*.y*ml']) !== undefined;
-}
-
-/** The images that are named after COMPOSE_PROJECT_NAME. */
-const projectImages = (client: Client, id: string): string[] =>
-  list(client, 'images', '--format', '{{.Repository}}:{{.Tag}}', `${id}*`).filter((name) => name.startsWith(id));
-
-/** How to list and remove each kind. Containers come first, since they use the others. */
-const KINDS = [
-  [
-    ['ps', '--all'],
-    ['rm', '--force', '--volumes'],
-  ],
-  [
-    ['network', 'ls'],
-    ['network', 'rm'],
-  ],
-  [
-    ['volume', 'ls'],
-    ['volume', 'rm'],
-  ],
-] as const;
-
-/** Returns whether all are gone. */
-export function removeContainers({ id, wrappers, defaultClient }: ContainerRecord): boolean {
-  const uses = [...new Set(textOf(join(wrappers, USES_FILE)).match(/.+/g))].map((line): EngineUse => JSON.parse(line));
-  const clients = new Map(
-    [defaultClient, ...uses.map(({ client }) => client)].map((client) => [client.join(), client]),
-  );
-  let isDone = true;
-  for (const client of clients.values()) {
-    if (outputOf([...client, 'ps', '--quiet']) === undefined) {
-      isDone &&= client === defaultClient;
-      continue;
+    const namespace = await BuildNamespace.open(createNewDirectory(join(scratch, '.binds')), overlay);
+    const scope = this.#scope(namespace, new Map(local), tags);
+    const save = (): void => writeAtomically(join(scratch, UNDO_FILE), JSON.stringify(this.#record()));
+    for (const { host, socket } of known) {
+      const engine = new BuildEngine(host, scope, save);
+      this.#engines.push(engine);
+      const close = await startProxy(socket, {
+        dial: () => dialEngine(host),
+        decide: (call) => decide(engine, call),
+        shown: (text) => engine.shown(text),
+        onError: scope.onError,
+      });
+      this.#proxies.add({ name: socket, remove: close, exists: () => false });
     }
-    for (const [listing, removal] of KINDS)
-      for (const filter of [`label=${BUILD_LABEL}=${id}`, `label=${PROJECT_LABEL}=${id}`, `name=${id}-`]) {
-        const find = (): string[] => list(client, ...listing, '--quiet', '--filter', filter);
-        const found = find();
-        if (found.length > 0 && outputOf([...client, ...removal, ...found]) === undefined)
-          isDone &&= find().length === 0;
-      }
-    for (const name of projectImages(client, id)) untag(client, name);
+    for (const [path, socket] of local) if (isSocket(path)) namespace?.add(socket, path);
+    if (!isDisposable())
+      for (const path of OTHER_SOCKETS.filter(isSocket)) namespace?.add('/dev/null', realPathOf(path));
+    [this.#namespace, this.#binds] = [namespace, scope.binds];
+    this.#route(known);
   }
-  for (const { client, missing } of uses)
-    for (const name of missing ?? [])
-      if (list(client, 'images', '--quiet', '--filter', `label=${IMAGE_LABEL}=${id}`, name).length > 0)
-        untag(client, name);
-  return isDone;
+
+  #shortPathOf(directory: string): string {
+    if (Buffer.byteLength(directory) <= MAX_DIRECTORY_BYTES) return directory;
+    const link = join(this.#proxies.scratch({ parent: '/tmp' }).path, 'link');
+    symlinkSync(directory, link);
+    return link;
+  }
+
+  #scope(namespace: BuildNamespace | undefined, proxies: ReadonlyMap<string, string>, tags: Cleanup): BuildScope {
+    const { trees, scratch, overlay, lines, settings, version, usesWorkingTree, pushable = [] } = this.#build;
+    const text = {
+      lines,
+      checkout: trees.old,
+      settings: settings.map(({ name }) => textOf(join(trees.old, name))).join('\n'),
+    };
+    const binds = new BindMounts({
+      ...{ scratch, overlay, namespace, proxies, trees: usesWorkingTree ? undefined : trees },
+      isOnlyMounted: (path, isOfCompose) => isOnlyMounted(text, path, isOfCompose),
+    });
+    return {
+      ...{ id: this.#id, binds, tags, pushable, cacheNamespace: `hearsay-${version.slice(0, 12)}` },
+      connectsTo: (port) => connectsTo(text, port),
+      withhold: (what) => void this.#withheld.add(what),
+      onError: (error) => {
+        if (error instanceof RefusalError) this.#refusal ??= error;
+      },
+    };
+  }
+
+  #route(known: readonly (KnownEngine & { socket: string })[]): void {
+    const proxies = Object.fromEntries(
+      known.flatMap(({ address, socket }) =>
+        [address, `unix://${realPathOf(socket)}`].map((key) => [key, `unix://${socket}`]),
+      ),
+    );
+    const [docker, podman] = [defaultEngine(), podmanEngine()].map((each) => each && proxies[each.address]);
+    writeWrappers(this.#wrappers, { proxies, docker, podman });
+    const nowhere = isDisposable() ? undefined : `unix://${join(this.#wrappers, 'none')}`;
+    this.#variables = {
+      ...{
+        DOCKER_HOST: docker,
+        DOCKER_CONTEXT: undefined,
+        DOCKER_TLS: undefined,
+        DOCKER_TLS_VERIFY: undefined,
+        DOCKER_CERT_PATH: undefined,
+      },
+      ...((podman ?? nowhere) && { CONTAINER_HOST: podman ?? nowhere, CONTAINER_CONNECTION: undefined }),
+      // Its reaper would be a privileged container, and hearsay removes the containers anyway.
+      TESTCONTAINERS_RYUK_DISABLED: 'true',
+      ...(docker && isDisposable() && keepBuilder(this.#wrappers, docker)),
+    };
+  }
 }
 
-const untag = (client: Client, name: string): void => void outputOf([...client, 'rmi', '--no-prune', name]);
+/** Buildx remembers the selected builder for one address of the engine, as docker/setup-buildx-action leaves it. */
+function keepBuilder(directory: string, address: string): Environment {
+  const [users, own] = [
+    process.env.BUILDX_CONFIG || join(configDirectoryOf(process.env), 'buildx'),
+    join(directory, '.buildx'),
+  ];
+  const current = jsonOf(join(users, 'current'));
+  if (!current?.Name || !existsSync(join(users, 'instances'))) return {};
+  mkdirSync(own);
+  symlinkSync(join(users, 'instances'), join(own, 'instances'));
+  writeFileSync(join(own, 'current'), JSON.stringify({ ...current, Key: address }));
+  return { BUILDX_CONFIG: own };
+}

@@ -1,42 +1,38 @@
-/** Writes the scripts that stand in for the container clients, and that call wrapper.ts. */
-import { readdirSync, symlinkSync, writeFileSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { createNewDirectory } from '../../../host/directories.ts';
+/** Writes the scripts that stand in for container clients on a build's PATH, and that call wrapper.ts. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { hasProgram } from '../../../clusters/requirements.ts';
 import { programPath } from '../../../host/program-path.ts';
-import { attempt } from '../../../util/attempt.ts';
 import { singleQuote } from '../../../util/shell-quote.ts';
-import { CONFIG_DIRECTORY } from './client.ts';
 
-const writeScript = (path: string, text: string): void => writeFileSync(path, `#!/bin/sh\n${text}\n`, { mode: 0o700 });
+export const DOCKER_CLIENTS = ['docker', 'docker-compose'];
+export const PODMAN_CLIENTS = ['podman', 'podman-compose'];
+/** These do not speak the Docker Engine API, so no proxy can see their requests. */
+export const OTHER_CLIENTS = ['nerdctl', 'ctr', 'finch', 'buildah'];
 
-export function writeWrappers(directory: string, id: string, programs: readonly string[]): void {
-  const { COMPOSE_PROJECT_NAME = '', DOCKER_CONFIG = '' } = process.env;
-  const words = [
-    process.execPath,
-    programPath('container-wrapper.js'),
-    directory,
-    id,
-    COMPOSE_PROJECT_NAME,
-    DOCKER_CONFIG,
-  ];
-  const call = (name: string): string =>
-    `hearsay_code=$(NODE_OPTIONS= ${words.map(singleQuote).join(' ')} ${name} "$@") && eval "$hearsay_code"`;
-  for (const name of programs) writeScript(join(directory, name), call(name));
-  // A build may set its own PATH. Any docker still takes Compose from DOCKER_CONFIG, and passes it all its arguments.
-  const [users, own] = [resolve(DOCKER_CONFIG || join(homedir(), '.docker')), join(directory, CONFIG_DIRECTORY)];
-  mirror(users, own, 'cli-plugins', ['config.json']);
-  mirror(join(users, 'cli-plugins'), join(own, 'cli-plugins'), 'docker-compose');
-  const metadata = singleQuote(JSON.stringify({ SchemaVersion: '0.1.0', Vendor: 'hearsay' }));
-  writeScript(
-    join(own, 'cli-plugins/docker-compose'),
-    `if [ "$1" = docker-cli-plugin-metadata ]; then echo ${metadata}; exit; fi\n${call('docker')}`,
-  );
+/** Has the `Routing`. */
+export const ROUTING_FILE = 'routing.json';
+/** The wrapper appends a line for each command that it refuses. */
+export const REFUSED_FILE = 'refused.txt';
+
+export interface Routing {
+  /** The address of each engine's proxy, by the address of the engine. */
+  readonly proxies: Readonly<Record<string, string>>;
+  readonly docker: string | undefined;
+  readonly podman: string | undefined;
 }
 
-/** Links to each entry but one. The build may create those of `expected`. */
-function mirror(from: string, to: string, except: string, expected: readonly string[] = []): void {
-  createNewDirectory(to);
-  for (const name of new Set([...expected, ...(attempt(() => readdirSync(from)) ?? [])]))
-    if (name !== except) symlinkSync(join(from, name), join(to, name));
+export function writeWrappers(directory: string, routing: Routing): void {
+  const names = [...DOCKER_CLIENTS, ...PODMAN_CLIENTS, ...OTHER_CLIENTS].filter((each) =>
+    hasProgram(process.env, each),
+  );
+  if (names.length === 0) return;
+  writeFileSync(join(directory, ROUTING_FILE), JSON.stringify(routing));
+  const wrapper = [process.execPath, programPath('container-wrapper.js'), directory].map(singleQuote).join(' ');
+  for (const name of [...names, ...(hasProgram(process.env, 'sudo') ? ['sudo'] : [])])
+    writeFileSync(
+      join(directory, name),
+      `#!/bin/sh\nhearsay_code=$(NODE_OPTIONS= ${wrapper} ${name} "$@") && eval "$hearsay_code"\n`,
+      { mode: 0o700 },
+    );
 }

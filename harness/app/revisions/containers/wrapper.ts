@@ -1,64 +1,85 @@
 /**
- * dist/container-wrapper.js DIRECTORY ID PROJECT CONFIG COMMAND...: prints the shell code that runs a build's container
- * command under the build's own names. PROJECT and CONFIG are the user's COMPOSE_PROJECT_NAME and DOCKER_CONFIG.
+ * dist/container-wrapper.js DIRECTORY COMMAND...: prints the shell code that runs a container client against the proxy
+ * of the engine that it would use. It decides nothing else: the proxy sees the requests.
  */
 import { appendFileSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { basename, delimiter, join } from 'node:path';
+import { currentContextName, DEFAULT_CONTEXT } from '../../../clusters/docker/engine/contexts.ts';
 import { singleQuote } from '../../../util/shell-quote.ts';
-import { CONFIG_DIRECTORY, type EngineUse, OVERLAY_VARIABLE, pinned, splitFlags, USES_FILE } from './client.ts';
-import { ownComposeArgs } from './compose-command.ts';
-import { ownDockerArgs } from './docker-command.ts';
+import { jsonOf } from '../paths.ts';
+import { knownEngine } from './engines.ts';
+import { isDisposable } from './refusal.ts';
+import {
+  DOCKER_CLIENTS,
+  OTHER_CLIENTS,
+  PODMAN_CLIENTS,
+  REFUSED_FILE,
+  ROUTING_FILE,
+  type Routing,
+} from './wrapper-files.ts';
 
-const CLIENT = /^(docker|podman)(-compose)?$/;
-const CLIENT_TAKES_VALUE =
-  /^(-[Hcl]|--(host|context|config|log-level|tls(cacert|cert|key)|url|connection|root|runroot))$/;
+const [directory = '', ...given] = process.argv.slice(2);
+const routing: Routing = jsonOf(join(directory, ROUTING_FILE));
 
-const [directory = '', id = '', project = '', config = '', ...given] = process.argv.slice(2);
-const ownConfig = join(directory, CONFIG_DIRECTORY);
-// With `docker --config $DOCKER_CONFIG compose`, the wrapper would call itself.
-const command = given.map((word) => word.split(ownConfig).join(config || join(homedir(), '.docker')));
+const SELECTS_ENGINE = /^(-H|-c|--host|--context)(?:=?(.+))?$/;
+const TAKES_VALUE = /^(-[Hclfp]|--(host|context|config|log-level|tls(cacert|cert|key)|file|project-name))$/;
 
-function setVariable(name: string, value: string): void {
-  if (value === '') delete process.env[name];
-  else process.env[name] = value;
-  process.stdout.write(value === '' ? `unset ${name}\n` : `export ${name}=${singleQuote(value)}\n`);
+function refused(request: string): string[] {
+  if (isDisposable()) return given;
+  appendFileSync(join(directory, REFUSED_FILE), `${request}\n`);
+  return ['sh', '-c', 'echo "hearsay: $0 is not allowed in a clone" >&2; false', request];
 }
 
-const record = ({ client, missing }: EngineUse): void =>
-  appendFileSync(join(directory, USES_FILE), `${JSON.stringify({ client: pinned(client), missing })}\n`);
-
-function rewritten(): readonly string[] {
-  const at = command.findIndex((word) => !/^(sudo$|env$|-|\w+=)/.test(word));
-  const [sudo, program = '', args] = [command.slice(0, at), command[at], command.slice(at + 1)];
-  const [, engine, isStandalone] = CLIENT.exec(basename(program)) ?? [];
-  if (engine === undefined) return command;
-  if (process.env.COMPOSE_PROJECT_NAME === id) setVariable('COMPOSE_PROJECT_NAME', project);
-  if (process.env.DOCKER_CONFIG?.startsWith(ownConfig)) setVariable('DOCKER_CONFIG', config);
-  const [flags, rest] = splitFlags(args, CLIENT_TAKES_VALUE);
-  // It cannot join the user namespace of the user's containers from another, and would take their state for corrupt.
-  if (engine === 'podman' && process.env[OVERLAY_VARIABLE] && process.getuid?.() !== 0 && rest.length > 0)
-    return ['sh', '-c', 'echo "rootless Podman cannot run in an overlay" >&2; false'];
-  const client = isStandalone ? [...sudo, engine] : [...sudo, program, ...flags.flat()];
-  if (isStandalone || rest[0] === 'compose') {
-    const compose = isStandalone ? [...sudo, program] : [...client, 'compose'];
-    const file = join(directory, `compose-${process.pid}.json`);
-    const own = ownComposeArgs(command.slice(compose.length), { compose, client, id, file });
-    if (own === undefined) return command;
-    record({ client, ...own });
-    return [...compose, ...own.args];
+/** Takes the flags that select an engine, or that secure the connection to it, from before the subcommand. */
+function withoutEngine(args: readonly string[]): { host: string | undefined; rest: string[] } {
+  const [kept, rest] = [[] as string[], [...args]];
+  let host: string | undefined;
+  while (rest[0]?.startsWith('-')) {
+    const [flag = '', ...value] = rest.splice(0, TAKES_VALUE.test(rest[0]) ? 2 : 1);
+    const selected = /^--(?!host|context)/.test(flag) ? null : SELECTS_ENGINE.exec(flag);
+    if (selected) host = selected[2] ?? value[0];
+    else if (!flag.startsWith('--tls')) kept.push(flag, ...value);
   }
-  const own = ownDockerArgs(rest, client, id);
-  if (own === undefined) return command;
-  record({ client });
-  return [...client, ...own];
+  return { host, rest: [...kept, ...rest] };
 }
 
-setVariable(
-  'PATH',
-  (process.env.PATH ?? '')
-    .split(delimiter)
-    .filter((each) => each !== directory)
-    .join(delimiter),
-);
-process.stdout.write(`exec ${rewritten().map(singleQuote).join(' ')}\n`);
+function routed(): string[] {
+  // sudo drops the variables that name the proxies.
+  const at = given.findIndex((word, index) => !/^(sudo$|env$|-|\w+=)/.test(word) && given[index - 1] !== '-u');
+  const [before, program = '', args] = [given.slice(0, at), given[at], given.slice(at + 1)];
+  const name = basename(program);
+  const using = (variables: Readonly<Record<string, string | undefined>>, rest: readonly string[]): string[] => {
+    const set = Object.entries(variables).flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`));
+    return [
+      ...before,
+      'env',
+      '-u',
+      'DOCKER_TLS_VERIFY',
+      '-u',
+      'DOCKER_TLS',
+      '-u',
+      'DOCKER_CONTEXT',
+      ...set,
+      program,
+      ...rest,
+    ];
+  };
+  if (at < 0 || args.every((word) => /^(-v|--version|--help)$/.test(word))) return given;
+  if (OTHER_CLIENTS.includes(name)) return refused(`the client ${name}`);
+  if (PODMAN_CLIENTS.includes(name))
+    return routing.podman === undefined
+      ? refused('Podman without its API socket (podman.socket)')
+      : using({ CONTAINER_HOST: routing.podman, DOCKER_HOST: routing.podman }, args);
+  if (!DOCKER_CLIENTS.includes(name))
+    return /^(ba)?sh$|^make$/.test(name) ? using({ DOCKER_HOST: routing.docker }, args) : given;
+  const { host = currentContextName(process.env), rest } = withoutEngine(args);
+  const assigned = before.findLast((word) => word.startsWith('DOCKER_HOST='))?.replace(/.*?=/, '');
+  const { address } = knownEngine(
+    host === DEFAULT_CONTEXT ? assigned || process.env.DOCKER_HOST || 'unix:///var/run/docker.sock' : host,
+  );
+  const proxy = routing.proxies[address];
+  return proxy === undefined ? refused(`the engine ${address}`) : using({ DOCKER_HOST: proxy }, rest);
+}
+
+const path = (process.env.PATH ?? '').split(delimiter).filter((each) => each !== directory);
+process.stdout.write(`PATH=${singleQuote(path.join(delimiter))}\nexec ${routed().map(singleQuote).join(' ')}\n`);

@@ -66,7 +66,7 @@ export function buildLines(command: string, dir: string, { trees, names }: Sourc
 const isScript = (file: string, root: string): boolean =>
   !GENERATED.test(file) && (/\.(sh|[cm]?js|py)$/.test(file) || textOf(join(root, file)).startsWith('#!'));
 
-const linesOf = (file: string | undefined, content: string): BuildLine[] =>
+export const linesOf = (file: string | undefined, content: string): BuildLine[] =>
   content
     .split('\n')
     .flatMap((text, index, all) =>

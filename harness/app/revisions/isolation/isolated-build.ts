@@ -6,11 +6,12 @@ import { removeFile } from '../../../host/directories.ts';
 import type { Environment } from '../../../host/environment.ts';
 import type { Scratch } from '../../../host/scratch.ts';
 import { editInCheckout } from '../checkout.ts';
+import { isSmallText, type LocalSetting } from '../local-settings.ts';
 import { oldBuildVariables } from '../old-environment.ts';
-import { realPathOf, statsOf, targetOf } from '../paths.ts';
+import { realPathOf, statsOf, targetOf, textOf } from '../paths.ts';
 import type { Sources } from '../sources.ts';
 import { inOldTree, isInside, type Trees } from '../trees.ts';
-import { buildLines } from './build-lines.ts';
+import { type BuildLine, buildLines, linesOf } from './build-lines.ts';
 import { openDownloadCaches } from './download-caches.ts';
 import { MavenRepository } from './maven-repository.ts';
 import { isRun, type NamedPath, namedPaths, withPaths } from './named-paths.ts';
@@ -18,6 +19,7 @@ import { Overlay } from './overlay.ts';
 
 export interface IsolatedBuild {
   readonly command: string;
+  readonly lines: readonly BuildLine[];
   readonly variables: Environment;
   readonly overlay: Overlay;
   readonly maven: MavenRepository;
@@ -33,6 +35,7 @@ export async function isolateBuild(
   dir: string,
   sources: Sources,
   scratch: Scratch,
+  settings: readonly LocalSetting[],
   covered?: readonly string[],
 ): Promise<IsolatedBuild> {
   const { trees } = sources;
@@ -45,6 +48,7 @@ export async function isolateBuild(
   const movedIn = (file?: string): NamedPath[] => moved.filter(({ line }) => line.file === file);
   for (const file of new Set(moved.flatMap(({ line }) => line.file ?? [])))
     await editInCheckout(join(trees.old, file), (text) => withPaths(text, movedIn(file)));
+  for (const { name } of settings) await redirectSetting(name, trees, maven, environment);
   redirectLinks(sources);
 
   const caches = openDownloadCaches(sources.names, trees);
@@ -57,6 +61,7 @@ export async function isolateBuild(
     await openOverlay(overlay, outside, caches, sources, covered);
   return {
     command: withPaths(command, movedIn(undefined)),
+    lines,
     variables: toolVariables({ ...environment, ...maven.variables }, maven, overlay, scratch.path),
     overlay,
     maven,
@@ -74,6 +79,21 @@ function ownPath(named: NamedPath, trees: Trees, maven: MavenRepository): string
   const own = inOldTree(maven.redirect(path), trees);
   const isLiteral = word.startsWith('/') || (/^(~|\$\W?HOME\b)/.test(word) && !isInside(homedir(), trees.working));
   return !isInside(own, trees.old) || existsSync(own) || (isLiteral && !isRun(named)) ? own : path;
+}
+
+/** A local setting may name the working tree too. What else it names is no output, and may be a server's data. */
+async function redirectSetting(
+  name: string,
+  trees: Trees,
+  maven: MavenRepository,
+  environment: Environment,
+): Promise<void> {
+  const path = join(trees.old, name);
+  if (!isSmallText(path)) return;
+  const moved = namedPaths(linesOf(name, textOf(path)), environment).flatMap((each) =>
+    [{ ...each, path: ownPath(each, trees, maven) }].filter((own) => own.path !== each.path),
+  );
+  await editInCheckout(path, (text) => withPaths(text, moved));
 }
 
 function redirectLinks({ trees, names }: Sources): void {

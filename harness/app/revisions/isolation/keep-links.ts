@@ -1,5 +1,5 @@
-import { existsSync, symlinkSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { cpSync, existsSync, symlinkSync } from 'node:fs';
+import { basename, dirname, join, relative } from 'node:path';
 import { removeFile } from '../../../host/directories.ts';
 import { UserError } from '../../../model/errors.ts';
 import { entriesBelow, realPathOf, statsOf, targetOf } from '../paths.ts';
@@ -24,6 +24,9 @@ export async function keepLinkedOutput(checkout: string, overlay: Overlay, outsi
       : join(dirname(checkout), `.linked-${index}-${basename(target)}`);
     if ((!isComplete && (await overlay.run('cp', '-RP', target, kept)).failed) || !existsSync(kept))
       throw new UserError('its output could not be copied', target, 'build it inside the repository');
+    // Without an overlay, the copy lacks what a container has written to a stand-in.
+    for (const [file, written] of isComplete || overlay.covers(target) ? [] : own)
+      cpSync(written, join(kept, relative(target, file)), { verbatimSymlinks: true });
     removeFile(link);
     symlinkSync(kept, link);
   }

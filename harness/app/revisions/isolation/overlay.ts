@@ -64,9 +64,13 @@ export class Overlay {
 
   /** The words before a command that runs in the overlay. */
   get prefix(): string[] {
-    if (!this.isOpen) return [];
+    return this.isOpen ? this.prefixWith([]) : [];
+  }
+
+  /** `inner` are the words of a program that may mount there, and that then runs its arguments. */
+  prefixWith(inner: readonly string[]): string[] {
     const asUser = ['unshare', `--map-user=${process.getuid?.()}`, `--map-group=${process.getgid?.()}`];
-    return [...this.#inNamespace(ENTER), ...(process.getuid?.() === 0 ? [] : asUser)];
+    return [...this.#inNamespace(ENTER), ...inner, ...(process.getuid?.() === 0 ? [] : asUser)];
   }
 
   /** Covers `only`, or else as much as it can. Writes are expected at `places`, and those to `holes` are real. */

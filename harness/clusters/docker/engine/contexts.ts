@@ -3,7 +3,7 @@
  * `resolveContextName`.
  */
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { UserError } from '../../../model/errors.ts';
@@ -46,6 +46,13 @@ export function findContext(name: string, environment: NodeJS.ProcessEnv = proce
   if (typeof endpoint?.Host !== 'string') return undefined;
   const tlsDirectory = join(store, 'tls', id, 'docker');
   return { address: endpoint.Host, tlsDirectory, skipsVerification: endpoint.SkipTLSVerify === true };
+}
+
+export function contextNames(environment: NodeJS.ProcessEnv = process.env): string[] {
+  const store = join(configDirectoryOf(environment), 'contexts/meta');
+  return (attempt(() => readdirSync(store)) ?? [])
+    .flatMap((id) => readJson<{ readonly Name?: string }>(join(store, id, 'meta.json'))?.Name ?? [])
+    .filter((name) => findContext(name, environment) !== undefined);
 }
 
 /** Returns `host` if it is a valid engine address or names a context, and throws UserError otherwise. */

@@ -28,7 +28,7 @@ function argumentsOf({ username, port, hostname, pathname }: URL): string[] {
   ];
 }
 
-function connect(url: URL, env: NodeJS.ProcessEnv): Duplex {
+export function connectOverSsh(url: URL, env: NodeJS.ProcessEnv): Duplex {
   // In its own process group, it outlives a Ctrl-C until hearsay has cleaned up.
   const ssh = spawn('ssh', argumentsOf(url), { detached: true, ...environmentFor('command', {}, env) });
   const socket = new Duplex({
@@ -57,4 +57,4 @@ function connect(url: URL, env: NodeJS.ProcessEnv): Duplex {
 }
 
 export const httpAgentOverSsh = (url: URL, environment: NodeJS.ProcessEnv): Agent =>
-  Object.assign(new Agent(), { createConnection: () => connect(url, environment) });
+  Object.assign(new Agent(), { createConnection: () => connectOverSsh(url, environment) });

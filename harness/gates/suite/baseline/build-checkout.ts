@@ -3,8 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Cleanup } from '../../../app/revisions/cleanup.ts';
 import { BuildContainers } from '../../../app/revisions/containers/build-containers.ts';
-import { OVERLAY_VARIABLE } from '../../../app/revisions/containers/client.ts';
-import { preserveTag } from '../../../app/revisions/image-tags.ts';
+import { preserveTag, tagImage } from '../../../app/revisions/image-tags.ts';
 import { OutsideFiles } from '../../../app/revisions/isolation/outside-files.ts';
 import { retarget } from '../../../app/revisions/isolation/retarget.ts';
 import { fileClockMs } from '../../../app/revisions/keep-build.ts';
@@ -15,6 +14,7 @@ import type { Image } from '../../../clusters/docker/image/image-ids.ts';
 import { isProgram } from '../../../clusters/requirements.ts';
 import type { Scratch } from '../../../host/scratch.ts';
 import { UserError } from '../../../model/errors.ts';
+import { names } from '../../../util/format.ts';
 import type { Checkout } from './prepare-checkout.ts';
 
 export class BuildError extends UserError {}
@@ -30,7 +30,7 @@ interface BuildingCheckout extends Checkout {
   readonly containers: BuildContainers;
 }
 
-export interface BuiltCheckout extends BuildingCheckout {
+export interface BuiltCheckout extends Checkout {
   /** The file time at which its build began. */
   readonly startMs: number;
   readonly outside: OutsideFiles;
@@ -50,14 +50,18 @@ export async function withBuiltCheckout<T>(
   let startMs = Number.POSITIVE_INFINITY;
   try {
     for (const image of tags) await preserveTag(image, undo);
-    const checkout = { ...given, containers: new BuildContainers(given.dir, scratch.path, undo) };
+    const containers = await startContainers(given, undo);
+    const checkout = { ...given, containers };
     await installPackages(checkout);
     startMs = await fileClockMs(scratch.path);
     if (build !== undefined) {
       log(`building ${label}: ${build.trim()}`);
       await runOwnBuild(checkout);
     }
-    return await use({ ...checkout, startMs, outside: new OutsideFiles(isolated.overlay, startMs, scratch.path) });
+    await containers.stop();
+    // Their tags are removed, and each later build would download them again.
+    for (const image of containers.pulled) await tagImage(image, given.cleanup);
+    return await use({ ...given, startMs, outside: new OutsideFiles(isolated.overlay, startMs, scratch.path) });
   } finally {
     // The next build must not find a daemon that works for this checkout.
     scratch.killProcesses();
@@ -71,6 +75,17 @@ export async function withBuiltCheckout<T>(
     }
     for (const name of await undo.run()) log(`warning: could not remove ${name}`);
   }
+}
+
+function startContainers({ sources, scratch, isolated, settings, version, readScenarios }: Checkout, undo: Cleanup) {
+  const all = readScenarios().map(({ options }) => options);
+  const hosts = all.flatMap(({ dockerHost }) => dockerHost ?? []);
+  const pushable = all.flatMap(({ cluster, image }) => (cluster === 'kubernetes' && image) || []);
+  const { lines, overlay } = isolated;
+  return BuildContainers.start(
+    { trees: sources.trees, scratch: scratch.path, lines, overlay, settings, version, hosts, pushable },
+    undo,
+  );
 }
 
 async function installPackages(checkout: BuildingCheckout): Promise<void> {
@@ -107,11 +122,15 @@ async function runOwnBuild(checkout: BuildingCheckout): Promise<void> {
       given,
       'make build include it, as in mvn -f ../pom.xml -pl MODULE -am package, and add --allow-regression until both revisions do',
     );
-  const hint = `it must work in a new clone, without your containers; choose another revision, ${overlay.isOpen ? 'set HEARSAY_OVERLAY=0, ' : ''}or add --allow-regression`;
+  const { withheld } = checkout.containers;
+  const hint =
+    withheld.length > 0
+      ? `a clone does not get ${names(withheld)}; make build start what it needs, or give --against an old binary or image that is already built`
+      : `it must work in a new clone; choose another revision, ${overlay.isOpen ? 'set HEARSAY_OVERLAY=0, ' : ''}or add --allow-regression`;
   if (Failure !== undefined) throw new Failure('its build failed', given, hint);
 }
 
-/** Resolves to the kind of error if the command fails. */
+/** Resolves to the kind of error if the command fails. Rejects with a RefusalError. */
 async function run(
   command: string,
   cwd: string,
@@ -121,16 +140,19 @@ async function run(
   const { sources, scratch, isolated, python, containers, signal } = checkout;
   const own = {
     ...oldBuildVariables(sources.trees),
-    ...(isolated.overlay.isOpen && { ...pnpmVariables(sources), [OVERLAY_VARIABLE]: '1' }),
+    ...(isolated.overlay.isOpen && pnpmVariables(sources)),
     ...isolated.variables,
   };
-  const [variables, { prefix }] = [containers.addTo(python?.addTo(own) ?? own), isolated.overlay];
+  const [variables, { prefix }] = [containers.addTo(python?.addTo(own) ?? own), containers];
   let hasSymptom = false;
   const onLine = (line: string): void => {
     hasSymptom ||= OVERLAY_SYMPTOM.test(line);
     inspect?.(line);
   };
-  if (await runBuild(command, { cwd, variables, prefix, scratch, signal, onLine, output: 'stderr' })) return undefined;
+  const isBuilt = await runBuild(command, { cwd, variables, prefix, scratch, signal, onLine, output: 'stderr' });
+  // A build that goes on without what was refused is not the user's build.
+  if (containers.refusal !== undefined) throw containers.refusal;
+  if (isBuilt) return undefined;
   checkExecutable(scratch);
   return hasSymptom && isolated.overlay.isOpen ? OverlayError : BuildError;
 }

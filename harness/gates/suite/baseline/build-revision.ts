@@ -2,6 +2,7 @@
 
 import { isModule } from '../../../app/options/parse-options.ts';
 import { parseUpgrade, splitParts } from '../../../app/options/parse-upgrade.ts';
+import { RefusalError } from '../../../app/revisions/containers/refusal.ts';
 import { tagImage } from '../../../app/revisions/image-tags.ts';
 import { separateCacheMounts } from '../../../app/revisions/isolation/cache-mounts.ts';
 import { keepLinkedOutput } from '../../../app/revisions/isolation/keep-links.ts';
@@ -88,6 +89,7 @@ export async function buildCopy(
   const load = (built: BuiltCheckout) =>
     loadSides(suite, built).catch((error) => (error instanceof UserError ? new Map() : Promise.reject(error)));
   const sides = await withBuiltCheckout(checkout, tagsOf(suite, checkout), load).catch((error) => {
+    if (error instanceof RefusalError) error.message = error.message.replace('its build', "the working tree's build");
     if (!(error instanceof BuildError)) throw error;
     const overlay = error instanceof OverlayError ? ', or set HEARSAY_OVERLAY=0' : '';
     throw new UserError(
@@ -104,16 +106,13 @@ const tagsOf = (suite: Suite, { build, readScenarios }: Checkout): Image[] =>
 
 /** Keeps the products that the next build could overwrite. */
 async function loadSides(suite: Suite, built: BuiltCheckout): Promise<Map<string, LocatedSide>> {
-  const { build, sources, isolated, outside, python, startMs, containers, cleanup } = built;
+  const { build, sources, isolated, outside, python, startMs, cleanup } = built;
   await keepLinkedOutput(sources.trees.old, isolated.overlay, outside);
   python?.keepPackages(startMs);
   const scenarios = built.readScenarios();
   const kept = new Map<unknown, string | undefined>();
   if ((build ?? suite.build) !== undefined)
-    for (const image of imagesOf(scenarios)) {
-      containers.nameImage(image.name);
-      kept.set(image.name, await tagImage(image, cleanup));
-    }
+    for (const image of imagesOf(scenarios)) kept.set(image.name, await tagImage(image, cleanup));
   const sides = new Map<string, LocatedSide>();
   for (const { name, options } of scenarios) {
     const image = kept.get(options.image) ?? options.image;

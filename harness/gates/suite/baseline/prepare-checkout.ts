@@ -5,11 +5,18 @@ import { checkOut } from '../../../app/revisions/checkout.ts';
 import type { Cleanup } from '../../../app/revisions/cleanup.ts';
 import type { Repository } from '../../../app/revisions/git.ts';
 import { type IsolatedBuild, isolateBuild } from '../../../app/revisions/isolation/isolated-build.ts';
+import {
+  copyLocalSettings,
+  findLocalSettings,
+  type LocalSetting,
+  protectLocalSettings,
+} from '../../../app/revisions/local-settings.ts';
 import { copyNodeModules } from '../../../app/revisions/node-modules.ts';
 import { OldPython } from '../../../app/revisions/python.ts';
 import { compareSources, copyChanges, keepTimes, type Sources } from '../../../app/revisions/sources.ts';
 import { inOldTree } from '../../../app/revisions/trees.ts';
 import type { Scratch } from '../../../host/scratch.ts';
+import { names } from '../../../util/format.ts';
 import { addSecretArguments } from '../../../util/mask.ts';
 import type { Suite } from '../suite.ts';
 import { copyGoWork, copyMissingFiles } from './missing-files.ts';
@@ -38,6 +45,9 @@ interface Preparation extends Revision {
 
 export interface Checkout extends BuildContext {
   readonly label: string;
+  /** The commit, or a word for the working tree's sources. */
+  readonly version: string;
+  readonly settings: readonly LocalSetting[];
   /** The directory of hearsay.yaml. */
   readonly dir: string;
   /** As the user wrote it. */
@@ -61,6 +71,10 @@ export async function prepareCheckout(
 ): Promise<Checkout> {
   const scratch = context.cleanup.scratch();
   const trees = await checkOut(commit, repository, scratch, context.signal);
+  const local = await findLocalSettings(repository, suite.build ?? '', realpathSync(dirname(suite.path)));
+  const settings = copyLocalSettings(local, trees);
+  if (!isCopy && settings.length > 0 && suite.build !== undefined)
+    context.log(`note: ${label} gets your local settings: ${names(settings.map(({ name }) => name))}`);
   if (isCopy) await copyChanges(repository, trees);
   const dir = inOldTree(realpathSync(dirname(suite.path)), trees);
   const oldPath = [join(dir, basename(suite.path))].find(existsSync);
@@ -77,13 +91,16 @@ export async function prepareCheckout(
   const sources = await compareSources(repository, trees);
   copyGoWork(dir, sources);
   const withPackages = await copyNodeModules(repository, sources);
-  const isolated = await isolateBuild(build ?? '', dir, sources, scratch, covered);
+  const isolated = await isolateBuild(build ?? '', dir, sources, scratch, settings, covered);
   if (!isolated.overlay.isOpen) keepTimes(sources, changed);
+  protectLocalSettings(settings, trees);
   const hasPython = sources.names.some((name) => name.endsWith('.py'));
   const python = hasPython ? new OldPython(sources, scratch.path, isolated.overlay) : undefined;
   return {
     ...context,
     label,
+    version: isCopy ? 'working-tree' : commit,
+    settings,
     dir,
     build,
     sources,
