@@ -72,3 +72,12 @@ test('settings may be untracked, overlooked by git, behind a link or in a submod
   writeFiles('.', { ...changes, 'app.local.yaml': 'b', 'local.mk': 'b', 'lib/flags': 'b' });
   expect(await found('')).toEqual(['.env', 'app.local.yaml', 'lib/flags', 'local.mk']);
 });
+
+test.each(['test -f dev.env && . ./dev.env; echo a:b', 'docker run --env-file dev.env pg:15'])(
+  'a colon in the command makes no file a target: %s',
+  async (build) => {
+    commit(enterProject({}), { '.gitignore': 'dev.env' });
+    writeFiles('.', { 'dev.env': 'N=3' });
+    expect(await found(build)).toEqual(['dev.env']);
+  },
+);

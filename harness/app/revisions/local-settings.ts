@@ -6,7 +6,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, utimesSync } from 'node:f
 import { basename, dirname, extname, join, relative } from 'node:path';
 import { attempt } from '../../util/attempt.ts';
 import { listFiles, type Repository } from './git.ts';
-import { buildLines } from './isolation/build-lines.ts';
+import { type BuildLine, buildLines, MAKEFILE } from './isolation/build-lines.ts';
 import { entriesUpTo, realPathOf, statsOf, textOf } from './paths.ts';
 import { contentOf, isSourceCode, repositoriesOf } from './sources.ts';
 import type { Trees } from './trees.ts';
@@ -45,7 +45,7 @@ export async function findLocalSettings(repository: Repository, command: string,
   const root = repository.cwd;
   const tracked = await listFiles(repository, '--recurse-submodules');
   const lines = buildLines(command, dir, { trees: { working: root, old: root }, names: tracked, changed: [] });
-  const files = new LocalFiles(root, tracked, lines.map(({ text }) => text).join('\n'));
+  const files = new LocalFiles(root, tracked, lines);
   const names: string[] = [];
   for (const each of await repositoriesOf(repository)) {
     const list = async (...flags: string[]) =>
@@ -75,16 +75,16 @@ class LocalFiles {
   readonly #named: ReadonlySet<string>;
   readonly #written: ReadonlySet<string>;
 
-  constructor(root: string, tracked: readonly string[], text: string) {
+  constructor(root: string, tracked: readonly string[], lines: readonly BuildLine[]) {
+    const text = lines.map((line) => line.text).join('\n');
+    const rules = lines.filter(({ file = '' }) => MAKEFILE.test(file));
     [this.#root, this.#tracked] = [root, tracked];
     this.#codeStems = new Set(tracked.filter(isSourceCode).map(stemOf));
     this.#named = new Set(text.match(/[\w.+-]+/g));
-    const targets = /^[^\s:=#][^:=\n]*(?=:(?!:?=))/gm;
+    const targets = rules.flatMap((line) => /^[^\s:=#][^:=]*(?=:(?!:?=))/.exec(line.text) ?? []);
     const operands =
       /(?<=(>|\s-o|--out\w*|\b(touch|tee|mkdir)( -\w+)*)[ =]*["']?)[^\s;&|]+|(?<=\b(cp|mv|install|ln) [^;&|\n]* )[^\s;&|]+(?=\s*([;&|)"]|$))/gm;
-    const paths = [targets, operands]
-      .flatMap((pattern) => text.match(pattern) ?? [])
-      .flatMap((each) => each.split(' '));
+    const paths = [...targets, ...(text.match(operands) ?? [])].flatMap((each) => each.split(' '));
     this.#written = new Set(paths.map((path) => basename(path.replace(/["']/g, ''))));
   }
 

@@ -38,6 +38,7 @@ const database = (volume: string, top = ''): Files => ({
 ${top}`,
 });
 const UP = 'docker compose up -d db; docker compose exec -T db sleep 0.2';
+const PUBLISH = 'docker network create n; docker run -d --network n -p 5432:80 tools sleep 9';
 const CREATE = `curl -fsS --unix-socket SOCKET -H 'Content-Type: application/json' engine/containers/create?name=x -d`;
 
 /** The first of each kind runs in every CI run. */
@@ -65,6 +66,12 @@ docker run --rm --network backend tools sh -c 'busybox ping -c 1 web && ! busybo
   ],
   ['settings in a directory', `${RUN} -v @/settings:/s tools sh -c 'test $(cat /s/fanout) = 3; echo 1 > /s/fanout'`],
   ['settings in a volume', `${RUN} -v tuning:/s tools sh -c 'test $(cat /s/fanout) = 7; echo 1 > /s/fanout'`],
+  ['the owner of a volume', `${RUN} -u 1000 -v tuning:/s tools mkdir /s/mine`],
+  ['a port that only containers use', PUBLISH],
+  [
+    'an option that Node.js has too',
+    `touch a.env; ${RUN} --env-file a.env tools sleep 0; docker ps --env-file none.env 2>&1 | grep unknown`,
+  ],
   ['a read-only directory', `${RUN} -v @/rows:/data:ro tools cat /data/log`],
   ['a client at an absolute path', `${DOCKER} run --rm --network none -v archive:/data ${WRITE}`],
   ['the address as a flag', `sudo docker -H unix://SOCKET run --rm --network none -v archive:/data ${WRITE}`],
@@ -98,7 +105,7 @@ const REFUSED: [named: string, build: string, files?: Files][] = [
   ['mount of /run', `${RUN} -v /run:/run:ro tools sleep 0`],
   ['macvlan', 'docker network create -d macvlan lan'],
   ['device :/export', 'docker volume create -o type=nfs -o device=:/export shared'],
-  ['port 5432', 'docker network create n; docker run -d --network n -p 5432:80 tools sleep 9; echo localhost'],
+  ['port 5432, at which node would reach your container db', `${PUBLISH}; node -e 0`],
   ['push of', 'docker tag tools 127.0.0.1:9/shop; docker push 127.0.0.1:9/shop'],
   ['POST /swarm/leave', 'docker swarm leave'],
   ['engine unix:///none', 'docker -H unix:///none ps'],
@@ -188,6 +195,16 @@ describe.skipIf(whyNoClients !== undefined && skipLoudly('builds in containers',
       );
       expect((await compare()).versions).toEqual(['OLD']);
     });
+
+  test('does not run the image that Compose has built from the working tree', async () => {
+    const compose = 'services: { gen: { build: ., network_mode: none, command: cat /source } }';
+    await enter('mkdir -p bin; docker compose run --rm -T gen | tail -n 2 > bin/app; chmod +x bin/app', {
+      ...IMAGE,
+      'compose.yaml': compose,
+    });
+    await shell('docker compose build');
+    expect((await compare()).versions).toEqual(['OLD']);
+  });
 
   test('leaves a tag that the user moves meanwhile', async () => {
     const wait =

@@ -19,7 +19,7 @@ docker network create --subnet 198.18.242.0/24 backend; docker tag tools shop:la
 docker run -d --name db --network backend -p 127.0.0.1:5432:80 -v "$(realpath ../rows)":/data --stop-signal KILL tools \\
   sh -c 'echo started >> /data/log; echo 1 > /data/db.pid; exec busybox httpd -f -h /data'
 docker run --name archive --network none -v archive:/data tools sh -c 'echo started >> /data/log'
-docker run --rm --network none -v tuning:/data tools sh -c 'echo 7 > /data/fanout'
+docker run --rm --network none -v tuning:/data tools sh -c 'echo 7 > /data/fanout; busybox chown 1000 /data'
 timeout 60 sh -c 'until [ -e ../rows/db.pid ]; do sleep 0.05; done'`;
 
 const RESET = `docker ps -aq | xargs -r docker rm -f; docker volume ls -q | xargs -r docker volume rm; docker network prune -f

@@ -19,7 +19,7 @@ import type { Overlay } from '../isolation/overlay.ts';
 import type { LocalSetting } from '../local-settings.ts';
 import { jsonOf, realPathOf, textOf } from '../paths.ts';
 import type { Trees } from '../trees.ts';
-import { connectsTo, isOnlyMounted } from './build-text.ts';
+import { findNetworkClient, isOnlyMounted } from './build-text.ts';
 import { defaultEngine, isSocket, type KnownEngine, knownEngines, podmanEngine, socketOf } from './engines.ts';
 import { BindMounts } from './mounts/bind-mounts.ts';
 import { BuildNamespace } from './mounts/build-namespace.ts';
@@ -172,7 +172,6 @@ export class BuildContainers {
     const { trees, scratch, overlay, lines, settings, version, usesWorkingTree, pushable = [] } = this.#build;
     const text = {
       lines,
-      checkout: trees.old,
       settings: settings.map(({ name }) => textOf(join(trees.old, name))).join('\n'),
     };
     const binds = new BindMounts({
@@ -181,7 +180,7 @@ export class BuildContainers {
     });
     return {
       ...{ id: this.#id, binds, tags, pushable, cacheNamespace: `hearsay-${version.slice(0, 12)}` },
-      connectsTo: (port) => connectsTo(text, port),
+      networkClient: findNetworkClient(text),
       withhold: (what) => void this.#withheld.add(what),
       onError: (error) => {
         if (error instanceof RefusalError) this.#refusal ??= error;

@@ -10,14 +10,15 @@ const WAYS_OUT = `give --against an old binary or image that is already built, o
 
 /** `request` names the mount, network or privilege, as in "the host's network". */
 export class RefusalError extends UserError {
-  constructor(request: string) {
-    super(`its build asks for ${excerptOf(request, 200)}, which is not allowed in a clone`, undefined, WAYS_OUT);
+  constructor(request: string, wayOut?: string) {
+    const hint = wayOut === undefined ? WAYS_OUT : `${wayOut}, ${WAYS_OUT}`;
+    super(`its build asks for ${excerptOf(request, 200)}, which is not allowed in a clone`, undefined, hint);
   }
 }
 
 /** Throws a RefusalError, unless the machine is disposable. The caller then leaves that part of the request as it is. */
-export function refuse(request: string): void {
-  if (!isDisposable()) throw new RefusalError(request);
+export function refuse(request: string, wayOut?: string): void {
+  if (!isDisposable()) throw new RefusalError(request, wayOut);
 }
 
 const isEmpty = (value: unknown): boolean =>

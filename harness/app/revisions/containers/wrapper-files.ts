@@ -28,7 +28,8 @@ export function writeWrappers(directory: string, routing: Routing): void {
   );
   if (names.length === 0) return;
   writeFileSync(join(directory, ROUTING_FILE), JSON.stringify(routing));
-  const wrapper = [process.execPath, programPath('container-wrapper.js'), directory].map(singleQuote).join(' ');
+  // Node.js reads --env-file even among a script's arguments, unless its own options have ended.
+  const wrapper = [process.execPath, '--', programPath('container-wrapper.js'), directory].map(singleQuote).join(' ');
   for (const name of [...names, ...(hasProgram(process.env, 'sudo') ? ['sudo'] : [])])
     writeFileSync(
       join(directory, name),

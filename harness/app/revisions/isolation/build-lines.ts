@@ -13,7 +13,7 @@ export interface BuildLine {
   readonly isContinued: boolean;
 }
 
-const MAKEFILE = /(^|\/)((GNU)?makefile|justfile)$|\.mk$/i;
+export const MAKEFILE = /(^|\/)((GNU)?makefile|justfile)$|\.mk$/i;
 
 /** A tool, its files, and the lines in them that can name a directory. */
 const SETTINGS: readonly (readonly [RegExp, RegExp, RegExp])[] = [

@@ -25,8 +25,8 @@ export interface BuildScope {
   readonly cacheNamespace: string;
   /** The images that the build may push, since its members run on a cluster that pulls them. */
   readonly pushable: readonly string[];
-  /** Whether the build's own processes may connect to this port of the host. */
-  connectsTo(port: number): Promise<boolean>;
+  /** A program that the build runs on the host, and that may connect to a port there. */
+  readonly networkClient: string | undefined;
   /** Records something of the user's that the build has named, and has not got. */
   withhold(what: string): void;
   /** Hears of each error, to find the refusals. */
@@ -98,6 +98,10 @@ export class BuildEngine {
   once<T>(key: string, work: () => Promise<T>): Promise<T> {
     if (!this.#done.has(key)) this.#done.set(key, work());
     return this.#done.get(key) as Promise<T>;
+  }
+
+  isDone(key: string): boolean {
+    return this.#done.has(key);
   }
 
   /** Resolves to the id of the build's container with this name or id. */

@@ -111,11 +111,14 @@ async function ownNetworks(engine: BuildEngine, { HostConfig, NetworkingConfig }
 async function ownPorts(engine: BuildEngine, given: PortBindings): Promise<PortBindings> {
   const asked = Object.values(given).flatMap((each) => (each ?? []).map(({ HostPort }) => Number(HostPort)));
   if (!asked.some(Boolean)) return given;
-  const published = (await engine.usersContainers()).flatMap(({ Ports }) => Ports ?? []);
-  const taken = asked.filter((port) => published.some(({ PublicPort }) => PublicPort === port));
+  const users = await engine.usersContainers();
+  const ownerOf = (port: number) => users.find(({ Ports }) => Ports?.some(({ PublicPort }) => PublicPort === port));
+  const [taken, { networkClient }] = [asked.filter(ownerOf), engine.scope];
   for (const port of taken) {
-    // The build would connect to the user's container, and take it for its own.
-    if (await engine.scope.connectsTo(port)) refuse(`the port ${port} of one of your containers`);
+    const name = ownerOf(port)?.Names[0]?.slice(1);
+    // That program would connect to the user's container, and take it for the build's.
+    if (networkClient !== undefined)
+      refuse(`the port ${port}, at which ${networkClient} would reach your container ${name}`, `stop ${name}`);
     engine.scope.withhold(`the port ${port}`);
   }
   const own = Object.entries(given).map(([port, bindings]) => [

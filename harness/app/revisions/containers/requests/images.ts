@@ -72,6 +72,16 @@ export async function commitContainer(engine: BuildEngine, call: Call): Promise<
   return addTag(engine, call);
 }
 
+/** Compose builds an image only if it is missing. The one that it has built for the user has the working tree's code. */
+export async function inspectImage(engine: BuildEngine, _: Call, name: string): Promise<Decision> {
+  if (isPinned(name) || engine.isDone(`tag ${canonical(name)}`)) return {};
+  const { Config, RepoDigests } = await (await engine.docker()).getImage(name).inspect();
+  const isOfCompose = Object.keys(Config?.Labels ?? {}).some((label) => label.startsWith('com.docker.compose.'));
+  // A published image may have such a label too. The image store of containerd gives every image a digest.
+  if (isOfCompose && !(RepoDigests?.length && canonical(name).includes('/'))) throw notFound(`No such image: ${name}`);
+  return {};
+}
+
 /** An image that is removed by its id could not be put back, so it stays. */
 export async function removeImage(engine: BuildEngine, _: Call, name: string): Promise<Decision> {
   const { RepoTags } = await (await engine.docker()).getImage(name).inspect();

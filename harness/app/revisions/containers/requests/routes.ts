@@ -4,7 +4,16 @@ import { refuse } from '../refusal.ts';
 import type { BuildEngine } from './build-engine.ts';
 import { useBuildKit } from './buildkit.ts';
 import { createContainer, listContainers, useContainer, useExec } from './containers.ts';
-import { addTag, buildImage, commitContainer, createImage, loadImages, pushImage, removeImage } from './images.ts';
+import {
+  addTag,
+  buildImage,
+  commitContainer,
+  createImage,
+  inspectImage,
+  loadImages,
+  pushImage,
+  removeImage,
+} from './images.ts';
 import { connectContainer, createNetwork, inspectNetwork, listNetworks, removeNetwork } from './networks.ts';
 import { createVolume, inspectOrRemoveVolume, listVolumes } from './volumes.ts';
 
@@ -16,6 +25,7 @@ const CONTAINER_ACTIONS = 'start|stop|restart|kill|pause|unpause|wait|resize|upd
 
 /** By `METHOD PATH`. Of Podman's own API, below /libpod, a build may only use images. */
 const ROUTES: readonly (readonly [RegExp, Route])[] = [
+  [/^GET \/images\/(.+)\/json$/, inspectImage],
   [/^(?:GET|HEAD) (?:\/libpod)?\/(?:_ping|version|info|system\/df|images\/.+|distribution\/.+)$/, asItIs],
   [/^GET \/(?:swarm|nodes|services|tasks|secrets|configs|plugins)(?:\/.*)?$/, asItIs],
   [/^POST \/(?:auth|build\/cancel)$/, asItIs],
@@ -60,6 +70,9 @@ export async function decide(engine: BuildEngine, call: Call): Promise<Decision>
     const match = pattern.exec(request);
     if (match !== null) return route(engine, call, ...match.slice(1));
   }
-  refuse(`the engine's request ${request}`);
+  refuse(
+    `the engine's request ${request}`,
+    call.path.startsWith('/libpod/') ? "run containers with Docker's client on Podman's socket" : undefined,
+  );
   return { upgrade: true };
 }

@@ -67,23 +67,28 @@ async function copyIdleVolume(engine: BuildEngine, name: string, Image: string):
 
 /** The engine copies files from and to a container that never starts. Resolves to false if they are too large. */
 async function copyVolume(engine: BuildEngine, name: string, Image: string): Promise<boolean> {
-  const Binds = [`${name}:/hearsay-from:ro,nocopy`, `${engine.prefixed(name)}:/hearsay-to:nocopy`];
   const docker = await engine.docker();
-  const settings = { Image, Entrypoint: ['none'], Labels: engine.labelled({}) };
-  const container = await docker.createContainer({ ...settings, HostConfig: { Binds, NetworkMode: 'none' } });
-  try {
+  // Both are mounted at one path, so that the archive also has the owner and mode of the volume's root.
+  const using = async <T>(bind: string, work: (container: Docker.Container) => Promise<T>): Promise<T> => {
+    const settings = { Image, Entrypoint: ['none'], Labels: engine.labelled({}) };
+    const container = await docker.createContainer({ ...settings, HostConfig: { Binds: [bind], NetworkMode: 'none' } });
+    return work(container).finally(() => container.remove({ force: true, v: true }));
+  };
+  const archive = await using(`${name}:/hearsay/volume:ro,nocopy`, async (container) => {
     const chunks: Buffer[] = [];
     let bytes = 0;
-    for await (const chunk of await container.getArchive({ path: '/hearsay-from/.' })) {
+    for await (const chunk of await container.getArchive({ path: '/hearsay/volume' })) {
       bytes += chunk.length;
-      if (bytes > MAX_COPY_BYTES) return false;
+      if (bytes > MAX_COPY_BYTES) return undefined;
       chunks.push(chunk as Buffer);
     }
-    await container.putArchive(Buffer.concat(chunks), { path: '/hearsay-to' });
-    return true;
-  } finally {
-    await container.remove({ force: true, v: true });
-  }
+    return Buffer.concat(chunks);
+  });
+  if (archive === undefined) return false;
+  await using(`${engine.prefixed(name)}:/hearsay/volume:nocopy`, (own) =>
+    own.putArchive(archive, { path: '/hearsay' }),
+  );
+  return true;
 }
 
 export async function createVolume(engine: BuildEngine, call: Call): Promise<Decision> {
