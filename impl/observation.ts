@@ -95,6 +95,8 @@ export type Observation =
       readonly found: boolean;
       readonly after?: number | undefined;
     }
+  /** Members of a real system agreed on each of `keys` keys only once they had read it. */
+  | { readonly kind: 'read-repair'; readonly keys: number }
   /** In the observer's view, `owner` now serves the shard `part`. A shard's name never changes. */
   | { readonly kind: 'owner'; readonly part: string; readonly owner: string }
   /** From now on the observer has these of its protocol's `memberRoles`, and no others. */

@@ -1,6 +1,7 @@
 /** One crash, partition recovery, write or broadcast of a run, with the latency that it contributes to the metrics. */
 import type { CheckContext } from './checker.ts';
 import { maxOf } from './membership/durations.ts';
+import { recoveriesOf } from './recovery/recoveries.ts';
 
 export interface RunEvent {
   readonly kind: 'death' | 'merge' | 'write' | 'delete' | 'broadcast';
@@ -17,14 +18,14 @@ export interface RunEvent {
 }
 
 export function* eventsOf({ facts }: CheckContext): Generator<RunEvent> {
-  for (const [channel, { detections, recoveries }] of facts.detectors) {
+  for (const [channel, { detections }] of facts.detectors) {
     for (const { crash, detected, missedBy } of detections) {
       if (detected.length + missedBy.length === 0) continue;
       const after = missedBy.length > 0 ? undefined : maxOf(detected);
       yield { kind: 'death', channel, member: crash.member, at: crash.at, after };
     }
-    for (const { partition, after } of recoveries) {
-      yield { kind: 'merge', channel, member: undefined, at: partition.until, after };
+    for (const { window, after } of recoveriesOf(facts).mergesOf(channel)) {
+      yield { kind: 'merge', channel, member: undefined, at: window.start, after };
     }
   }
   const { operations } = facts;

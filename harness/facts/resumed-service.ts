@@ -9,6 +9,8 @@ import { NS_PER_MS } from '../util/time-units.ts';
 import type { CheckContext } from './checker.ts';
 import { upAtEnd } from './timeline/uptimes.ts';
 
+type Source = Pick<CheckContext, 'plan' | 'facts' | 'timeline'>;
+
 /** An answer this soon after the heal may still have come from a copy's side of the cluster. */
 const MARGIN_NS = 500e6;
 
@@ -62,17 +64,17 @@ export function resumedService(
 }
 
 /** Returns the same from the history's probes. */
-export function resumedAtEnd(context: CheckContext): ResumedService {
+export function resumedAtEnd(context: Source): ResumedService {
   const { plan, timeline } = context;
   const paths = context.facts.copies === undefined ? [] : probedPaths(context);
   return resumedService(plan, paths, [...upAtEnd(timeline).keys()], timeline.healedAt ?? 0);
 }
 
 /** Returns the correct members that serve no reads any more. Polls cannot see how their data differs. */
-export const unreadableMembers = (context: CheckContext): readonly string[] =>
+export const unreadableMembers = (context: Source): readonly string[] =>
   resumedAtEnd(context).unserved.find(({ f }) => f === 'read')?.members ?? [];
 
-function probedPaths({ plan, facts, timeline: { finalAt = 0 } }: CheckContext): ProbedPath[] {
+function probedPaths({ plan, facts, timeline: { finalAt = 0 } }: Source): ProbedPath[] {
   return [...groupBy(facts.probes, ({ member, f, key }) => `${member} ${f} ${key}`).values()].map((lines) => {
     const { member, f, served, from } = lines.at(-1) as ProbesLine;
     const successes = lines.filter((line) => line.served);

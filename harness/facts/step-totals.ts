@@ -1,12 +1,12 @@
 /** Adds up what each step did, from the executed plan and the counted effects. */
 import { isPermanent, type PlannedFault } from '../../nemesis/registry.ts';
-import { linksOf, targetsOf } from '../model/fault.ts';
-import { type InjectStep, type SingleStep, WARM_UP } from '../model/plans/steps.ts';
+import { type SingleStep, WARM_UP } from '../model/plans/steps.ts';
 import { countsOf, type StepTotal, type StepTotals, sumByStep } from '../model/results/step-totals.ts';
 import { storedEffects } from '../model/results/stored-effects.ts';
 import type { PropertyResult } from '../model/verdict.ts';
 import type { CheckContext } from './checker.ts';
-import { durationMs } from './steps.ts';
+import { recoveriesOf } from './recovery/recoveries.ts';
+import { victimsOfFault } from './victims.ts';
 
 export function stepTotalsOf({ plan, facts }: CheckContext, properties: readonly PropertyResult[]): StepTotals {
   const { planned, begun, stoppedAt } = facts.steps;
@@ -19,7 +19,7 @@ export function stepTotalsOf({ plan, facts }: CheckContext, properties: readonly
     const faults = injection?.faults.flatMap((id) => injected.get(id) ?? []) ?? [];
     const counted = faults.flatMap(({ id }) => effects?.get(id) ?? []);
     const isCompleted = run?.end?.event === 'end';
-    const ms = isCompleted ? (activeMs(faults) ?? durationMs(run)) : 0;
+    const ms = isCompleted ? (activeMs(faults) ?? recoveriesOf(facts).durationMs(run)) : 0;
     return {
       step: step.step,
       text: step.text,
@@ -45,13 +45,4 @@ export function stepTotalsOf({ plan, facts }: CheckContext, properties: readonly
 function activeMs(faults: readonly PlannedFault[]): number | undefined {
   if (faults.every(isPermanent)) return undefined;
   return Math.max(...faults.map(({ untilMs }) => untilMs)) - Math.min(...faults.map(({ atMs }) => atMs));
-}
-
-/** The victims of a partition with two sides are the smaller side. Other shapes have none. */
-export function victimsOfFault(fault: PlannedFault, select: InjectStep['select']): readonly string[] {
-  const links = linksOf(fault);
-  if (links === undefined) return targetsOf(fault);
-  if (links === 'all' || links[0] === undefined || links.length > 2 || select === undefined) return [];
-  const { from, to } = links[0];
-  return ('shape' in select ? to.length < from.length : select.direction === 'in') ? to : from;
 }

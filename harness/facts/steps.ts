@@ -5,7 +5,6 @@ import type { StepLine } from '../model/history.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
 import { phaseOf, type SingleStep, singleSteps, stepKey, WARM_UP } from '../model/plans/steps.ts';
 import type { Phase } from '../model/plans/upgrade-phases.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
 
 export interface StepRun {
   readonly step: SingleStep;
@@ -15,13 +14,6 @@ export interface StepRun {
   /** Undefined if the steps ended while it ran. */
   end?: StepLine;
 }
-
-/** Of a check that passed, this is the recovery time. */
-export const durationMs = ({ from, end }: StepRun): number =>
-  end?.recoveryMs ?? ((end?.time ?? from) - from) / NS_PER_MS;
-
-export const slowestOf = (runs: readonly StepRun[]): StepRun | undefined =>
-  runs[0] && runs.reduce((slowest, run) => (durationMs(run) > durationMs(slowest) ? run : slowest));
 
 const isUsersCheck = ({ type, step }: SingleStep): boolean => type === 'check' && step !== WARM_UP;
 
@@ -57,27 +49,8 @@ export class StepLog {
     return this.begun.filter(({ step }) => isUsersCheck(step));
   }
 
-  get slowestCheck(): StepRun | undefined {
-    return slowestOf(this.checks);
-  }
-
   /** Returns the last step that had begun by then. */
   at(time: number): StepRun | undefined {
-    return this.begun[this.#indexAt(time)];
-  }
-
-  /** Returns the check that follows this moment, unless a sleep, a wait or a new fault comes first. */
-  checkAfter(time: number): StepRun | undefined {
-    for (let index = this.#indexAt(time); ; index++) {
-      const run = this.begun[index];
-      if (run === undefined) return undefined;
-      if (run.step.type === 'check') return time < (run.end?.time ?? 0) || time === run.from ? run : undefined;
-      if (['sleep', 'wait'].includes(run.step.type) || (run.step.type === 'inject' && run.from >= time))
-        return undefined;
-    }
-  }
-
-  #indexAt(time: number): number {
-    return countBefore(this.begun.length, (index) => (this.begun[index]?.from ?? 0) <= time) - 1;
+    return this.begun[countBefore(this.begun.length, (index) => (this.begun[index]?.from ?? 0) <= time) - 1];
   }
 }

@@ -20,6 +20,15 @@ interface Subject {
   readonly goneAt: number;
 }
 
+export interface WrongViewOptions {
+  /** Takes the members as they were at this time: one that is down or paused then counts as gone. */
+  readonly asOf?: number;
+  /** A view may lack a member that it has never listed. */
+  readonly ignoresMissing?: boolean;
+  /** After a refutation, a view is wrong until it has the new incarnation, since it would still accept the suspicion. */
+  readonly awaitsRefutations?: boolean;
+}
+
 const downAt = (uptime: UptimeInterval): number => Math.min(endOf(uptime), uptime.leftAt ?? Infinity);
 
 /**
@@ -33,35 +42,64 @@ export function wrongViewIntervals(
   members: Plan['members'],
   ignored: ReadonlySet<string>,
   since: number,
+  { asOf = Infinity, ignoresMissing = false, awaitsRefutations = false }: WrongViewOptions = {},
 ): Intervals {
   const wrong = new IntervalUnion(since);
   const subjects = new Map<string, Subject>();
-  for (const [name, uptimes] of timeline.uptimes) {
+  for (const [name, all] of timeline.uptimes) {
+    const uptimes = all.filter(({ from }) => from <= asOf);
     const [first, last] = [uptimes[0], uptimes.at(-1)];
     if (ignored.has(name) || first === undefined || last === undefined) continue;
-    subjects.set(name, { uptimes, startedAt: first.from, goneAt: downAt(last) });
+    const pausedAt = last.pauses.find(({ from, until }) => from <= asOf && asOf < until)?.from ?? Infinity;
+    subjects.set(name, { uptimes, startedAt: first.from, goneAt: Math.min(downAt(last), pausedAt) });
     for (const [index, uptime] of uptimes.entries()) wrong.add(downAt(uptime), uptimes[index + 1]?.from ?? 0);
   }
   for (const { name, startAtMs } of members) wrong.add(startAtMs * 1e6, subjects.get(name)?.startedAt ?? 0);
   // In a pre-formed cluster, a view without status lines is right about every member that never went down.
   const interrupted = [...subjects].filter(([, { uptimes, goneAt }]) => uptimes.length > 1 || goneAt < Infinity);
   const interruptedNames = interrupted.map(([name]) => name);
-  for (const [observer, { uptimes }] of subjects) {
+  for (const [observer, { uptimes, goneAt }] of subjects) {
     for (const [index, uptime] of uptimes.entries()) {
       if (downAt(uptime) <= since) continue;
       const isPreformed = views.isPreformed && uptime.life === 1;
       const names = isPreformed ? new Set([...views.subjectsOf(observer), ...interruptedNames]) : subjects.keys();
-      addWrongEntries(wrong, views, subjects, { observer, index, uptime, names });
+      const [from, until] = [uptime.from, Math.min(downAt(uptime), goneAt)];
+      addWrongEntries(wrong, views, subjects, { observer, index, from, until, names }, { since, asOf, ignoresMissing });
     }
   }
+  if (awaitsRefutations) addStaleIncarnations(wrong, views, subjects, since, asOf);
   return wrong.end();
+}
+
+function addStaleIncarnations(
+  wrong: IntervalUnion,
+  views: ViewHistory,
+  subjects: ReadonlyMap<string, Subject>,
+  since: number,
+  asOf: number,
+): void {
+  const refutedAt = new Map<string, number>();
+  const raised: (readonly [key: string, time: number])[] = [];
+  for (const { observer, subject, entries } of views.logs) {
+    if (observer === subject || !subjects.has(observer) || !subjects.has(subject)) continue;
+    const first = countBefore(entries.length, (each) => (entries[each]?.time ?? 0) <= since);
+    for (let at = Math.max(1, first); (entries[at]?.time ?? Infinity) <= Math.min(asOf, Number.MAX_VALUE); at++) {
+      const [before, { time, status, life, incarnation }] = [entries[at - 1] as ViewEntry, entries[at] as ViewEntry];
+      if (status !== 'alive' || life !== before.life || incarnation <= before.incarnation) continue;
+      const key = `${subject} ${life} ${incarnation}`;
+      if (before.status === 'alive') raised.push([key, time]);
+      else refutedAt.set(key, Math.min(time, refutedAt.get(key) ?? time));
+    }
+  }
+  for (const [key, time] of raised) wrong.add(refutedAt.get(key) ?? time, time);
 }
 
 /** An observer's view during one of its uptime intervals, and the members about which it may be wrong. */
 interface BootView {
   readonly observer: string;
   readonly index: number;
-  readonly uptime: UptimeInterval;
+  readonly from: number;
+  readonly until: number;
   readonly names: Iterable<string>;
 }
 
@@ -69,21 +107,23 @@ function addWrongEntries(
   wrong: IntervalUnion,
   views: ViewHistory,
   subjects: ReadonlyMap<string, Subject>,
-  { observer, index, uptime, names }: BootView,
+  { observer, index, from: upAt, until, names }: BootView,
+  { since, asOf, ignoresMissing }: { readonly since: number; readonly asOf: number; readonly ignoresMissing: boolean },
 ): void {
-  const until = downAt(uptime);
   for (const name of names) {
     const subject = subjects.get(name);
     if (subject === undefined || name === observer) continue;
     const log = views.of(observer, name, index);
-    let entry = log?.recalled;
-    let { from } = uptime;
-    for (const next of log?.entries ?? []) {
-      addWrongPart(wrong, entry, subject, views.reportsLives, from, Math.min(next.time, until));
-      entry = next;
-      from = next.time;
-    }
-    addWrongPart(wrong, entry, subject, views.reportsLives, from, until);
+    const entries = log?.entries ?? [];
+    // Only the last run of wrong entries before `since` can reach beyond it.
+    let at = countBefore(entries.length, (each) => (entries[each]?.time ?? 0) <= since) - 1;
+    while (at >= 0 && entries[at]?.status !== 'alive') at--;
+    do {
+      const [entry, next] = [entries[at] ?? log?.recalled, entries[at + 1]];
+      const end = next === undefined || next.time > asOf ? until : Math.min(next.time, until);
+      if (entry !== undefined || !ignoresMissing)
+        addWrongPart(wrong, entry, subject, views.reportsLives, entries[at]?.time ?? upAt, end);
+    } while (++at < entries.length && (entries[at]?.time ?? 0) <= asOf);
   }
 }
 

@@ -20,10 +20,11 @@ import type { DroppedMulticast } from './recorded/multicast.ts';
 export const HISTORY_FORMAT = 'hearsay-history';
 /**
  * Version 3 adds `process` lines, version 4 `usage` lines, and version 5 `hosts`, `non-member` and `final-probe`
- * lines, the faults that copy members, `redeliver` and `relist`. Version 6 adds `step` and `applied` lines. A history
- * has the lowest version that it can, so that earlier releases can read it.
+ * lines, the faults that copy members, `redeliver` and `relist`. Version 6 adds `step` and `applied` lines, and
+ * version 7 `comparison` lines, `isCheck` and `read-repair`. A history has the lowest version that it can, so that
+ * earlier releases can read it.
  */
-export const HISTORY_VERSIONS = [2, 3, 4, 5, 6] as const;
+export const HISTORY_VERSIONS = [2, 3, 4, 5, 6, 7] as const;
 
 export interface EnvironmentLine {
   readonly type: 'environment';
@@ -61,6 +62,8 @@ export interface InvokeLine {
   readonly planned: number;
   /** Set if the request went to this twin or clone of the member. */
   readonly copy?: string | undefined;
+  /** The request is no part of the load. It tests whether the member serves again. */
+  readonly isCheck?: true | undefined;
 }
 export interface CompletionLine {
   readonly type: 'ok' | 'fail' | 'info';
@@ -109,9 +112,11 @@ export interface StepLine extends Omit<StepLabel, 'text'> {
   readonly kind: SingleStep['type'];
   readonly event: 'start' | 'end' | 'timeout' | 'abort';
   readonly reason?: string | undefined;
-  /** On the `end` of a check: how long after its start the cluster was first seen recovered. */
+  /**
+   * Only in version 6, from the start of a check: when the cluster was first seen recovered, when the last poll began in
+   * which members differed, and when the next one ended.
+   */
   readonly recoveryMs?: number | undefined;
-  /** Of a check, from its start: when the last poll began in which members differed, and when the next one ended. */
   readonly differedMs?: number | undefined;
   readonly agreedMs?: number | undefined;
   readonly checkpoint?: CheckpointResult | undefined;
@@ -366,6 +371,26 @@ export interface ViewLine {
   readonly view?: Data | undefined;
 }
 
+/** A round of polls in which steps compared the members, and all responded. It lasted from `since` to `time`. */
+export interface ComparisonLine extends ComparedKeys {
+  readonly type: 'comparison';
+  readonly time: number;
+  readonly since: number;
+  readonly channel: string;
+  /** Empty if they agreed. */
+  readonly differs: readonly ('views' | 'data')[];
+  /** No member could read any of the keys. */
+  readonly isUnread?: true | undefined;
+}
+
+/** The data of a real system that a comparison covers. */
+export interface ComparedKeys {
+  /** `sample`: a few of those that differed when they were last read, or were written last. */
+  readonly keys: 'sample' | 'all';
+  /** Writes that began after this time, in ns, are left out. */
+  readonly asOf: number;
+}
+
 /**
  * A streak of availability probes of one key at one member that were all served, or all failed. Written when the streak
  * has ended.
@@ -484,6 +509,7 @@ export type HistoryLine =
   | ClocksLine
   | HostsLine
   | ViewLine
+  | ComparisonLine
   | ProbesLine
   | FinalProbeLine
   | ResourcesLine

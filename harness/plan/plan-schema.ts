@@ -196,6 +196,7 @@ export function createPlanSchema(z: typeof Zod) {
         timesCatchUp: z.literal(true).optional(),
         readsFromMs: z.number().min(0).optional(),
         hasLocalReads: flag,
+        testsReadRepair: flag,
         writeOnceKeys: z.int().min(0).max(10_000).optional(),
       })
       .optional(),

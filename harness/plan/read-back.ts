@@ -1,5 +1,6 @@
 /** Decides whether a real system's writes are read back at every member, which is how their propagation is timed. */
 import type { AnyDeclaration } from '../../impl/protocol.ts';
+import { isBlocking } from '../facts/recovery/schedule.ts';
 import { declarationOf } from '../model/claims/declarations.ts';
 import type { Plan } from '../model/plan.ts';
 
@@ -21,5 +22,10 @@ export function withDefaultReadBack(plan: Plan, protocols: readonly AnyDeclarati
   const isForwarded =
     claims.some(({ property, strength }) => property === 'linearizability' && strength !== 'none') ||
     (probing !== false && probing?.shards !== undefined);
-  return plan.systemData.hasLocalReads === true || (probing !== false && !isForwarded) ? withReadBack(plan) : plan;
+  if (plan.systemData.hasLocalReads !== true && (probing === false || isForwarded)) return plan;
+  // A system that wants no probes, or has a key for each member, gets no more keys.
+  const hasKeys =
+    probing !== false && !system.hasKeyPerMember && plan.workloads.some(({ name }) => name === 'register');
+  const testsReadRepair = hasKeys && plan.faults.some(isBlocking);
+  return withReadBack(testsReadRepair ? { ...plan, systemData: { ...plan.systemData, testsReadRepair } } : plan);
 }

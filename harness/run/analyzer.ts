@@ -34,6 +34,7 @@ import type { Plan } from '../model/plan.ts';
 import { uncheckedName } from '../model/properties/catalogue.ts';
 import type { ScopedExpectation } from '../model/results/expectation.ts';
 import type { Measurements } from '../model/results/measurements.ts';
+import { READ_REPAIR } from '../model/results/recoveries.ts';
 import { isExempt, isUnchecked } from '../model/results/verdict-display.ts';
 import { configCaveats } from '../model/systems/omitted-keys.ts';
 import type {
@@ -86,9 +87,9 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
   const { operations, ...planWithoutOps } = plan;
   const channels = checkedChannels(plan, conditions, dependencies.protocols);
   const recorder = dependencies.measures === false ? undefined : new MetricRecorder();
-  const facts = new Facts({ plan: planWithoutOps, channels, conditions, sink: recorder, cluster });
-  const { timeline } = facts;
   const planned = plannedKinds(operations);
+  const facts = new Facts({ plan: planWithoutOps, planned, channels, conditions, sink: recorder, cluster });
+  const { timeline } = facts;
   const context: CheckContext = { plan: planWithoutOps, planned, cluster, channels, conditions, facts, timeline };
   const guarded = dependencies.checkers.map((entry) => createGuarded(entry, context));
   /**
@@ -180,6 +181,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...defenceCaveats(context),
         ...datagramCaveats(context),
         ...uplinkCaveats(context),
+        ...(facts.recovery.isRepairedByReads ? [READ_REPAIR] : []),
         ...(multicast ? [multicast.caveat] : []),
         ...resourceCaveats(facts.usage),
         ...stalls.blocking.caveats(stalls),

@@ -27,10 +27,11 @@ const BATCH_MS = 100;
 /** A member counts as up until its exit is reported, so an operation that comes back must not be retried at once. */
 const RETRY_MS = 10;
 
-export type UnplannedOperation = Omit<PlannedOperation, 'id'> & { readonly id?: number };
+type Operation = PlannedOperation & Pick<InvokeLine, 'isCheck'>;
+export type UnplannedOperation = Omit<Operation, 'id'> & { readonly id?: number };
 
 interface Request {
-  readonly operation: PlannedOperation;
+  readonly operation: Operation;
   readonly onRejected?: (() => void) | undefined;
   readonly onEnd?: ((outcome: Outcome) => void) | undefined;
   /** The member's twin or clone, if the request goes there. */
@@ -204,10 +205,11 @@ export class ClientPool {
   }
 
   #open({ operation, onRejected, onEnd, copy }: Request, time: number): void {
-    const { id: op, member, workload, channel, f, value } = operation;
+    const { id: op, member, workload, channel, f, value, isCheck } = operation;
     const process = this.#idle.get(member)?.pop() ?? this.#processes++;
     const planned = operation.atMs * NS_PER_MS;
-    this.#write({ type: 'invoke', time, process, op, member, workload, channel, f, value, planned }, copy);
+    const line: InvokeLine = { type: 'invoke', time, process, op, member, workload, channel, f, value, planned };
+    this.#write(isCheck ? { ...line, isCheck } : line, copy);
     // If the news that it was sent came late, so does the response.
     const deadline = this.#cluster.now() + this.#plan.operationTimeoutMs * NS_PER_MS;
     this.#pending.set(op, { operation, process, sentAt: time, deadline, onRejected, onEnd, copy });

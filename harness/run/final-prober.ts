@@ -20,7 +20,7 @@ import type { AdminOperations } from './admin-operations.ts';
 import type { RunState } from './run-state.ts';
 
 /** A correct member may fail the others, such as `cas` and `delete`. `responsiveness` covers `members`. */
-const PROBED = ['write', 'read', 'add', 'broadcast', 'txn', 'send'];
+const PROBED = ['write', 'read', 'add', 'broadcast', 'txn', 'send', 'echo', 'generate'];
 /** The key that the driver tries before the run. */
 const PROBE_KEY = 'probe0';
 const RETRY_MS = 250;

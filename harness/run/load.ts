@@ -51,6 +51,10 @@ export class Load {
     return this.#clients?.done ?? 0;
   }
 
+  get pendingOperations(): number {
+    return this.#clients?.pending ?? 0;
+  }
+
   get hasPendingOperations(): boolean {
     return this.#clients?.pending !== 0;
   }

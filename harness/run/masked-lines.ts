@@ -9,7 +9,7 @@ import { mask } from '../util/mask.ts';
 import { isOrdinary, MIN_DISTINCT_LENGTH } from '../util/secret-values.ts';
 
 /** What hearsay makes outside operations: a hybrid clock's version, a member with its life, and its extra keys. */
-const GENERATED = /^([\da-f]{15}![\w-]+![\da-f]{6}|n\d+\/\d+|(once|preload|probe|trial)\d+)$/;
+const GENERATED = /^([\da-f]{15}![\w-]+![\da-f]{6}|n\d+\/\d+|(once|preload|probe|trial|unread)\d+)$/;
 const FIELD_NAME = /^[a-z][a-zA-Z]{0,22}$/;
 
 export function withMasks({ members, channels, faults }: Plan, record: HistorySink): HistorySink {

@@ -1,8 +1,7 @@
 /** Polls the members' views in numbered rounds, and records the responses. */
 
 import type { Data } from '../../impl/protocol.ts';
-import type { PollScope } from '../model/cluster.ts';
-import { secondsBetweenLines, type ViewLine } from '../model/history.ts';
+import { type ComparedKeys, secondsBetweenLines, type ViewLine } from '../model/history.ts';
 import { copiedMembers } from '../model/plans/copied-members.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import type { RunState } from './run-state.ts';
@@ -39,8 +38,8 @@ export class ViewPoller {
     return () => void this.#pauses--;
   }
 
-  /** Asks for digests that cover the data too, while the load is paused. Returns a function that stops listening. */
-  compare(members: readonly string[], scope: PollScope, onResponse: (line: ViewLine) => void): () => void {
+  /** Asks for digests that cover these keys too. Returns a function that stops listening. */
+  compare(members: readonly string[], scope: ComparedKeys, onResponse: (line: ViewLine) => void): () => void {
     const round = ++this.#round;
     this.#listeners.set(round, onResponse);
     this.#run.quiescence.startRound(members);

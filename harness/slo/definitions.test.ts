@@ -1,13 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { METRICS } from '../facts/metrics/catalogue.ts';
-import { CHANGED_IN, DEFINITIONS, isComparable, isEstimatedTraffic } from './definitions.ts';
+import { CHANGED_IN, DEFINITIONS, isComparable, isEstimatedTraffic, mixesParts } from './definitions.ts';
 
 test('a stored value is comparable only if its definition is known to be the same', () => {
   const revisions = [undefined, DEFINITIONS, DEFINITIONS + 1];
   expect(revisions.map((revision) => isComparable('delivery_ms.p99', revision))).toEqual([false, true, false]);
   expect(revisions.map((revision) => isComparable('usefulness.p50', revision))).toEqual([true, true, false]);
-  expect(['detection_ms.max', 'merge_ms.max'].map((name) => isComparable(name, 2))).toEqual([false, true]);
+  expect(['detection_ms.max', 'refutation_ms.max'].map((name) => isComparable(name, 2))).toEqual([false, true]);
+  expect(['convergence_ms.max', 'recovery_ms.max', 'merge_ms.max'].filter((name) => isComparable(name, 4))).toEqual([]);
   const names = ['detection_ms.max', 'return_ms.max', 'delivery_ms.never_share', 'missed_deliveries'];
   expect(names.filter((name) => isComparable(name, 3))).toEqual(['detection_ms.max']);
 });
@@ -29,4 +30,17 @@ test('the upgrade notes list every metric whose definition has changed', () => {
 
 test('the number of violations is comparable in every revision', () => {
   expect([1, DEFINITIONS + 1].map((revision) => isComparable('broken', revision))).toEqual([true, true]);
+});
+
+test('convergence with the service is not compared with convergence that could not observe it', () => {
+  const recovery = { atMs: 0, victims: [], times: { convergence_ms: [1, 1] } } as const;
+  const old = [{ figures: {}, recoveries: [{ ...recovery, unobserved: ['service'] as const }] }];
+  const current = [{ figures: {}, recoveries: [{ ...recovery, times: { service_convergence_ms: [1, 1] as const } }] }];
+  const pairs = [
+    [old, current],
+    [old, old],
+    [current, current],
+  ];
+  expect(pairs.map((sides) => mixesParts('convergence_ms.max', sides))).toEqual([true, false, false]);
+  expect(mixesParts('merge_ms.max', [old, current])).toBe(false);
 });

@@ -8,7 +8,7 @@ import type { RunValues } from './run-values.ts';
  * The revision of the definitions, stored beside the values. Files without one follow revision 1, from which `changed`
  * describes the step.
  */
-export const DEFINITIONS = 4;
+export const DEFINITIONS = 5;
 
 /** The metrics whose definition changed with each revision after 2. */
 export const CHANGED_IN: ReadonlyMap<number, readonly string[]> = new Map([
@@ -24,6 +24,10 @@ export const CHANGED_IN: ReadonlyMap<number, readonly string[]> = new Map([
       'return_ms',
       'retained_open_files',
     ],
+  ],
+  [
+    5,
+    ['convergence_ms', 'recovery_ms', 'merge_ms', 'partitions_unmerged', 'channels_unequal', 'partition_detection_ms'],
   ],
 ]);
 
@@ -55,4 +59,20 @@ export function mixesUsage(name: string, runs: readonly RunValues[]): boolean {
   const resource = specOfName(name)?.resource;
   if (resource === undefined || resource === 'diskBytes') return false;
   return new Set(runs.filter(({ figures }) => name in figures).map((run) => run.countsSharedOnce)).size > 1;
+}
+
+/**
+ * Whether only one of two sets of runs has the service in its convergence. Measuring a history of version 6 again
+ * cannot add it.
+ */
+export function mixesParts(name: string, sides: readonly (readonly RunValues[])[]): boolean {
+  if (specOfName(name)?.name !== 'convergence_ms') return false;
+  const recoveries = sides.map((runs) => runs.flatMap(({ recoveries = [] }) => recoveries));
+  return (
+    recoveries.some((all) => all.some(({ times }) => times.service_convergence_ms !== undefined)) &&
+    recoveries.some(
+      (all) =>
+        all.length > 0 && 2 * all.filter(({ unobserved }) => unobserved?.includes('service')).length > all.length,
+    )
+  );
 }

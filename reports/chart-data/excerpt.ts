@@ -1,5 +1,7 @@
 /** Chooses the part of a run with many faults that charts show in detail. */
+
 import type { Facts } from '../../harness/facts/facts.ts';
+import { recoveriesOf } from '../../harness/facts/recovery/recoveries.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { seconds } from '../../harness/util/format.ts';
 import { hasManyFaults, type RunFrame } from '../charts/frame.ts';
@@ -25,10 +27,12 @@ export function excerptOf(frame: RunFrame, facts: Facts, verdict: RunVerdict): E
   return { frame: { ...frame, startS, endS, faults }, text: `from ${seconds(start)} to ${seconds(end)}, ${where}` };
 }
 
-function focusOf({ steps: { stoppedAt, slowestCheck } }: Facts, { properties }: RunVerdict): [number, string] {
+function focusOf(facts: Facts, { properties }: RunVerdict): [number, string] {
+  const { stoppedAt, checks } = facts.steps;
   const violated = properties.find(({ verdict }) => verdict === 'invalid');
   const times = violated ? witnessTimes(violated) : [];
   if (times.length > 0) return [Math.max(...times), 'around the violation'];
   if (stoppedAt !== undefined) return [stoppedAt.from, 'where the steps stopped'];
+  const slowestCheck = recoveriesOf(facts).slowestOf(checks);
   return slowestCheck ? [slowestCheck.from, 'around the slowest recovery'] : [Infinity, 'at the end of the run'];
 }

@@ -3,6 +3,7 @@
  */
 
 import type { DetectorQuality } from '../../harness/facts/membership/detector-quality.ts';
+import type { Merge } from '../../harness/facts/recovery/recoveries.ts';
 import { endOf, isRunning } from '../../harness/facts/timeline/uptimes.ts';
 import type { Timeline } from '../../harness/facts/timeline.ts';
 import type { ViewEntry, ViewHistory } from '../../harness/facts/views.ts';
@@ -49,7 +50,11 @@ export class MembershipChartData {
   readonly counts: readonly StatusCount[];
 
   /** The strips and the sentences cover only the given time. */
-  constructor({ source: { views, timeline }, recoveries }: DetectorQuality, { startS = 0, endS = Infinity } = {}) {
+  constructor(
+    { source: { views, timeline } }: DetectorQuality,
+    recoveries: readonly Merge[],
+    { startS = 0, endS = Infinity } = {},
+  ) {
     this.names = [...timeline.uptimes.keys()];
     const isShown = ({ from, until }: ViewSegment | DeadInterval) => until >= startS * 1e9 && from <= endS * 1e9;
     const segments: ViewSegment[] = [];

@@ -1,5 +1,6 @@
 /** The recovery time at each check by repetition, which shows whether a cluster gets slower with every fault. */
-import { durationMs, type StepRun, slowestOf } from '../../harness/facts/steps.ts';
+import type { Recoveries } from '../../harness/facts/recovery/recoveries.ts';
+import type { StepRun } from '../../harness/facts/steps.ts';
 import { describeStep } from '../../harness/model/plans/steps.ts';
 import { formatDuration } from '../../harness/util/format.ts';
 import { groupBy } from '../../impl/primitives/entries.ts';
@@ -19,24 +20,29 @@ interface RecoveryChart {
 }
 
 /** Returns undefined if no check was repeated. */
-export function recoveryChart(checks: readonly StepRun[]): RecoveryChart | undefined {
+export function recoveryChart(
+  checks: readonly StepRun[],
+  recoveries: Pick<Recoveries, 'durationMs' | 'slowestOf'>,
+): RecoveryChart | undefined {
   const ended = checks.filter(({ end }) => end !== undefined);
   const series = [...groupBy(ended, ({ step }) => step.step)];
   if (series.length === ended.length) return undefined;
   const checksPerDot = Math.ceil(ended.length / MAX_DOTS);
   const repetitions = ended.map(({ step: { repetition = [] } }) => (repetition.length === 1 ? repetition[0] : 0) ?? 0);
   const isOneLoop = repetitions.every((number, at) => number >= (repetitions[at - 1] ?? 1));
-  const isUnfinished = ({ end }: StepRun): boolean => end?.recoveryMs === undefined;
+  const isUnfinished = ({ end }: StepRun): boolean => end?.event !== 'end';
   const legend = series.map(([step], at) => ({ colour: COLOURS[at % COLOURS.length] ?? '', text: `step ${step}` }));
   const values = series.flatMap(([, runs], index) =>
     runs.flatMap((first, at) => {
       if (at % checksPerDot > 0) return [];
       const group = runs.slice(at, at + checksPerDot);
-      const run = group.find(isUnfinished) ?? slowestOf(group) ?? first;
+      const run = group.find(isUnfinished) ?? recoveries.slowestOf(group) ?? first;
       return {
         x: isOneLoop ? (run.step.repetition?.[0] ?? 1) : ended.indexOf(run) + 1,
-        y: round(durationMs(run) / 1000),
-        d: sanitize(`${describeStep(run.step)}: ${isUnfinished(run) ? '> ' : ''}${formatDuration(durationMs(run))}`),
+        y: round(recoveries.durationMs(run) / 1000),
+        d: sanitize(
+          `${describeStep(run.step)}: ${isUnfinished(run) ? '> ' : ''}${formatDuration(recoveries.durationMs(run))}`,
+        ),
         ...(isUnfinished(run) ? { colour: PALETTE.fail, size: 110 } : { colour: legend[index]?.colour, size: 22 }),
       };
     }),

@@ -83,7 +83,7 @@ function findingItem({ status, text: title, evidence, effects, runs }: Finding):
 export function stepsBlock(steps: StepsSummary | undefined): string {
   if (steps === undefined) return '';
   const rows = steps.table.rows.map((row) => ({ ...row, details: row.details?.map(text) ?? [] }));
-  return joinBlocks([table({ ...steps.table, rows }, text), ...steps.stops.map(reasonText)]);
+  return joinBlocks([table({ ...steps.table, rows }, text), ...[...steps.stops, ...steps.recoveries].map(reasonText)]);
 }
 
 export function sloTable(slos: readonly SloRow[]): string {

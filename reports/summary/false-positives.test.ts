@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { recoveriesOf } from '../../harness/facts/recovery/recoveries.ts';
 import { MembershipChartData } from '../chart-data/membership.ts';
 import { factsOf, syntheticRun } from '../synthetic-run.testkit.ts';
 
@@ -9,7 +10,7 @@ function summarize(keep: (line: Line) => boolean) {
   const facts = factsOf(run.plan, run.input.channels, run.lines.filter(keep));
   const detector = facts.detectors.get('swim');
   if (detector === undefined) throw new Error('no views');
-  const chartData = new MembershipChartData(detector);
+  const chartData = new MembershipChartData(detector, recoveriesOf(facts).mergesOf('swim'));
   return { ...chartData.summary, chartData };
 }
 

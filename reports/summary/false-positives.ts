@@ -1,5 +1,5 @@
 /** Describes false positives in sentences: which running members were declared dead, and how that ended. */
-import type { PartitionRecovery } from '../../harness/facts/membership/accuracy.ts';
+import type { Merge } from '../../harness/facts/recovery/recoveries.ts';
 import { faultName, plural, seconds } from '../../harness/util/format.ts';
 import { nameList } from '../../harness/util/member-names.ts';
 import { entryOf } from '../../impl/primitives/entries.ts';
@@ -37,7 +37,7 @@ export interface DetectionSummary {
 export function summarizeDetections(
   names: readonly string[],
   intervals: readonly DeadInterval[],
-  recoveries: readonly PartitionRecovery[],
+  recoveries: readonly Merge[],
   isDescribed: (interval: DeadInterval) => boolean = () => true,
 ): DetectionSummary {
   const falsePositives = intervals.filter((interval) => interval.running).sort((a, b) => a.from - b.from);
@@ -75,11 +75,7 @@ function episodesOf(intervals: readonly DeadInterval[]): Episode[] {
   return episodes;
 }
 
-function describeEpisode(
-  episode: Episode,
-  names: readonly string[],
-  recoveries: readonly PartitionRecovery[],
-): string[] {
+function describeEpisode(episode: Episode, names: readonly string[], recoveries: readonly Merge[]): string[] {
   const order = new Map(names.map((name, index) => [name, index]));
   const indexOf = (name: string): number => order.get(name) ?? 0;
   const byObserver = new Map<string, Set<string>>();
@@ -114,21 +110,21 @@ function describeEpisode(
   return sentences;
 }
 
-function describeRecovery(episode: Episode, last: number, recoveries: readonly PartitionRecovery[]): string {
+function describeRecovery(episode: Episode, last: number, recoveries: readonly Merge[]): string {
   const uncorrected = episode.filter((interval) => interval.until === Number.POSITIVE_INFINITY).length;
   if (uncorrected > 0)
     return `${uncorrected} of ${plural(episode.length, 'wrong view')} lasted until the end of the run.`;
   // Find the partition that caused the episode: the last one that had begun, and not yet recovered, at its last false
   // positive.
   const recovery = recoveries.findLast(
-    ({ partition, after }) => partition.from <= last && after !== undefined && partition.until + after >= last,
+    ({ partition, time, after }) => partition.from <= last && after !== undefined && time[1] >= last,
   );
   if (recovery?.after === undefined) {
     const ended = episode.reduce((max, { until }) => Math.max(max, until), 0);
     return `The last wrong view was corrected at ${seconds(ended)}.`;
   }
-  const { partition, after } = recovery;
-  return `The cluster had recovered at ${seconds(partition.until + after)}, ${seconds(after)} after ${faultName(partition.kind, partition.id)} ended.`;
+  const { partition, time } = recovery;
+  return `The cluster had recovered at ${seconds(time[1])}, ${seconds(time[1] - partition.until)} after ${faultName(partition.kind, partition.id)} ended.`;
 }
 
 function between(first: number, last: number): string {

@@ -189,6 +189,8 @@ export interface StepsSummary {
   readonly table: Table;
   /** Sentences that say where the steps ended early, and why. */
   readonly stops: readonly string[];
+  /** Sentences on the parts of the recoveries. */
+  readonly recoveries: readonly string[];
 }
 
 interface CommonSummary {

@@ -2,14 +2,16 @@
 import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
 import { RESPONSE_TIMEOUT_NS } from '../../harness/facts/streaks.ts';
 import type { PlanWithoutOps } from '../../harness/model/plan.ts';
+import type { Measurements } from '../../harness/model/results/measurements.ts';
 import { formatNumber, plural } from '../../harness/util/format.ts';
 import { latencyLabel, metricOf } from './latency.ts';
 import type { FirstScreen, Highlight, LatencyRow, Value } from './model.ts';
+import { longestParts } from './recovery-parts.ts';
 
 const MEANINGS: Readonly<Record<string, string>> = {
   recovery_ms: 'from the start of a check until members agreed and served',
   convergence_ms: 'from the end of a fault or of the load until members agreed',
-  merge_ms: 'from the end of a partition until its suspicions were cleared',
+  merge_ms: 'from the end of a partition until the views were right',
   detection_ms: 'from a crash until another member marked it dead',
   return_ms: 'from a restart until another member listed it as alive',
   refutation_ms: 'to clear a false suspicion, once the member was reachable',
@@ -30,14 +32,21 @@ export function longestTime(row: LatencyRow): Highlight {
  */
 export function firstTimes(
   { faults, channels }: PlanWithoutOps,
+  run: Measurements,
   latency: readonly LatencyRow[],
   outages: readonly Value[],
 ): Pick<FirstScreen, 'recovery' | 'latency'> {
   const primary = latency.filter(({ isPrimary }) => isPrimary);
   const rows = faults.length === 0 ? [] : primary.filter(isRecovery);
+  const withParts = (row: LatencyRow): Highlight => {
+    const time = longestTime(row);
+    const parts = metricOf(row) === 'convergence_ms' ? longestParts(run, row.key.replace(/[^/]*$/, '')) : '';
+    // A single part would repeat the time.
+    return parts.includes(', ') ? { ...time, detail: `${time.detail}: ${parts}` } : time;
+  };
   if (channels.length === 1 || rows.length === 0)
     return {
-      recovery: [...rows.map(longestTime), ...outages.map(outageTime)],
+      recovery: [...rows.map(withParts), ...outages.map(outageTime)],
       latency: primary.filter((row) => !rows.includes(row)),
     };
   // A protocol's convergence includes its recovery from partitions.
@@ -45,7 +54,7 @@ export function firstTimes(
     rows.some((other) => other !== row && other.key === row.key.replace(/merge_ms$/, 'convergence_ms'));
   const ofData = outages.filter(({ name }) => name !== 'outage_ms');
   return {
-    recovery: [...rows.filter((row) => !isIncluded(row)).map(longestTime), ...ofData.map(outageTime)],
+    recovery: [...rows.filter((row) => !isIncluded(row)).map(withParts), ...ofData.map(outageTime)],
     latency: [],
   };
 }

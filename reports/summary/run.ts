@@ -37,12 +37,12 @@ export function summarizeRun(plan: PlanWithoutOps, verdict: RunVerdict, context:
   return {
     first: {
       properties: withMainProperties(properties, plan),
-      ...firstTimes(plan, latency, outagesOf(verdict)),
+      ...firstTimes(plan, verdict, latency, outagesOf(verdict)),
       build: context.build?.parts.every(({ kind }) => kind === 'hearsay') ? undefined : build,
       notes: [...notesOf(verdict, plan, true), ...caveat],
     },
     setup: { ...setupOf(plan, verdict, context.version), build },
-    ...(verdict.steps && { steps: stepsSummary([verdict.steps]) }),
+    ...(verdict.steps && { steps: stepsSummary([verdict]) }),
     faults: faultRows(plan, verdict),
     ...(verdict.byzantine && { byzantine: byzantineSummary(plan, verdict.byzantine) }),
     properties,

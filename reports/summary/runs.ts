@@ -89,7 +89,7 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
       version: subject.version,
       build: summary.build && describeBuild(summary.build),
     },
-    steps: stepsSummary(summary.runs.map(({ steps }) => steps)),
+    steps: stepsSummary(summary.runs),
     runs,
     verdicts,
     discardedRuns: countDiscarded(summary, context),

@@ -16,7 +16,7 @@ const total = (step: string, text = 'loss'): StepTotal => ({
 });
 
 test('adds up runs in the written order, whichever steps their seeds chose', () => {
-  const runs = [[total('1.10')], [total('1.2'), total('1.10')]].map((totals) => ({ loadMs: 1, totals }));
+  const runs = [[total('1.10')], [total('1.2'), total('1.10')]].map((totals) => ({ steps: { loadMs: 1, totals } }));
   expect(stepsSummary(runs)?.table.rows[1]).toEqual({
     title: '1.10 loss',
     cells: ['8 of 10', '1.5 s', '2 s'],
@@ -26,7 +26,9 @@ test('adds up runs in the written order, whichever steps their seeds chose', () 
 
 test('the text of a log line stays text', () => {
   const text = '<img src=x> [a](b) \u001b[2J';
-  const steps = stepsSummary([{ loadMs: 1, totals: [total('1', text)], stop: { step: '1', text, reason: text } }]);
+  const steps = stepsSummary([
+    { steps: { loadMs: 1, totals: [total('1', text)], stop: { step: '1', text, reason: text } } },
+  ]);
   expect(stepsSection(steps)?.text).not.toContain('<img');
   expect(stepsBlock(steps)).not.toMatch(/(?<!\\)<img|\[a\]\(/);
   expect(stepLines(steps, { columns: 100, paint: (_, line) => line }).join()).not.toContain('\u001b');

@@ -1,15 +1,18 @@
 /** The table of a scenario's steps, for one run or several, in every format. */
 import { describeStep, type StepLabel } from '../../harness/model/plans/steps.ts';
-import { inNumericOrder, type StepTotal, type StepTotals, sumByStep } from '../../harness/model/results/step-totals.ts';
+import { inNumericOrder, type StepTotal, sumByStep } from '../../harness/model/results/step-totals.ts';
+import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { formatDuration, formatNumber, names, plural, sentence } from '../../harness/util/format.ts';
 import type { TableRow } from '../table.ts';
 import type { StepsSummary } from './model.ts';
+import { describeRecoveries } from './recovery-parts.ts';
 
 const MAX_VICTIMS = 7;
 const MAX_STOPS = 3;
 
-/** Takes the steps of each run. Returns undefined if the scenario has none. */
-export function stepsSummary(runs: readonly (StepTotals | undefined)[]): StepsSummary | undefined {
+/** Returns undefined if the scenario has none. */
+export function stepsSummary(results: readonly Pick<RunVerdict, 'steps' | 'recoveries'>[]): StepsSummary | undefined {
+  const runs = results.map(({ steps }) => steps);
   if (runs.every((run) => run === undefined)) return undefined;
   const stops = runs.flatMap((run, index) => {
     const who = runs.length === 1 ? '' : `run ${index + 1} `;
@@ -23,6 +26,7 @@ export function stepsSummary(runs: readonly (StepTotals | undefined)[]): StepsSu
       rows: sumByStep(runs.flatMap((run) => run?.totals ?? [])).map(rowOf),
     },
     stops: more === 0 ? stops : [...stops, `${plural(more, 'more run')} stopped early.`],
+    recoveries: describeRecoveries(results.flatMap(({ recoveries = [] }) => recoveries)),
   };
 }
 

@@ -28,8 +28,8 @@ export function setupLines({ subject, conditions, version, build }: Setup, termi
 export function stepLines(steps: StepsSummary | undefined, terminal: Terminal, scenario?: string): string[] {
   if (steps === undefined) return [];
   const title = scenario === undefined ? steps.table.title : `${steps.table.title} in ${scenario}`;
-  const stops = steps.stops.flatMap((text) => wrap('  ', text, terminal, 4));
-  return [...tableLines({ ...steps.table, title }, terminal), ...stops];
+  const sentences = [...steps.stops, ...steps.recoveries].flatMap((text) => wrap('  ', text, terminal, 4));
+  return [...tableLines({ ...steps.table, title }, terminal), ...sentences];
 }
 
 export function latencyLines(heading: string, all: readonly LatencyRow[], terminal: Terminal): string[] {

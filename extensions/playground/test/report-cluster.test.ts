@@ -29,7 +29,7 @@ function snapshotsOf(link: string, playPage?: string, change = (plan: Plan): Pla
   });
   const [facts] = found as [Facts];
   const { timeline } = facts;
-  const views = new Map([...facts.detectors].map(([name, detector]) => [name, new MembershipChartData(detector)]));
+  const views = new Map([...facts.detectors].map(([name, detector]) => [name, new MembershipChartData(detector, [])]));
   const text = snapshotsFigure({ plan, facts, timeline, views, playPage } as unknown as ReportModel)?.text ?? '';
   const captions = [...text.matchAll(/<b>([^,<]+),.*?<\/b>(.*?)<\/li>/g)].map(
     ([, title, caption]) => `${title}: ${caption}`,

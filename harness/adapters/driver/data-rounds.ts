@@ -6,7 +6,6 @@
 
 import type { Data } from '../../../impl/protocol.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
-import type { PollScope } from '../../model/cluster.ts';
 
 const SWEEP_EVERY_NS = 2e9;
 /**
@@ -15,7 +14,7 @@ const SWEEP_EVERY_NS = 2e9;
  */
 export const MAX_RECHECKED = 10;
 /** A member that responds later than this many rounds is not waited for. */
-const KEPT_ROUNDS = 100;
+export const KEPT_ROUNDS = 100;
 
 export class DataRound {
   readonly keys: readonly string[];
@@ -45,36 +44,30 @@ export class DataRounds {
   #wasSweep = false;
   #hasChanged = false;
   readonly #writtenSinceRound = new Set<string>();
-  readonly #writtenSinceSweep = new Set<string>();
 
   /** Call when a write ends or a member starts: keys that were equal may differ again. */
   change(writtenKey?: string): void {
     this.#hasChanged = true;
-    if (writtenKey === undefined) return;
-    this.#writtenSinceRound.add(writtenKey);
-    this.#writtenSinceSweep.add(writtenKey);
+    if (writtenKey !== undefined) this.#writtenSinceRound.add(writtenKey);
   }
 
   /**
    * Returns a round. The first member that is polled in it decides which of `keys`, last written last, all members
    * read.
    */
-  roundOf(number: number, keys: readonly string[], isFull: boolean, now: number, scope: PollScope = 'auto'): DataRound {
+  roundOf(number: number, keys: readonly string[], isFull: boolean, now: number): DataRound {
     const known = this.#rounds.get(number);
     if (known !== undefined) return known;
     const differing = keys.filter((key) => this.#latest?.differing.has(key) || this.#writtenSinceRound.has(key));
     const needsConfirming = !this.#wasSweep && differing.length === 0 && this.#latest?.keys.length !== 0;
     const isSweepDue = this.#hasChanged || needsConfirming || now - this.#sweptAt >= SWEEP_EVERY_NS;
-    this.#wasSweep = isFull || scope === 'all' || (scope === 'auto' && isSweepDue);
+    this.#wasSweep = isFull || isSweepDue;
     this.#writtenSinceRound.clear();
     if (this.#wasSweep) {
       this.#hasChanged = false;
       this.#sweptAt = now;
-      this.#writtenSinceSweep.clear();
     }
-    const some =
-      scope === 'written' ? keys.filter((key) => this.#writtenSinceSweep.has(key)) : differing.slice(-MAX_RECHECKED);
-    this.#latest = new DataRound(this.#wasSweep ? keys : some);
+    this.#latest = new DataRound(this.#wasSweep ? keys : differing.slice(-MAX_RECHECKED));
     this.#rounds.set(number, this.#latest).delete(number - KEPT_ROUNDS);
     return this.#latest;
   }

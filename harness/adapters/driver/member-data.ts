@@ -2,13 +2,18 @@
 
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
 import type { PollScope } from '../../model/cluster.ts';
+import type { ComparedKeys } from '../../model/history.ts';
 import type { PlannedSystemData } from '../../model/plan.ts';
+import { isPreloadKey } from '../../model/plans/stored-keys.ts';
+import type { ComparedData } from '../../model/recorded/comparison-digest.ts';
 import type { AnyClient } from '../../model/system.ts';
 import { awaitCatchUp } from './catch-up.ts';
+import { ComparisonRounds } from './comparison-rounds.ts';
 import { DataRounds } from './data-rounds.ts';
 import { ReadBack } from './read-back.ts';
 import { readKeys, type WatchSaturation } from './read-keys.ts';
 import { ReadPacing } from './read-pacing.ts';
+import { ReadRepairTest, type Replica, UNREAD_KEYS } from './read-repair.ts';
 import type { StoredKeyReads } from './stored-key-reads.ts';
 import { SET, type Write } from './write-tracker.ts';
 
@@ -42,7 +47,9 @@ export interface DataPlan extends PlannedSystemData {
 /** What all members share in a plan with `systemData`. */
 export interface DataChecks {
   readonly rounds: DataRounds | undefined;
+  readonly comparisons: ComparisonRounds | undefined;
   readonly readBack: ReadBack | undefined;
+  readonly readRepair: ReadRepairTest | undefined;
   /** Earlier polls read no data: the load keeps it apart anyway, and the reads might add to the bandwidth. */
   comparesFrom: number;
   readonly timesCatchUp?: true | undefined;
@@ -51,12 +58,14 @@ export interface DataChecks {
 }
 
 export const createDataChecks = (
-  { isCompared, readsPerSecond, readsFromMs, healAtMs, timesCatchUp, hasSteps, isRepeated }: DataPlan,
+  { isCompared, readsPerSecond, readsFromMs, healAtMs, timesCatchUp, testsReadRepair, hasSteps, isRepeated }: DataPlan,
   now: () => number,
   hasKeyPerMember = false,
 ): DataChecks => ({
   owners: hasKeyPerMember ? new Map() : undefined,
   rounds: isCompared ? new DataRounds() : undefined,
+  comparisons: isCompared ? new ComparisonRounds() : undefined,
+  readRepair: testsReadRepair && new ReadRepairTest(now),
   readBack:
     readsPerSecond === undefined
       ? undefined
@@ -82,10 +91,10 @@ interface MemberDataOptions {
   now(): number;
 }
 
-export class MemberData {
+export class MemberData implements Replica {
   readonly #options: MemberDataOptions;
   #isStopped = false;
-  #scope: PollScope | undefined;
+  #scope: Exclude<PollScope, ComparedKeys> | undefined;
   /** The latest poll's reads of all data, while they are pending. */
   #sweep: { readonly isHealed: boolean; readonly isSaturated: (() => boolean) | undefined } | undefined;
 
@@ -96,6 +105,8 @@ export class MemberData {
   start(): void {
     const { checks, member, life = 1, written, now, observe } = this.#options;
     checks?.rounds?.change();
+    checks?.comparisons?.memberStarted();
+    checks?.readRepair?.replicas.add(this);
     checks?.owners?.set(member, this);
     checks?.readBack?.start(member, this);
     const keys = written.stored?.preloadedKeys ?? 0;
@@ -109,6 +120,7 @@ export class MemberData {
     const { checks, member } = this.#options;
     if (checks?.owners?.get(member) === this) checks.owners.delete(member);
     checks?.readBack?.stop(member, this);
+    checks?.readRepair?.replicas.delete(this);
   }
 
   /** Runs a client's operation, with the keys and numbers of this run. */
@@ -127,10 +139,12 @@ export class MemberData {
     else written.keys.add(key);
     const write: Write = { operation, member, key, value, invokedAt: now(), endedAt: Infinity };
     const end = checks?.readBack?.begin(write);
+    checks?.comparisons?.begin(write);
     const outcome = await operate(f, mapped);
     write.endedAt = { ok: now(), fail: -Infinity, info: Infinity }[outcome.type];
     checks?.rounds?.change(key);
     end?.();
+    if (f === 'write' && outcome.type === 'ok') checks?.readRepair?.acknowledged(this);
     return outcome;
   }
 
@@ -142,6 +156,15 @@ export class MemberData {
     if (value !== undefined && !this.#isStopped)
       for (const change of checks?.readBack?.tracker.read(member, key, value, startedAt) ?? []) observe(change);
     return value;
+  }
+
+  /** Unlike `read`, this takes the keys that no client writes. */
+  readKey(key: string): Promise<Data | undefined> {
+    return this.#value(isPreloadKey(key) ? key : this.#options.keyPrefix + key);
+  }
+
+  writeKey(key: string, value: Data): Promise<unknown> {
+    return this.#options.operate('write', { key: this.#options.keyPrefix + key, value });
   }
 
   async hasNumber(number: Data): Promise<boolean> {
@@ -163,7 +186,7 @@ export class MemberData {
   }
 
   /** Overrides the planned time of the heal, in a run whose load pauses or has no planned end. */
-  setScope(scope: PollScope): void {
+  setScope(scope: Exclude<PollScope, ComparedKeys>): void {
     this.#scope = scope;
   }
 
@@ -180,13 +203,45 @@ export class MemberData {
     return this.#sweep?.isSaturated?.() === true && this.#sweep.isHealed === this.#isHealed;
   }
 
+  /** Reads the data for a comparison. */
+  async compare(number: number, scope: ComparedKeys): Promise<ComparedData> {
+    const { written, checks, watchSaturation } = this.#options;
+    if (checks?.comparisons === undefined) return { differences: [], isUnread: false };
+    const keys = {
+      written: [...written.keys, ...(written.hasNumbers ? [SET] : [])],
+      stored: () => written.stored?.names ?? [],
+    };
+    const round = checks.comparisons.roundOf(number, scope, keys);
+    const read = await readKeys(
+      round.keys,
+      (key) => (key === SET || written.keys.has(key) ? this.read(key) : this.readKey(key)),
+      watchSaturation,
+    );
+    const kept = [...read].filter(([key, value]) => value !== null || !this.#mayBeGone(key));
+    const differences = checks.comparisons.differences(round, new Map(kept));
+    if (scope.keys === 'all') await this.#testReadRepair();
+    return { differences, isUnread: read.size === 0 && round.keys.length > 0 };
+  }
+
+  /** A member's key may go with it, but those who keep it must agree. */
+  #mayBeGone(key: string): boolean {
+    return key !== SET && this.#options.checks?.owners?.has(key) === false;
+  }
+
+  #testReadRepair(): Promise<void> | undefined {
+    const { checks, observe } = this.#options;
+    return checks?.readRepair?.test(() => observe({ kind: 'read-repair', keys: UNREAD_KEYS.length }));
+  }
+
   /**
    * Reads the data for a poll. Returns the fields to add to its digest and to its full view, or undefined if it has
    * none.
    */
   poll(number: number, isFull: boolean): Promise<PolledData> | undefined {
     const { written, checks } = this.#options;
-    const ofClients = this.#pollWritten(number, isFull);
+    const reading = this.#pollWritten(number, isFull);
+    const test = isFull ? this.#testReadRepair() : undefined;
+    const ofClients = test === undefined ? reading : reading?.then((data) => test.then(() => data));
     const stored = written.stored?.poll(number, isFull, (key) => this.#value(key));
     if (stored === undefined) return ofClients;
     return Promise.all([ofClients, stored]).then(([data, { differences, report }]) => ({
@@ -207,7 +262,7 @@ export class MemberData {
     if (!isHealed && viewEveryMs !== undefined && watchSaturation !== undefined) return undefined;
     const isWhole = client.holdsAllData === true && (checks === undefined || checks.rounds !== undefined);
     const isCompared = !isWhole && checks !== undefined && isHealed;
-    const round = isCompared ? checks.rounds?.roundOf(number, keys, isFull, now(), this.#scope) : undefined;
+    const round = isCompared ? checks.rounds?.roundOf(number, keys, isFull, now()) : undefined;
     if (!isFull && !isWhole && round === undefined) return undefined;
     const sweep = isWhole ? { isHealed, isSaturated: watchSaturation?.() } : undefined;
     this.#sweep = sweep;
@@ -217,8 +272,7 @@ export class MemberData {
         const { [SET]: numbers, ...values } = Object.fromEntries(entries);
         return hasKeys ? { values, ...(numbers !== undefined && { numbers }) } : { values: numbers };
       };
-      // A member's key may go with it, but those who keep it must agree.
-      const mayBeGone = (key: string): boolean => isHealed && key !== SET && checks?.owners?.has(key) === false;
+      const mayBeGone = (key: string): boolean => isHealed && this.#mayBeGone(key);
       const byRound = new Map([...read].filter(([key, value]) => (mayBeGone(key) ? value !== null : !isWhole)));
       const shared = isWhole && byRound.size > 0 ? checks?.rounds?.roundOf(number, keys, isFull, now()) : round;
       const differences = shared?.differences(byRound) ?? [];

@@ -13,6 +13,7 @@ import type { TrafficLine } from '../../model/history.ts';
 import { VIEW_EVERY_MS } from '../../model/plan.ts';
 import type { StepResult } from '../../model/plans/operator-steps.ts';
 import { HAS_BROADCAST, HAS_NUMBER } from '../../model/recorded/checkpoint.ts';
+import { comparisonDigest } from '../../model/recorded/comparison-digest.ts';
 import type { AnyClient, MemberObservation, MemberView, ViewResult } from '../../model/system.ts';
 import { CALL_API, DESCRIBE_API } from '../../model/systems/api.ts';
 import { names } from '../../util/format.ts';
@@ -479,6 +480,10 @@ export class MemberProxy {
       return;
     }
     const { round, full, scope } = request;
+    if (typeof scope === 'object') {
+      const digest = comparisonDigest(view, await this.#data.compare(round, scope));
+      return report({ type: 'view', time, round, channel, digest });
+    }
     if (scope !== undefined) this.#data.setScope(scope);
     // A round that lacks a response is no evidence of agreement.
     if (!full && this.#data.isBehind) return;

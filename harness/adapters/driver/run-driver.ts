@@ -25,6 +25,7 @@ import { type PreloadResponse, type PreloadResult, preloadKeys, writeOnce } from
 import { ProbeKeys, TRIAL_VALUES } from './probe-keys.ts';
 import { PublishedValues } from './published-values.ts';
 import type { WatchSaturation } from './read-keys.ts';
+import { UNREAD_KEYS } from './read-repair.ts';
 import { withSizedValues } from './sized-client.ts';
 import { StoredKeyReads } from './stored-key-reads.ts';
 import { formTimeoutMs, setStallAwareTimeout } from './timeouts.ts';
@@ -193,6 +194,7 @@ export class RunDriver {
     if (command.type === 'start') void this.#reportConfig(this.proxies.get(boot));
     if (command.type === 'faults') {
       this.#operators.add(command.active);
+      this.#dataChecks?.readRepair?.setFaults(command.active);
       // A dependency may carry writes across a partition.
       if (this.#system.dependsOn === undefined) this.#dataChecks?.readBack?.setFaults(command.active);
     }
@@ -249,7 +251,8 @@ export class RunDriver {
 
   /** Deletes the keys that this run wrote to a cluster that outlives it. */
   async removeKeys(): Promise<void> {
-    const written = [...this.#written.keys, ...this.#probeKeys.written];
+    const unread = this.#dataChecks?.readRepair?.hasWritten ? UNREAD_KEYS : [];
+    const written = [...this.#written.keys, ...this.#probeKeys.written, ...unread];
     const removals = this.#initialMembers.map(async (member, index) => {
       const keys = written.filter((key) => (this.#system.hasKeyPerMember ? key === member.name : index === 0));
       if (keys.length === 0) return;

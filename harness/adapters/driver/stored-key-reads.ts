@@ -6,6 +6,7 @@
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import {
+  isPreloadKey,
   readBudgetMs,
   type StoredKeyCounts,
   type StoredKeysReport,
@@ -46,12 +47,14 @@ export class StoredKeyReads {
     return this.#counts.preload;
   }
 
+  get names(): string[] {
+    return storedKeyNames(this.#counts);
+  }
+
   /** Returns undefined if this poll reads none of them. */
   poll(number: number, isFull: boolean, read: Read): Promise<StoredKeyResult> | undefined {
     if (number > (this.#latest?.number ?? -1)) {
-      const keys = isFull
-        ? storedKeyNames(this.#counts)
-        : [...(this.#lastFull?.differing ?? [])].slice(0, MAX_RECHECKED);
+      const keys = isFull ? this.names : [...(this.#lastFull?.differing ?? [])].slice(0, MAX_RECHECKED);
       this.#latest = { number, round: new DataRound(keys) };
       if (isFull) this.#lastFull = this.#latest.round;
     }
@@ -69,7 +72,7 @@ export class StoredKeyReads {
     const readRest = async (): Promise<void> => {
       while (next < keys.length) {
         const key = keys[(offset + next++) % keys.length] as string;
-        const isPreloaded = key.startsWith('preload');
+        const isPreloaded = isPreloadKey(key);
         const value = await read(isPreloaded ? key : this.#prefix + key);
         if (value === undefined) continue;
         const isRight = value === (isPreloaded ? preloadValueOf(key) : PROBE_VALUE);

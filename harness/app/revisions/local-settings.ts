@@ -93,7 +93,7 @@ class LocalFiles {
   }
 
   isLocal(name: string): boolean {
-    // A compiler may write auth.local.js beside auth.local.ts.
+    // A compiler may write a file with such a name beside its source.
     return LOCAL_NAME.test(basename(name)) && !this.#codeStems.has(stemOf(name)) && isSmallText(join(this.#root, name));
   }
 

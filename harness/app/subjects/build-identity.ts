@@ -3,11 +3,13 @@
 import { randomBytes } from 'node:crypto';
 import { basename } from 'node:path';
 import type { Data } from '../../../impl/protocol.ts';
+import { dropFromPageCache } from '../../host/page-cache.ts';
 import { programPath } from '../../host/program-path.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { Plan, PlannedChannel } from '../../model/plan.ts';
 import { type Build, type BuildPart, isIdentified } from '../../model/recorded/build.ts';
 import { HEARSAY_VERSION } from '../../model/version.ts';
+import { attempt } from '../../util/attempt.ts';
 import { PROGRAM_SOURCES } from '../declaration-points.ts';
 import { GO_SERVICES } from '../extension-points.ts';
 import { inOldTree, treesAround } from '../revisions/trees.ts';
@@ -27,12 +29,17 @@ export interface LocatedPart extends BuildPart {
   readonly files?: readonly string[];
 }
 
+const isMapped = (file: string): boolean =>
+  file !== process.execPath && (/\.(so[.\d]*|node)$/.test(file) || attempt(() => formatOf(file)) === 'native');
+
 /**
+ * Call this before a build's runs: it also puts its executables into the one state in which memory is comparable.
  * Rejects only with the UserError of a Go service that does not compile. What is missing or unreadable is left
  * unidentified.
  */
 export async function identifyBuild(subject: Subject, plan: Plan): Promise<Build> {
   const build = await locateBuild(subject, plan);
+  await dropFromPageCache(build.parts.flatMap(({ files = [] }) => files).filter(isMapped));
   return {
     ...build,
     parts: build.parts.map(({ kind, name, digest, module }) => ({

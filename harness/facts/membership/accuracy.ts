@@ -1,22 +1,11 @@
-import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { isPartitionFault } from '../../../nemesis/registry.ts';
 import { elapsed } from '../metrics/sink.ts';
 import type { FaultWindow } from '../timeline/fault-windows.ts';
 import { isRunning } from '../timeline/uptimes.ts';
 import { DurationLog, type Durations, maxOf } from './durations.ts';
 import type { Rejoins } from './rejoins.ts';
-import type { Separation } from './separations.ts';
 import type { MembershipSource } from './source.ts';
 import { type Mark, marksBySubject } from './suspicions.ts';
-
-/** The recovery from a partition that has healed. */
-export interface PartitionRecovery {
-  readonly partition: FaultWindow;
-  /** Time from the heal until the last suspicion that the partition caused had ended. Undefined if one never did. */
-  readonly after: number | undefined;
-  /** Equals `after`, or else how long such a suspicion was watched. */
-  readonly watchedNs: number;
-}
 
 export interface Accuracy {
   /** Mistakes during the load. Those about one member that overlap in time are one. */
@@ -33,7 +22,6 @@ export interface Accuracy {
    */
   readonly longestMarkedDead: { readonly mark: Mark; readonly forNs: number } | undefined;
   readonly refutations: Durations;
-  readonly recoveries: readonly PartitionRecovery[];
 }
 
 /** Returns the partitions that ended before the run did. */
@@ -57,13 +45,11 @@ class AccuracyLog {
     separatedObservers: 0,
   };
   readonly #refutations = new DurationLog();
-  readonly #recoveries: RecoveryLog;
   #longestMarkedDead: Accuracy['longestMarkedDead'];
 
   constructor(source: MembershipSource) {
     this.#source = source;
     this.#loadUntil = source.timeline.healedAt ?? Number.POSITIVE_INFINITY;
-    this.#recoveries = new RecoveryLog(source);
   }
 
   addSubject(marks: readonly Mark[]): void {
@@ -96,7 +82,6 @@ class AccuracyLog {
       const from = causes.reduce((last, cause) => Math.max(last, cause.until), after ?? Number.POSITIVE_INFINITY);
       if (from <= until) this.#refutations.add(outcome, elapsed(this.#source, from, until));
     }
-    this.#recoveries.add(mark);
     if (entry.status !== 'dead' || !isRunning(timeline, subject, entry.life, entry.time)) return;
     if (causes.length > 0) this.#counts.separatedObservers++;
     const forNs = maxOf(lengths);
@@ -108,7 +93,6 @@ class AccuracyLog {
       ...this.#counts,
       longestMarkedDead: this.#longestMarkedDead,
       refutations: this.#refutations.end(),
-      recoveries: this.#recoveries.end(),
     };
   }
 }
@@ -122,43 +106,4 @@ function countOverlappingOnce(marks: readonly Mark[]): number {
     openUntil = Math.max(openUntil, until);
   }
   return count;
-}
-
-class RecoveryLog {
-  readonly #source: MembershipSource;
-  readonly #byPartition: ReadonlyMap<Separation, { partition: FaultWindow; watchedNs: number; isNever: boolean }>;
-
-  constructor(source: MembershipSource) {
-    this.#source = source;
-    this.#byPartition = new Map(
-      healedPartitions(source).map((partition) => [partition, { partition, watchedNs: 0, isNever: false }]),
-    );
-  }
-
-  add({ period: { log, first }, until, outcome, causes }: Mark): void {
-    // A check that passed has seen the end of a recovery. Later suspicions belong to the next fault.
-    const { recoveredAt = [] } = this.#source;
-    const checkedAt =
-      recoveredAt[countBefore(recoveredAt.length, (at) => (recoveredAt[at] ?? 0) <= first.time) - 1] ?? 0;
-    for (const cause of causes) {
-      const recovery = this.#byPartition.get(cause);
-      if (recovery === undefined || until < cause.until || cause.until < checkedAt) continue;
-      // No protocol can recover while another fault separates the two.
-      const { lengths } = this.#source.separations.connected(log.observer, log.subject, cause.until, until);
-      const connectedNs = lengths.reduce((sum, ns) => sum + ns, 0);
-      recovery.watchedNs = Math.max(
-        recovery.watchedNs,
-        Math.min(connectedNs, elapsed(this.#source, cause.until, until)),
-      );
-      recovery.isNever ||= outcome === 'never';
-    }
-  }
-
-  end(): PartitionRecovery[] {
-    return [...this.#byPartition.values()].map(({ partition, watchedNs, isNever }) => ({
-      partition,
-      watchedNs,
-      after: isNever ? undefined : watchedNs,
-    }));
-  }
 }

@@ -83,10 +83,10 @@ it('a detector is observed if a member reports the status of another, or the clu
   const unobserved = new Cluster(['n1', 'n2'], [partition(2000, 5000, 'n1 > n2')])
     .marks('n1', 'n1', { 100: 'alive' })
     .quality();
-  expect([unobserved.isObserved, unobserved.recoveries]).toEqual([false, []]);
+  expect(unobserved.isObserved).toBe(false);
   const { source } = unobserved;
   expect(new DetectorQuality({ ...source, views: new ViewHistory(source.timeline, true) }).isObserved).toBe(true);
-  expect(pair().quality()).toMatchObject({ isObserved: true, recoveries: [] });
+  expect(pair().quality().isObserved).toBe(true);
 });
 
 describe('the crash of n2 at 2 s', () => {
@@ -472,40 +472,13 @@ describe('accuracy', () => {
       { markedDead: 1, refuted: [300] },
     ],
   ])('%s', (_, cluster, expected) => {
-    const { longestMarkedDead: longest, refutations, recoveries: _recoveries, ...counts } = cluster.quality().accuracy;
+    const { longestMarkedDead: longest, refutations, ...counts } = cluster.quality().accuracy;
     expect({
       ...counts,
       longest: longest && `${longest.mark.period.log.observer} ${longest.forNs / MS}`,
       refuted: toMs(refutations.completed),
       unrefuted: toMs(refutations.never),
     }).toEqual({ ...NONE, ...expected });
-  });
-
-  it.each<[string, Cluster, number | undefined, number]>([
-    ['no suspicion', cut({}), 0, 0],
-    ['a suspicion that ends before it', cut({ 3000: 'dead', 4000: 'alive' }), 0, 0],
-    [
-      'two suspicions',
-      cut({ 3000: 'dead', 5600: 'alive' }).marks('n3', 'n1', { 3000: 'dead', 5200: 'alive' }),
-      600,
-      600,
-    ],
-    ['a pause afterwards', cut({ 3000: 'dead', 6000: 'alive' }).pause('n1', 5500, 5800), 700, 700],
-    [
-      'a suspicion that never ends',
-      cut({ 3000: 'dead' }).marks('n3', 'n1', { 3000: 'dead', 5200: 'alive' }),
-      undefined,
-      15_000,
-    ],
-    ['a suspicion that a pause caused', cut({}).pause('n2', 8000, 9000).marks('n1', 'n2', { 8500: 'dead' }), 0, 0],
-  ])('times the recovery from a partition that heals at 5 s, with %s', (_, cluster, afterMs, watchedMs) => {
-    expect(cluster.quality().recoveries).toEqual([
-      {
-        partition: { id: 'p2000', kind: 'partition', from: 2000 * MS, until: 5000 * MS },
-        after: afterMs && afterMs * MS,
-        watchedNs: watchedMs * MS,
-      },
-    ]);
   });
 
   it('has a recovery only for partitions that end before the run does', () => {

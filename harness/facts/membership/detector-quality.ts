@@ -3,7 +3,7 @@
  * read it here. Each part is computed when it is first read.
  */
 
-import { type Accuracy, accuracyOf, healedPartitions, type PartitionRecovery } from './accuracy.ts';
+import { type Accuracy, accuracyOf } from './accuracy.ts';
 import { type CrashDetection, detectionsOf } from './detections.ts';
 import { type PartitionDetections, partitionDetectionsOf } from './partition-detections.ts';
 import { type Rejoins, rejoinsOf } from './rejoins.ts';
@@ -42,10 +42,5 @@ export class DetectorQuality {
   get accuracy(): Accuracy {
     this.#accuracy ??= accuracyOf(this.source, this.rejoins);
     return this.#accuracy;
-  }
-
-  /** Empty if nothing was observed. */
-  get recoveries(): readonly PartitionRecovery[] {
-    return this.isObserved && healedPartitions(this.source).length > 0 ? this.accuracy.recoveries : [];
   }
 }

@@ -23,8 +23,9 @@ export function partitionDetectionsOf(source: MembershipSource): PartitionDetect
     if (window.appliedAt === Number.POSITIVE_INFINITY) continue;
     const blocks = matcherOf(cuts, members);
     const sides = sidesOf(members, blocks).map((side) => side.filter((name) => !byzantine.has(name)));
+    const victims = source.victims?.get(window.id) ?? [];
     for (const side of sides) {
-      const others = sides.filter((other) => other !== side).flat();
+      const others = sides.flatMap((other) => (other === side ? [] : other)).filter((name) => !victims.includes(name));
       for (const subject of side) {
         const observers = others.filter((observer) => blocks(subject, observer));
         addSamples(found, source, window, subject, observers);

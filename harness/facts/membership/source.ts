@@ -14,8 +14,8 @@ export interface MembershipSource {
   readonly byzantine: ReadonlySet<string>;
   /** A real system's Byzantine members. Their exits are no crashes to detect. */
   readonly copied?: ReadonlySet<string>;
-  /** When `check` steps passed, in ns and in order. */
-  readonly recoveredAt?: readonly number[];
+  /** By the id of a step's fault. As in the wait `detected`, only the other members have to detect them. */
+  readonly victims?: ReadonlyMap<string, readonly string[]>;
   /** Set to leave out the time and the mistakes that these stalls can explain. */
   readonly stalls?: Stalls | undefined;
 }

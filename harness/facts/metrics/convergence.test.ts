@@ -4,7 +4,7 @@ import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { notDueReason, readMetric } from '../../model/results/measurements.ts';
 import { Facts } from '../facts.ts';
 import { MEMBERS, TestHistory } from '../history.testkit.ts';
-import { measureConvergence } from './convergence.ts';
+import { measureRecoveries } from './convergence.ts';
 import { MetricRecorder } from './recorder.ts';
 import { reportedFor } from './sink.testkit.ts';
 
@@ -186,7 +186,12 @@ describe('the clock', () => {
     return history;
   }
   const replicated = (...faults: PlannedFault[]) => written(...faults).apply(3400, 'k', 'v1', 'n2', 'n3');
-  const report = (history: TestHistory) => reportedFor(history.end(15_000), measureConvergence);
+  const ofWhole = <T>(all: Record<string, T>) =>
+    Object.fromEntries(Object.entries(all).filter(([key]) => !/_convergence_ms|recovery_ms/.test(key)));
+  function report(history: TestHistory) {
+    const { samples, values, notDue } = reportedFor(history.end(15_000), measureRecoveries);
+    return { samples: ofWhole(samples), values, notDue: ofWhole(notDue) };
+  }
   const [AFTER_LOSS, AFTER_LOAD] = ['p,after:loss/convergence_ms', 'p,after:load/convergence_ms'];
 
   it.each<[string, PlannedFault[], unknown[]]>([

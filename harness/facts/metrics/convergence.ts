@@ -1,116 +1,124 @@
-/** Convergence after the end of each fault and of the load. declarations/convergence.ts has the definition. */
+/** Reads the metrics of convergence from a run's recoveries. declarations/convergence.ts has the definitions. */
 
 import { entryOf } from '../../../impl/primitives/entries.ts';
-import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { isPermanent } from '../../../nemesis/registry.ts';
+import { partMetric, RECOVERY_PARTS, type RecoveryMetric } from '../../model/results/recoveries.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
-import { convergenceTimeOf } from '../convergence-times.ts';
-import { endedFaults } from '../recoveries.ts';
-import { mergeIntervals } from '../timeline/intervals.ts';
+import { promisesDelivery } from '../recovery/guarantees.ts';
+import { type Between, isPending, isTimed, type Window } from '../recovery/parts.ts';
+import { type Clock, Recoveries, recoveriesOf } from '../recovery/recoveries.ts';
 import { elapsed, type MetricSink } from './sink.ts';
 
 const METRIC = 'convergence_ms';
-const AFTER_LOAD = 'after:load';
+const METRICS = [METRIC, ...RECOVERY_PARTS.map(partMetric)] as const;
 
-/** The clock of the samples that follow one end of a fault or of the load, in ns. */
-interface Clock {
-  readonly scope: string;
-  readonly start: number;
-  /** When the next blocking fault began; Infinity if none did. */
-  readonly blockedAt: number;
+const WHY_NOT_DUE: Readonly<Record<(typeof METRICS)[number], string>> = {
+  convergence_ms: 'no data was acknowledged that had to converge',
+  views_convergence_ms: 'no membership protocol claims convergence',
+  data_convergence_ms: 'no data was acknowledged that had to converge',
+  broadcasts_convergence_ms: 'no reliable broadcast was accepted',
+  service_convergence_ms: 'no real system got requests',
+};
+
+const scopeOf = ({ fault }: Clock): string => `after:${fault?.kind ?? 'load'}`;
+
+export function measureRecoveries(sink: MetricSink, context: CheckContext): void {
+  const recoveries =
+    sink.stalls === undefined ? recoveriesOf(context.facts) : new Recoveries(context.facts, sink.stalls);
+  measureConvergence(sink, context, recoveries);
+  measureChecks(sink, context, recoveries);
+  measureMerges(sink, context, recoveries);
+  countMissingBroadcasts(sink, context, recoveries);
 }
 
-export function measureConvergence(sink: MetricSink, context: CheckContext): void {
-  const { channels, facts, plan, timeline } = context;
-  const converging = plan.members.length < 2 ? [] : channels.filter(({ converges }) => converges);
-  for (const { name } of channels) {
-    if (!converging.some((channel) => channel.name === name))
-      sink.notDue(`${name}/${METRIC}`, whyNoneConverges(context));
-  }
-  if (converging.length === 0) {
-    for (const metric of [METRIC, 'channels_unequal']) sink.notDue(metric, whyNoneConverges(context));
+/** Adds a sample, and returns its bounds in ns. */
+function record(sink: MetricSink, metric: string, scopes: readonly string[], time: Between, window: Window): Between {
+  const [[earliest, latest], { start, blockedAt }] = [time, window];
+  // Time after the next blocking fault began may be the plan's, and not the protocol's.
+  const low = Math.max(0, elapsed(sink, start, latest === Infinity ? earliest : Math.min(earliest, blockedAt)));
+  sink.recordBetween(metric, scopes, low / NS_PER_MS, (latest - start) / NS_PER_MS);
+  return [low, latest - start];
+}
+
+function measureConvergence(sink: MetricSink, context: CheckContext, recoveries: Recoveries): void {
+  const { facts, plan, timeline } = context;
+  const { channels, clocks } = recoveries;
+  const whyNone = plan.members.length < 2 ? 'the plan has one member' : 'convergence is not claimed';
+  for (const { name } of context.channels.filter((channel) => !channels.includes(channel)))
+    for (const metric of METRICS) sink.notDue(`${name}/${metric}`, whyNone);
+  if (channels.length === 0) {
+    for (const metric of [...METRICS, 'channels_unequal']) sink.notDue(metric, whyNone);
     return;
   }
-  const clocks = clocksOf(context);
-  const since = clocks.reduce((min, { start }) => Math.min(min, start), Infinity);
-  const watchedUntil = watchedUntilOf(context);
-  /** The scopes in which something had to converge. The others are not due. */
+  /** The keys of the metrics for which something had to converge. The others are not due. */
   const due = new Set<string>();
-  let unconverged = 0;
-  let isObserved = timeline.healedAt !== undefined;
-  for (const channel of converging) {
-    const timeAfter = convergenceTimeOf(context, channel, since);
+  let [unconverged, isObserved] = [0, true];
+  for (const channel of channels) {
     const scopeLists = new Map<string, readonly string[]>();
-    for (const { scope, start, blockedAt } of clocks) {
-      const between = timeAfter(start);
-      if (between === 'nothing') continue;
-      due.add(scope).add(channel.name);
-      if (between === 'unobserved') {
-        isObserved = false;
-        continue;
-      }
-      const [earliest, latest] = between;
-      // Time after the next blocking fault began may be the plan's, and not the protocol's.
-      const low = Math.min(earliest, latest === Infinity ? watchedUntil : blockedAt);
+    for (const clock of clocks) {
+      const [scope, { fault, window }] = [scopeOf(clock), clock];
       const scopes = entryOf(scopeLists, scope, () => [channel.name, scope]);
-      const lowNs = Math.max(0, elapsed(sink, start, low));
-      sink.recordBetween(METRIC, scopes, lowNs / NS_PER_MS, (latest - start) / NS_PER_MS);
-      if (scope !== AFTER_LOAD) {
-        sink.recoveries?.add(METRIC, start, lowNs, latest - start);
-        continue;
+      const { time: whole, parts } = recoveries.convergenceOf(channel, clock);
+      const times: { [Metric in RecoveryMetric]?: Between } = {};
+      for (const [metric, time] of [
+        [METRIC, whole],
+        ...RECOVERY_PARTS.map((part) => [partMetric(part), parts[part]] as const),
+      ] as const) {
+        if (time !== undefined) for (const prefix of ['', `${scope}/`, `${channel.name}/`]) due.add(prefix + metric);
+        if (isTimed(time)) times[metric] = record(sink, metric, scopes, time, window);
       }
-      const { equalAt, unequal } = facts.convergenceOf(channel.name);
-      if (latest === Infinity || (equalAt === undefined && unequal !== undefined)) unconverged++;
+      isObserved &&= whole !== 'unobserved';
+      const unobserved = RECOVERY_PARTS.filter((part) => parts[part] === 'unobserved');
+      const isRepairedByReads = (facts.recovery.isRepairedByReads && isTimed(parts.data)) || undefined;
+      if (fault !== undefined) sink.recoveries?.addConvergence(window.start, times, { unobserved, isRepairedByReads });
+      else if (isTimed(whole)) {
+        const { equalAt, unequal } = facts.convergenceOf(channel.name);
+        const differs = channel.converges && equalAt === undefined && unequal !== undefined;
+        if (differs || (isPending(whole) && !isRepairedByReads)) unconverged++;
+      }
     }
   }
   // A run that ended before the heal shows nothing about what was still to come.
   if (timeline.healedAt === undefined) return;
-  const reason = 'no data was acknowledged that had to converge';
-  const scopes = [...converging.map(({ name }) => name), ...clocks.map(({ scope }) => scope)];
-  for (const scope of scopes) if (!due.has(scope)) sink.notDue(`${scope}/${METRIC}`, reason);
-  for (const { type } of plan.faults.filter(isPermanent)) {
-    if (!scopes.includes(`after:${type}`)) sink.notDue(`after:${type}/${METRIC}`, 'the fault is permanent');
+  const scopes = new Set([...channels.map(({ name }) => name), ...clocks.map(scopeOf)]);
+  for (const metric of METRICS) {
+    if (metric !== METRIC && !due.has(metric)) sink.notDue(metric, WHY_NOT_DUE[metric]);
+    else {
+      for (const key of [metric, ...[...scopes].map((scope) => `${scope}/${metric}`)])
+        if (!due.has(key)) sink.notDue(key, WHY_NOT_DUE[metric]);
+      for (const { type } of plan.faults.filter(isPermanent))
+        if (!scopes.has(`after:${type}`)) sink.notDue(`after:${type}/${metric}`, 'the fault is permanent');
+    }
   }
-  if (due.size === 0) for (const metric of [METRIC, 'channels_unequal']) sink.notDue(metric, reason);
+  if (!due.has(METRIC)) sink.notDue('channels_unequal', WHY_NOT_DUE[METRIC]);
   else if (isObserved) sink.set('channels_unequal', unconverged);
 }
 
-export function measureRecoveries(sink: MetricSink, { facts: { steps } }: CheckContext): void {
+function measureChecks(sink: MetricSink, { facts: { steps } }: CheckContext, recoveries: Recoveries): void {
   if (!steps.hasChecks) sink.notDue('recovery_ms', 'the scenario has no check step');
-  for (const { from, end } of steps.checks) {
-    if (end === undefined) continue;
-    const until = end.recoveryMs === undefined ? end.time : from + end.recoveryMs * NS_PER_MS;
-    sink.recordBetween('recovery_ms', [], elapsed(sink, from, until) / NS_PER_MS, end.recoveryMs ?? Infinity);
-    sink.recoveries?.add('recovery_ms', from, elapsed(sink, from, until), (end.recoveryMs ?? Infinity) * NS_PER_MS);
+  for (const run of steps.checks.filter(({ end }) => end !== undefined)) {
+    const [earliest, latest] = recoveries.ofCheck(run).time;
+    const [low, high] = [elapsed(sink, run.from, earliest), latest - run.from];
+    sink.recordBetween('recovery_ms', [], low / NS_PER_MS, high / NS_PER_MS);
+    sink.recoveries?.add('recovery_ms', run.from, low, high);
   }
 }
 
-function whyNoneConverges({ plan }: CheckContext): string {
-  return plan.members.length < 2 ? 'the plan has one member' : 'convergence is not claimed';
+function measureMerges(sink: MetricSink, { facts }: CheckContext, recoveries: Recoveries): void {
+  const bounds = [...facts.views.keys()].flatMap((channel) => {
+    const scopes = [channel];
+    return recoveries.mergesOf(channel).map(({ time, window }) => record(sink, 'merge_ms', scopes, time, window));
+  });
+  if (bounds.length > 0) sink.set('partitions_unmerged', bounds.filter(isPending).length);
 }
 
-/**
- * Returns a clock for each end of a fault and for the end of the load. No clock starts while a blocking fault is
- * active.
- */
-function clocksOf(context: CheckContext): Clock[] {
-  const [ended, { timeline }] = [endedFaults(context), context];
-  const blocked = mergeIntervals(ended.filter(({ isBlocking }) => isBlocking).map(({ from, until }) => [from, until]));
-  const clockAt = (scope: string, end: number): Clock => {
-    const next = countBefore(blocked.length, (index) => (blocked[index]?.[0] ?? 0) <= end);
-    return { scope, start: Math.max(end, blocked[next - 1]?.[1] ?? 0), blockedAt: blocked[next]?.[0] ?? Infinity };
-  };
-  const clocks = ended.map(({ kind, until }) => clockAt(`after:${kind}`, until));
-  return timeline.healedAt === undefined ? clocks : [...clocks, clockAt(AFTER_LOAD, timeline.healedAt)];
-}
-
-/** Returns when the final probes began, or else when the first member was stopped at the end of the run. */
-function watchedUntilOf({ timeline }: CheckContext): number {
-  let until = timeline.finalProbesAt ?? timeline.lastTime;
-  for (const uptimes of timeline.actualUptimes.values()) {
-    const last = uptimes.at(-1);
-    if (last?.endedBy === 'end') until = Math.min(until, last.until);
+function countMissingBroadcasts(sink: MetricSink, context: CheckContext, { clocks }: Recoveries): void {
+  for (const { name } of context.channels.filter((channel) => !promisesDelivery(channel, context.conditions))) {
+    for (const [index, { fault, window }] of clocks.entries()) {
+      const after = clocks[index - 1]?.window.start ?? -Infinity;
+      const missing = fault && context.facts.recovery.deliveriesOf(name, window, after)?.missing;
+      if (missing) sink.recoveries?.addMissingBroadcasts(window.start, missing);
+    }
   }
-  return until;
 }

@@ -185,7 +185,8 @@ describe('mistakes', () => {
     expect(fixture.marks('n3', 'n4', { 6800: 'dead', 7500: 'alive' }).mistakes()).toEqual([0, 0]);
     expect(fixture.read('merge_ms.max')?.value).toBe(2500);
     expect(fixture.marks('n2', 'n4', { 8600: 'dead', 9000: 'alive' }).mistakes()).toEqual([1, 0]);
-    expect(fixture.read('merge_ms.max')?.value).toBe(2500);
+    // The views had not stayed right.
+    expect(fixture.read('merge_ms.max')?.value).toBe(4000);
   });
 
   it('include a mark at the same moment as one that a partition caused', () => {
@@ -264,11 +265,6 @@ describe('partition recovery', () => {
     expect(fixture.read('merge_ms.max')).toMatchObject({ value: 7000, never: 1 });
     expect(fixture.read('partitions_unmerged')?.value).toBe(1);
   });
-
-  it('excludes the time in which the member is paused', () => {
-    const fixture = formed(HALVES).member('n3', 4000, 'pause').member('n3', 8000, 'resume');
-    expect(fixture.marks('n1', 'n3', { 3000: 'dead', 8300: 'alive' }).read('merge_ms.max')?.value).toBe(300);
-  });
 });
 
 it('times a detection from the signal, even if it precedes the recorded exit', () => {
@@ -344,7 +340,6 @@ describe('the findings of failure detectors', () => {
         partitionDetections: { detected: ns(50), slowest: new Map(), missed: [[60 * MS, 2]] },
         rejoins: { completed: ns(70), never: ns(80) },
         accuracy: { ...accuracy(0, 0), refutations: { completed: ns(90), never: ns(100) } },
-        recoveries: [{ after: 110 * MS }, { after: 115 * MS }, { watchedNs: 120 * MS }],
       },
       { isObserved: false, detections: [crash([1])] },
     ]);
@@ -355,9 +350,8 @@ describe('the findings of failure detectors', () => {
       'a/partition_detection_ms': [50, never(60), never(60)],
       'a/return_ms': [70, never(80)],
       'a/refutation_ms': [90, never(100)],
-      'a/merge_ms': [110, 115, never(120)],
     });
-    expect(values).toEqual({ 'a/unnoticed_death_ms': 900, unnoticed_death_ms: 900, partitions_unmerged: 1 });
+    expect(values).toEqual({ 'a/unnoticed_death_ms': 900, unnoticed_death_ms: 900 });
   });
 
   it.each<[string, object[], unknown]>([

@@ -1,4 +1,4 @@
-/** Measures failure detection, rejoin, refutation, false positives and partition recovery. */
+/** Measures failure detection, rejoin, refutation and false positives. */
 import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
 import { healedPartitions } from '../membership/accuracy.ts';
@@ -25,10 +25,6 @@ export function measureMembership(sink: MetricSink, { facts, timeline }: CheckCo
   }
   const all = [...detectors.values()];
   measureScope(sink, '', all, timeline);
-  if (all.some(({ isObserved, source }) => isObserved && healedPartitions(source).length > 0)) {
-    const recoveries = all.flatMap((detector) => detector.recoveries);
-    sink.set('partitions_unmerged', recoveries.filter(({ after }) => after === undefined).length);
-  }
 }
 
 function recordSamples(sink: MetricSink, scopes: readonly string[], detector: DetectorQuality): void {
@@ -53,10 +49,6 @@ function recordSamples(sink: MetricSink, scopes: readonly string[], detector: De
   for (const [ns, count] of missed) recordNever('partition_detection_ms', ns, count);
   recordAll('return_ms', detector.rejoins);
   recordAll('refutation_ms', detector.accuracy.refutations);
-  for (const { after, watchedNs } of detector.recoveries) {
-    if (after === undefined) recordNever('merge_ms', watchedNs);
-    else sink.record('merge_ms', scopes, after / NS_PER_MS);
-  }
 }
 
 /** Sets the single numbers of one protocol, or of all, and states which metrics were not due. */

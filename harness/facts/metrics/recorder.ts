@@ -14,11 +14,11 @@ import {
 import type { ClientSummary } from '../../model/verdict.ts';
 import { type Computation, computeNow } from '../../util/computation.ts';
 import type { CheckContext, CountedAmount } from '../checker.ts';
-import { recoveryWindows } from '../recoveries.ts';
+import { recoveryWindows } from '../recovery/episodes.ts';
 import type { Stalls } from '../timeline/stalls.ts';
 import { measureBandwidth } from './bandwidth.ts';
 import { metricSpec } from './catalogue.ts';
-import { measureConvergence, measureRecoveries } from './convergence.ts';
+import { measureRecoveries } from './convergence.ts';
 import { measureCrossRegion } from './cross-region.ts';
 import { AMOUNT_SPECS } from './declarations/amounts.ts';
 import { measureDissemination } from './dissemination.ts';
@@ -97,7 +97,6 @@ export class MetricRecorder implements MetricSink {
   *#measure(context: CheckContext, clients?: ClientSummary): Computation<Measurements> {
     yield measureMembership(this, context);
     yield measureViewSize(this, context);
-    yield measureConvergence(this, context);
     yield measureRecoveries(this, context);
     yield measureDissemination(this, context);
     yield measureBandwidth(this, context);

@@ -19,7 +19,7 @@ import {
   type RunComparison,
 } from '../../slo/compare.ts';
 import { selectRuns } from '../../slo/compared-runs.ts';
-import { DEFINITIONS, isComparable, isEstimatedTraffic, mixesUsage } from '../../slo/definitions.ts';
+import { DEFINITIONS, isComparable, isEstimatedTraffic, mixesParts, mixesUsage } from '../../slo/definitions.ts';
 import { discardedLines, type OneSidedDiscards, oneSidedDiscards } from '../../slo/discarded-runs.ts';
 import { asPlanned, blockedRunDoubts, hiddenRegressions } from '../../slo/hidden-regressions.ts';
 import { changesByInjector, injectorDoubts } from '../../slo/injector-limit.ts';
@@ -90,7 +90,10 @@ export function compareRuns(
   const outdated = COMPARED_METRICS.filter(
     ({ name, mayLackBaseline }) =>
       has(mayLackBaseline && before.definitions !== undefined ? a : [...a, ...b], name) &&
-      (isOutdated(before, name) || isOutdated(after, name) || mixesUsage(name, [...a, ...b])),
+      (isOutdated(before, name) ||
+        isOutdated(after, name) ||
+        mixesUsage(name, [...a, ...b]) ||
+        (look === undefined && mixesParts(name, [a, b]))),
   );
   const current = COMPARED_METRICS.filter((metric) => !outdated.includes(metric));
   const sampledApart = current.flatMap((figure) => {

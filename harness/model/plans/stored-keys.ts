@@ -20,6 +20,8 @@ export interface StoredKeysReport extends StoredKeyCounts {
 
 export const writeOnceKey = (index: number): string => `once${index}`;
 export const preloadKey = (index: number): string => `preload${index}`;
+/** Unlike all others, such a key lacks the run's prefix. */
+export const isPreloadKey = (key: string): boolean => key.startsWith('preload');
 
 export const storedKeyNames = ({ writeOnce, preload }: StoredKeyCounts): string[] => [
   ...Array.from({ length: writeOnce }, (_, index) => writeOnceKey(index)),

@@ -1,7 +1,9 @@
 /** The zod schema of the verdict in `--json` and report.json. Used to generate the JSON schema, and in tests. */
+
 import type * as Zod from 'zod';
 import { VERDICT_FORMAT, VERDICT_VERSION } from '../verdict.ts';
 import { EXEMPTION_CAUSES } from './exemption.ts';
+import { RECOVERY_PARTS } from './recoveries.ts';
 
 /** Creates the verdict schema, which rejects unknown keys. The keys are released and are explained in verdict.ts. */
 export function createVerdictSchema(z: typeof Zod) {
@@ -206,6 +208,9 @@ export function createVerdictSchema(z: typeof Zod) {
     victims: z.array(z.string()),
     leaders: z.array(z.strictObject({ role: z.string(), elections: count, hasChanged: z.boolean() })).optional(),
     times,
+    unobserved: z.array(z.enum(RECOVERY_PARTS)).optional(),
+    missingBroadcasts: count.optional(),
+    isRepairedByReads: z.literal(true).optional(),
   });
   const lag = z.strictObject({ by: z.enum(['adapter', 'host', 'hearsay']), call: z.string().optional() });
   return z.strictObject({

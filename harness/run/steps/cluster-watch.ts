@@ -9,7 +9,6 @@ export class ClusterWatch {
   readonly #run: RunState;
   /** By observer and subject, for the observer's current process. */
   readonly #statuses = new Map<string, Map<string, MemberStatus>>();
-  readonly #unavailable = new Set<string>();
   readonly #restarted = new Set<string>();
   /** A protocol's Byzantine members. Those of a real system are correct again once their copies are gone. */
   readonly #byzantine: readonly string[];
@@ -24,12 +23,10 @@ export class ClusterWatch {
     if (observation.kind === 'status' || observation.kind === 'recall')
       entryOf(this.#statuses, member, () => new Map()).set(observation.subject, observation.status);
     else if (observation.kind === 'forget') this.#statuses.get(member)?.set(observation.subject, 'left');
-    else if (observation.kind === 'serves') this.#unavailable[observation.serves ? 'delete' : 'add'](member);
   }
 
   down(member: string): void {
     this.#statuses.delete(member);
-    this.#unavailable.delete(member);
     this.#restarted.add(member);
   }
 
@@ -54,11 +51,6 @@ export class ClusterWatch {
   whyNotReady(members: readonly string[]): string | undefined {
     const unready = members.filter((name) => !this.#run.members.hasPassed(name, 'ready'));
     return unready.length === 0 ? undefined : `${names(unready)} had not become ready`;
-  }
-
-  whyUnavailable(): string | undefined {
-    const refusing = this.expected.filter((name) => this.#unavailable.has(name));
-    return refusing.length === 0 ? undefined : `${names(refusing)} reported being out of service`;
   }
 
   whyUndetected(victims: readonly string[]): string | undefined {

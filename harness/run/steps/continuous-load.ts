@@ -56,14 +56,6 @@ export class ContinuousLoad {
     };
   }
 
-  /** Sends one more operation of this kind through the member, also during a pause. */
-  send(kind: PlannedOperation, member: string, onEnd: (isServed: boolean) => void): void {
-    const drawn = this.draw(kind, member);
-    if (drawn === undefined) onEnd(false);
-    else
-      this.#clients.send(drawn, (end) => onEnd(end.type === 'ok' || (end.type === 'fail' && end.nothingToDo === true)));
-  }
-
   /** Returns an operation of this kind that is due now. */
   draw({ workload: name, channel, f }: Pick<PlannedOperation, 'workload' | 'channel' | 'f'>, member: string) {
     const found = this.#generate({ name, channel, ...SAMPLE }, [member], SAMPLE.timeMs).find((one) => one.f === f);

@@ -10,6 +10,7 @@ import type { Plan } from '../../model/plan.ts';
 import { isOperatorFault } from '../../model/plans/operator-steps.ts';
 import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
 import {
+  checksIn,
   type InjectStep,
   type PlannedStep,
   type Selection,
@@ -37,7 +38,7 @@ const MIN_DEADLINE_MS = 30_000;
 const UNMATCHED = 'too few members matched its targets';
 const MIN_LEFT_MS = 5000;
 
-type Result = Pick<StepLine, 'reason' | 'recoveryMs' | 'checkpoint'>;
+type Result = Pick<StepLine, 'reason' | 'checkpoint'>;
 
 export class StepRunner {
   /** A checkpoint has failed, or a member has crashed in a run with checkpoints. Waiting would add nothing. */
@@ -55,6 +56,7 @@ export class StepRunner {
   readonly #unhealed = new Map<string, string | undefined>();
   readonly #recent = nothingRecent();
   readonly #turns = new VictimTurns();
+  readonly #hasChecks: boolean;
   #onEnd: (() => void) | undefined;
 
   constructor(parts: Omit<CheckParts, 'watch'>, faults: FaultInjector) {
@@ -66,6 +68,7 @@ export class StepRunner {
     this.#run = run;
     this.#load = parts.load;
     this.#faults = faults;
+    this.#hasChecks = checksIn(run.plan) > 0;
     this.#parts = { run, watch, roles, victims: new Victims(run, roles), recovery };
     this.#planned = new Map(run.plan.faults.map((fault) => [fault.id, fault]));
   }
@@ -169,7 +172,15 @@ export class StepRunner {
     this.#record(step, 'start');
     if (this.#run.now() >= PLAN_LIMITS.timeMs * NS_PER_MS) return this.#abort(step, 'the run had lasted a day');
     if (this.#load.clients?.isFull) return this.#abort(step, 'the history had reached its limit of operations');
+    const { recovery } = this.#parts;
+    if (step.type === 'inject' || step.type === 'checkpoint') recovery.stopWatching();
+    const activeBefore = this.#run.activeFaults.size;
     const result = yield* this.#execute(step, recent);
+    const hasHealed =
+      step.type === 'heal'
+        ? this.#run.activeFaults.size < activeBefore
+        : step.type === 'inject' && step.forMs !== undefined;
+    if (hasHealed && this.#hasChecks && result.reason === undefined) recovery.watchRecovery();
     this.#record(step, result.reason === undefined ? 'end' : 'timeout', result);
     this.isDecided ||= result.reason !== undefined && result.checkpoint !== undefined;
     if (result.reason !== undefined && !(step.type === 'wait' && step.onTimeout === 'continue')) this.#onEnd?.();
@@ -203,7 +214,7 @@ export class StepRunner {
         yield* sleep(run, step.forMs);
         return {};
       default:
-        return yield* this.#parts.recovery.check(this.#deadlineMs);
+        return { reason: yield* this.#parts.recovery.check(this.#deadlineMs) };
     }
   }
 

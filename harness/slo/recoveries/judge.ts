@@ -1,6 +1,12 @@
 /** Judges an SLO such as `< 2s in 95% of recoveries`. Each run is one cluster. */
 import { groupBy } from '../../../impl/primitives/entries.ts';
-import { type Recovery, type RecoveryMetric, shapeLabel } from '../../model/results/recoveries.ts';
+import {
+  partMetric,
+  type Recovery,
+  type RecoveryMetric,
+  readRepairReason,
+  shapeLabel,
+} from '../../model/results/recoveries.ts';
 import type { SloResult } from '../../model/verdict.ts';
 import { formatNumber, percent, plural } from '../../util/format.ts';
 import { meanOf } from '../../util/statistics.ts';
@@ -44,7 +50,8 @@ const sizesOf = (samples: readonly Sample[]): number[] => byCluster(samples).map
 function samplesOf({ metric, threshold }: Slo, clusters: readonly JudgedCluster[]): Sample[] {
   const all = clusters.flatMap(({ recoveries = [], verdict }, cluster) =>
     recoveries.flatMap((recovery) => {
-      const bounds = recovery.times[metric as RecoveryMetric];
+      const isUnobserved = recovery.unobserved?.some((part) => partMetric(part) === metric);
+      const bounds = recovery.times[metric as RecoveryMetric] ?? (isUnobserved ? ([0, null] as const) : undefined);
       if (bounds === undefined) return [];
       const [low, high] = [bounds[0], bounds[1] ?? Infinity];
       const [isMet, isMissed] = [meetsThreshold(threshold, high), !meetsThreshold(threshold, low)];
@@ -119,16 +126,24 @@ export function judgeRecoveries(slo: Slo, clusters: readonly JudgedCluster[]): S
   const more = isMissed ? 0 : Math.max(Math.sign(groups.length), furtherClusters(model, size, sizes, count - met));
   const status = isMissed ? 'missed' : more === 0 ? 'met' : 'unknown';
   const worst = failing ?? groups[0];
-  const reason = [
-    worst && `missed in ${worst.misses} of ${recoveriesText(worst.size)} ${worst.label}`,
-    more > 0 &&
-      met + misses < count &&
-      `${formatNumber(count - met - misses)} stalled or were measured too coarsely for the threshold`,
-    more > 0 &&
-      `showing ${percent(fraction)} takes at least ${plural(more * size, 'more recovery', 'more recoveries')}, in ${plural(more, 'more run')}`,
-  ]
-    .filter(Boolean)
-    .join('; ');
+  const unbounded = isMissed
+    ? undefined
+    : readRepairReason(
+        slo.metric,
+        clusters.flatMap(({ recoveries = [] }) => recoveries),
+      );
+  const reason =
+    unbounded ??
+    [
+      worst && `missed in ${worst.misses} of ${recoveriesText(worst.size)} ${worst.label}`,
+      more > 0 &&
+        met + misses < count &&
+        `${formatNumber(count - met - misses)} stalled or were measured too coarsely for the threshold`,
+      more > 0 &&
+        `showing ${percent(fraction)} takes at least ${plural(more * size, 'more recovery', 'more recoveries')}, in ${plural(more, 'more run')}`,
+    ]
+      .filter(Boolean)
+      .join('; ');
   const slowest = (bound: 'low' | 'high'): number => samples.reduce((max, each) => Math.max(max, each[bound]), 0);
   const [low, high] = [slowest('low'), slowest('high')];
   return {

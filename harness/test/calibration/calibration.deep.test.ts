@@ -16,10 +16,15 @@ function uncalibrated(calibrations: readonly Calibration[], metrics = METRICS): 
 
 it('every metric has a calibration, also on real clusters', () => {
   // Only real systems have unreadable keys, and the simulator has no send delay; see system/. Resources are calibrated
-  // in ../load/. recovery_ms needs steps; see system/ and ../steps/recovery.test.ts.
+  // in ../load/. The service and recovery_ms need steps; see parts/.
   const simulated = METRICS.filter(({ resource }) => resource === undefined);
   const real = CALIBRATIONS.filter(({ isAlsoReal }) => isAlsoReal);
-  expect(uncalibrated(real, simulated)).toEqual(['unreadable_keys', 'recovery_ms', 'send_delay_ms']);
+  expect(uncalibrated(real, simulated)).toEqual([
+    'unreadable_keys',
+    'service_convergence_ms',
+    'recovery_ms',
+    'send_delay_ms',
+  ]);
 });
 
 it('every time has a calibration in which the event never completes', async () => {
@@ -31,5 +36,5 @@ it('every time has a calibration in which the event never completes', async () =
     censored.push({ ...calibration, truths: Object.fromEntries(truths) });
   }
   const times = METRICS.filter(({ name, unit }) => unit === 'ms' && name !== 'send_delay_ms');
-  expect(uncalibrated(censored, times)).toEqual(['recovery_ms']);
+  expect(uncalibrated(censored, times)).toEqual(['service_convergence_ms', 'recovery_ms']);
 });

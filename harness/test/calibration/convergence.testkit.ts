@@ -39,6 +39,7 @@ export const CONVERGENCE_CALIBRATIONS: readonly Calibration[] = [
     truths: {
       'convergence_ms.count': 1,
       'after:load/convergence_ms.max': afterLastWrite(4000, 3000),
+      'data_convergence_ms.max': afterLastWrite(4000, 3000),
       channels_unequal: 0,
     },
   },
@@ -63,6 +64,7 @@ export const CONVERGENCE_CALIBRATIONS: readonly Calibration[] = [
       // The store's bound is 1.2 s, which makes the deadline 3 s.
       'after:partition/convergence_ms.max': { neverWithin: [9000, 9500] },
       'after:load/convergence_ms.max': neverAfter(20_000),
+      'after:load/data_convergence_ms.max': neverAfter(20_000),
       channels_unequal: 1,
     },
   },
@@ -82,6 +84,7 @@ export const CONVERGENCE_CALIBRATIONS: readonly Calibration[] = [
     isAlsoReal: true,
     truths: {
       'after:partition/convergence_ms.max': [0.5, 101],
+      'views_convergence_ms.max': [0.5, 101],
       'after:load/convergence_ms.max': 0,
       channels_unequal: 0,
     },
@@ -114,7 +117,25 @@ export const CONVERGENCE_CALIBRATIONS: readonly Calibration[] = [
     name: 'a false positive is never refuted',
     protocol: 'exact-detector',
     settings: { mistakeAtMs: 5000 },
-    truths: { 'convergence_ms.max': neverAfter(20_000), channels_unequal: 1 },
+    truths: {
+      'convergence_ms.max': neverAfter(20_000),
+      'views_convergence_ms.max': neverAfter(20_000),
+      channels_unequal: 1,
+    },
+  },
+  {
+    name: 'reliable broadcasts arrive 400 ms after a partition',
+    protocol: 'exact-repair',
+    flags: ['--partition', '--time', '5s'],
+    isAlsoReal: true,
+    truths: { 'convergence_ms.max': [400.5, 412], 'broadcasts_convergence_ms.max': [400.5, 412] },
+  },
+  {
+    name: 'reliable broadcasts never arrive',
+    protocol: 'exact-repair',
+    settings: { repairMs: 0 },
+    flags: ['--partition'],
+    truths: { 'after:load/broadcasts_convergence_ms.max': neverAfter(20_000), channels_unequal: 1 },
   },
   {
     name: 'a protocol that does not claim convergence has no sample',

@@ -25,7 +25,7 @@ test('all members mark each other alive again after restarts with state', () => 
   if (facts === undefined || detector === undefined) throw new Error('nothing was folded');
   expect(detector.source.views.logs.some(({ recalled }) => recalled !== undefined)).toBe(true);
   const healed = facts.timeline.healedAt ?? 0;
-  const alive = new MembershipChartData(detector).counts.filter(
+  const alive = new MembershipChartData(detector, []).counts.filter(
     ({ running, status, time }) => running && status === 'alive' && time >= healed && time < healed + 1e9,
   );
   expect(alive.length).toBeGreaterThan(0);

@@ -5,6 +5,7 @@ import { loadProtocols } from '../../app/load-custom-protocols.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
 import type { HistoryLine, MemberLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';
+import { executedPlan } from '../../model/plans/executed-plan.ts';
 import { storedKeyNames } from '../../model/plans/stored-keys.ts';
 import type { Measurements } from '../../model/results/measurements.ts';
 import { makePlan } from '../../plan/make-plan.ts';
@@ -158,9 +159,10 @@ export function randomRun(seed: string): MeasuredRun & { readonly history: reado
     pollLoad: true,
     record: (line) => history.push(JSON.parse(JSON.stringify(line))),
   });
-  const channels = plan.channels.map(({ name, protocol }) => {
-    const { role = '', converges = false } = protocols.byName.get(protocol) ?? {};
-    return { name, role, converges };
+  const { context } = createAnalyzer(executedPlan(plan, history), 'sim', protocols.analyzerDeps);
+  const channels = context.channels.map(({ name, role, converges, bounds, claims, plan: { settings } }) => {
+    const isReliable = role === 'reliable-broadcast' && claims[0]?.beyond?.(settings, context.conditions) === undefined;
+    return { name, role, converges, isReliable, boundMs: bounds.convergenceMs };
   });
   return { run: readRun(plan, history, channels), measured, history };
 }

@@ -30,12 +30,17 @@ it('every metric equals a naive recount of random histories', () => {
   const lacking = (seen: Set<string>, metrics = METRICS) =>
     metrics.map(({ name }) => name).filter((name) => !seen.has(name));
   // Only real systems have unreadable keys; see stores.deep.test.ts. The simulator has no send delay. These histories have
-  // no steps; see ../steps/recovery.test.ts.
+  // no steps; see ../calibration/parts/.
   expect(lacking(nonZero), 'metrics without a recount, or never above 0').toEqual([
     'unreadable_keys',
+    'service_convergence_ms',
     'recovery_ms',
     'send_delay_ms',
   ]);
   const times = METRICS.filter(({ name, unit }) => unit === 'ms' && name !== 'send_delay_ms');
-  expect(lacking(censored, times), 'times without a censored sample').toEqual(['recovery_ms']);
+  expect(lacking(censored, times), 'times without a censored sample').toEqual([
+    'broadcasts_convergence_ms',
+    'service_convergence_ms',
+    'recovery_ms',
+  ]);
 });

@@ -47,6 +47,10 @@ export interface Channel {
   readonly name: string;
   readonly role: string;
   readonly converges: boolean;
+  /** It guarantees broadcast-safety in this plan. */
+  readonly isReliable?: boolean;
+  /** Of convergence. */
+  readonly boundMs?: number | undefined;
 }
 
 export type Run = ReturnType<typeof readRun>;

@@ -1,8 +1,8 @@
 /** Recounts refutation, false positives and partition recovery. */
 import { blocks, separationsOf, statusesOf } from './beliefs.testkit.ts';
 import { addWaits, listingsOf, type Wait } from './detection.testkit.ts';
-import { contains, lengthMs, MS, type Run, SECOND, type Span, touches, without } from './run.testkit.ts';
-import { atLeast, byScope, exactly, isCensored, longest, sum, type Tally } from './tally.testkit.ts';
+import { contains, MS, type Run, SECOND, type Span, touches } from './run.testkit.ts';
+import { byScope, sum, type Tally } from './tally.testkit.ts';
 
 interface Suspicion extends Span {
   readonly observer: string;
@@ -88,18 +88,7 @@ export function recountSuspicions(run: Run, tally: Tally): void {
     .map(({ name }) => ({ name, suspicions: suspicionsOf(run, name) }));
   for (const { name, suspicions } of protocols) {
     addWaits(tally, 'refutation_ms', name, suspicions.filter(({ from }) => from < run.loadEnd).flatMap(refutationOf));
-    for (const partition of run.faults.filter(({ type, until }) => type === 'partition' && until < run.end)) {
-      const times = suspicions
-        .filter(({ marks }) => marks.some(({ causes }) => causes.includes(partition)))
-        .map(({ until, outcome, separations }) => {
-          const ms = lengthMs(without({ from: partition.until, until }, separations));
-          return outcome === 'end of run' ? atLeast(ms) : exactly(ms);
-        });
-      tally.add('merge_ms', [name], longest(times));
-    }
   }
-  const merges = tally.samples.get('merge_ms');
-  if (merges !== undefined) tally.set('partitions_unmerged', merges.filter(isCensored).length);
 
   const upMs = sum(run.boots.map(({ from, until }) => Math.max(0, Math.min(until, run.loadEnd) - from))) / MS;
   for (const [prefix, group] of byScope(protocols, ({ name }) => [name])) {

@@ -282,3 +282,15 @@ it('proposes new instances of consensus in each period of the load', () => {
 it('refuses to wait for a detection without views', () => {
   expect(() => run([{ kill: 'n1' }, { until: 'detected' }], 'rumor')).toThrow('no membership views');
 });
+
+it.each(['one', 'halves', 'one-way'])(
+  'times the detection of the partition %s that until: detected waits for',
+  (partition) => {
+    const steps: Step[] = [{ repeat: 8, steps: [{ partition }, { until: 'detected' }, 'heal', 'check'] }];
+    const { metrics, lines } = run(steps, 'swim');
+    const waits = lines('step').flatMap(({ kind, time }) => (kind === 'wait' ? time / 1e6 : []));
+    const longestMs = Math.max(...waits.map((ms, index) => (index % 2 === 0 ? 0 : ms - (waits[index - 1] ?? 0))));
+    expect(metrics.partition_detection_ms).not.toHaveProperty('never');
+    expect(metrics.partition_detection_ms).toHaveProperty('max', expect.closeTo(longestMs, -2));
+  },
+);

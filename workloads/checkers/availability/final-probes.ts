@@ -143,11 +143,15 @@ export function checkFinalProbes(context: CheckContext, channel: CheckedChannel)
   });
 }
 
+const PLURALS: Readonly<Record<string, string>> = { echo: 'echoes', generate: 'requests for ids' };
+
 const membersOf = (probed: readonly ProbedMember[]): string[] => [...new Set(probed.map(({ member }) => member))];
 
 /** Returns a text such as `reads and writes through n2`. */
 function describe(probed: readonly ProbedMember[]): string {
   const kinds = [...new Set(probed.map(({ f }) => f))].sort();
   const byMembers = groupBy(kinds, (f) => names(membersOf(probed.filter((one) => one.f === f))));
-  return listed([...byMembers].map(([members, same]) => `${listed(same.map((f) => `${f}s`))} through ${members}`));
+  return listed(
+    [...byMembers].map(([members, same]) => `${listed(same.map((f) => PLURALS[f] ?? `${f}s`))} through ${members}`),
+  );
 }

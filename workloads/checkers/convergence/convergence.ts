@@ -9,6 +9,7 @@
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import { fieldsOf } from '../../../harness/facts/data-fields.ts';
 import { Polls, type ViewConvergence } from '../../../harness/facts/polls.ts';
+import { recoveriesOf } from '../../../harness/facts/recovery/recoveries.ts';
 import { unreadableMembers } from '../../../harness/facts/resumed-service.ts';
 import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { explainedBy } from '../../../harness/facts/violations.ts';
@@ -323,7 +324,7 @@ function differedOnlyInData(
 /** Describes when the polled views became equal or, for membership, how long partition recovery took (`merge_ms`). */
 function describeConvergence(context: CheckContext, channel: CheckedChannel, convergenceMs: number): string {
   if (channel.role !== 'membership') return `equal ${formatDuration(convergenceMs)} after the heal`;
-  const merges = context.facts.detectors.get(channel.name)?.recoveries ?? [];
+  const merges = recoveriesOf(context.facts).mergesOf(channel.name);
   const slowest = merges.reduce((max, { after = 0 }) => Math.max(max, after), 0);
   const merged = slowest === 0 ? '' : `, partition recovery max ${formatDuration(slowest / NS_PER_MS)}`;
   return `equal and correct at the end${merged}`;

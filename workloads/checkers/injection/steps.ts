@@ -4,6 +4,7 @@
  */
 
 import type { CheckContext, Checker, RecoveryBounds } from '../../../harness/facts/checker.ts';
+import { recoveriesOf } from '../../../harness/facts/recovery/recoveries.ts';
 import { groupByForm } from '../../../harness/facts/violations.ts';
 import { describeStep, WARM_UP } from '../../../harness/model/plans/steps.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
@@ -16,7 +17,8 @@ export const createStepsChecker = (context: CheckContext): Checker => ({
   end: () => (context.plan.steps === undefined ? [] : [checkSteps(context)]),
 });
 
-function checkSteps({ facts: { steps }, timeline }: CheckContext): PropertyResult {
+function checkSteps({ facts, timeline }: CheckContext): PropertyResult {
+  const { steps } = facts;
   const { stoppedAt, checks } = steps;
   const planned = steps.planned.filter(({ step }) => step !== WARM_UP).length;
   const ended = steps.begun.filter(({ step, end }) => step.step !== WARM_UP && end && step !== stoppedAt?.step);
@@ -25,7 +27,7 @@ function checkSteps({ facts: { steps }, timeline }: CheckContext): PropertyResul
   if (stoppedAt === undefined) {
     if (ended.length < planned) return { ...result, verdict: 'unknown', reason: `only ${progress}` };
     const timeouts = ended.filter(({ end }) => end?.event === 'timeout').length;
-    const slowestMs = checks.reduce((ms, { end }) => Math.max(ms, end?.recoveryMs ?? 0), 0);
+    const slowestMs = checks.reduce((ms, check) => Math.max(ms, recoveriesOf(facts).durationMs(check)), 0);
     const parts = [
       progress,
       checks.length > 0 && `${plural(checks.length, 'check')} passed, in at most ${formatDuration(slowestMs)}`,
@@ -53,7 +55,12 @@ function checkSteps({ facts: { steps }, timeline }: CheckContext): PropertyResul
   return { ...result, ...violation, verdict: 'invalid', reason, isLate: true };
 }
 
-export const recoveryBounds: RecoveryBounds = (context, channel) => ({
-  convergenceMs: convergenceBoundMs(context, channel) ?? context.plan.closing.deadlineMs,
-  serviceMs: Math.max(MIN_PROBED_MS, boundOf(context, channel)),
-});
+export const recoveryBounds: RecoveryBounds = (context, channel) => {
+  const convergenceMs = convergenceBoundMs(context, channel) ?? context.plan.closing.deadlineMs;
+  return {
+    views: convergenceMs,
+    data: convergenceMs,
+    broadcasts: Math.max(convergenceMs, channel.bounds.deliveryMs ?? 0),
+    service: Math.max(MIN_PROBED_MS, boundOf(context, channel)),
+  };
+};

@@ -1,57 +1,99 @@
+import { partMetric, type RecoveryPart } from '../../../model/results/recoveries.ts';
 import { distribution, LEAST_RECOVERY_MS, type MetricSpec, number } from '../declaration.ts';
+
+const HEAL = 'as for convergence_ms';
+const NEVER = 'censored at the end of the recovery';
+
+type PartDetails = Pick<MetricSpec, 'doc' | 'sample' | 'resolution'> & { readonly until: string };
+
+const part = (name: RecoveryPart, { until, ...details }: PartDetails): MetricSpec =>
+  distribution(partMetric(name), 'ms', ['channel', 'after'], {
+    title: `convergence of ${name}`,
+    ...details,
+    clock: { from: HEAL, until, never: NEVER },
+  });
 
 export const CONVERGENCE_METRICS: readonly MetricSpec[] = [
   distribution('convergence_ms', 'ms', ['channel', 'after'], {
     title: 'convergence',
-    doc: 'Time from the end of each fault, and of the load, until all running members have the same data and the right members.',
+    doc: 'Time from the end of each fault, and of the load, until views, data, reliable broadcasts and service are right and stay right.',
     sample:
-      'each protocol that declares that it converges, and each end of a fault that is not permanent, and the end of the load; for data, ' +
-      'only if a write or broadcast was acknowledged by the start of the clock',
+      'each protocol that converges or has reliable broadcasts, and each end of a fault that is not permanent, and the end of the load. ' +
+      'It is the slowest of the four parts that were observed',
     clock: {
       from:
         'that end or, if a blocking fault is active then, the first moment at which none is. Partitions and faults that stop or pause ' +
         'a member for a time are blocking; under others, such as loss, the clock runs. If a blocking fault begins before the clock stops, ' +
         'a completed sample lies between the time until that fault began and the whole time',
-      until:
-        'data: every write and broadcast acknowledged by the start has reached all receivers, as in write_all_ms and broadcast_all_ms but including those that were down, and ' +
-        'each member that had lost its state by then and runs at the end has again the writes acknowledged before its restart, or newer ' +
-        'ones (before its next restart, if it loses its state again first). ' +
-        'Broadcasts that a real system with a member list has lost are left out. ' +
-        'Membership: the first moment at which no member is starting or yet to restart, and each running member lists every other one as ' +
-        'alive in its current life, and none that is gone as alive or suspect. Byzantine members are ignored. It is 0 if that holds at the start',
-      never:
-        'censored when the members are stopped at the end of the run; at 0 if only polls show it and the clock started before the end of the load',
+      until: 'the last part is right. A recovery ends with the next `check` step or, without one, with the run',
+      never: 'censored at the end of the recovery, and if its check gives up',
     },
-    resolution: {
-      text:
-        'exact from apply, deliver and status lines; real systems report their views every 100 ms. Without such lines the sample lies ' +
-        'between the last unequal poll (0 if there is none, or if the clock started before the end of the load) and the first poll from ' +
-        'which the views of all running members stayed equal. The data of a real system, or of a membership protocol, counts in this way, and ' +
-        'only after the load. After faults too, the writes that were acknowledged by the start and read back count with the bounds of ' +
-        'write_all_ms, except those that a receiver never got if the last poll was equal. If a `check` step follows the fault without a ' +
-        'sleep or wait, its last unequal poll and the next one give these bounds instead',
-      absolute: 100,
-    },
+    resolution: { text: 'that of its slowest part', absolute: 100 },
     changed:
       'It was measured by polls, for data only, and only from the end of the load, which is now after:load/convergence_ms; it now also ' +
       'starts at the end of each fault and includes membership, so it usually rises.',
     compared: [{ statistic: 'max', least: LEAST_RECOVERY_MS }],
   }),
+  part('views', {
+    doc: 'The part of convergence until each running member lists exactly the running members.',
+    sample: 'each sample of convergence_ms of a membership protocol. Byzantine members are ignored',
+    until:
+      'no member is starting or yet to restart, and each running member lists every other one as alive in its current life, and none ' +
+      'that is gone as alive or suspect. A refutation has reached all views. Views that go wrong again count until the next fault and within the bound of convergence; ' +
+      'while another fault lasts, they count for 750 ms',
+    resolution: {
+      text: 'exact from status lines; real systems report their views every 100 ms. A difference that only polls show lies between two of them',
+      absolute: 100,
+    },
+  }),
+  part('data', {
+    doc: 'The part of convergence until all running members have the data that was written before the clock started.',
+    sample:
+      'each sample of convergence_ms of a protocol that has acknowledged a write by then. It is not observed if the data of a real ' +
+      'system is not compared, or if a run without checks does not read back its writes',
+    until:
+      'a protocol: every such write has reached all receivers, and each member that lost its state has it again. A real system: all ' +
+      'members return the same values, also of preloaded keys. If reads repair the data, the time has no upper bound',
+    resolution: {
+      text:
+        'exact from apply lines. In a run with checks, a real system is compared every 40 ms or 5% of the time so far, in up to twenty ' +
+        'keys; an equal sample counts if the next comparison finds all keys equal. In other runs, the time has the bounds of ' +
+        'write_all_ms for the writes that were read back, and after the load those of the polls',
+      absolute: 100,
+    },
+  }),
+  part('broadcasts', {
+    doc: 'The part of convergence until all members have the reliable broadcasts that were accepted before the clock started.',
+    sample:
+      'each sample of convergence_ms of a protocol that guarantees broadcast-safety. Missing best-effort broadcasts are counted in the ' +
+      "run's `recoveries` instead",
+    until:
+      'every running member that has never lost its state has delivered those that were accepted after it first started',
+    resolution: { text: 'that of delivery_ms', absolute: 100 },
+  }),
+  part('service', {
+    doc: 'The part of convergence until a real system serves a request of every workload through each member.',
+    sample: 'each sample of convergence_ms of a real system. It is observed only in a run with checks',
+    until:
+      'as many members serve each kind of request as did before the first fault, and none reports being out of service. Requests are ' +
+      'sent at the heal and again at the end of the check, where failures count if they last for 100 ms',
+    resolution: {
+      text:
+        'failed requests are repeated after 40 ms or 5% of the time so far. A request that could repair or overwrite the data waits ' +
+        'until that agrees, so its lower bound may be 0',
+      absolute: 100,
+    },
+  }),
   distribution('recovery_ms', 'ms', [], {
     title: 'recovery at a check',
-    doc: 'Time that a `check` step waited until views and data agreed and every member served.',
+    doc: 'Time from the start of a `check` step until all parts that the subject guarantees are right and stay right.',
     sample: 'each `check` step that ended or gave up',
     clock: {
       from: 'the start of the step',
-      until:
-        'the first poll from which all views and data stayed right and equal or, if a member then took 250 ms or more to serve a request, ' +
-        'the last such response',
+      until: 'as for convergence_ms, over all protocols. The two are equal if the check directly follows the heal',
       never: 'censored when the step gives up',
     },
-    resolution: {
-      text: 'members are polled every 50 to 250 ms, plus the time that a poll takes. Polls of a real system read up to ten keys that were written or differed; an equal one counts if the next finds all keys equal',
-      absolute: 250,
-    },
+    resolution: { text: 'that of its slowest part', absolute: 100 },
   }),
   number('channels_unequal', 'count', [], {
     title: 'unconverged protocols',

@@ -82,6 +82,7 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
     sample:
       'one partition, one member and one observer that listed it as alive or suspect when the partition began, if that blocks the link ' +
       'from the member to the observer and leaves no path of two-way links between them. Left out are Byzantine members, observers that ' +
+      'are the victims of a step, as in the wait `detected`, observers that ' +
       'were paused or down while the clock ran, and pairs for which a pause of the member or another blocked link (see detection_ms) ' +
       'began before the partition and lasted beyond the start of the clock',
     clock: {
@@ -152,18 +153,18 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
   }),
   distribution('merge_ms', 'ms', ['channel'], {
     title: 'partition recovery',
-    doc: 'Time from the end of a partition until no running member is suspected or marked dead because of it; 0 if none was.',
+    doc: 'Time from the end of a partition until the views are right and stay right; 0 if they were.',
     sample:
-      'one partition that ended before the run did, in one membership protocol: the longest time of the suspicions with a mark that it ' +
-      'caused (see false_deaths_per_member_hour)',
+      'one partition that ended before the run did, in one membership protocol: its views_convergence_ms. If the protocol does not ' +
+      'converge, a view may lack members that it never listed',
     clock: {
-      from: 'the end of the partition; the clock stops while observer and member are separated again',
-      until: 'the suspicion ends',
-      never: 'censored at the end of the run if such a suspicion is still open',
+      from: 'as for convergence_ms',
+      until: 'as for views_convergence_ms',
+      never: 'censored at the end of the recovery',
     },
     resolution: TIME_RESOLUTION,
     changed:
-      'Suspicions count as well as members marked dead, and a partition that never recovers is a sample, which raises it; time in another partition or a pause is excluded.',
+      'Suspicions count as well as members marked dead, and a partition that never recovers is a sample, which raises it.',
     compared: [{ statistic: 'max', least: LEAST_RECOVERY_MS }],
   }),
   number('partitions_unmerged', 'count', [], {

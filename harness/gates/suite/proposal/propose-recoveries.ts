@@ -20,9 +20,9 @@ export function proposeRecoveries(
       ...proposeOne('detection_ms', 90, runs, detectionMs),
       ...proposeOne('recovery_ms', 90, runs, convergenceMs),
     ];
-  // Views that never change, and data that only a leader serves, always agree.
-  const hasDiverged = timesOf('convergence_ms', runs).some(({ low }) => low > 0);
-  return proposeOne(hasDiverged ? 'convergence_ms' : 'recovery_ms', 95, runs, convergenceMs);
+  // A subject that does not converge may still have to serve again.
+  const hasConvergence = timesOf('convergence_ms', runs).length > 0;
+  return proposeOne(hasConvergence ? 'convergence_ms' : 'recovery_ms', 95, runs, convergenceMs);
 }
 
 const timesOf = (name: RecoveryMetric, runs: readonly Measurements[]) =>

@@ -154,7 +154,7 @@ test.each([
   [30, 300, 'convergence_ms < 2s in 95% of recoveries'],
   [30, 1800, 'convergence_ms < 3.6s in 95% of recoveries'],
   [30, 3000, 'convergence_ms < 5s in 95% of recoveries'],
-  [30, 0, 'recovery_ms < 2s in 95% of recoveries'],
+  [30, 0, 'convergence_ms < 2s in 95% of recoveries'],
   [30, 6000, 'none'],
   [10, 300, 'none'],
 ])('%i recoveries that converged within %i ms get the SLO %s', (length, slowestMs, expected) => {

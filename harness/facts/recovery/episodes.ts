@@ -2,27 +2,28 @@
  * Divides a run into recoveries. If it has `check` steps, each ends one, which has the faults since the check before.
  * Otherwise each group of overlapping faults that ended is one. Times are in ns.
  */
-import { isPartitionFault, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
-import type { CheckContext } from './checker.ts';
-import { withLeaderChanges } from './leader-changes.ts';
-import type { RecoveryWindow } from './metrics/recovery-times.ts';
-import { victimsOfFault } from './step-totals.ts';
-import type { StepRun } from './steps.ts';
-import { mergeIntervals } from './timeline/intervals.ts';
+import { isPermanent, type PlannedFault } from '../../../nemesis/registry.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
+import type { CheckContext } from '../checker.ts';
+import { withLeaderChanges } from '../leader-changes.ts';
+import type { RecoveryWindow } from '../metrics/recovery-times.ts';
+import type { StepRun } from '../steps.ts';
+import { mergeIntervals } from '../timeline/intervals.ts';
+import { victimsOfFault } from '../victims.ts';
+import { isBlocking } from './schedule.ts';
 
 type Source = Pick<CheckContext, 'plan' | 'timeline' | 'facts'>;
 
 const faultsById = ({ plan }: Source): Map<string, PlannedFault> =>
   new Map(plan.faults.map((fault) => [fault.id, fault]));
 
-/** Returns the faults that ended. A cluster cannot converge while a blocking one is active. */
+/** Returns the faults that ended. */
 export function endedFaults(source: Source) {
   const planned = faultsById(source);
   return source.timeline.faults.flatMap((window) => {
     const fault = planned.get(window.id);
     if (fault === undefined || isPermanent(fault) || window.until === Infinity) return [];
-    return { ...window, fault, isBlocking: isPartitionFault(fault) || processOf(fault) !== undefined };
+    return { ...window, fault, isBlocking: isBlocking(fault) };
   });
 }
 

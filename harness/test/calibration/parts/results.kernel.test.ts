@@ -1,0 +1,73 @@
+/** What a check waits for, and what the result says about it. The times are wide enough for a busy host. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { whySystemCannotRun } from '../../../clusters/netns/requirements.testkit.ts';
+import type { Step } from '../../../library/types.ts';
+import { READ_REPAIR, type RecoveryMetric } from '../../../model/results/recoveries.ts';
+import type { RunVerdict } from '../../../model/verdict.ts';
+import { PARTITION, runParts } from './parts.testkit.ts';
+
+const steps: readonly Step[] = [PARTITION, 'check'];
+const upperBound = ({ recoveries = [] }: Pick<RunVerdict, 'recoveries'>, metric: RecoveryMetric) =>
+  recoveries[0]?.times[metric]?.[1];
+
+describe.skipIf(await whySystemCannotRun('node', 'install Node.js'))('a check', () => {
+  it('counts the best-effort broadcasts that are missing, and does not time them', async () => {
+    const { recoveries: [recovery] = [], runDir } = await runParts('broadcasts', [-1], { steps });
+    expect(recovery?.missingBroadcasts).toBeGreaterThan(0);
+    expect(recovery?.times).not.toHaveProperty('broadcasts_convergence_ms');
+    expect((recovery?.atMs ?? 0) + 1000 + (recovery?.times.convergence_ms?.[1] ?? Infinity)).toBeLessThan(
+      recovery?.checkedAtMs ?? 0,
+    );
+    expect(readFileSync(join(runDir ?? '', 'report.html'), 'utf8')).toMatch(
+      /converged in .*: views .*, data .*, service .* best-effort broadcasts? had not .* pauses the load/,
+    );
+  });
+
+  it('waits for reliable broadcasts', async () => {
+    const verdict = await runParts('broadcasts', [2000], { steps }, { broadcast: 'reliable' });
+    expect(upperBound(verdict, 'broadcasts_convergence_ms')).toBeGreaterThan(1900);
+    expect(upperBound(verdict, 'recovery_ms')).toBeGreaterThan(1500);
+  });
+
+  it('sees views go wrong again', { retry: 2 }, async () => {
+    expect(upperBound(await runParts('rumor', [2000], { steps }), 'views_convergence_ms')).toBeGreaterThan(1900);
+  });
+
+  it('waits for preloaded keys', async () => {
+    const restart: Step[] = [{ kill: 'n3', for: '1s', restartWithoutState: true }, 'check'];
+    const verdict = await runParts('preload', [2500], { steps: restart, preload: 40, workload: ['register'] });
+    expect(upperBound(verdict, 'data_convergence_ms')).toBeGreaterThan(2400);
+  });
+
+  it('fails if only the requests of echo fail', async () => {
+    const slo = 'recovery_ms.max: "< 2s"';
+    const verdict = await runParts('service', [-1], { steps, workload: ['membership', 'echo'], slo });
+    const reasonOf = (name: string) => verdict.properties.find((each) => each.name === name)?.reason;
+    expect(reasonOf('steps')).toContain('echoes through n1, n2, n3 failed');
+    expect(reasonOf('final-availability')).toContain('echoes through n1, n2, n3 still failed');
+    expect([upperBound(verdict, 'service_convergence_ms'), verdict.slos[0]?.met]).toEqual([null, false]);
+  });
+
+  it.each([[{ steps }], [{ partition: 'one', time: '4s' }]])(
+    'says if only reads repair the data, with %j',
+    { retry: 2 },
+    async (options) => {
+      const slo = 'convergence_ms.max: "< 10s"';
+      const { caveats, slos } = await runParts('read-repair', [0], { ...options, workload: ['register'], slo });
+      expect(caveats).toContain(READ_REPAIR);
+      expect(slos).toMatchObject([{ status: 'unknown', reason: READ_REPAIR }]);
+    },
+  );
+
+  it('is not needed to name the parts, of which the service is then not observed', async () => {
+    const { recoveries = [], caveats = [], metrics } = await runParts('data', [400], { partition: 'one', time: '4s' });
+    expect(recoveries).toMatchObject([{ unobserved: ['service'] }]);
+    expect(Object.keys(metrics).filter((key) => /^\w+_convergence_ms/.test(key))).toEqual([
+      'views_convergence_ms',
+      'data_convergence_ms',
+    ]);
+    expect(caveats).not.toContain(READ_REPAIR);
+  });
+});
