@@ -217,8 +217,8 @@ export interface Declaration<Settings> {
     context?: SettingContext,
   ) => IgnoredSettings;
   /**
-   * The properties that it guarantees, each with its fault model. An adapter's own claims replace the default ones of
-   * `convergence`, `detection`, `lost-writes` and `linearizability`.
+   * The properties that it guarantees, each with its fault model. An adapter also has the claims that follow from its
+   * workloads, bounds and guarantees. An entry here replaces only the one about its property.
    */
   readonly claims: readonly Claim<Settings>[];
   /** Returns the deadlines that it guarantees. */

@@ -3,7 +3,6 @@
  * others.
  */
 
-import { addTo } from '../../impl/primitives/entries.ts';
 import { METRICS } from '../facts/metrics/catalogue.ts';
 import type { MetricSpec } from '../facts/metrics/declaration.ts';
 import { ADAPTATION_METRICS } from '../facts/metrics/declarations/adaptation.ts';
@@ -14,13 +13,11 @@ import { MEMBERSHIP_METRICS } from '../facts/metrics/declarations/membership.ts'
 import { OUTAGES_METRICS } from '../facts/metrics/declarations/outages.ts';
 import { VIEW_SIZE_METRICS } from '../facts/metrics/declarations/view-size.ts';
 import { BROADCAST_WORKLOADS } from '../model/claims/broadcast-claims.ts';
-import type { FallbackClaim } from '../model/claims/channel-claims.ts';
+import { type AdapterWorkload, GUARANTEE_CHECKS, isAdapterWorkload } from '../model/claims/declared-checks.ts';
 import { withRefutation } from '../model/claims/refutation-claim.ts';
 import { definitionOf, type PropertyName, propertiesWhere } from '../model/properties/catalogue.ts';
 import type { SystemWith } from '../model/systems/system-capabilities.ts';
-import { listed } from '../util/format.ts';
 import { type ClientMethod, clientMethodsOf, reportsDeliveries } from './client-methods.ts';
-import { broadcastDeclarationOf } from './declared-broadcast.ts';
 
 export interface Support<Name = string> {
   readonly name: Name;
@@ -30,21 +27,24 @@ export interface Support<Name = string> {
 
 type Need = Extract<ClientMethod, 'view' | 'operate' | 'numbers' | 'deliveries'>;
 
-const each = <T>(names: readonly string[], value: T) => names.map((name) => [name, value] as const);
-
-/** The workloads that a real system can run, with what they need of its client. */
-const WORKLOAD_NEEDS = new Map<string, readonly Need[]>([
-  ['membership', ['view']],
-  ['register', ['operate', 'view']],
-  ['g-set', ['operate', 'numbers', 'view']],
-  ...each<readonly Need[]>(BROADCAST_WORKLOADS, ['operate', 'deliveries']),
-  ...each<readonly Need[]>(['lin-kv', 'kafka', 'txn-rw-register', 'echo', 'unique-ids'], ['operate']),
-]);
+/** What each workload needs of the client. */
+const WORKLOAD_NEEDS: Record<AdapterWorkload, readonly Need[]> = {
+  membership: ['view'],
+  register: ['operate', 'view'],
+  'g-set': ['operate', 'numbers', 'view'],
+  broadcast: ['operate', 'deliveries'],
+  'reliable-broadcast': ['operate', 'deliveries'],
+  'lin-kv': ['operate'],
+  kafka: ['operate'],
+  'txn-rw-register': ['operate'],
+  echo: ['operate'],
+  'unique-ids': ['operate'],
+};
 
 const VIEWS = ['membership'];
 const DATA = ['register', 'g-set'];
 const KEYS = ['register', 'lin-kv'];
-const CLIENT_WORKLOADS = [...WORKLOAD_NEEDS.keys()].filter((name) => name !== 'membership');
+const CLIENT_WORKLOADS = Object.keys(WORKLOAD_NEEDS).filter((name) => name !== 'membership');
 
 /** Returns the workloads of which a property needs one. */
 function needsOf(property: PropertyName): readonly string[] | undefined {
@@ -83,7 +83,7 @@ export class AdapterSupport {
   }
 
   workload(name: string): Support | undefined {
-    return WORKLOAD_NEEDS.has(name) ? { name, missing: this.#missingFor([name]) } : undefined;
+    return isAdapterWorkload(name) ? { name, missing: this.#missingFor([name]) } : undefined;
   }
 
   /** Whether a claim of the property could be checked. `workloads` are those that it is checked on. */
@@ -107,24 +107,10 @@ export class AdapterSupport {
     return [...new Set([...propertiesWhere(({ isSuggested }) => isSuggested), ...claimed])]
       .flatMap((name) => this.claim(name) ?? [])
       .map(({ name, missing }) => {
-        const declaration = name === 'ghosts' ? 'retentionMs' : (broadcastDeclarationOf(name) ?? 'an entry in claims');
+        const [declaration = 'an entry in claims'] =
+          Object.entries(GUARANTEE_CHECKS).find(([, [first]]) => first === name) ?? [];
         return { name, missing: missing ?? (claimed.includes(name) ? undefined : declaration) };
       });
-  }
-
-  /** The properties that the adapter itself claims, and that no run can check. */
-  get uncheckedClaims(): PropertyName[] {
-    return this.#system.claims
-      .filter(({ strength, isDefault }: FallbackClaim) => strength !== 'none' && isDefault !== true)
-      .map(({ property }) => property)
-      .filter((property) => whyUnsupported(this.claim(property)) !== undefined);
-  }
-
-  /** Describes `uncheckedClaims`, in one line for each cause. */
-  get claimCaveats(): string[] {
-    const byCause = new Map<string | undefined, string[]>();
-    for (const property of this.uncheckedClaims) addTo(byCause, whyUnsupported(this.claim(property)), property);
-    return [...byCause].map(([why, properties]) => `the claim of ${listed(properties)} is not checked: ${why}`);
   }
 
   get metrics(): Support[] {
@@ -136,7 +122,9 @@ export class AdapterSupport {
     // Views are read whatever the workloads are.
     const declared = alternatives.filter((name) => name === 'membership' || this.#system.workloads.includes(name));
     if (declared.length === 0) return `'${alternatives[0]}' in workloads`;
-    const unmet = declared.map((name) => WORKLOAD_NEEDS.get(name)?.find((need) => !this.#has(need)));
+    const unmet = declared
+      .filter(isAdapterWorkload)
+      .map((name) => WORKLOAD_NEEDS[name].find((need) => !this.#has(need)));
     if (unmet.includes(undefined)) return undefined;
     return `${unmet[0] === 'deliveries' ? 'onDelivery() or ' : ''}${unmet[0]}() in the client`;
   }

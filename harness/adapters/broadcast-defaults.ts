@@ -1,49 +1,47 @@
 /** The defaults of a custom adapter that reports deliveries. */
 
 import { BROADCAST_WORKLOADS } from '../model/claims/broadcast-claims.ts';
-import { DEFAULT_CLAIM_SOURCE, DEFAULT_CLAIMS, type FallbackClaim } from '../model/claims/channel-claims.ts';
-import { definitionOf } from '../model/properties/catalogue.ts';
+import { UserError } from '../model/errors.ts';
 import type { AnySystem } from '../model/system.ts';
 import { clientMethodsOf, reportsDeliveries } from './client-methods.ts';
 import { withOverrides } from './flat-adapter.ts';
+import { DEFAULT_BOUNDS } from './implied-claims.ts';
 
 const DELIVERY_MS = 10_000;
 
-const DEFAULT = {
-  strength: 'guaranteed',
-  source: `${DEFAULT_CLAIM_SOURCE}: the adapter reports deliveries`,
-  isDefault: true,
-} as const;
-const CLAIMS: readonly FallbackClaim[] = [
-  {
-    property: 'delivery',
-    ...DEFAULT,
-    statement: 'every delivered value was published, and no process delivers it twice',
-  },
-  { property: 'coverage', ...DEFAULT, statement: 'without faults, every broadcast reaches all other members' },
-];
+const hasBroadcasts = ({ workloads }: AnySystem): boolean =>
+  BROADCAST_WORKLOADS.some((name) => workloads.includes(name));
 
-/** Adds the claims and the bound that the adapter leaves out. Without `view`, the system's role is dissemination. */
-export function withBroadcastDefaults(system: AnySystem): AnySystem {
-  if (!BROADCAST_WORKLOADS.some((name) => system.workloads.includes(name))) return system;
+/** Throws a UserError for a `broadcast` that is no guarantee of a workload. */
+export function checkBroadcastGuarantee(system: AnySystem): void {
+  const { broadcast, workloads } = system;
+  // An adapter may have a helper of this name.
+  if (!broadcast || typeof broadcast === 'function' || typeof broadcast === 'object') return;
+  if (broadcast !== 'reliable' && broadcast !== 'total-order') {
+    const hint = "use 'reliable' or 'total-order'";
+    throw new UserError("the adapter's broadcast is no known guarantee", String(broadcast), hint);
+  }
+  if (hasBroadcasts(system)) return;
+  const hint = "add 'broadcast' to its workloads";
+  throw new UserError('the adapter declares a broadcast, but no workload sends one', workloads.join(', '), hint);
+}
+
+/** Adds the bound that the adapter leaves out. Without `view`, the system's role is dissemination. */
+export function withBroadcastDefaults(system: AnySystem, hasBounds: boolean): AnySystem {
+  if (!hasBroadcasts(system)) return system;
   const methods = clientMethodsOf(system);
   if (!reportsDeliveries(methods)) return system;
-  const hasView = methods.has('view');
-  const declared =
-    system.claims.length > 0
-      ? system.claims
-      : DEFAULT_CLAIMS.filter(({ property }) => definitionOf(property).checks !== 'deliveries');
-  const kept = declared.filter(
-    ({ property, isDefault }: FallbackClaim) =>
-      hasView || !(isDefault && (property === 'convergence' || property === 'detection')),
-  );
+  const isReliable =
+    typeof system.broadcast === 'string' || system.claims.some(({ property }) => property === 'broadcast-safety');
   return withOverrides(system, {
-    claims: [...kept, ...CLAIMS.filter(({ property }) => kept.every((claim) => claim.property !== property))],
-    bounds: (settings, conditions) => ({
-      ...(conditions.load.has('broadcast') && { deliveryMs: DELIVERY_MS }),
-      ...system.bounds(settings, conditions),
-    }),
-    ...(!hasView && withoutView(system)),
+    bounds(settings, conditions) {
+      const all = system.bounds(settings, conditions);
+      const stated = hasBounds || methods.has('view') ? all : { convergenceMs: DEFAULT_BOUNDS.convergenceMs };
+      // A reliable broadcast is also due after a fault, when members may first have to reconnect.
+      const deliveryMs = Math.max(DELIVERY_MS, (isReliable && stated.convergenceMs) || 0);
+      return { ...(conditions.load.has('broadcast') && { deliveryMs }), ...stated };
+    },
+    ...(!methods.has('view') && withoutView(system)),
   });
 }
 

@@ -54,6 +54,7 @@ export function notesOf(
     ...notes('membership', ...assistanceTexts(run)),
     ...notes('evidence', whyUnchecked && `failure detection was not checked: ${whyUnchecked}`, partlyCheckedText(run)),
     ...notes('evidence', ...properties.map(excusedDetectionsText)),
+    ...notes('evidence', ...properties.map(({ details }) => details?.chanceNote?.toString())),
     ...notes(
       'host',
       contentionText([run]),

@@ -5,27 +5,19 @@
 
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 import { findProgram } from '../../clusters/requirements.ts';
-import { conditionsOf } from '../../model/claims/conditions.ts';
 import { UnavailableError, UserError } from '../../model/errors.ts';
 import type { Plan, PlannedConfig } from '../../model/plan.ts';
 import { nonMemberNamesOf } from '../../model/plans/non-members.ts';
 import type { Upgradable } from '../../model/plans/upgrade.ts';
 import type { AnySystem } from '../../model/system.ts';
 import type { SystemWith } from '../../model/systems/system-capabilities.ts';
-import { checkKeys } from '../../subjects/unknown-keys.ts';
 
-/** Throws a UserError. `where` is undefined for real processes. */
-export function checkSystemPlan(
-  plan: Plan,
-  system: Upgradable<SystemWith<'core' | 'configImport'>>,
-  where?: 'sim',
-): void {
+/** Throws a UserError. */
+export function checkSystemPlan(plan: Plan, system: Upgradable<SystemWith<'core' | 'configImport'>>): void {
   checkPreload(plan);
   const channel = plan.channels.find(({ protocol }) => protocol === system.name);
   checkConfig(channel?.config, system);
   checkConfig(channel?.upgrade?.config, system.newVersion ?? system);
-  if (channel === undefined) return;
-  checkKeys(system.name, 'bounds()', system.bounds(channel.settings, conditionsOf(plan, where ?? 'local')), 'warn');
 }
 
 /** Throws a UserError for a dependency that could not start. */

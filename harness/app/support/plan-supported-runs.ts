@@ -32,7 +32,7 @@ export async function planSupportedRuns(
   const variants = hasVariants(options) ? Math.min(runs ?? 1, VARIANT_COUNT) : 1;
   for (let run = 1; run <= variants; run++)
     checkSupport(planned.at(run), subjectOf(planned.first, given), { ...request, unplanned });
-  const gaps = checkAdapterGaps(given.only, planned.first, options.workload);
+  const gaps = checkAdapterGaps(given.only, planned.first);
   const { warnings } = planned;
   return { ...planned, warnings: (cluster) => [...gaps, ...warnings(cluster)] };
 }

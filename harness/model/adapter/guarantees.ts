@@ -4,7 +4,7 @@ import type { Declared } from './core.ts';
 export interface GuaranteesCapability<Settings> extends Declared<Settings, 'claims' | 'converges' | 'retentionMs'> {
   /**
    * Claims that each key is linearizable, and that no acknowledged write is lost while a majority of members keeps or
-   * has recovered its state. Omit it if the adapter declares `claims`.
+   * has recovered its state. An entry in `claims` for either property can narrow that fault model.
    */
   readonly isLinearizable?: true | undefined;
   /**

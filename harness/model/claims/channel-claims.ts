@@ -19,6 +19,7 @@ import { newSideOf } from '../plans/upgrade.ts';
 import { definitionOf } from '../properties/catalogue.ts';
 import { dataCaveats } from '../systems/system-data.ts';
 import { declarationOf, isProgram, isSystem } from './declarations.ts';
+import { claimsOfBounds } from './declared-checks.ts';
 import { boundsOnNetwork } from './network-bounds.ts';
 import { isDerived, withRefutation } from './refutation-claim.ts';
 import { guaranteesOf } from './weaker-claims.ts';
@@ -89,6 +90,8 @@ export const DEFAULT_CLAIM_SOURCE = "hearsay's default";
 export type FallbackClaim = Claim<unknown> & {
   /** hearsay supplied the claim, because the protocol or system makes none. */
   readonly isDefault?: boolean;
+  /** It follows from another field of the adapter, and is no entry of its `claims`. */
+  readonly isImplied?: true;
   /** `--strict` removed its fault model, so Byzantine members excuse no violation either. */
   readonly isStrict?: true;
 };
@@ -148,8 +151,10 @@ export function checkedChannels(
               retentionOf(protocol, settings, entry, conditions),
               next === undefined ? 0 : retentionOf(next.protocol, next.settings, entry, conditions),
             );
-    const implied =
-      retentionMs === undefined || claims.some(({ property }) => property === 'ghosts') ? [] : [GHOSTS_CLAIM];
+    const implied = [
+      ...(retentionMs === undefined ? [] : [GHOSTS_CLAIM]),
+      ...('connect' in protocol ? claimsOfBounds(bounds, conditions) : []),
+    ].filter((one) => claims.every(({ property }) => property !== one.property));
     const common = {
       name: channel.name,
       plan: channel,

@@ -42,7 +42,7 @@ export const BROADCAST = {
     countsUndelivered: true,
   },
   'broadcast-safety': {
-    doc: 'each broadcast is delivered by all correct members, once and unchanged, or by none',
+    doc: 'each broadcast is delivered by all correct members, once, unchanged and within a bound, or by none',
     held: 'correct members delivered the same messages',
     violated: 'reliable broadcasts were lost, duplicated or altered',
     forms: {
@@ -50,6 +50,7 @@ export const BROADCAST = {
       duplicate: 'a member delivered a broadcast twice',
       altered: 'members delivered different values for one broadcast',
       unwritten: 'a member delivered what had not been sent',
+      late: 'a correct member delivered a broadcast, but after the bound',
     },
     workloads: ['reliable-broadcast'],
     adapterNeeds: ['broadcast', 'reliable-broadcast'],

@@ -19,30 +19,62 @@ function adapter(methods: readonly string[], workloads: readonly string[], claim
 
 const planOf = (system: AnySystem, workload?: string[]) =>
   planFromOptions(managedSystem(system, 'x.mjs', []), { seed: '1', time: 3000, workload });
-const check = (system: AnySystem, workload?: string[]) => checkAdapterGaps(system, planOf(system, workload), workload);
+const check = (system: AnySystem, workload?: string[]) => checkAdapterGaps(system, planOf(system, workload));
 
 it.each([
   ['broadcast', ['view', 'operate'], 'onDelivery() or deliveries()'],
   ['g-set', ['view', 'operate'], 'numbers()'],
   ['register', ['view'], 'operate()'],
-])('refuses an unchecked %s if it is asked for, and otherwise warns', (workload, methods, missing) => {
+])('refuses an unchecked %s', (workload, methods, missing) => {
   const system = adapter(methods, ['membership', workload]);
-  expect(() => check(system, ['membership', workload])).toThrow(`add ${missing} in the client`);
-  expect(check(system)).toEqual([expect.stringContaining(`${workload} runs unchecked: the adapter lacks ${missing}`)]);
+  expect(() => check(system)).toThrow(`add ${missing} in the client`);
+  expect(check(system, ['membership'])).toEqual([]);
 });
 
-it('refuses a default workload on which a claim depends', () => {
-  const system = adapter(['view', 'operate'], ['membership', 'broadcast'], ['coverage']);
-  expect(() => check(system)).toThrow('its claim of coverage');
+const STORE = { workloads: ['membership', 'register'] };
+const withBounds = (bounds: unknown) => ({ bounds: () => bounds });
+const declaring = (fields: object, methods = ['view', 'operate', 'onDelivery']): AnySystem => {
+  const connect = () => Object.fromEntries([...methods, 'close'].map((name) => [name, () => undefined]));
+  return completeAdapter({ name: 'x', program: 'x', command: () => ({}), connect, ...fields }, 'x.mjs');
+};
+
+it.each<[hint: string, refused: object, fixed: object]>([
+  ["add 'register' in workloads", { claims: [claim('lost-writes')] }, STORE],
+  ['did you mean detection?', { claims: [claim('detecton')] }, { claims: [claim('detection')] }],
+  ['only protocols have it', { ...STORE, claims: [claim('version-order')] }, { claims: [] }],
+  ['did you mean none?', { claims: [{ ...claim('detection'), strength: 'None' }] }, { claims: [] }],
+  ['two claims', { claims: [claim('detection'), claim('detection')] }, { claims: [claim('detection')] }],
+  ['return refutationMs', { claims: [claim('accuracy')] }, withBounds({ refutationMs: 1000 })],
+  ['set isLinearizable: true', { workloads: ['lin-kv'] }, { isLinearizable: true }],
+  ["add 'register' in workloads", { isLinearizable: true }, STORE],
+  [
+    'contradicts',
+    { ...STORE, isLinearizable: true, claims: [{ ...claim('linearizability'), strength: 'none' }] },
+    { claims: [] },
+  ],
+  ['write isLinearizable', { ...STORE, linearizable: true }, { linearizable: undefined }],
+  ['write claims', { claim: [claim('accuracy')] }, { claim: 'of something else' }],
+  ['write bounds', { bound: () => ({}) }, { bound: undefined, rounds: () => 3 }],
+  ['write detectionMs', withBounds({ detection: 1000 }), withBounds({ detectionMs: 1000 })],
+  ['unknown bound', withBounds({ electionMs: 1000 }), withBounds({})],
+  ['number of milliseconds', withBounds({ detectionMs: '3s' }), withBounds({ detectionMs: 3000 })],
+  ['number of milliseconds', withBounds({ detectionMs: Number.NaN }), withBounds({ detectionMs: undefined })],
+  ["add 'broadcast' in workloads", withBounds({ deliveryMs: 1000 }), { workloads: ['broadcast'] }],
+  ["add 'register' in workloads", withBounds({ serviceMs: 1000 }), STORE],
+  [
+    'add serviceMs',
+    { ...STORE, ...withBounds({ backInServiceMs: 9 }) },
+    withBounds({ backInServiceMs: 9, serviceMs: 9 }),
+  ],
+])('refuses what nothing would check: %s', (hint, refused, fixed) => {
+  expect(() => check(declaring(refused))).toThrow(hint);
+  expect(check(declaring({ ...refused, ...fixed }))).toEqual([]);
 });
 
-it('names claims that no workload checks, before the run and in its report', () => {
-  const system = adapter(['view'], ['membership'], ['convergence', 'lost-writes', 'detecton']);
-  expect(check(system)).toEqual([
-    expect.stringContaining("'register' in workloads"),
-    expect.stringContaining('detecton'),
-  ]);
-  expect(system.caveat).toMatch(/lost-writes is not checked.*detecton is not checked/);
+it("refuses a bound on views that the client lacks, but not hearsay's own", () => {
+  const bus = (fields: object) => declaring({ workloads: ['broadcast'], ...fields }, ['operate', 'onDelivery']);
+  expect(check(bus({}))).toEqual([]);
+  expect(() => check(bus(withBounds({ detectionMs: 1000 })))).toThrow('add view() in the client');
 });
 
 it.each([
@@ -62,7 +94,7 @@ it.each([
 
 it.each([...systems])('supports all claims and workloads of %s, and broadcasts only on request', (_, system) => {
   const support = new AdapterSupport(system);
-  expect(support.uncheckedClaims).toEqual([]);
+  expect(check(completeAdapter({ ...system, name: 'copy' }, 'copy.mjs'))).toEqual([]);
   for (const name of system.workloads) expect(support.workload(name)).toEqual({ name, missing: undefined });
   expect(planOf(system).operations.map(({ f }) => f)).not.toContain('broadcast');
 });

@@ -195,7 +195,7 @@ describe('broadcast-safety checker', () => {
         else test.planned(100 + i, origin, 'w', 'b', 'broadcast', value);
         if (origin === 'n4' && random.int(2) === 0) continue;
         for (const member of random.shuffle([...MEMBERS]))
-          deliver(test, 200 + random.int(9000), [member], origin, i, value);
+          deliver(test, 200 + random.int(900), [member], origin, i, value);
       }
       expect(check(finish(test)), String(seed)).toMatchObject({ verdict: 'valid', violations: 0 });
     }
@@ -233,6 +233,7 @@ describe('the result of broadcast-safety', () => {
         noDuplication: 0,
         integrity: 0,
         consistency: 0,
+        timeliness: 0,
         totality: 0,
         deliveries: 4,
         pending: 0,
@@ -285,7 +286,7 @@ describe('a missing delivery', () => {
     ['the bound ends with the final reads', 'undelivered', () => send(history(), 11_000, 'n1', 0, 'a')],
     [
       'it was first delivered late',
-      'undelivered',
+      'late,undelivered',
       () => deliver(send(history(), 100, 'n1', 0, 'a'), 11_500, ['n1'], 'n1', 0, 'a'),
     ],
     ['a member restarts too late', 'unknown', () => reaching(['n1']).member('n2', 300, 'crash').up('n2', 11_001, 1, 2)],

@@ -6,7 +6,8 @@
  * - no duplication: each member delivers it at most once;
  * - integrity: with a correct origin, members deliver only what that origin broadcast;
  * - consistency: no two correct members deliver different values;
- * - totality: if one correct member delivers, all do.
+ * - totality: if one correct member delivers, all do;
+ * - timeliness: they do so within the delivery bound (late-deliveries.ts).
  *
  * Validity and totality are checked only if the broadcast (or first delivery) is followed by a period as long as the
  * delivery bound, with no fault and all correct members up. Otherwise a missing delivery makes the result unknown.
@@ -23,13 +24,14 @@ import type { ObserveLine } from '../../../harness/model/history.ts';
 import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import type { Form } from '../../../harness/model/properties/catalogue.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatTimestamp, names, plural } from '../../../harness/util/format.ts';
+import { formatDuration, formatTimestamp, names, plural } from '../../../harness/util/format.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { BoundClock } from '../common/bound-clock.ts';
 import { claimOf, conclude, declaredClaim, unplannedLosses, whyIncomplete, whyNotPlanned } from '../common/claims.ts';
 import { NO_EXEMPTIONS } from '../common/exemptions.ts';
 import { disturbances, downtimes, firstGapStart, mergeIntervals } from '../common/fault-free-intervals.ts';
 import { withError } from '../common/rejections.ts';
+import { type LateDelivery, lateDeliveries } from './late-deliveries.ts';
 import { OverdueDeliveries, type OverdueDelivery } from './overdue-deliveries.ts';
 
 export function createBroadcastSafetyChecker(context: CheckContext): Checker {
@@ -50,7 +52,7 @@ export function createBroadcastSafetyChecker(context: CheckContext): Checker {
   };
 }
 
-type BroadcastProperty = 'validity' | 'noDuplication' | 'integrity' | 'consistency' | 'totality';
+type BroadcastProperty = 'validity' | 'noDuplication' | 'integrity' | 'consistency' | 'totality' | 'timeliness';
 
 /** Describes the broadcasts that violate each sub-property. */
 const VIOLATION_TEXT: Readonly<Record<BroadcastProperty, string>> = {
@@ -59,6 +61,7 @@ const VIOLATION_TEXT: Readonly<Record<BroadcastProperty, string>> = {
   integrity: 'delivered with a value that was not sent',
   consistency: 'delivered with different values',
   totality: 'delivered by only some members',
+  timeliness: 'delivered after the bound',
 };
 
 const FORMS: Readonly<Record<BroadcastProperty, Form>> = {
@@ -67,6 +70,7 @@ const FORMS: Readonly<Record<BroadcastProperty, Form>> = {
   integrity: 'unwritten',
   consistency: 'altered',
   totality: 'undelivered',
+  timeliness: 'late',
 };
 
 class SafetyChecker {
@@ -76,7 +80,7 @@ class SafetyChecker {
   /** Those of `#violations` that are not a missing delivery. */
   readonly #unsafe = new Violations();
   readonly #violations = new Violations();
-  readonly #counts = { validity: 0, noDuplication: 0, integrity: 0, consistency: 0, totality: 0 };
+  readonly #counts = { validity: 0, noDuplication: 0, integrity: 0, consistency: 0, totality: 0, timeliness: 0 };
   /** The broadcast instances that violated each sub-property. */
   readonly #violatedInstances = new Map<BroadcastProperty, Set<number>>();
   /** Whether each member is correct, by roster index. */
@@ -116,7 +120,7 @@ class SafetyChecker {
     this.#counts[property]++;
     this.#violatedInstances.set(property, (this.#violatedInstances.get(property) ?? new Set()).add(instance));
     // A missing delivery could have come until the end, and any member's votes may have caused a wrong one.
-    const isLiveness = property === 'validity' || property === 'totality';
+    const isLiveness = property === 'validity' || property === 'totality' || property === 'timeliness';
     if (!isLiveness) this.#unsafe.add(FORMS[property], summary, lines, at);
     const time = isLiveness ? missedAt : at;
     this.#violations.addAt(FORMS[property], { members: this.log.roster, time, stall }, summary, lines, at);
@@ -162,6 +166,7 @@ class SafetyChecker {
     const clock = new BoundClock([], () => Infinity, disturbed);
     const obliging = requiresByzantineBroadcasts(context, this.#channel) ? conditions.byzantine : [];
     const overdue = this.#overdue.find(claimed.exemptions);
+    const lateOf = lateDeliveries(context, this.#channel, log, claimed);
     let pending = 0;
     let checked = 0;
     for (let instance = 0; instance < log.instances; instance++) {
@@ -184,6 +189,7 @@ class SafetyChecker {
       checked++;
       if (miss !== undefined) this.#addOverdue(instance, miss);
       if (miss !== undefined && miss.stall === undefined) continue;
+      this.#addLate(instance, lateOf(instance));
       const undelivered = log
         .notDeliveredBy(instance, required)
         .filter((member) => !(this.#channel.hasAdapterDeliveries && log.member(member) === origin));
@@ -212,7 +218,7 @@ class SafetyChecker {
     const findings = {
       checked,
       ...this.#violations.findings,
-      isLate: this.#counts.validity + this.#counts.totality === violations,
+      isLate: this.#unsafe.count === 0,
       inapplicable: whyNotPlanned('broadcasts', context, this.#channel.name),
       missing: this.#missingEvidence(checked, pending, lost),
       validReason: `${plural(checked, 'broadcast')} delivered by all ${required.length} correct members, with the same value`,
@@ -236,6 +242,18 @@ class SafetyChecker {
     return safety.violations > 0 || violations + pending === 0
       ? [{ ...safety, exemptions: result.exemptions }]
       : [safety, result];
+  }
+
+  #addLate(instance: number, all: readonly LateDelivery[]): void {
+    const ofCorrect = all.filter(({ line }) => this.#isCorrect(line.member));
+    const late = ofCorrect.find(({ stall }) => stall === undefined) ?? ofCorrect[0];
+    if (late === undefined) return;
+    const { line, start, stall } = late;
+    const slot = this.log.instanceOp.get(instance);
+    const summary = () =>
+      `${line.member} delivered ${this.log.name(instance)} at ${formatTimestamp(line.time)}, although its bound of ${formatDuration(this.#channel.bounds.deliveryMs ?? 0)} began at ${formatTimestamp(start)}.`;
+    const lines = () => [slot < 0 ? undefined : this.log.invokeLine(slot), line as Data];
+    this.#addViolation('timeliness', instance, summary, lines, line.time, { stall, time: line.time });
   }
 
   #addOverdue(instance: number, miss: OverdueDelivery): void {

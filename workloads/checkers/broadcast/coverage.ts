@@ -14,7 +14,7 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import { withoutCopied } from '../../../harness/model/plans/copied-members.ts';
 import { lengthHint } from '../../../harness/model/plans/steps.ts';
 import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
-import { formatTimestamp, names, percent, plural } from '../../../harness/util/format.ts';
+import { formatDuration, formatTimestamp, names, percent, plural } from '../../../harness/util/format.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
@@ -28,6 +28,7 @@ import { disturbances } from '../common/fault-free-intervals.ts';
 import { isMild, observedImpairments, severeIntervals, spansOf } from '../common/mild-faults.ts';
 import { withError } from '../common/rejections.ts';
 import { chernoffBound } from '../common/tail-bound.ts';
+import { lateDeliveries } from './late-deliveries.ts';
 
 /** Maximum probability of flagging a correct protocol, per sample. Half of it is spent on the per-member tests. */
 const ALPHA = 1e-9;
@@ -317,6 +318,7 @@ function takeSample(
     worst: undefined,
   };
   const spans: { from: number; until: number }[] = [];
+  const lateOf = lateDeliveries(context, channel, log, { property: 'coverage', exemptions: NO_EXEMPTIONS });
   let maxMissed = 0;
   for (let instance = 0; instance < log.instances; instance++) {
     const slot = log.instanceOp.get(instance);
@@ -324,7 +326,10 @@ function takeSample(
     sample.accepted++;
     const from = log.opInvokedAt.get(slot);
     const required = receivers.filter((i) => !(channel.hasAdapterDeliveries && log.member(i) === log.origin[instance]));
-    const missedBy = required.filter((member) => !log.everDelivered.has(instance, member));
+    const late = lateOf(instance).flatMap(({ line, stall }) => (stall === undefined ? line.member : []));
+    const missedBy = required.filter(
+      (member) => !log.everDelivered.has(instance, member) || late.includes(log.member(member)),
+    );
     // The run waits out the bound of a final broadcast only while a delivery is missing.
     const until = isFinal && missedBy.length === 0 ? log.lastAt.get(instance) : from + windowFrom(from);
     if (isDisturbed(from, Math.min(until, endAt)) || isStalled(from)) {
@@ -348,8 +353,8 @@ function takeSample(
     for (const member of receivers) {
       const counts = members.get(log.member(member));
       if (counts === undefined || log.member(member) === log.origin[instance]) continue;
-      if (log.everDelivered.has(instance, member)) counts.delivered++;
-      else counts.missed++;
+      if (missedBy.includes(member)) counts.missed++;
+      else counts.delivered++;
     }
     spans.push({ from, until: Math.max(from, Math.min(until, log.lastAt.get(instance) || from)) });
     if (missedBy.length > maxMissed) {
@@ -357,7 +362,7 @@ function takeSample(
       const missedNames = missedBy.map((member) => log.member(member));
       const lines: (Data | undefined)[] = [log.invokeLine(slot), log.firstLine(instance)];
       sample.worst = {
-        summary: `${log.name(instance)}, sent at ${formatTimestamp(from)} with no severe fault active, never reached ${names(missedNames)}.`,
+        summary: `${log.name(instance)}, sent at ${formatTimestamp(from)} with no severe fault active, ${late.length > 0 ? `did not reach ${names(missedNames)} within ${formatDuration(windowNs / 1e6)}` : `never reached ${names(missedNames)}`}.`,
         lines: lines.filter((line) => line !== undefined),
       };
     }

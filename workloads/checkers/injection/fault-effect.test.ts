@@ -29,7 +29,7 @@ test('is valid if every fault had an effect, and reports the counts', () => {
 
 const INEFFECTIVE: readonly (readonly [name: string, counts: EffectCounts])[] = [
   ['saw no messages', { 'kill-1': [1, 1] }],
-  ['affected none of the messages that it saw', { 'loss-1': [7, 0], 'kill-1': [1, 1] }],
+  ['affected none of the messages that it saw', { 'loss-1': [70, 0], 'kill-1': [1, 1] }],
 ];
 
 test.each(INEFFECTIVE)('a fault that %s makes the run unknown, and is named in the reason', (_, counts) => {
@@ -43,7 +43,7 @@ test('the reasons why a fault had no effect', () => {
   expect(INEFFECTIVE.map(([, counts]) => check([LOSS, KILL], counts).reason)).toMatchInlineSnapshot(`
     [
       "1 of 2 faults had no effect: loss-1 (there were no messages)",
-      "1 of 2 faults had no effect: loss-1 (affected 0 of 7 messages)",
+      "1 of 2 faults had no effect: loss-1 (affected 0 of 70 messages)",
     ]
   `);
 });
@@ -425,5 +425,49 @@ describe('a cold start without seeds', () => {
   test('is not blamed for a peer that another discovery fault may have supplied', () => {
     const run = runOf([NO_SEEDS, { ...NO_SEEDS, id: 'e', mode: 'stale' }], { d: [3, 3], e: [3, 3] });
     expect(resultOf(run.mark(500, 'n1', 'n2', 'alive')).verdict).toBe('valid');
+  });
+});
+
+describe('a fault on links that affected nothing', () => {
+  const CUT = { type: 'partition', shape: 'one', cuts: [{ from: ['n2'], to: ['n3'] }], ...window };
+  const cut = (id: string, more = {}) => ({ id, ...CUT, ...more }) as PlannedFault;
+  const KILLED = { 'kill-1': [1, 1] } as const;
+
+  /** n2 sends this many datagrams a second. */
+  function checkWithTraffic(perSecond: number, faults: readonly PlannedFault[], counts: EffectCounts) {
+    const history = new TestHistory({ channels: [], faults });
+    for (const { id, type, atMs } of faults) history.fault(atMs, id, type, 'start');
+    for (const { id, type, untilMs } of faults) history.fault(untilMs, id, type, 'end');
+    const counted = { 'x.udp': [perSecond, 100] } as const;
+    const line = { member: 'n2', life: 1, sent: counted, received: counted, dropped: {}, wallAheadMs: 0 };
+    history.add({ type: 'traffic', since: 1e9, time: 2e9, monotonicMs: 1000, ...line });
+    history.add({ type: 'effects', time: 14e9, counts });
+    return history.end(15_000).property(createFaultEffectChecker, 'fault-effect');
+  }
+
+  test.each<[string, string, number, PlannedFault[], EffectCounts]>([
+    ['10% loss that met 21 messages', 'valid', 2, [LOSS, KILL], { 'loss-1': [21, 0], ...KILLED }],
+    ['10% loss that met 70 messages', 'unknown', 2, [LOSS, KILL], { 'loss-1': [70, 0], ...KILLED }],
+    ['the only fault', 'unknown', 2, [LOSS], { 'loss-1': [21, 0] }],
+    ['a cut of a quiet link', 'valid', 2, [cut('cut-1'), KILL], KILLED],
+    ['a cut that a busy sender should have met', 'unknown', 200, [cut('cut-1'), KILL], KILLED],
+    ['a cut within another', 'valid', 200, [cut('cut-1'), cut('cut-2')], { 'cut-2': [50, 50] }],
+    [
+      'a cut within one of another transport',
+      'unknown',
+      200,
+      [cut('cut-1'), cut('cut-2', { transport: 'tcp' })],
+      { 'cut-2': [1, 1] },
+    ],
+  ])('%s is %s', (_, verdict, perSecond, faults, counts) => {
+    const result = checkWithTraffic(perSecond, faults, counts);
+    expect([result.verdict, 'chanceNote' in (result.details ?? {})]).toEqual([verdict, verdict === 'valid']);
+  });
+
+  test('says that members never used its transport', () => {
+    expect(checkWithTraffic(2, [cut('cut-1', { transport: 'tcp' }), KILL], KILLED)).toMatchObject({
+      verdict: 'unknown',
+      reason: '1 of 2 faults had no effect: cut-1 (members used only UDP, so remove transport: tcp)',
+    });
   });
 });

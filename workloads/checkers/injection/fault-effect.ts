@@ -1,8 +1,9 @@
 /**
  * Checks that each planned fault had an effect, from the counts of what it saw and affected at the point of injection.
  * A fault that affected nothing makes the run `unknown`, unless another fault kept all its targets down, or it is a
- * limit that members stayed below, one of many repetitions (role-effect.ts, repetition-effect.ts), or a variant of a
- * partition that cut only unused links (variant-effect.ts). So does a fault that reached only some of its members, a
+ * limit that members stayed below, one of many repetitions (role-effect.ts, repetition-effect.ts), a variant of a
+ * partition that cut only unused links (variant-effect.ts), or idle by chance beside a fault that had an effect
+ * (chance-effect.ts). So does a fault that reached only some of its members, a
  * leave or join that the system refused, and an operator step that did not take place (step-effect.ts).
  * Whether the effect is the right one is tested by the clusters' conformance suite, not here.
  */
@@ -32,6 +33,7 @@ import {
   strengthOf,
 } from '../../../nemesis/registry.ts';
 import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
+import { isIdleByChance, whyTransportIsUnused } from './chance-effect.ts';
 import { idleRepetitions } from './repetition-effect.ts';
 import { skippedRepetitions } from './role-effect.ts';
 import { stepEffectOf } from './step-effect.ts';
@@ -52,6 +54,10 @@ export function createFaultEffectChecker(context: CheckContext): Checker {
       const skipped = new Set(skippedRepetitions(context).map(({ id }) => id));
       const varied = new Set(variedPartitions(context).map(({ id }) => id));
       const idle = new Set(idleRepetitions(context).map(({ id }) => id));
+      const hadEffect = plan.faults.some(({ id }) => facts.effects?.[id]?.[1]);
+      const byChance = plan.faults.filter(
+        (fault) => hadEffect && !idle.has(fault.id) && isIdleByChance(context, fault),
+      );
       const hasSteps = plan.steps !== undefined;
       const evidence = {
         counts: facts.effects,
@@ -59,6 +65,8 @@ export function createFaultEffectChecker(context: CheckContext): Checker {
         skipped,
         varied,
         idle,
+        byChance: new Set(byChance.map(({ id }) => id)),
+        whyUnused: (fault: PlannedFault) => whyTransportIsUnused(context, fault),
         hasSteps,
         connections: facts.hosts?.connections,
       };
@@ -157,6 +165,8 @@ interface Evidence {
   readonly steps: readonly StepResult[];
   readonly skipped: ReadonlySet<string>;
   readonly idle: ReadonlySet<string>;
+  readonly byChance: ReadonlySet<string>;
+  readonly whyUnused: (fault: PlannedFault) => string | undefined;
   readonly hasSteps: boolean;
   readonly varied: ReadonlySet<string>;
   readonly connections: readonly FaultedConnection[] | undefined;
@@ -164,7 +174,7 @@ interface Evidence {
 
 function checkEffects(
   faults: readonly PlannedFault[],
-  { counts, steps, skipped, varied, idle, hasSteps, connections }: Evidence,
+  { counts, steps, skipped, varied, idle, byChance, whyUnused, hasSteps, connections }: Evidence,
   timeline: Timeline,
   isSilent: boolean,
 ): PropertyResult {
@@ -219,7 +229,8 @@ function checkEffects(
   const partial = new Set(faults.filter((fault) => missedTarget(fault, counts, timeline)).map(({ id }) => id));
   const isIdle = ({ fault, peak }: (typeof rows)[number]) =>
     idle.has(fault) && !exempt.has(fault) && peak === undefined;
-  const injected = rows.filter((row) => !row.isSkipped && !isIdle(row));
+  const unlucky = rows.filter(({ fault, peak }) => byChance.has(fault) && !exempt.has(fault) && peak === undefined);
+  const injected = rows.filter((row) => !row.isSkipped && !isIdle(row) && !unlucky.includes(row));
   const ineffective = injected.filter(
     ({ fault, hit: affected, peak }) =>
       partial.has(fault) ||
@@ -257,13 +268,20 @@ function checkEffects(
       idleIds.length === 0
         ? ''
         : `; ${plural(idleIds.length, 'more repetition')} affected nothing (${names(idleIds, 3)})`;
+    const chances = unlucky.map(({ fault, met, what }) => `${fault} (it met ${formatNumber(met)} ${what})`);
+    const chanceNote = chances.length > 0 && `by chance, ${names(chances, 3)} affected nothing`;
     const unreached = rows.flatMap(({ fault, hit, peak }) => (hit === 0 && peak ? `${fault} (${peak})` : []));
     const outcome =
       unreached.length === 0
         ? 'took effect'
         : `${checked === 1 ? 'was' : 'were'} injected; members stayed below the limit of ${names(unreached, 3)}`;
-    const reason = `${checked === 1 ? 'the fault' : `all ${checked} faults`} ${outcome}${exemptText}${redundantText}${skippedText}${idleText}`;
-    return { name: NAME, verdict: 'valid', reason, judged: checked, violations: 0, details };
+    const reason = `${checked === 1 ? 'the fault' : `all ${checked} faults`} ${outcome}${exemptText}${redundantText}${skippedText}${idleText}${chanceNote ? `; ${chanceNote}` : ''}`;
+    const noted = chanceNote ? { ...details, chanceNote } : details;
+    return { name: NAME, verdict: 'valid', reason, judged: checked, violations: 0, details: noted };
+  }
+  for (const fault of faults) {
+    const why = whyUnused(fault);
+    if (why !== undefined) reasons.set(fault.id, why);
   }
   const described = ineffective.map(
     ({ fault, what: unit, met: seen, hit: affected }) =>

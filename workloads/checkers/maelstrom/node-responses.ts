@@ -3,14 +3,14 @@ import type { CheckContext, MaybeResult } from '../../../harness/facts/checker.t
 import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
 import { canonicalJson } from '../../../harness/model/canonical-json.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import type { CheckedChannel, FallbackClaim } from '../../../harness/model/claims/channel-claims.ts';
 import { MEMBER_DOWN, NOTHING_TO_REQUEST, TIMEOUT_ERROR } from '../../../harness/model/history.ts';
 import { formatClientError } from '../../../harness/model/recorded/client-error.ts';
 import { formatTimestamp, names, plural, truncate } from '../../../harness/util/format.ts';
 import { addTo } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { explainFailure, findUnexecuted } from '../availability/availability.ts';
-import { claimOf, conclude, faultFreeSince, whyIncomplete } from '../common/claims.ts';
+import { claimOf, conclude, declaredClaim, faultFreeSince, whyIncomplete } from '../common/claims.ts';
 import { type ClientOperation, linesOf } from './client-operation.ts';
 
 /** A node is unresponsive once this many consecutive requests have timed out. */
@@ -160,7 +160,9 @@ export function checkResponses(
   }
   const wrong = violations.count;
   const echoes = operations.filter(({ invoked }) => invoked.f === 'echo');
-  findUnexecuted(context, echoes, 'an echo', violations);
+  // Listing the workload does not promise an echo during a fault.
+  const claim: FallbackClaim | undefined = declaredClaim(channel, 'answers');
+  if (claim?.isImplied !== true) findUnexecuted(context, echoes, 'an echo', violations);
   return conclude(claimed, {
     checked: succeeded.length,
     ...violations.findings,

@@ -8,7 +8,8 @@ import type { CheckContext, Checker, CountedAmount, MaybeResult } from '../../..
 import { lostByProcess } from '../../../harness/facts/copies.ts';
 import { fieldsOf } from '../../../harness/facts/data-fields.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import type { CheckedChannel, FallbackClaim } from '../../../harness/model/claims/channel-claims.ts';
+import { MAELSTROM_PROTOCOL } from '../../../harness/model/claims/declarations.ts';
 import type { CompletionLine, HistoryLine, InvokeLine, ObserveLine, ViewLine } from '../../../harness/model/history.ts';
 import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
@@ -33,7 +34,11 @@ const STATELESS_WORKLOADS = ['echo', 'unique-ids'];
 export function createNodesChecker(context: CheckContext): Checker {
   const checkers = new Map(
     context.channels
-      .filter((channel) => isMaelstromChannel(channel) || operationsPlanned(context, channel.name).has('add'))
+      .filter(
+        (channel) =>
+          isMaelstromChannel(channel) ||
+          ['add', 'echo', 'generate'].some((f) => operationsPlanned(context, channel.name).has(f)),
+      )
       .map((channel) => [channel.name, new NodesChecker(context, channel)]),
   );
   const hasProgram = context.channels.some(isMaelstromChannel);
@@ -60,9 +65,10 @@ export function createNodesChecker(context: CheckContext): Checker {
   };
 }
 
-function isMaelstromChannel({ claims }: CheckedChannel): boolean {
-  return claims.some(({ property }) => property === 'answers');
-}
+/** An adapter may have that name too. */
+const isMaelstromChannel = ({ plan, claims }: CheckedChannel): boolean =>
+  plan.protocol === MAELSTROM_PROTOCOL &&
+  claims.some(({ property, isImplied }: FallbackClaim) => property === 'answers' && !isImplied);
 
 class NodesChecker {
   readonly operations = new Map<number, ClientOperation>();
@@ -153,17 +159,25 @@ class NodesChecker {
 
   check(context: CheckContext): PropertyResult[] {
     const honest = this.#honest(context);
-    const [first] = this.operations.values();
-    if (first === undefined) return [];
-    const { workload } = first.invoked;
+    if (this.operations.size === 0) return [];
     const finalViews = this.#correctViews(context);
-    const results = COUNTER_WORKLOADS.includes(workload)
-      ? this.#checkCounter(context, honest, finalViews)
-      : elementOf(workload, 0, 0) !== undefined
-        ? this.#checkSet(context, honest, finalViews)
-        : STATELESS_WORKLOADS.includes(workload)
-          ? [checkResponses(context, this.#channel, honest)]
-          : [];
+    const workloads = new Set([...this.operations.values()].map(({ invoked }) => invoked.workload));
+    const ofWorkloads = <T>(isWanted: (workload: string) => boolean, check: (own: ClientOperation[]) => T[]): T[] =>
+      [...workloads].some(isWanted) ? check(honest.filter(({ invoked }) => isWanted(invoked.workload))) : [];
+    const results = [
+      ...ofWorkloads(
+        (name) => COUNTER_WORKLOADS.includes(name),
+        (own) => this.#checkCounter(context, own, finalViews),
+      ),
+      ...ofWorkloads(
+        (name) => elementOf(name, 0, 0) !== undefined,
+        (own) => this.#checkSet(context, own, finalViews),
+      ),
+      ...ofWorkloads(
+        (name) => STATELESS_WORKLOADS.includes(name),
+        (own) => [checkResponses(context, this.#channel, own)],
+      ),
+    ];
     return [...results, checkResponsiveness(context, this.#channel, honest)].filter((result) => result !== undefined);
   }
 

@@ -25,7 +25,7 @@ export function createOpenSimSystem(
   const old = loadService(go);
   const programs = { old, new: newGo === undefined ? old : loadService(newGo) };
   return (options, ofRun) => {
-    checkSystemPlan(options.plan, system, 'sim');
+    checkSystemPlan(options.plan, system);
     return new SystemCluster({ system, scripts, programs }, options, { ...simOptions, ...ofRun });
   };
 }
