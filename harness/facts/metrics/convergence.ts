@@ -108,7 +108,11 @@ function measureChecks(sink: MetricSink, { facts: { steps } }: CheckContext, rec
 function measureMerges(sink: MetricSink, { facts }: CheckContext, recoveries: Recoveries): void {
   const bounds = [...facts.views.keys()].flatMap((channel) => {
     const scopes = [channel];
-    return recoveries.mergesOf(channel).map(({ time, window }) => record(sink, 'merge_ms', scopes, time, window));
+    return recoveries
+      .mergesOf(channel)
+      .map(({ time: [earliest, latest], window, partitionedNs }) =>
+        record(sink, 'merge_ms', scopes, [earliest, latest - partitionedNs], window),
+      );
   });
   if (bounds.length > 0) sink.set('partitions_unmerged', bounds.filter(isPending).length);
 }

@@ -40,8 +40,10 @@ export interface Merge {
   readonly partition: FaultWindow;
   readonly window: Window;
   readonly time: Between;
-  /** How long it took at most, in ns. Undefined if the views did not recover. */
+  /** How long after the heal it ended at most, in ns. Undefined if the views did not recover. */
   readonly after: number | undefined;
+  /** How much of that time later partitions were active, under which no views can be right. */
+  readonly partitionedNs: number;
 }
 
 export class Recoveries {
@@ -111,11 +113,22 @@ export class Recoveries {
   mergesOf(channel: string): Merge[] {
     const { facts, timeline } = this.#context;
     if (facts.detectors.get(channel)?.isObserved !== true) return [];
-    return this.clocks.flatMap(({ fault, window }) => {
+    const partitions = mergeIntervals(
+      timeline.faults.filter(({ kind }) => isPartitionFault({ type: kind })).map(({ from, until }) => [from, until]),
+    );
+    const partitionedNs = (from: number, until: number): number => {
+      let [ns, index] = [0, countBefore(partitions.length, (at) => (partitions[at]?.[0] ?? 0) < from)];
+      for (let next = partitions[index]; next !== undefined && next[1] <= until; next = partitions[++index])
+        ns += next[1] - next[0];
+      return ns;
+    };
+    return this.clocks.flatMap(({ fault, window }): Merge | [] => {
       if (fault === undefined || !isPartitionFault({ type: fault.kind }) || fault.until >= timeline.lastTime) return [];
       const time = facts.recovery.viewsOf(channel, window);
       if (!isTimed(time)) return [];
-      return { partition: fault, window, time, after: time[1] === Infinity ? undefined : time[1] - window.start };
+      const merge = { partition: fault, window, time, after: undefined, partitionedNs: 0 };
+      if (time[1] === Infinity) return merge;
+      return { ...merge, after: time[1] - window.start, partitionedNs: partitionedNs(window.start, time[1]) };
     });
   }
 

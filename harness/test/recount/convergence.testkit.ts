@@ -210,7 +210,17 @@ export function recountConvergence(run: Run, tally: Tally): void {
       const [start, scopes] = [unblocked(until), [name, `after:${type}`]];
       const merged = type === 'partition' && until < run.end ? views?.(start) : undefined;
       if (typeof merged === 'object') {
-        tally.add('merge_ms', [name], sampleOf(start, merged));
+        const cuts = blocking.filter(({ type }) => type === 'partition');
+        const edges = [...new Set([start, ...cuts.flatMap((cut) => [cut.from, cut.until])])].sort((a, b) => a - b);
+        const isCut = (time: number) => cuts.some((cut) => cut.from <= time && time < cut.until);
+        // Only a partition that has ended by then counts.
+        const last = edges.findLast((edge) => edge <= merged[1] && !isCut(edge)) ?? start;
+        const cutNs = edges.reduce(
+          (sum, edge, index) =>
+            sum + (edge >= start && edge < last && isCut(edge) ? (edges[index + 1] ?? 0) - edge : 0),
+          0,
+        );
+        tally.add('merge_ms', [name], sampleOf(start, [merged[0], merged[1] - cutNs]));
         unmerged.push(merged[1] === Infinity);
       }
       const parts = Object.entries(stops).flatMap(([part, stopOf]) => {

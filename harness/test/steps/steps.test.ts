@@ -294,3 +294,8 @@ it.each(['one', 'halves', 'one-way'])(
     expect(metrics.partition_detection_ms).toHaveProperty('max', expect.closeTo(longestMs, -2));
   },
 );
+
+it('leaves the time under the next partition out of merge_ms', () => {
+  const { metrics } = run([{ repeat: 6, steps: [{ partition: 'halves', for: '3s' }, { sleep: '200ms' }] }], 'swim');
+  expect(metrics.merge_ms).toMatchObject({ count: 6, max: expect.toSatisfy((ms) => ms > 200 && ms < 2000) });
+});

@@ -6,7 +6,6 @@ import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { linksOf } from '../../../harness/model/fault.ts';
 import { effectOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
-import { coveredLength, mergeIntervals } from '../common/fault-free-intervals.ts';
 
 const MIN_CHANCE = 0.001;
 
@@ -33,38 +32,35 @@ const probabilityOf = (fault: PlannedFault): number =>
   ('probability' in fault ? fault.probability : 1) / (effectOf(fault).lossBurst ?? 1);
 
 /**
- * Estimates the messages on the fault's links, if each member spread what it sent at the time evenly over its peers.
- * Those that another partition cut are not among them. Without counts of the traffic, there is no estimate.
+ * Estimates the messages on the fault's links, if each member spread its messages evenly over its peers. Members send
+ * in bursts, so only the intervals of the traffic counts that lie within the fault count, and on each link only those
+ * in which no other partition took the messages. Without such counts there is no estimate.
  */
-function expectedMessages(context: CheckContext, fault: PlannedFault): number {
-  const { plan, timeline, facts } = context;
+function expectedMessages({ plan, timeline, facts }: CheckContext, fault: PlannedFault): number {
+  const { bucketNs, members: sent, transports } = facts.traffic;
   const window = timeline.faults.find(({ id }) => id === fault.id);
-  const { udp, tcp } = facts.traffic.transports;
-  if (window === undefined || udp + tcp === 0) return Infinity;
-  const [from, until] = [window.from, Math.min(window.until, timeline.lastTime)];
-  const cutting = timeline.faults
-    .filter((other) => other.id !== fault.id && other.from < until && other.until > from)
-    .flatMap((other) => {
-      const planned = plan.faults.find(({ id }) => id === other.id);
-      const isAlike = planned?.transport === undefined || planned.transport === fault.transport;
-      return planned?.type === 'partition' && isAlike && facts.effects?.[other.id]?.[1] ? { planned, other } : [];
-    });
+  const total = transports.udp + transports.tcp;
+  if (window === undefined || total === 0) return Infinity;
+  const partitions = plan.faults.filter(
+    ({ id, type, transport = fault.transport }) =>
+      type === 'partition' && transport === fault.transport && facts.effects?.[id]?.[1],
+  );
   const members = plan.members.map(({ name }) => name);
+  const end = Math.floor(Math.min(window.until, timeline.lastTime) / bucketNs);
   let expected = 0;
-  for (const sender of members) {
-    const perPeer = facts.traffic.sentBetween(sender, from, until) / (members.length - 1);
-    for (const receiver of members.filter((name) => name !== sender && hasLink(fault, sender, name))) {
-      const cuts = cutting.filter(({ planned }) => hasLink(planned, sender, receiver));
-      const cutNs = coveredLength(
-        mergeIntervals(cuts.map(({ other }) => [other.from - from, other.until - from])),
-        until - from,
-      );
-      expected += perPeer * (1 - cutNs / (until - from || 1));
+  for (let bucket = Math.ceil(window.from / bucketNs); bucket < end; bucket++) {
+    const active = timeline.faults.filter(
+      ({ from, until }) => from < (bucket + 1) * bucketNs && until > bucket * bucketNs,
+    );
+    const cutting = partitions.filter(({ id }) => active.some((other) => other.id === id));
+    for (const sender of members) {
+      const isCounted = (name: string): boolean =>
+        name !== sender && hasLink(fault, sender, name) && !cutting.some((other) => hasLink(other, sender, name));
+      expected +=
+        ((sent.get(sender)?.messagesAt[bucket] ?? 0) * members.filter(isCounted).length) / (members.length - 1);
     }
   }
-  return fault.transport === undefined
-    ? expected
-    : (expected * facts.traffic.transports[fault.transport]) / (udp + tcp);
+  return fault.transport === undefined ? expected : (expected * transports[fault.transport]) / total;
 }
 
 function hasLink(fault: PlannedFault, sender: string, receiver: string): boolean {

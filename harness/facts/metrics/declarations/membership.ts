@@ -155,8 +155,8 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
     title: 'partition recovery',
     doc: 'Time from the end of a partition until the views are right and stay right; 0 if they were.',
     sample:
-      'one partition that ended before the run did, in one membership protocol: its views_convergence_ms. If the protocol does not ' +
-      'converge, a view may lack members that it never listed',
+      'one partition that ended before the run did, in one membership protocol: its views_convergence_ms, less the later partitions within it. ' +
+      'If the protocol does not converge, a view may lack members that it never listed',
     clock: {
       from: 'as for convergence_ms',
       until: 'as for views_convergence_ms',
