@@ -1,4 +1,5 @@
 import { appendFileSync, copyFileSync, readFileSync } from 'node:fs';
+import { execa } from 'execa';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { isSameBuild } from '../../model/recorded/build.ts';
 import { loadProtocols } from '../load-custom-protocols.ts';
@@ -131,4 +132,17 @@ describe('in a git repository', () => {
     appendFileSync('new', '\0');
     expect((await both()).map(({ digest }, side) => digest === before[side]?.digest)).toEqual([true, false]);
   });
+});
+
+// The size of its folios there decides how much of an executable is resident.
+test('a new executable leaves the page cache before its runs', { tags: ['host'] }, async (context) => {
+  enterProject({});
+  const { stdout: fileSystem } = await execa('stat', ['--file-system', '--format=%T', '.']);
+  context.skip(fileSystem === 'tmpfs', 'the files of tmpfs exist only in the page cache');
+  copyFileSync('/usr/bin/perl', 'server');
+  const cachedBytes = async () => Number((await execa('fincore', ['--bytes', '-n', '-o', 'RES', 'server'])).stdout);
+  readFileSync('server');
+  expect(await cachedBytes()).toBeGreaterThan(0);
+  await buildOf({ system: 'serf', binary: './server' });
+  expect(await cachedBytes()).toBe(0);
 });

@@ -58,8 +58,8 @@ describe('turns', () => {
   it.each([
     ['2s', 'valid'],
     ['1ms', 'unknown'],
-  ])('count together for their effect: faults of 1ms, %s and 2s are %s', (length, verdict) => {
-    const inTurn = ['1ms', length, '2s'].map((each) => ({ loss: each === '1ms' ? '0.01%' : '90%', for: each }));
+  ])('need an effect of one of them: faults of 1ms, 1ms and %s are %s', (length, verdict) => {
+    const inTurn = ['1ms', '1ms', length].map((each) => ({ loss: each === '1ms' ? '0.01%' : '90%', for: each }));
     expect(propertyOf(run([{ repeat: 3, steps: [{ inTurn }] }]).properties, 'fault-effect')).toMatchObject({ verdict });
   });
 });
@@ -231,7 +231,7 @@ it('keeps the rate of the load, with unique values, for as long as a wait lasts'
   expect(Math.abs(values.length - 5 * 99)).toBeLessThan(5);
 });
 
-it('counts a repetition without an effect, unless most have none', () => {
+it('counts the repetitions without an effect, and notes it if chance left most without one', () => {
   const effectOf = (length: string) =>
     propertyOf(
       run([{ repeat: 30, steps: [{ partition: 'one', for: length }, { sleep: '10ms..1s' }] }]).properties,
@@ -241,7 +241,7 @@ it('counts a repetition without an effect, unless most have none', () => {
     verdict: 'valid',
     reason: expect.stringMatching(/more repetitions? affected nothing/),
   });
-  expect(effectOf('5ms').verdict).toBe('unknown');
+  expect(effectOf('5ms')).toMatchObject({ verdict: 'valid', details: { chanceNote: expect.any(String) } });
 });
 
 describe.each(Array.from({ length: seedCount(3, 20) }, (_, index) => `random-${index}`))('the steps of %s', (seed) => {
