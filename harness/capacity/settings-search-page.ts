@@ -9,6 +9,7 @@ import { html, tableFrame } from '../../reports/html.ts';
 import { PALETTE } from '../../reports/palette.ts';
 import { formatMetric } from '../facts/metrics/format-metric.ts';
 import { formatDuration, formatNumber, plural } from '../util/format.ts';
+import { MEAN } from './estimates.ts';
 import { type CapacityRequest, describeCapacity } from './request.ts';
 import { type Goal, meetsGoal, type SettingsSearchResult, type SettingsTrial, trialText } from './settings-search.ts';
 
@@ -22,7 +23,7 @@ export function goalPage(
 ): string {
   const charts = new ChartRegistry(draw);
   const byFactor = [...trials].sort((a, b) => a.factor - b.factor);
-  const rate = (trial: SettingsTrial): string => `${formatMetric('bytes_per_member_second', trial.bytes)}/s`;
+  const rate = (trial: SettingsTrial): string => `${formatMetric(MEAN.sent, trial.bytes)}/s`;
   const summary =
     best === undefined
       ? `None of ${plural(trials.length, 'tested setting')} meets the thresholds.`

@@ -11,7 +11,7 @@ import { parseSetting } from '../plan/check-settings.ts';
 import type { SettingOverride } from '../plan/plan-request.ts';
 import { meetsThreshold, parseThreshold, type Threshold } from '../slo/threshold.ts';
 import { formatDuration } from '../util/format.ts';
-import type { Estimates } from './estimates.ts';
+import { DETECTION, type Estimates, MEAN } from './estimates.ts';
 import type { CapacityRequest } from './request.ts';
 
 export interface Goal {
@@ -47,7 +47,7 @@ export interface SettingsTrial {
   readonly factor: number;
   readonly settings: string;
   readonly detectionMs: number;
-  /** Bytes per member per second. */
+  /** Bytes that a member sends per second, with headers, as `capacity` prints them. */
   readonly bytes: number;
   readonly meetsDetection: boolean;
   readonly meetsBudget: boolean;
@@ -86,7 +86,7 @@ export async function findSettings(
       const estimate = estimates.valueAt(members, metric);
       return estimate === undefined || estimate.isCensored ? Number.NaN : estimate.value;
     };
-    const [detectionMs, bytes] = [valueFor('detection_ms.max'), valueFor('bytes_per_member_second')];
+    const [detectionMs, bytes] = [valueFor(DETECTION), valueFor(MEAN.sent)];
     const flags = overrides.map(({ protocol: name, key, text }) => `--set ${name}.${key}=${text}`).join(' ');
     const trial = {
       factor,
@@ -104,18 +104,27 @@ export async function findSettings(
   // within it.
   if (detect === undefined) await bracket(async (factor) => (await attempt(factor)).meetsBudget, 0.5);
   else await bracket(async (factor) => (await attempt(factor)).meetsDetection, 2);
-  const passing = tried.filter(meetsGoal);
-  const cost = (trial: SettingsTrial): number => (detect === undefined ? trial.detectionMs : trial.bytes);
-  const best = passing.length === 0 ? undefined : passing.reduce((a, b) => (cost(b) < cost(a) ? b : a));
+  const [best] = tried.filter(meetsGoal).sort(detect === undefined ? fastestFirst : cheapestFirst);
   if (best !== undefined) log(`\nfound for ${members} members: ${trialText(best)}`);
   else {
+    const ratio = (value: number, goal: Threshold | undefined): number => (goal ? orWorst(value) / goal.value : 0);
     const goalRatio = ({ detectionMs, bytes }: SettingsTrial): number =>
-      Math.max(detectionMs / (detect?.value ?? Infinity), bytes / (budget?.value ?? Infinity));
+      Math.max(ratio(detectionMs, detect), ratio(bytes, budget));
     const nearest = tried.reduce((a, b) => (goalRatio(b) < goalRatio(a) ? b : a));
     log(`\nno settings found for ${members} members; closest: ${trialText(nearest)}`);
   }
   return { members, trials: tried, best };
 }
+
+/** A value that could not be measured ranks last. */
+const orWorst = (value: number): number => (Number.isNaN(value) ? Number.MAX_VALUE : value);
+
+/** By the timers, since the detection times of close factors differ mostly by chance. */
+const fastestFirst = (a: SettingsTrial, b: SettingsTrial): number =>
+  Number(Number.isNaN(a.detectionMs)) - Number(Number.isNaN(b.detectionMs)) || a.factor - b.factor;
+
+const cheapestFirst = (a: SettingsTrial, b: SettingsTrial): number =>
+  orWorst(a.bytes) - orWorst(b.bytes) || b.factor - a.factor;
 
 export const meetsGoal = (trial: SettingsTrial): boolean => trial.meetsDetection && trial.meetsBudget;
 
@@ -125,7 +134,7 @@ function detectionText(detectionMs: number): string {
 }
 
 export function trialText({ settings, detectionMs, bytes }: SettingsTrial): string {
-  const rate = Number.isNaN(bytes) ? 'not extrapolated' : `${formatMetric('bytes_per_member_second', bytes)}/s`;
+  const rate = Number.isNaN(bytes) ? 'not extrapolated' : `${formatMetric(MEAN.sent, bytes)}/s`;
   return `${settings}: ${detectionText(detectionMs)}; bandwidth ${rate} per member`;
 }
 
