@@ -7,7 +7,7 @@ import { netnsSkipReason } from '../netns/requirements.testkit.ts';
 /** Prints the name of each signal. A line on stdin makes it print `done` once it has handled the earlier signals. */
 const WATCHER = `
 import signal, sys
-for each in (signal.SIGABRT, signal.SIGQUIT, signal.SIGUSR1):
+for each in (signal.SIGABRT, signal.SIGBUS, signal.SIGQUIT, signal.SIGUSR1):
     signal.signal(each, lambda number, _: print(signal.Signals(number).name, flush=True))
 print('ready', flush=True)
 sys.stdin.readline()
@@ -41,6 +41,6 @@ test.skipIf((await netnsSkipReason('root')) !== undefined)(
     ]);
     for (const command of ['describe', 'abort'])
       await execa('nsenter', [...inItsNetwork, process.execPath, programPath('inspector.js'), command]);
-    expect(await Promise.all([member, ...others].map(({ signals }) => signals()))).toEqual([['SIGABRT'], [], [], []]);
+    expect(await Promise.all([member, ...others].map(({ signals }) => signals()))).toEqual([['SIGBUS'], [], [], []]);
   },
 );

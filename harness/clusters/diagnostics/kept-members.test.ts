@@ -5,7 +5,7 @@ import { KeptMembers } from './kept-members.ts';
 
 test('a member that outlives its run is neither inspected nor signalled', async () => {
   const [inspected, signalled] = [[] as string[], [] as string[]];
-  const description = JSON.stringify({ sections: {}, isDumping: false, needsAbort: false });
+  const description = JSON.stringify({ sections: {}, dumpers: [], missing: [] });
   const backend = {
     start: ({ member }: MemberTask) => ({
       ended: Promise.resolve(),

@@ -5,47 +5,92 @@ import type { Debugger } from 'node:inspector';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
+import { isRunning, readText } from '../../host/process-stat.ts';
 import { withTimeout } from '../common/timeout.ts';
 
-/** Where SIGUSR1 opens the inspector. The address is the member's own loopback. */
-const TARGETS = 'http://127.0.0.1:9229/json/list';
+export type NodeStack = { readonly text: string } | { readonly why: string };
+
+const DEFAULT_PORT = 9229;
 const TIMEOUT_MS = 5000;
 const RETRY_MS = 50;
 const [SAMPLES, MAX_FRAMES] = [3, 40];
+const IDLE = 'The event loop is idle: it waits for timers and I/O.';
+const IN_NATIVE_CALL = 'main thread is blocked in native code, such as execSync or readFileSync';
 
-export async function nodeStacks(pid: number): Promise<string> {
-  const stacks = new Set<string>();
-  const problem = await withTimeout(
-    sample(pid, (stack) => stacks.add(stack)).then(
-      () => '',
-      (error: Error) => `The inspector failed: ${error.message}`,
-    ),
-    TIMEOUT_MS,
-    'It ran no JavaScript while it was watched, or its inspector did not open on port 9229.',
-  );
-  if (stacks.size === 0) return problem;
-  // An idle process pauses where Node begins to run its next callback.
-  const own = [...stacks].filter((stack) => /\((?!node:)/.test(stack));
-  return own.length === 0 ? 'The event loop is idle: it waits for timers and I/O.' : own.join('\n\n');
+/** `words` are those of NODE_OPTIONS, and then of the command line. */
+export function inspectorPort(words: readonly string[]): number {
+  const flags = words.join(' ').matchAll(/(?:^| )--inspect(?:-port[= ]|(?:-brk|-wait)?=)(?:\S*:)?(\d+)(?= |$)/g);
+  return Number([...flags].at(-1)?.[1] ?? DEFAULT_PORT);
 }
 
-async function inspectorUrl(): Promise<string> {
-  for (let tries = TIMEOUT_MS / RETRY_MS; ; tries--) {
-    try {
-      const [response] = await once(get(TARGETS), 'response');
-      const [{ webSocketDebuggerUrl }] = (await json(response)) as [{ webSocketDebuggerUrl: string }];
-      return `ws://127.0.0.1:9229${new URL(webSocketDebuggerUrl).pathname}`;
-    } catch (error) {
-      if (tries === 0) throw error;
-      await sleep(RETRY_MS);
-    }
+function portOf(pid: number): number {
+  const wordsIn = (file: string): string[] => readText(`/proc/${pid}/${file}`)?.split('\0') ?? [];
+  const options = wordsIn('environ').flatMap((entry) => /^NODE_OPTIONS=(.*)/s.exec(entry)?.[1] ?? []);
+  return inspectorPort([...options, ...wordsIn('cmdline')]);
+}
+
+/** Resolves to undefined if no inspector listens. The address is the member's own loopback. */
+async function inspectorUrl(port: number): Promise<string | undefined> {
+  const ask = async (): Promise<string> => {
+    const [response] = await once(get(`http://127.0.0.1:${port}/json/list`), 'response');
+    const [{ webSocketDebuggerUrl }] = (await json(response)) as [{ webSocketDebuggerUrl: string }];
+    return `ws://127.0.0.1:${port}${new URL(webSocketDebuggerUrl).pathname}`;
+  };
+  return port === 0
+    ? undefined
+    : withTimeout<string | undefined>(
+        ask().catch(() => undefined),
+        TIMEOUT_MS,
+        undefined,
+      );
+}
+
+/** Sends no signal. Resolves to undefined unless the inspector is open, as with --inspect. */
+export async function openNodeStack(pid: number): Promise<NodeStack | undefined> {
+  const url = await inspectorUrl(portOf(pid));
+  return url === undefined ? undefined : stackAt(url);
+}
+
+/** Nothing shows from outside whether SIGUSR1 opens the inspector, or goes to a handler of the service. */
+export async function signalledNodeStack(pid: number): Promise<NodeStack> {
+  const port = portOf(pid);
+  if (port === 0) return { why: 'Its inspector has a random port. Give --inspect-port a fixed one.' };
+  process.kill(pid, 'SIGUSR1');
+  for (const endMs = performance.now() + TIMEOUT_MS; performance.now() < endMs; await sleep(RETRY_MS)) {
+    const url = await inspectorUrl(port);
+    if (url !== undefined) return stackAt(url);
+    if (!isRunning(pid)) return { why: 'It handles SIGUSR1 itself, and exited. Start it with --inspect.' };
   }
+  return {
+    why: `SIGUSR1 opened no inspector on port ${port}. Either its ${IN_NATIVE_CALL}, or it handles that signal itself and needs --inspect.`,
+  };
+}
+
+async function stackAt(url: string): Promise<NodeStack> {
+  const stacks = new Set<string>();
+  let responds = false;
+  const error = await withTimeout(
+    sample(
+      url,
+      () => (responds = true),
+      (stack) => stacks.add(stack),
+    ).catch((error: Error) => error),
+    TIMEOUT_MS,
+    undefined,
+  );
+  // An idle process pauses where Node begins to run its next callback, if there is one.
+  const own = [...stacks].filter((stack) => /\((?!node:)/.test(stack));
+  if (own.length > 0) return { text: own.join('\n\n') };
+  if (stacks.size > 0) return { text: IDLE };
+  if (error) return { why: `Its inspector failed: ${error.message}` };
+  return responds
+    ? { why: 'It ran no JavaScript while it was watched, so it probably waits for timers and I/O.' }
+    : { why: `Its inspector does not respond, so its ${IN_NATIVE_CALL}.` };
 }
 
 /** The process resumes when the connection closes. */
-async function sample(pid: number, onStack: (stack: string) => void): Promise<void> {
-  process.kill(pid, 'SIGUSR1');
-  const socket = new WebSocket(await inspectorUrl());
+async function sample(url: string, onResponse: () => void, onStack: (stack: string) => void): Promise<undefined> {
+  const socket = new WebSocket(url);
   await once(socket, 'open');
   const urls = new Map<string, string>();
   socket.on('message', (data) => {
@@ -59,6 +104,7 @@ async function sample(pid: number, onStack: (stack: string) => void): Promise<vo
     return once(socket, event);
   };
   await call('Debugger.enable', 'message');
+  onResponse();
   for (let left = SAMPLES; left > 0; left--) {
     const [{ callFrames }] = (await call('Debugger.pause', 'Debugger.paused')) as [Debugger.PausedEventDataType];
     const frames = callFrames

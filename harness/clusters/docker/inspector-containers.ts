@@ -24,7 +24,7 @@ export async function inspectContainer(
     process: `container ${container}`,
     directory: workingDirectoryOf(life),
     shellCommand: ['docker', host.includes('://') ? '--host' : '--context', host, 'exec', '-it', name, 'sh'],
-    runInspector: (command) => shell.run([...INSPECTOR, command], ''),
+    runInspector: (args) => shell.run([...INSPECTOR, ...args], ''),
   };
 }
 
