@@ -9,13 +9,15 @@ import {
   probeHost,
   QUEUE_COMMAND,
 } from '../../../harness/clusters/agents/injector-client.ts';
-import type { Backend, OpenBackend } from '../../../harness/clusters/common/backend.ts';
+import type { Backend, OpenBackend, SystemPackage } from '../../../harness/clusters/common/backend.ts';
 import { CongestionControl } from '../../../harness/clusters/common/congestion-control.ts';
 import { KernelFaults } from '../../../harness/clusters/common/kernel-faults.ts';
 import { MulticastCounter } from '../../../harness/clusters/common/multicast-counter.ts';
 import { SystemTrafficMeter } from '../../../harness/clusters/common/traffic-meter.ts';
 import { checkNoLocalFiles } from '../../../harness/clusters/docker/image/system-image.ts';
-import { InvariantError } from '../../../harness/model/errors.ts';
+import { InvariantError, UserError } from '../../../harness/model/errors.ts';
+import type { Plan } from '../../../harness/model/plan.ts';
+import { sampleMember } from '../../../harness/model/systems/sample-member.ts';
 import { kernelNetworkOf } from '../../../nemesis/linux/network.ts';
 import { checkNetwork, unsupportedFaults, unsupportedFaultsError } from '../../../nemesis/linux/unsupported.ts';
 import { isGraceful } from '../../../nemesis/registry.ts';
@@ -44,11 +46,20 @@ interface PodSlot extends InjectionTarget {
   readonly pod: SystemPod;
 }
 
+/** A comparison of logs would pass without their lines. */
+function checkNoLogFiles(system: SystemPackage, plan: Plan): void {
+  const [file] = system.command(sampleMember(plan, system.name)).logFiles ?? [];
+  if (file === undefined) return;
+  const hint = 'log to stdout and remove logFiles, or use --cluster docker';
+  throw new UserError("the adapter's logFiles cannot be read on Kubernetes", file, hint);
+}
+
 /** `kubectl` must be bound to hearsay's namespace. */
 export const kubernetesSystemBackend = (kubectl: Kubectl, { image, hearsayImage }: PodImages): OpenBackend => {
   return async ({ plan, cluster, guard }, system) => {
     if (system === undefined) throw new InvariantError('this backend runs only real systems');
     checkNoLocalFiles(system, plan, image);
+    checkNoLogFiles(system, plan);
     const run = cluster.toString(16).padStart(8, '0');
     guard.runOnCrash(cleanupArgs(kubectl, run));
     const injectors = new InjectorPool(new KubernetesPlatform(kubectl, run, hearsayImage));
