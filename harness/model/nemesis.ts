@@ -13,6 +13,8 @@ export interface MessageTransit {
   /** The message's sequence number on its link, from 0. */
   index: number;
   bytes: number;
+  /** Of a datagram. It differs from `bytes` only for a packet in the kernel, whose size includes its headers. */
+  payloadBytes: number;
   nowNs: number;
   /** Sent over a reliable stream, not as a datagram. */
   isStream: boolean;

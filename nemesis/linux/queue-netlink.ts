@@ -21,6 +21,8 @@ export interface QueuedPacket {
   source: number;
   destination: number;
   bytes: number;
+  /** For UDP, the payload of the whole datagram, even if this is only its first fragment. */
+  payloadBytes: number;
   /** The protocol number of its IP header. */
   protocol: number;
 }
@@ -28,8 +30,27 @@ export interface QueuedPacket {
 export const addressKey = (address: string): number =>
   address.split('.').reduce((key, part) => (key << 8) | Number(part), 0);
 
+const [UDP_HEADER_BYTES, UDP] = [8, 17];
+
+/** `copied` bytes of the packet begin at `start`. */
+function payloadBytesAt(view: DataView, start: number, copied: number): number {
+  const headerBytes = 4 * (view.getUint8(start) & 0xf);
+  const isFirstFragment = (view.getUint16(start + 6) & 0x1fff) === 0;
+  const hasLength = view.getUint8(start + 9) === UDP && isFirstFragment && copied >= headerBytes + UDP_HEADER_BYTES;
+  const udpBytes = hasLength ? view.getUint16(start + headerBytes + 4) : view.getUint16(start + 2) - headerBytes;
+  return udpBytes - UDP_HEADER_BYTES;
+}
+
 export class PacketReader {
-  readonly #packet: QueuedPacket = { id: 0, wallMs: 0, source: 0, destination: 0, bytes: 0, protocol: 0 };
+  readonly #packet: QueuedPacket = {
+    id: 0,
+    wallMs: 0,
+    source: 0,
+    destination: 0,
+    bytes: 0,
+    payloadBytes: 0,
+    protocol: 0,
+  };
   #remainder = Buffer.alloc(0);
   #skippedIds = 0;
 
@@ -73,6 +94,7 @@ export class PacketReader {
         packet.wallMs = view.getUint32(value + 4) * 1000 + view.getUint32(value + 12) / 1000;
       } else if (type === ATTRIBUTE.payload) {
         packet.bytes = view.getUint16(value + 2);
+        packet.payloadBytes = payloadBytesAt(view, value, view.getUint16(at, HOST_ORDER) - 4);
         packet.protocol = view.getUint8(value + 9);
         packet.source = view.getInt32(value + 12);
         packet.destination = view.getInt32(value + 16);

@@ -59,14 +59,24 @@ export class QueueRules {
     );
   }
 
-  decide({ id, source, destination, bytes, protocol }: Readonly<QueuedPacket>, arrivedMs: number): Decision {
+  decide(
+    { id, source, destination, bytes, payloadBytes, protocol }: Readonly<QueuedPacket>,
+    arrivedMs: number,
+  ): Decision {
     const shaper = this.#shaper;
     const path = shaper && this.#pathOf(shaper, source, destination);
     if (shaper === undefined || path === undefined) return { id, verdict: 'accept', arrivedMs, dueMs: arrivedMs };
     const { link, delayMs } = path;
     const transport = protocol === IP_PROTOCOLS.tcp ? 'tcp' : protocol === IP_PROTOCOLS.udp ? 'udp' : 'other';
     const nowNs = (arrivedMs - this.#startedAtMs) * 1e6;
-    const transit = shaper.shapeOn(link, bytes + ETHERNET_HEADER_BYTES, nowNs, transport === 'tcp', transport);
+    const transit = shaper.shapeOn(
+      link,
+      bytes + ETHERNET_HEADER_BYTES,
+      nowNs,
+      transport === 'tcp',
+      transport,
+      payloadBytes,
+    );
     if (transit.isLost) return { id, verdict: 'drop', arrivedMs, dueMs: arrivedMs };
     // A corrupt packet has a bad checksum, so the receiver's kernel would drop it anyway.
     const verdict = transit.isCorrupt ? 'drop' : transit.copies > 1 ? 'copy' : 'accept';

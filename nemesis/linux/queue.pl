@@ -16,8 +16,8 @@ sub attribute {
   return pack('SSa*', 4 + length $data, $type, $data) . "\0" x (-length($data) & 3);
 }
 
-# One message binds the queue for IPv4, copies 20 bytes of each packet, and sets the queue's length.
-my $config = attribute(1, pack 'CCn', 1, 0, 2) . attribute(2, pack 'NC', 20, 2) . attribute(3, pack 'N', 65536);
+# One message binds the queue for IPv4, copies 28 bytes of each packet, and sets the queue's length.
+my $config = attribute(1, pack 'CCn', 1, 0, 2) . attribute(2, pack 'NC', 28, 2) . attribute(3, pack 'N', 65536);
 syswrite $kernel, pack('LSSLLCCn', 20 + length $config, 3 << 8 | 2, 5, 0, 0, 0, 0, $queue) . $config or die "netlink: $!\n";
 my ($messages, $reply) = ('', '');
 do {
