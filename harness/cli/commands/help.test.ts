@@ -91,7 +91,7 @@ test('the manual lists every command, flag and fault', async () => {
   const faults = CLI_NEMESES.map((nemesis) => [
     code(`--${nemesis.type}`),
     nemesis.summary,
-    windowText(defaultWindowOf(nemesis)),
+    windowText(defaultWindowOf(nemesis), nemesis.forSystem?.defaultWindow),
   ]);
   await expectGenerated('docs/reference/commands.md', {
     flags: table(['command', 'purpose', 'flags'], commands),

@@ -72,8 +72,16 @@ export function describeCatalogue({ catalog }: ProtocolSet, adapters: readonly A
     properties: checkedProperties.filter((property) => definitionOf(property).workloads?.includes(name)),
   }));
   const faults = CLI_NEMESES.map((nemesis) => {
-    const { type, flag, doc, family, heal } = nemesis;
-    return { type, flag, doc, family, heal, defaultWindow: defaultWindowOf(nemesis) };
+    const { type, flag, doc, family, heal, forSystem } = nemesis;
+    return {
+      type,
+      flag,
+      doc,
+      family,
+      heal,
+      defaultWindow: defaultWindowOf(nemesis),
+      systemWindow: forSystem?.defaultWindow,
+    };
   });
   const properties = checkedProperties.map((name) => ({
     name,

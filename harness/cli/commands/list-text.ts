@@ -78,9 +78,13 @@ function truncate(text: string, width: number): string {
   return `${prefix.slice(0, Math.max(prefix.lastIndexOf(' '), width / 2))} ...`;
 }
 
-/** Formats a fault's default window, which is given as fractions of `--time`. */
-export const windowText = ([from, until]: readonly [number, number]): string =>
-  `${Math.round(100 * from)}-${Math.round(100 * until)}%`;
+type Window = readonly [from: number, until: number];
+
+const percentages = ([from, until]: Window): string => `${Math.round(100 * from)}-${Math.round(100 * until)}%`;
+
+/** Formats a fault's default window, which is given as fractions of `--time`, and that for a real system. */
+export const windowText = (window: Window, ofSystem: Window | undefined): string =>
+  percentages(window) + (ofSystem === undefined ? '' : ` (a real system: ${percentages(ofSystem)})`);
 
 const DETAILS: Readonly<Record<Kind, (catalogue: Catalogue, terminal: Terminal) => string[]>> = {
   protocols: ({ protocols, suite }, terminal) => [
@@ -102,8 +106,13 @@ const DETAILS: Readonly<Record<Kind, (catalogue: Catalogue, terminal: Terminal) 
       entryLines(name, summary, [`  ${nodes.usual} members run ${protocols.join(', ')}`], terminal),
     ),
   faults: ({ faults }, terminal) =>
-    faults.flatMap(({ flag, doc, heal, defaultWindow }) =>
-      entryLines(flag, doc, [`  default window: ${windowText(defaultWindow)} of --time`, `  heal: ${heal}`], terminal),
+    faults.flatMap(({ flag, doc, heal, defaultWindow, systemWindow }) =>
+      entryLines(
+        flag,
+        doc,
+        [`  default window: ${windowText(defaultWindow, systemWindow)} of --time`, `  heal: ${heal}`],
+        terminal,
+      ),
     ),
   properties: ({ properties }, terminal) =>
     properties.flatMap(({ name, doc, claimedBy, forms }) => {

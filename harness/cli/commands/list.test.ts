@@ -27,3 +27,10 @@ test("a fault's entry has the window that a plan gives it", async () => {
   const window = `${faults[0].atMs / 1000}-${faults[0].untilMs / 1000}%`;
   expect((await callCli('list', 'kill')).stdout).toContain(`default window: ${window} of --time`);
 });
+
+test('and the window that it has for a real system', async () => {
+  const flags = ['--system', 'serf', '--byzantine', '1', '--time', '100s', '--plan-only'];
+  const { faults } = JSON.parse((await callCli('nemesis', ...flags)).stdout);
+  const window = `${faults[0].atMs / 1000}-${faults[0].untilMs / 1000}%`;
+  expect((await callCli('list', 'byzantine')).stdout).toContain(`a real system: ${window}`);
+});
