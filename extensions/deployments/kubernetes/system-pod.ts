@@ -151,8 +151,8 @@ export class SystemPod {
           if (!isDone && signal === 'SIGKILL') await this.end();
         });
       },
-      terminate: ({ signal = 'SIGTERM' }) => {
-        signals = signals.then(() => askToStop(stopSignal ?? signal));
+      terminate: ({ signal }) => {
+        signals = signals.then(() => askToStop(signal ?? stopSignal ?? 'SIGTERM'));
       },
       async isStopped() {
         const programPid = await pid;

@@ -455,7 +455,7 @@ class SystemMember implements MemberHandle {
   terminate(termination: Termination): void {
     this.#hooks.sendCommand({ type: 'withdraw' });
     const { stopSignal: signal } = this.#gracefulStop;
-    if (this.#process.terminate === undefined) this.#process.signal(signal);
+    if (this.#process.terminate === undefined) this.#process.signal(signal ?? 'SIGTERM');
     else this.#process.terminate({ ...termination, signal });
   }
 

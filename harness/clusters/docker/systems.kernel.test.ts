@@ -123,28 +123,33 @@ describe.skipIf(isSkipped)('real systems in containers', () => {
   });
 
   it.each([
-    ['SIGUSR1', 'exit code 3'],
-    ['', 'exit code 4'],
-  ])("are stopped with their image's stop signal %j, or else with the adapter's", async (StopSignal, expected) => {
-    const { name: Image } = await ensureImage(engine);
-    const script = "trap 'exit 3' USR1; trap 'exit 4' INT; echo waiting; cat /dev/zero > /dev/null & wait";
-    const log = join(directory, `stop-${StopSignal}.log`);
-    const noop = async (): Promise<void> => undefined;
-    const reasons: string[] = [];
-    const events = { report: noop, garbled: noop, ended: (reason: string) => reasons.push(reason) };
-    const hooks = { starting: noop, started: noop, beforeStop: noop };
-    const member = new ContainerProcess(
-      engine,
-      { Image, StopSignal, Entrypoint: ['sh', '-c', script] },
-      log,
-      events,
-      hooks,
-    );
-    await until(() => existsSync(log) && readFileSync(log, 'utf8') !== '', 'it handles signals', 60_000);
-    member.terminate?.({ graceMs: 1000, moves: false, isLeaving: false, signal: 'SIGINT' });
-    await member.ended;
-    expect(reasons).toEqual([expected]);
-  });
+    [undefined, 'SIGUSR1', 'exit code 3'],
+    ['SIGINT', 'SIGUSR1', 'exit code 4'],
+    [undefined, '', 'exit code 5'],
+  ] as const)(
+    "are stopped with the adapter's signal %s, or else the image's %j",
+    async (signal, StopSignal, expected) => {
+      const { name: Image } = await ensureImage(engine);
+      const script =
+        "trap 'exit 3' USR1; trap 'exit 4' INT; trap 'exit 5' TERM; echo waiting; cat /dev/zero > /dev/null & wait";
+      const log = join(directory, `stop-${signal}-${StopSignal}.log`);
+      const noop = async (): Promise<void> => undefined;
+      const reasons: string[] = [];
+      const events = { report: noop, garbled: noop, ended: (reason: string) => reasons.push(reason) };
+      const hooks = { starting: noop, started: noop, beforeStop: noop };
+      const member = new ContainerProcess(
+        engine,
+        { Image, StopSignal, Entrypoint: ['sh', '-c', script] },
+        log,
+        events,
+        hooks,
+      );
+      await until(() => existsSync(log) && readFileSync(log, 'utf8') !== '', 'it handles signals', 60_000);
+      member.terminate?.({ graceMs: 1000, moves: false, isLeaving: false, signal });
+      await member.ended;
+      expect(reasons).toEqual([expected]);
+    },
+  );
 
   it('are paused with all their processes, not only the first', async () => {
     const { name: image } = await ensureImage(engine);

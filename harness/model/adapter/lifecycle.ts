@@ -12,7 +12,7 @@ export interface LifecycleCapability<Settings> extends Declared<Settings, 'resta
    * By default, each member starts when the earlier ones list each other as alive.
    */
   readonly startsTogether?: true | undefined;
-  /** The signal that begins a graceful stop, as `STOPSIGNAL` in an image: `'SIGTERM'` (the default) or `'SIGINT'`. */
+  /** The signal that begins a graceful stop. Defaults to the image's `STOPSIGNAL`, or else to `'SIGTERM'`. */
   readonly stopSignal?: 'SIGTERM' | 'SIGINT' | undefined;
   /** The signal that makes a member leave permanently. If omitted, the client's `leave()` is used. */
   readonly leaveSignal?: 'SIGTERM' | 'SIGINT' | undefined;

@@ -95,9 +95,12 @@ export const DEFAULT_LEAVE_MS = 5000;
 
 export type GracefulStop = ReturnType<typeof gracefulStopOf>;
 
-/** Without a `leaveSignal`, a member leaves through its client. */
+/**
+ * Without a `leaveSignal`, a member leaves through its client. Without a `stopSignal`, it gets its image's STOPSIGNAL,
+ * or else SIGTERM.
+ */
 export function gracefulStopOf(system: SystemWith<'lifecycle'>) {
-  const { leaveSignal, leaveMs = DEFAULT_LEAVE_MS, stopSignal = 'SIGTERM' } = system;
+  const { leaveSignal, leaveMs = DEFAULT_LEAVE_MS, stopSignal } = system;
   return { leaveSignal, leaveMs, stopSignal } as const;
 }
 

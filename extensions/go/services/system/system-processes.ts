@@ -103,7 +103,7 @@ export class SystemProcesses {
   #inRun(protocol: AnyProtocol, env: ProgramRunContext): RunProtocol {
     const { name } = this.#system;
     const { startMs } = startupOf(this.#system);
-    const { stopSignal, leaveSignal, leaveMs } = gracefulStopOf(this.#system);
+    const { stopSignal = 'SIGTERM', leaveSignal, leaveMs } = gracefulStopOf(this.#system);
     const run = new ServiceRun(env);
     this.#run = run;
     return {
