@@ -70,6 +70,18 @@ test('both sides get the same seeds and fault times, and compare repeats the res
   expect((await callCli('check', out)).stderr).toContain(`pass one side, such as ${join(out, 'after')}`);
 });
 
+test('the recoveries of a saved plan are compared, as in a scenario', async () => {
+  const [file, out] = [join(root, 'repeated.yaml'), join(root, 'repeated')];
+  const steps = [{ repeat: 3, steps: [{ partition: 'n1', for: '1s' }, 'check'] }];
+  writeFileSync(file, JSON.stringify({ protocol: 'swim', cluster: 'sim', members: 3, scenarios: { cut: { steps } } }));
+  const first = await callCli('test', '--file', file, '--runs', '1', '--seed', 'a', '--out', out);
+  expect(first.code, first.stderr).toBe(0);
+  const flags = ['--plan', join(out, 'cut/run-1/plan.json'), '--cluster', 'sim', '--runs', '2', '--max-runs', '2'];
+  const { stderr } = await callCli('nemesis', ...flags, '--against', 'probeIntervalMs=100', '--out', `${out}-gate`);
+  expect(existsSync(`${out}-gate`), stderr).toBe(true);
+  expect(summaryIn(join(`${out}-gate`, 'after')).pairing.isRepeated).toBe(true);
+});
+
 test('a killed gate loses no finished run, and reuses none of a side whose build changed', {
   tags: ['slow'],
 }, async () => {

@@ -7,6 +7,7 @@ import { type GateSide, runGate } from '../../gates/multi-run/gate.ts';
 import { gateDirectories } from '../../gates/multi-run/output-files.ts';
 import { type GateFlags, planGate } from '../../gates/multi-run/plan-gate.ts';
 import { inResumableDirectory } from '../../gates/runner/resumable-directory.ts';
+import { repeatsFault } from '../../model/plans/steps.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { plural } from '../../util/format.ts';
 import { shellQuote } from '../../util/shell-quote.ts';
@@ -36,6 +37,7 @@ export async function runGateAndShow(
     const sides = await runGate({
       runs,
       maxRuns,
+      isRepeated: repeatsFault(plan) || undefined,
       parallel,
       log,
       before,
