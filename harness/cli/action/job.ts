@@ -12,10 +12,12 @@ import { buildLines } from '../../app/revisions/isolation/build-lines.ts';
 import { separateCacheMounts } from '../../app/revisions/isolation/cache-mounts.ts';
 import { copyLocalSettings, findLocalSettings, protectLocalSettings } from '../../app/revisions/local-settings.ts';
 import { oldBuildVariables } from '../../app/revisions/old-environment.ts';
+import { PendingRebuild } from '../../app/revisions/pending-rebuild.ts';
 import { runBuild } from '../../app/revisions/run-build.ts';
 import { compareSources, copyChanges } from '../../app/revisions/sources.ts';
 import { inOldTree } from '../../app/revisions/trees.ts';
 import type { LocatedBuild } from '../../app/subjects/build-identity.ts';
+import { SUITE_FILE } from '../../gates/suite/suite.ts';
 import { environmentFor } from '../../host/environment.ts';
 import { programPath } from '../../host/program-path.ts';
 import type { Scratch } from '../../host/scratch.ts';
@@ -54,6 +56,7 @@ export class Job {
   readonly out: string;
   readonly buildCommand: string;
   readonly cleanup = new Cleanup();
+  #pending: PendingRebuild | undefined;
   readonly #temporary: string | undefined;
   /** Marks this commit's build and hearsay's commands, so that they end if this process is killed. */
   #scratch: Scratch | undefined;
@@ -92,6 +95,12 @@ export class Job {
     return this.#scratch;
   }
 
+  /** Shared with `hearsay test` in that directory, and with later jobs on this runner. */
+  pendingIn(cwd: string): PendingRebuild {
+    this.#pending ??= new PendingRebuild(join(cwd, SUITE_FILE));
+    return this.#pending;
+  }
+
   /**
    * Always a new checkout, where no earlier output can make the build skip a step. `directory` corresponds to `cwd`.
    * Without a commit, it has the working tree's sources.
@@ -116,7 +125,10 @@ export class Job {
     );
     if (commit === undefined) await copyChanges(repository, trees);
     const sources = await compareSources(repository, trees);
-    if (commit !== undefined && this.buildCommand !== '') await separateCacheMounts(sources, commit);
+    if (commit !== undefined && this.buildCommand !== '') {
+      await separateCacheMounts(sources, commit);
+      this.pendingIn(cwd).add({ changed: sources.changed, covered: [] });
+    }
     protectLocalSettings(settings, trees);
     const lines = buildLines(this.buildCommand, directory, sources);
     const clone = {

@@ -1,11 +1,11 @@
 /** Real checkouts, builds and digests. In place of a run, the job notes which commit's code it would have tested. */
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { commit, enterProject, git, writeFiles } from '../../app/subjects/project.testkit.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { Job } from './job.ts';
-import { runWithBaseline } from './run-sides.ts';
+import { runCommit, runWithBaseline } from './run-sides.ts';
 
 interface Case {
   /** `@` is a directory outside the checkouts. */
@@ -15,6 +15,13 @@ interface Case {
   readonly code?: string;
   readonly failsTogether?: true;
 }
+
+function enterRunner(files: Record<string, string>): string {
+  const root = enterProject(files);
+  vi.stubEnv('XDG_STATE_HOME', join(root, 'state'));
+  return root;
+}
+afterEach(() => void vi.unstubAllEnvs());
 
 const link = (path: string, source = 'source'): string => `cat /usr/bin/true ${source} > ${path}; chmod +x ${path}`;
 const PAIRED = ['old with new'];
@@ -61,7 +68,7 @@ test.each<[string, Case, string[]]>([
   'each side tests its own build of %s',
   { tags: ['slow'] },
   async (_, { build, binary, code = binary, failsTogether }, expected) => {
-    const root = enterProject({});
+    const root = enterRunner({});
     const cwd = join(root, 'work');
     const base = commit(cwd, { source: 'old' });
     commit(cwd, { source: 'new' });
@@ -95,7 +102,7 @@ test.each<[string, Case, string[]]>([
 );
 
 test("gives no result if the baseline's build may still be installed", async () => {
-  const root = enterProject({ 'out/after/summary.json': '' });
+  const root = enterRunner({ 'out/after/summary.json': '' });
   const cwd = join(root, 'work');
   const base = commit(cwd, { source: 'same' });
   const BUILD = `echo >> ${root}/builds; test $(wc -l < ${root}/builds) -lt 6; ${link(`${root}/app`)}`;
@@ -104,4 +111,27 @@ test("gives no result if the baseline's build may still be installed", async () 
   job.runSide = async () => EXIT.ok;
   expect(await runWithBaseline(base, { job, cwd, log: () => undefined })).toBe(EXIT.unavailable);
   expect(await job.cleanUp()).toEqual([]);
+});
+
+test('the next job replaces what the baseline of a cancelled one has left in a cache', async () => {
+  const root = enterRunner({});
+  const cwd = join(root, 'work');
+  const base = commit(cwd, { source: 'old' });
+  commit(cwd, { source: 'new' });
+  const BUILD = `echo >> ${root}/builds; [ ${root}/app -nt source ] || cp source ${root}/app`;
+  const environment = { ARGS: `--system serf --binary ${root}/app`, BUILD, OUT: join(root, 'out') };
+  const read = (file: string): string => readFileSync(join(root, file), 'utf8');
+  const cancelled = new Job(environment, new AbortController().signal);
+  cancelled.identify = () => Promise.reject(new Error('cancelled'));
+  await expect(runWithBaseline(base, { job: cancelled, cwd, log: () => undefined })).rejects.toThrow('cancelled');
+  await cancelled.cleanUp();
+  expect(read('app')).toBe('old');
+  // The first builds a copy too, and the second need not.
+  for (const builds of [3, 4]) {
+    const job = new Job(environment, new AbortController().signal);
+    job.runSide = async () => EXIT.ok;
+    await runCommit({ job, cwd, log: () => undefined });
+    await job.cleanUp();
+    expect([read('app'), read('builds').length]).toEqual(['new', builds]);
+  }
 });

@@ -32,6 +32,15 @@ export const hasResult = (code: number, { out }: Job): boolean =>
 
 /** Returns the exit code of the command that ran this commit. */
 export async function runCommit(sides: Sides): Promise<number> {
+  const { job, cwd, log } = sides;
+  if (job.buildCommand !== '' && job.pendingIn(cwd).exposure !== undefined) {
+    log("an earlier comparison has not finished, so build caches may hold another revision's code");
+    await renewCaches(sides);
+  }
+  return buildAndRun(sides);
+}
+
+async function buildAndRun(sides: Sides): Promise<number> {
   const { job, cwd } = sides;
   return (await job.build(cwd)) ? job.runSide('after', cwd) : reportBrokenBuild(sides);
 }
@@ -50,7 +59,7 @@ const inTurn = (why: string): string => `each side runs directly after its own b
 export async function runWithBaseline(commit: string, sides: Sides): Promise<number> {
   const { job, cwd, log } = sides;
   const baseline = await buildBaseline(commit, sides);
-  if (baseline === undefined) return renewCaches(sides).then(() => runCommit(sides));
+  if (baseline === undefined) return renewCaches(sides).then(() => buildAndRun(sides));
   const { checkout, scratch, old } = baseline;
   const kept =
     old === undefined ? 'the baseline cannot be loaded' : (whyNotKept(old) ?? (await tryToKeep(old, scratch, job)));
@@ -58,7 +67,7 @@ export async function runWithBaseline(commit: string, sides: Sides): Promise<num
     log(inTurn(String(kept)));
     await job.runSide('before', checkout);
     await renewCaches(sides);
-    return runCommit(sides);
+    return buildAndRun(sides);
   }
   await renewCaches(sides);
   if (!(await job.build(cwd))) return reportBrokenBuild(sides);
@@ -91,7 +100,7 @@ async function buildBaseline(commit: string, { job, cwd, log }: Sides) {
 async function renewCaches({ job, cwd, log }: Sides): Promise<void> {
   if (job.buildCommand === '') return;
   log("building a copy of this commit, to replace the baseline's output in shared caches");
-  await (await job.checkOut(undefined, cwd)).build();
+  if (await (await job.checkOut(undefined, cwd)).build()) job.pendingIn(cwd).clear();
 }
 
 function tryToKeep(old: BuiltRevision, scratch: string, { cleanup }: Job): Promise<string[] | string> {
