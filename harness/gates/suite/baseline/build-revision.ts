@@ -18,7 +18,7 @@ import { prepareApartCheck } from './check-apart.ts';
 import { isolateSide } from './isolate-side.ts';
 import type { LocatedSide } from './locate-side.ts';
 import { type BuildContext, type Checkout, prepareCheckout, type Revision } from './prepare-checkout.ts';
-import { downloadsOf, libraryInOverlay } from './side-text.ts';
+import { codeInOverlay, downloadsOf, libraryInOverlay } from './side-text.ts';
 
 export interface CheckoutBuild {
   readonly commit: string;
@@ -34,6 +34,7 @@ export interface OldBuild extends CheckoutBuild {
 
 /**
  * Builds again without an overlay if that may be why the revision does not work, as with sudo, Podman or a snap.
+ * `earlier` then has the code that the first attempt wrote outside its checkout.
  * Rejects with a UserError, whose message calls the revision "it".
  */
 export async function buildRevision(
@@ -41,8 +42,9 @@ export async function buildRevision(
   revision: Revision,
   pending: PendingRebuild | undefined,
   context: BuildContext,
-  covered?: readonly string[],
+  earlier?: { readonly code: readonly string[] },
 ): Promise<OldBuild> {
+  const covered = earlier && [];
   const { commit, label } = revision;
   const checkout = await prepareCheckout(suite, { ...revision, changed: pending?.exposure?.changed, covered }, context);
   const { sources, isolated, build } = checkout;
@@ -52,9 +54,11 @@ export async function buildRevision(
     context.log(`warning: GOWORK leads into the working tree, so ${label} may load the new code; unset it`);
   pending?.add({ changed, covered: isolated.overlay.roots });
   let hasDownloads = false;
+  let code: readonly string[] = [];
   try {
     return await withBuiltCheckout(checkout, tagsOf(suite, checkout), async (built) => {
       hasDownloads = downloadsOf(built).length > 0;
+      code = codeInOverlay(built);
       const sides = await loadSides(suite, built);
       const lost = [...sides.values()].map((side) => libraryInOverlay(side, built)).find(Boolean);
       if (lost !== undefined)
@@ -63,14 +67,14 @@ export async function buildRevision(
         commit,
         sources,
         sides,
-        checkApart: await prepareApartCheck([...sides.values()], built),
+        checkApart: await prepareApartCheck([...sides.values()], built, earlier?.code ?? []),
       };
     });
   } catch (error) {
     const mayRetry = isolated.overlay.isOpen && process.env.HEARSAY_OVERLAY !== '1' && !context.signal.aborted;
     if (!mayRetry || !(error instanceof UserError) || !(error instanceof OverlayError || hasDownloads)) throw error;
     context.log(`note: building ${label} again without an overlay, because in one ${error.what.split('\n')[0]}`);
-    return buildRevision(suite, revision, pending, context, []);
+    return buildRevision(suite, revision, pending, context, { code });
   }
 }
 

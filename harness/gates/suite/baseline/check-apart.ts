@@ -1,4 +1,5 @@
 /** Once both revisions are built, verifies that the old side loads nothing of the working tree's build. */
+import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
 import { filesWrittenSince } from '../../../app/revisions/keep-build.ts';
 import { outdatedCopy } from '../../../app/revisions/local-packages.ts';
@@ -9,7 +10,10 @@ import { isLockFile } from '../../../app/subjects/identity/installed-packages.ts
 import { UserError } from '../../../model/errors.ts';
 import type { BuiltCheckout } from './build-checkout.ts';
 import type { LocatedSide } from './locate-side.ts';
-import { pathsNamedBy } from './side-text.ts';
+import { codeInOverlay, pathsNamedBy } from './side-text.ts';
+
+/** `own` has the content that the old build gave the file. */
+type Written = [file: string, own: string];
 
 const HINT = 'change build in hearsay.yaml to build and install inside the repository';
 
@@ -20,19 +24,26 @@ const replaced = (path: string): UserError =>
 
 /**
  * Records what the old build has written outside its checkout. Resolves to the check for when the working tree is
- * built, which rejects with a UserError.
+ * built, which rejects with a UserError. `earlierCode` is what it wrote in an overlay, before it was run without one.
  */
 export async function prepareApartCheck(
   sides: readonly LocatedSide[],
   checkout: BuiltCheckout,
+  earlierCode: readonly string[],
 ): Promise<() => Promise<void>> {
-  const shared = new Map<string, string | undefined>();
-  for (const side of sides)
-    for (const [file, own] of sharedFilesOf(side, checkout))
-      if (!NOT_LOADED.test(file) && !shared.has(file)) shared.set(file, await contentOf(own));
+  const shared = await contentsOf(sides.flatMap((side) => sharedFilesOf(side, checkout)));
+  // Build and members may compute a path that no text names.
+  const code = [
+    ...codeInOverlay(checkout).map((file): Written => [file, checkout.isolated.overlay.shadowOf(file)]),
+    ...earlierCode.map((file): Written => [file, file]),
+  ];
+  const unnamed = await contentsOf(sides.some((side) => hasNoProduct(side, checkout)) ? code : []);
   return async () => {
     checkPackages(checkout);
     for (const [file, content] of shared) if ((await contentOf(file)) !== content) throw writtenByBoth(file);
+    // One that only the old build has is a temporary file, or else keeps the old members from starting.
+    for (const [file, content] of unnamed)
+      if (existsSync(file) && (await contentOf(file)) !== content) throw writtenByBoth(file);
     for (const side of sides) await checkSide(side, checkout);
   };
 }
@@ -40,17 +51,29 @@ export async function prepareApartCheck(
 /** The old side has a copy of Python's packages. */
 const NOT_LOADED = /-packages\/|\.(log|lock|pid)$/;
 
+async function contentsOf(files: readonly Written[]): Promise<Map<string, string | undefined>> {
+  const contents = new Map<string, string | undefined>();
+  for (const [file, own] of files)
+    if (!NOT_LOADED.test(file) && !contents.has(file)) contents.set(file, await contentOf(own));
+  return contents;
+}
+
+const isImage = ({ build }: LocatedSide): boolean => build.parts.some(({ kind }) => kind === 'image');
+
+/** If members load nothing that the build wrote for them, its product must be among the shared output. */
+const hasNoProduct = (side: LocatedSide, { scratch, startMs }: BuiltCheckout): boolean =>
+  !isImage(side) && !filesWrittenSince(startMs, side.build).some((file) => isInside(file, scratch.path));
+
 /** Returns the files outside the checkout that the build has written and that members may load, as `writtenAt` does. */
-function sharedFilesOf(side: LocatedSide, { scratch, isolated, outside, startMs }: BuiltCheckout): [string, string][] {
-  if (side.build.parts.some(({ kind }) => kind === 'image')) return [];
+function sharedFilesOf(side: LocatedSide, checkout: BuiltCheckout): Written[] {
+  if (isImage(side)) return [];
+  const { isolated, outside } = checkout;
   const writtenAt = (places: readonly string[]) => [...new Set(places)].flatMap((place) => outside.writtenAt(place));
   // A running copy of the service may write its data there too.
   const named = writtenAt(pathsNamedBy(side)).filter(
     ([file, own]) => own !== file || isCode(own) || isolated.namedPaths.some((path) => isInside(file, path)),
   );
-  if (filesWrittenSince(startMs, side.build).some((file) => isInside(file, scratch.path))) return named;
-  // If members load nothing that the build wrote for them, its product must be among the shared output.
-  return [...named, ...writtenAt(isolated.likelyOutputs)];
+  return hasNoProduct(side, checkout) ? [...named, ...writtenAt(isolated.likelyOutputs)] : named;
 }
 
 function checkPackages({ sources, python }: BuiltCheckout): void {

@@ -32,9 +32,12 @@ export function pathsNamedBy(side: LocatedSide): string[] {
   return namedPaths([line], process.env).flatMap(({ path }) => (isInside(homedir(), path) ? [] : path));
 }
 
+export const codeInOverlay = ({ outside, isolated }: BuiltCheckout): string[] =>
+  outside.shadowed.filter((file) => isCode(isolated.overlay.shadowOf(file)));
+
 /** Returns the code that exists only inside the overlay. Members run outside it. */
-export const downloadsOf = ({ outside, isolated }: BuiltCheckout): string[] =>
-  outside.shadowed.filter((file) => !existsSync(file) && isCode(isolated.overlay.shadowOf(file)));
+export const downloadsOf = (checkout: BuiltCheckout): string[] =>
+  codeInOverlay(checkout).filter((file) => !existsSync(file));
 
 /** Returns such a file that the side names. */
 export function libraryInOverlay(side: LocatedSide, checkout: BuiltCheckout): string | undefined {
