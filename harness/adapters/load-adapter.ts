@@ -2,11 +2,14 @@
 import { existsSync } from 'node:fs';
 import { UserError } from '../model/errors.ts';
 import type { AnySystem } from '../model/system.ts';
-import { importHint, importModule } from '../subjects/protocols/import-module.ts';
+import { importAgain, importHint, importModule } from '../subjects/protocols/import-module.ts';
 import { completeAdapter } from './custom-adapter.ts';
 
-/** `path` is a module whose default export is an adapter. Rejects with a UserError. */
-export async function loadAdapter(path: string): Promise<AnySystem> {
+/**
+ * `path` is a module whose default export is an adapter. With `isAgain`, the result shares no variables with that of
+ * the first call. Rejects with a UserError.
+ */
+export async function loadAdapter(path: string, isAgain = false): Promise<AnySystem> {
   if (!existsSync(path)) {
     const fileHint = 'check the path, or generate an adapter with: hearsay new system my-system';
     throw new UserError('the --system file does not exist', path, fileHint);
@@ -17,7 +20,7 @@ export async function loadAdapter(path: string): Promise<AnySystem> {
   }
   let loaded: { readonly default?: unknown };
   try {
-    loaded = await importModule(path);
+    loaded = await (isAgain ? importAgain : importModule)(path);
   } catch (error) {
     const what = `cannot load the adapter (${error instanceof Error ? error.message : error})`;
     throw new UserError(what, path, importHint(error));

@@ -8,7 +8,8 @@
  *   the start.
  * - `reusable`: later runs will reuse the cluster. `reused`: this is such a later run.
  *
- * `--new SYSTEM` is the adapter for the members that run the new version of an upgrade.
+ * `--new SYSTEM` is the adapter for the members that run the new version of an upgrade. It shares no variables
+ * with the first, even if it is the same file.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -104,10 +105,10 @@ sendConsoleToStderr();
 
 const { positionals, values } = parseArgs({ allowPositionals: true, options: { new: { type: 'string' } } });
 const [systemArg = '', mode] = positionals;
-const loadSystem = (nameOrPath: string) => systems.get(nameOrPath) ?? loadAdapter(nameOrPath);
+const loadSystem = (spec: string, isAgain = false) => systems.get(spec) ?? loadAdapter(spec, isAgain);
 const isRemoteAdapter = statSync(systemArg, { throwIfNoEntry: false })?.isSocket() === true;
 const system = isRemoteAdapter ? await connectRemoteAdapter(systemArg) : await loadSystem(systemArg);
-const newSystem = values.new === undefined ? undefined : await loadSystem(values.new);
+const newSystem = values.new === undefined ? undefined : await loadSystem(values.new, values.new === systemArg);
 const isCustomAdapter = [system, newSystem ?? system].some(({ name }) => !systems.has(name));
 const isAttached = mode === 'attached' || mode === 'anyway';
 const hasFormed = isAttached || mode === 'reused';
