@@ -5,7 +5,7 @@
 
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 import { findProgram } from '../../clusters/requirements.ts';
-import { UnavailableError, UserError } from '../../model/errors.ts';
+import { SystemStartError, UnavailableError, UserError } from '../../model/errors.ts';
 import type { Plan, PlannedConfig } from '../../model/plan.ts';
 import { nonMemberNamesOf } from '../../model/plans/non-members.ts';
 import type { Upgradable } from '../../model/plans/upgrade.ts';
@@ -42,7 +42,7 @@ export function startFailure({ name }: Pick<AnySystem, 'name'>, reason: string, 
   const hint = UNKNOWN_OPTION.test(reason)
     ? 'this version lacks that option: choose another with --binary or --image, or remove the option'
     : 'fix that, then retry';
-  return new UnavailableError(`${name} failed to start: ${reason}`, undefined, knownHint ?? hint);
+  return new SystemStartError(`${name} failed to start: ${reason}`, undefined, knownHint ?? hint);
 }
 
 /** A plan may be untrusted, so its config lines must pass the same filter as a configuration file. */

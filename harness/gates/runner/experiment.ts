@@ -9,7 +9,7 @@ import { type BatchRunOptions, type RunTarget, runOnce } from '../../app/executi
 import type { CheckContext } from '../../facts/checker.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
-import { InvariantError, StartError } from '../../model/errors.ts';
+import { InvariantError, isMemberStartFailure, StartError } from '../../model/errors.ts';
 import type { HistorySink } from '../../model/history.ts';
 import { singleSteps } from '../../model/plans/steps.ts';
 import { describeInjectorLimit } from '../../model/recorded/injector.ts';
@@ -80,6 +80,12 @@ export interface Experiment<A extends Arm, Result> {
 type AnyExperiment<A extends Arm, Result> =
   | Experiment<A, Result>
   | (Omit<Experiment<A, Result>, 'measure'> & { readonly measure?: undefined; readonly executor: Executor<A, Result> });
+
+const controlStartFailures = new WeakSet<Error>();
+
+/** Whether an experiment was ended by members of a control arm that did not start. */
+export const isControlStartFailure = (error: unknown): error is Error =>
+  error instanceof Error && controlStartFailures.has(error);
 
 export async function runExperiment<A extends Arm, Result>(experiment: AnyExperiment<A, Result>): Promise<StopReason> {
   const interrupt = experiment.signal === undefined ? trapInterrupt() : undefined;
@@ -265,6 +271,7 @@ class Runner<A extends Arm, Result> {
       return measured;
     } catch (error) {
       if (error instanceof Error && asDiskFull(error) === undefined) observer?.discarded?.(mask(error.message), arm);
+      if (arm.isControl && isMemberStartFailure(error)) controlStartFailures.add(error);
       throw error;
     } finally {
       watcher?.end();

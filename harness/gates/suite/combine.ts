@@ -95,10 +95,12 @@ function collect(name: string, parts: readonly Part[], inputs: SuiteInputs, out:
   if (isDirectory(source)) cpSync(source, copy, { recursive: true, verbatimSymlinks: true });
   if (upgrade !== undefined) return { name, upgrade, exitCode: exitCodeOfUpgrade(upgrade) };
   if (report === undefined && exitCode !== EXIT.ok) return { name, error: reason, exitCode };
-  const dir = part.against === undefined ? copy : gateDirectories(copy).comparison;
+  // The old build did not start.
+  const isAlone = report === join(gateDirectories(name).after, FILES.report);
+  const dir = part.against === undefined ? copy : gateDirectories(copy)[isAlone ? 'after' : 'comparison'];
   try {
     const series = summarizeSeries({ ...storedSeries(dir, readSummary(dir)), report: join(dir, FILES.report) });
-    const isWhole = part.against === undefined || series.compared !== undefined;
+    const isWhole = part.against === undefined || isAlone || series.compared !== undefined;
     if (isWhole && series.model.result.exitCode === exitCode) return { name, series };
   } catch (error) {
     if (!(error instanceof UserError)) throw error;

@@ -6,7 +6,7 @@ import type { RunTarget } from '../../app/execution/run-once.ts';
 import { storeSummary } from '../../app/execution/run-summary.ts';
 import { makeDirectories } from '../../host/directories.ts';
 import { restoredAfter } from '../../library/restored.ts';
-import { InterruptedError } from '../../model/errors.ts';
+import { InterruptedError, UserError } from '../../model/errors.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { FILES } from '../../run/store/store.ts';
 import { plural } from '../../util/format.ts';
@@ -17,6 +17,7 @@ import { runSeries, type SeriesExperiment, seriesArm } from '../multi-run/repeat
 import { writeSeriesFiles } from '../multi-run/result-files.ts';
 import type { SeriesSummary } from '../multi-run/series-summary.ts';
 import { createSloRuns } from '../multi-run/slo-runs.ts';
+import { isControlStartFailure } from '../runner/experiment.ts';
 import type { PlannedScenario } from './plan-scenario.ts';
 import type { SuiteResult } from './suite.ts';
 
@@ -43,8 +44,34 @@ export function runScenario(planned: PlannedScenario, shared: ScenarioContext): 
   const isLong = isRepeated && after.target.cluster !== 'sim';
   const context = { ...shared, runMs: isLong ? after.planOf(1).closing.healAtMs : 0 };
   return restoredAfter(after.target.subject, () =>
-    before === undefined ? runAlone(planned, context) : runAgainst(before, planned, context),
+    before === undefined ? runAlone(planned, context) : runAgainstIfItStarts(before, planned, context),
   );
+}
+
+/** Why there is no comparison if the old build's cluster never starts. */
+export const oldStartText = (error: Error): string =>
+  `not compared: the old build does not start: ${(error instanceof UserError ? error.what : error.message).split('\n')[0]}`;
+
+/** An old build that never starts is treated like one that does not build. */
+async function runAgainstIfItStarts(
+  before: NonNullable<PlannedScenario['before']>,
+  planned: PlannedScenario,
+  context: ScenarioContext,
+): Promise<SeriesSummary> {
+  let hasPair = false;
+  const onRun: ScenarioContext['onRun'] = (verdict, position) => {
+    hasPair = true;
+    context.onRun(verdict, position);
+  };
+  try {
+    return await runAgainst(before, planned, { ...context, onRun });
+  } catch (error) {
+    if (hasPair || !isControlStartFailure(error) || context.signal?.aborted) throw error;
+    const notCompared = oldStartText(error);
+    context.log(`warning: ${notCompared}`);
+    // The new build's finished runs are there, and still count.
+    return runAlone(planned, { ...context, notCompared, dir: gateDirectories(context.dir).after });
+  }
 }
 
 async function runAlone(

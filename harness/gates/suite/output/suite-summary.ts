@@ -121,7 +121,9 @@ function upgradeRow(
   { name, upgrade, exitCode }: UpgradeOutcome,
   suite: SuiteResult,
 ): Omit<ScenarioRow, 'command' | 'directory'> {
-  const notCompared = isDue(upgrade) ? undefined : (suite.notCompared ?? 'not due without --against');
+  const notCompared = isDue(upgrade)
+    ? undefined
+    : (suite.notCompared ?? upgrade.notes[0] ?? 'not due without --against');
   const result = { exitCode, reason: notCompared ?? reasonOf(upgrade) };
   const outcome = { name, subject: '', result, changes: phaseChanges(upgrade), notCompared, caveats: [] };
   if (!isDue(upgrade)) return { name, upgrade, outcome, status: 'not-due', word: 'not due' };
@@ -146,6 +148,7 @@ function resultOf(
     rows.flatMap(({ series, outcome }) => (series ? outcome.changes : [])),
     'accepted',
   );
+  const alone = rows.filter(({ outcome }) => outcome.notCompared !== undefined).map(({ name }) => name);
   const all = plural(rows.length, 'scenario');
   const failing = rows.filter(({ word }) => word !== 'valid');
   const briefs = findingsOf({ rows: failing }).flatMap(({ brief }) => (brief === undefined ? [] : [brief]));
@@ -167,6 +170,7 @@ function resultOf(
         : thinEvidencePhrase(rows.flatMap(({ series }) => series?.model.slos ?? []))),
       passText(compared, detail !== 'values'),
       notCompared !== undefined && (detail === 'counts' ? 'not compared' : notCompared),
+      notCompared === undefined && alone.length > 0 && `${alone.length} not compared${inBrackets(alone, detail)}`,
       untestedChanges && sameBuildPhrase(untestedChanges, detail),
       accepted > 0 && `${plural(accepted, 'regression')} accepted`,
       ...discardedPhrase(rows.reduce((sum, { series }) => sum + (series?.model.discardedRuns ?? 0), 0)),
