@@ -4,7 +4,7 @@ import { UserError } from '../../model/errors.ts';
 import { ownSettingsOf } from '../options/own-settings.ts';
 import type { RunRequest } from '../options/run-request.ts';
 import type { ProtocolSet } from '../protocol-registry.ts';
-import { pairSystems } from '../systems/pair-systems.ts';
+import { type PairOptions, pairSystems } from '../systems/pair-systems.ts';
 import { chooseSubject } from './choose-subject.ts';
 import { explainRevision } from './new-build.ts';
 import { type CurrentSide, currentSide, otherSide } from './other-side.ts';
@@ -14,9 +14,9 @@ import type { Subject, SystemSubject } from './subject.ts';
 import type { SubjectFlags } from './subject-flags.ts';
 
 /** The sides may be the same. Rejects with a UserError if they cannot run in one cluster. */
-export async function pairSides(old: Baseline, next: Baseline): Promise<Baseline> {
+export async function pairSides(old: Baseline, next: Baseline, options: PairOptions = {}): Promise<Baseline> {
   for (const side of [old, next]) checkPairableFlags(side.request.subject);
-  const subject = pairSubjects(old.subject, next.subject);
+  const subject = pairSubjects(old.subject, next.subject, options);
   const upgrade = { settings: [], own: await ownSettingsOf(old, next), isOptional: true };
   const { set, config, profile } = old.request.planning;
   return {
@@ -76,11 +76,11 @@ function kindOf({ kind, simulation }: Subject): string {
   return kind === 'image' ? 'an image' : 'a local program';
 }
 
-function pairSubjects(old: Subject, next: Subject): Subject {
+function pairSubjects(old: Subject, next: Subject, options: PairOptions): Subject {
   if (old.repeat ?? next.repeat) refuse('an adapter given as an object', undefined, "pass the adapter's file");
   if (kindOf(old) !== kindOf(next))
     throw new UserError(`cannot upgrade from ${kindOf(old)} to ${kindOf(next)}`, undefined, 'run both in the same way');
   return old.protocols !== undefined && next.protocols !== undefined
     ? pairProtocols(old.protocols, next.protocols)
-    : pairSystems(old as SystemSubject, next as SystemSubject);
+    : pairSystems(old as SystemSubject, next as SystemSubject, options);
 }

@@ -51,7 +51,7 @@ export function createOpenSystem(
   { hasImages = false, attached, newBuild, onPrepared }: SystemOptions = {},
 ): OpenCluster {
   const next = system.newVersion;
-  const newSpec = newBuild?.systemSpec === systemArg ? undefined : newBuild?.systemSpec;
+  const newSpec = newBuild?.systemSpec === systemArg && !newBuild.loadsTwice ? undefined : newBuild?.systemSpec;
   const packageOf = (plan: Plan, prepared: Prepared): SystemPackage => {
     const complete = (sample: Member, version: Version): Member => ({
       ...sample,

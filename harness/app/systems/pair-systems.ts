@@ -1,5 +1,6 @@
 /** The subject of an upgrade in which each version of a real system has its own adapter. */
 
+import type { NewBuild } from '../../clusters/common/backend.ts';
 import type { Image } from '../../clusters/docker/image/image-ids.ts';
 import { UserError } from '../../model/errors.ts';
 import { newVersionPlan } from '../../model/plans/upgrade.ts';
@@ -10,8 +11,10 @@ import type { SystemSubject } from '../subjects/subject.ts';
 import { pairAdapters } from './pair-adapters.ts';
 import { describeVersions, managedSystem } from './real-system.ts';
 
+export type PairOptions = Pick<NewBuild, 'loadsTwice'>;
+
 /** Throws a UserError. */
-export function pairSystems(old: SystemSubject, next: SystemSubject): SystemSubject {
+export function pairSystems(old: SystemSubject, next: SystemSubject, options: PairOptions): SystemSubject {
   const [from, to] = [old.origin, next.origin];
   if (from === undefined || to === undefined)
     throw new UserError('an upgrade needs members that hearsay starts', undefined, 'use --cluster netns or docker');
@@ -26,7 +29,7 @@ export function pairSystems(old: SystemSubject, next: SystemSubject): SystemSubj
   const build = image ?? (hasBinary && old.builds === undefined ? next.only.program : []);
   const parts = [builtinSystems().has(to.spec) ? [] : to.spec, build].flat();
   const flags = [...old.flags, ...parts.flatMap((part) => ['--upgrade-to', part])];
-  const paired = managedSystem(system, from.spec, flags, location, { image, systemSpec: to.spec });
+  const paired = managedSystem(system, from.spec, flags, location, { ...options, image, systemSpec: to.spec });
   if (old.builds !== undefined && next.builds !== undefined) return GO_SERVICES.one.pair(paired, old, next);
   const version = async (): Promise<string | undefined> => {
     const [before, after] = [await old.identity.version(), await next.identity.version()];

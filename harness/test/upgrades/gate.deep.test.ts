@@ -59,8 +59,22 @@ it.each<[object, Edit[], number, string]>([
   expect(await gate()).toMatchObject({ code, statuses });
 });
 
+it('passes no phase that a break keeps from being tested, unless the break names it', async () => {
+  change(NEW_WIRE, { upgradePolicy: { ...intended('v1', 'mixed'), rollback: 'never' } });
+  const statuses = 'excused, skipped, not tested, passed, skipped';
+  expect(await gate()).toMatchObject({ code: 2, statuses, notes: [expect.stringContaining('[mixed, completion]')] });
+  edit([['hearsay.yaml', '["mixed"]', '["mixed", "completion"]']]);
+  expect(await gate()).toMatchObject({ code: 0, statuses, notes: [] });
+});
+
+it('does not pass if every phase is excused', async () => {
+  const upgradePaths = { rolling: [{ upgrade: 'n1' }, 'checkpoint'] };
+  change(NEW_WIRE, { upgradePaths, upgradePolicy: intended('v1', 'mixed') });
+  expect(await gate()).toMatchObject({ code: 2, statuses: 'excused' });
+});
+
 it('ties a break to the revision before it, and to earlier releases', { tags: ['slow'] }, async () => {
-  change([], { upgradePolicy: { ...intended('v2', 'mixed'), rollback: 'never' } });
+  change([], { upgradePolicy: { ...intended('v2', 'mixed', 'completion'), rollback: 'never' } });
   commit('.');
   git('.', 'tag', 'v2');
   commit('.');

@@ -41,6 +41,20 @@ describe.skipIf(skipReason !== undefined)('an upgrade of a store', () => {
 
   it('fails after a full stop if the new build, with its own adapter, ignores the old file', () => expectLostFile({}));
 
+  it('does not blame a release for a table that two adapters cannot share', async () => {
+    const files = { ...FILES, 'names.mjs': 'export const names = new Map();' };
+    const steps = [{ upgrade: 'n2' }, { until: 'converged', within: '3s' }, 'checkpoint'];
+    release(files, { system: './adapter.mjs', members: 2, upgradePaths: { mixed: steps } }, [
+      ['adapter.mjs', 'export default', "import { names } from './names.mjs';\nexport default"],
+      ['adapter.mjs', 'const request =', 'names.set(address, name);\nconst request ='],
+      ['adapter.mjs', 'alive.includes(other.address)', 'alive.includes(other.address) && names.has(other.address)'],
+    ]);
+    edit([inStore('const FILE', '// A comment.\nconst FILE')]);
+    const { code, statuses, notes, text } = await gate();
+    expect([code, statuses], text).toEqual([2, 'not tested']);
+    expect(notes).toContainEqual(expect.stringContaining('globalThis'));
+  });
+
   it.skipIf(whyNoPrivateEngine() !== undefined)('does so in containers too', { tags: ['slow'] }, async () => {
     const engine = await startPrivateEngine('upgrade');
     await expectLostFile({ cluster: 'docker', dockerHost: engine.host }).finally(() => engine.stop());

@@ -16,6 +16,8 @@ const MAX_FURTHER_FAILURES = 2;
 /** The likeliest cause comes first. */
 const SOURCES: readonly Failure['source'][] = ['crash', 'checkpoint', 'step', 'property'];
 
+export const CONTROL_FAILS = 'the control fails too';
+
 export const runDirectory = (path: string, arm: keyof PathRuns, run: number): string => `${path}/${arm}/run-${run}`;
 
 export const isIntended = (policy: UpgradePolicy, { phase }: Pick<Failure, 'phase'>): boolean =>
@@ -69,6 +71,8 @@ export function resultOfPath(
     const isAfterBreak = own.some(
       ({ failure }) => isIntended(policy, failure) && earlier.some((one) => one === failure.phase),
     );
+    // A break excuses only the phases that it names, and not those that it keeps from being tested.
+    const unexcused = isAfterBreak && !isIntended(policy, { phase }) && { isOpen: true };
     const doubt = whyInDoubt(judged, phase, runs, isAfterBreak);
     if (passed >= 0 && doubt === undefined) {
       const rare = unconfirmed.find(({ failure }) => failure.phase === phase);
@@ -77,12 +81,12 @@ export function resultOfPath(
       return { ...factsOf(phase, rare?.runs[0] ?? passed), status: 'passed', ...flaky };
     }
     const began = runs.upgrade.findIndex((run) => run.phases.has(phase));
-    if (began < 0) return { path, phase, status: 'not tested', reason: 'no run got that far' };
+    if (began < 0) return { path, phase, status: 'not tested', reason: 'no run got that far', ...unexcused };
     const { phases: counts, unknown } = runs.upgrade[began] as PathRun;
     const reason = counts.get(phase)?.isComplete
       ? `no checkpoint, and no evidence for ${listed(unknown)}`
-      : 'the control fails too';
-    return { ...factsOf(phase, began), status: 'not tested', reason, ...doubt };
+      : CONTROL_FAILS;
+    return { ...factsOf(phase, began), status: 'not tested', reason, ...doubt, ...(doubt && unexcused) };
   });
   return { phases: results, pairs: runs.upgrade.length, notes: notesOf(judged) };
 }

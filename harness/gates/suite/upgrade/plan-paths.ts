@@ -1,12 +1,13 @@
 /** Plans each path of an upgrade twice: from the old build to the new one, and from the old build to itself. */
 
-import { dirname } from 'node:path';
+import { dirname, isAbsolute } from 'node:path';
 import { formatCommand } from '../../../app/execution/artifacts.ts';
 import { resolvePlacement } from '../../../app/options/plan-from-options.ts';
 import { parseSteps } from '../../../app/options/steps/parse-steps.ts';
 import { repositoryOf } from '../../../app/revisions/git.ts';
 import { resolveBaseline } from '../../../app/subjects/baseline.ts';
 import { pairSides, sidesOfUpgrade } from '../../../app/subjects/pair-sides.ts';
+import type { SystemSubject } from '../../../app/subjects/subject.ts';
 import { planSupportedRuns } from '../../../app/support/plan-supported-runs.ts';
 import { resolveOptions } from '../../../library/resolve-options.ts';
 import type { Step } from '../../../library/types.ts';
@@ -42,6 +43,7 @@ export interface PlannedUpgrade {
   /** What a break would name as `from`. */
   readonly from?: string | undefined;
   readonly parallel?: number | undefined;
+  readonly hasTwoAdapters?: boolean;
   readonly notes: readonly string[];
 }
 
@@ -97,7 +99,20 @@ export async function planUpgrade(
       planned.push({ name: `${name}.no-rollback`, phases: later, arms: only(due.filter((phase) => !isBroken(phase))) });
   }
   const notes = whyIdle === undefined ? [] : [`the break from ${written.break?.from} excuses nothing: ${whyIdle}`];
-  return { scenario, paths: planned, policy, from, notes, parallel: options.parallel };
+  return {
+    scenario,
+    paths: planned,
+    policy,
+    from,
+    notes,
+    parallel: options.parallel,
+    hasTwoAdapters: hasTwoAdapters(sides),
+  };
+}
+
+function hasTwoAdapters(sides: Sides): boolean {
+  const [from, to] = sides.map(({ subject }) => (subject as Partial<SystemSubject>).origin?.spec);
+  return from !== to && from !== undefined && isAbsolute(from);
 }
 
 async function sidesOf(scenario: Scenario, builds: Builds | undefined): Promise<Sides | undefined> {
@@ -109,7 +124,8 @@ async function sidesOf(scenario: Scenario, builds: Builds | undefined): Promise<
 
 export async function planPath([old, next]: Sides, steps: readonly Step[], { seed, log }: Flags) {
   const plan = async (side: GateSide, like?: Plan): Promise<PathArm> => {
-    const { subject, request } = await pairSides(old, side);
+    // Two adapters share no variables. The release is not to blame for that, so the control loads its adapter twice.
+    const { subject, request } = await pairSides(old, side, { loadsTwice: hasTwoAdapters([old, next]) });
     // The adapters may differ in their defaults.
     const shared = like && { nodes: initialSize(like), workload: [...new Set(like.workloads.map(({ name }) => name))] };
     const planning = {

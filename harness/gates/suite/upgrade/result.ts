@@ -21,7 +21,10 @@ const PHASE_RESULT = z.object({
   controlCounts: COUNTS.optional(),
   /** It passed, but had a failure that neither recurred often enough nor occurred in a control. */
   isFlaky: z.boolean().optional(),
-  /** It was not tested, because the upgrades kept ending with a failure that no control got to. */
+  /**
+   * It was not tested, because the upgrades kept ending with a failure that no control got to, or because of
+   * an intended break that does not name it.
+   */
   isOpen: z.boolean().optional(),
   evidence: z.array(z.string()).optional(),
   reports: z.object({ upgrade: report, control: report }).optional(),
@@ -38,9 +41,9 @@ export const UPGRADE_RESULT = z.object({
 export type PhaseResult = z.infer<typeof PHASE_RESULT>;
 export type UpgradeResult = z.infer<typeof UPGRADE_RESULT>;
 
-/** A pass needs a phase that passed, or that failed as intended. */
+/** A pass needs a phase that passed. */
 export function exitCodeOfUpgrade({ phases }: UpgradeResult): number {
   const has = (wanted: PhaseResult['status']): boolean => phases.some(({ status }) => status === wanted);
-  const lacksEvidence = phases.length > 0 && !has('passed') && !has('excused');
+  const lacksEvidence = phases.length > 0 && !has('passed');
   return exitCodeFor({ invalid: has('failed'), unknown: lacksEvidence || phases.some(({ isOpen }) => isOpen) });
 }

@@ -3,47 +3,71 @@
 import { join } from 'node:path';
 import { identifyBuild } from '../../../app/subjects/build-identity.ts';
 import { makeDirectories } from '../../../host/directories.ts';
-import { InterruptedError } from '../../../model/errors.ts';
+import { InterruptedError, isMemberStartFailure } from '../../../model/errors.ts';
 import type { Plan } from '../../../model/plan.ts';
 import { singleSteps } from '../../../model/plans/steps.ts';
+import { PHASES } from '../../../model/plans/upgrade-phases.ts';
 import { runLabel, scenarioLabel } from '../../../model/recorded/run-label.ts';
 import { sumOf } from '../../../util/statistics.ts';
 import { readLogs } from '../../multi-run/read-logs.ts';
 import { runExperiment } from '../../runner/experiment.ts';
 import { removeCiFiles } from '../../runner/kept-attempts.ts';
-import type { ScenarioContext } from '../run-scenario.ts';
+import { oldStartText, type ScenarioContext } from '../run-scenario.ts';
 import { type PathRuns, pairsNeeded } from './blame.ts';
 import { type PathRun, pathRunOf } from './path-run.ts';
-import { isIntended, resultOfPath, runDirectory } from './phase-results.ts';
+import { CONTROL_FAILS, isIntended, resultOfPath, runDirectory } from './phase-results.ts';
 import type { PlannedPath, PlannedUpgrade } from './plan-paths.ts';
 import { phasesOf, withSteps } from './policy.ts';
 import type { PhaseResult, UpgradeResult } from './result.ts';
 
 export async function runUpgrade(planned: PlannedUpgrade, context: ScenarioContext): Promise<UpgradeResult> {
+  let hasRun = false;
   const pending = planned.paths.map(async (path) =>
-    resultOfPath(path, await runPath(path, planned, context), planned.policy),
+    resultOfPath(path, await runPath(path, planned, context, () => (hasRun = true)), planned.policy),
   );
   // No cluster may outlive an error of another path.
-  await Promise.allSettled(pending);
+  const errors = (await Promise.allSettled(pending)).flatMap((each) => (each.status === 'rejected' ? each.reason : []));
+  // Every cluster begins with the old build. With `upgradeTo`, that is the one under test.
+  const isAccepted = context.allowRegression && planned.scenario.options.upgradeTo === undefined && !hasRun;
+  if (isAccepted && errors.length > 0 && errors.every(isMemberStartFailure) && !context.signal?.aborted)
+    return { phases: [], pairs: 0, notes: errors.slice(0, 1).map(oldStartText) };
   const results = await Promise.all(pending);
   const phases = results.flatMap((result) => result.phases);
-  const notes = [...planned.notes, ...breakNotes(planned, phases), ...results.flatMap((result) => result.notes)];
+  const notes = [
+    ...planned.notes,
+    ...breakNotes(planned, phases),
+    ...adapterNotes(planned, phases),
+    ...results.flatMap((result) => result.notes),
+  ];
   return { phases, pairs: sumOf(results.map(({ pairs }) => pairs)), notes: [...new Set(notes)] };
 }
 
 function breakNotes({ policy, from }: PlannedUpgrade, phases: readonly PhaseResult[]): string[] {
-  const withStatus = (...wanted: readonly string[]) => [
-    ...new Set(phases.flatMap(({ status, phase }) => (wanted.includes(status) ? phase : []))),
-  ];
-  const broken = withStatus('failed', 'excused');
+  const namesOf = (some: readonly PhaseResult[]) => [...new Set(some.map(({ phase }) => phase))];
+  const withStatus = (...wanted: readonly string[]) => namesOf(phases.filter(({ status }) => wanted.includes(status)));
+  const isBroken = ({ status }: PhaseResult): boolean => status === 'failed' || status === 'excused';
+  // The phases after a broken rollback get a path of their own.
+  const cutOff = phases.filter(
+    ({ path, status }, index) =>
+      status === 'not tested' &&
+      phases.slice(0, index).some((one) => one.path === path && isBroken(one) && PHASES[one.phase].version === 'new'),
+  );
+  const broken = namesOf(phases.filter((each) => isBroken(each) || cutOff.includes(each)));
   const idle = withStatus('passed').filter((phase) => isIntended(policy, { phase }) && !broken.includes(phase));
   const entry = `{ from: ${JSON.stringify(from)}, phase: [${broken.join(', ')}], reason: WHY }`;
+  const needsEntry = withStatus('failed').length > 0 || cutOff.some(({ isOpen }) => isOpen);
+  const lacksPass = withStatus('excused').length > 0 && withStatus('passed', 'failed').length === 0;
   return [
-    ...(withStatus('failed').length > 0 && from
-      ? [`if this is intended, write upgradePolicy: { break: ${entry} }`]
-      : []),
+    ...(needsEntry && from ? [`if this is intended, write upgradePolicy: { break: ${entry} }`] : []),
+    ...(lacksPass ? ['no phase passed; if this release allows no upgrade at all, test only the other scenarios'] : []),
     ...idle.map((phase) => `the intended break did not occur in the phase ${phase}`),
   ];
+}
+
+function adapterNotes({ hasTwoAdapters }: PlannedUpgrade, phases: readonly PhaseResult[]): string[] {
+  const failsInControl = phases.some(({ reason }) => reason === CONTROL_FAILS);
+  const note = 'each version has its own adapter, also in the control; keep a table that both need on globalThis';
+  return hasTwoAdapters && failsInControl ? [note] : [];
 }
 
 function upToCheckpoint(plan: Plan, position: number): Plan {
@@ -53,7 +77,12 @@ function upToCheckpoint(plan: Plan, position: number): Plan {
   return phasesOf(cut).length > 0 ? cut : plan;
 }
 
-async function runPath(path: PlannedPath, { scenario, policy }: PlannedUpgrade, context: ScenarioContext) {
+async function runPath(
+  path: PlannedPath,
+  { scenario, policy }: PlannedUpgrade,
+  context: ScenarioContext,
+  onRun: () => void,
+) {
   const { name, arms: planned } = path;
   const runs: Record<keyof PathRuns, PathRun[]> = { upgrade: [], control: [] };
   if (planned === undefined) return runs;
@@ -83,10 +112,14 @@ async function runPath(path: PlannedPath, { scenario, policy }: PlannedUpgrade, 
     // A failure is confirmed by further runs, one after another, so these start first.
     runMs: Infinity,
     replacesOtherBuilds: true,
-    measure: async (checked, arm, run): Promise<PathRun> => ({
-      ...pathRunOf(checked),
-      logs: await readLogs(arm.directoryOf(run), checked.plan, checked.verdict),
-    }),
+    async measure(checked, arm, run): Promise<PathRun> {
+      onRun();
+      return { ...pathRunOf(checked), logs: await readLogs(arm.directoryOf(run), checked.plan, checked.verdict) };
+    },
+    // An error ends the path only after the other run of its pair, which shows whether the old build starts.
+    onError(error) {
+      throw error;
+    },
     // Both runs of a pair meet the same load, and a failure counts only if it recurs.
     isConclusive: () => true,
     onRound(results) {
