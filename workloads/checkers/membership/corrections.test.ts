@@ -39,6 +39,7 @@ describe('if n1 marks n2 dead, with a bound of 2 s', () => {
     ['a retraction counts before the bound expires', 10_000, 10_500, corrected, cluster],
     ['a crash at that time makes it accurate', 3000, undefined, accurate, () => cluster().member('n2', 3000, 'crash')],
     ['a leave makes it accurate', 3000, undefined, accurate, () => cluster().member('n2', 2000, 'leave')],
+    ['a leave of n1 leaves it pending', 3000, undefined, pending(false), () => cluster().member('n1', 4999, 'leave')],
     ['a new life leaves it accurate', 3000, undefined, accurate, () => restarted(2)],
     ['a restart with state starts the bound', 3000, undefined, late(5000), () => restarted(1)],
     ['a retraction before the restart leaves it accurate', 3000, 4999, accurate, () => restarted(1)],

@@ -3,6 +3,7 @@
  * reinstate the member. Faults widen or restart the time bound (bound-clock.ts).
  */
 
+import { downAt } from '../../../harness/facts/membership/durations.ts';
 import type { UptimeInterval } from '../../../harness/facts/timeline/uptimes.ts';
 import type { Timeline } from '../../../harness/facts/timeline.ts';
 import type { ViewEntry, ViewLog } from '../../../harness/facts/views.ts';
@@ -51,7 +52,7 @@ export function correctionOf(
 ): Correction {
   const observerUptime = timeline.uptimes.get(observer)?.[index];
   if (observerUptime === undefined) return { type: 'accurate' };
-  const observerEnd = Math.min(observerUptime.until, timeline.lastTime);
+  const observerEnd = Math.min(downAt(observerUptime), timeline.lastTime);
   let wasLive = false;
   for (const uptime of timeline.uptimes.get(subject) ?? []) {
     const subjectEnd = Math.min(uptime.until, timeline.lastTime, uptime.leftAt ?? Number.POSITIVE_INFINITY);
