@@ -34,6 +34,8 @@ export interface FaultEffect {
   readonly failsCalls?: 'sockets' | 'files' | undefined;
   /** Its loss is confined to single TCP connections. Datagrams and other connections are unaffected. */
   readonly connection?: 'reset' | 'silenced' | undefined;
+  /** The only transport that it affects. Undefined if it affects both. */
+  readonly transport?: 'tcp' | 'udp' | undefined;
   /** It changes only how members notice other faults, and impairs nobody. */
   readonly isPassive?: true | undefined;
   /** The fault caps a resource. Its loss or stall occurs only if members reach the cap. */

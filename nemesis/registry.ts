@@ -126,8 +126,9 @@ export function needsOf(fault: FaultBase): readonly Capability[] {
 
 /** Returns what the fault does, when and to whom. */
 export function effectOf(fault: FaultBase): PlannedEffect {
-  const { id, atMs, untilMs } = fault;
-  return { fault: id, atMs, untilMs, targets: targetsOf(fault), ...kindOf(fault).effect(fault) };
+  const { id, atMs, untilMs, transport } = fault;
+  const effect = { ...kindOf(fault).effect(fault), ...(transport && { transport }) };
+  return { fault: id, atMs, untilMs, targets: targetsOf(fault), ...effect };
 }
 
 /**

@@ -1,8 +1,9 @@
-/** Narrows each TCP fault from what its plan allows to the members and times that its recorded connections show. */
+/** Narrows faults from what the plan allows to the members and times that the history shows. */
 import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
 import type { LinkBlock } from '../../model/fault.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
 import { type FaultedConnection, wasAffected } from '../../model/recorded/connections.ts';
+import type { EffectCounts } from '../../model/recorded/effects.ts';
 
 /** A fault had no effect outside [from, until], in ns. If it had none at all, `from` is the greater. */
 export interface FaultExtent {
@@ -16,7 +17,13 @@ export const UNKNOWN_EXTENT: FaultExtent = { from: -Infinity, until: Infinity };
 
 export const isEmptyExtent = ({ from, until }: FaultExtent): boolean => from > until;
 
-/** Returns the extents by the fault's id. */
+/** Returns empty extents for the faults of one transport that affected no message, by the fault's id. */
+export function unusedTransportExtents({ faults }: PlanWithoutOps, counts: EffectCounts): Map<string, FaultExtent> {
+  const idle = faults.filter(({ id, transport }) => transport !== undefined && !counts[id]?.[1]);
+  return new Map(idle.map(({ id }) => [id, { from: Infinity, until: -Infinity }]));
+}
+
+/** Returns the extents that the recorded connections give TCP faults, by the fault's id. */
 export function tcpExtents(
   { faults }: PlanWithoutOps,
   connections: readonly FaultedConnection[] = [],

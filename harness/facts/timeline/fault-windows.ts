@@ -12,11 +12,10 @@ import {
   processOf,
 } from '../../../nemesis/registry.ts';
 import { linksOf, targetsOf } from '../../model/fault.ts';
-import type { AppliedLine, FaultLine } from '../../model/history.ts';
+import type { AppliedLine, EffectsLine, FaultLine, HostsLine } from '../../model/history.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
 import { isolatedBy } from '../../model/plans/liveness-core.ts';
-import type { FaultedConnection } from '../../model/recorded/connections.ts';
-import { type FaultExtent, tcpExtents } from './fault-extents.ts';
+import { type FaultExtent, tcpExtents, unusedTransportExtents } from './fault-extents.ts';
 
 /**
  * When a fault may have been active, in ns: from the request of its start until its end was confirmed. `until` is
@@ -50,7 +49,7 @@ export class FaultWindows {
   readonly windows: FaultWindow[] = [];
   /** By the fault's id. */
   readonly impacts: ReadonlyMap<string, FaultImpact>;
-  /** By the fault's id. Only TCP faults have one, and only at the end of the history. */
+  /** By the fault's id. Only TCP faults and those of one transport have one, and only at the end of the history. */
   extents: ReadonlyMap<string, FaultExtent> = new Map();
   readonly #plan: PlanWithoutOps;
   /** The latest window of each fault. */
@@ -70,8 +69,12 @@ export class FaultWindows {
     return true;
   }
 
-  narrow(connections: readonly FaultedConnection[] | undefined): void {
-    this.extents = tcpExtents(this.#plan, connections);
+  narrow(line: HostsLine | EffectsLine): void {
+    const found =
+      line.type === 'hosts'
+        ? tcpExtents(this.#plan, line.connections)
+        : unusedTransportExtents(this.#plan, line.counts);
+    this.extents = new Map([...this.extents, ...found]);
   }
 
   end(line: FaultLine): void {

@@ -37,7 +37,9 @@ export function stayedBelowLimit({ fault, limit }: PlannedEffect, counts: Effect
 /** Narrows a fault's worst-case effect to what the run's counts show. */
 export function observedEffect(effect: PlannedEffect, counts: EffectCounts | undefined): PlannedEffect {
   const wasIdle =
-    (effect.failsCalls ?? effect.connection) !== undefined && counts !== undefined && !counts[effect.fault]?.[1];
+    (effect.failsCalls ?? effect.connection ?? effect.transport) !== undefined &&
+    counts !== undefined &&
+    !counts[effect.fault]?.[1];
   if (!wasIdle && !stayedBelowLimit(effect, counts)) return effect;
   const { lossRate: _, stallMs: __, ...rest } = effect;
   return rest.delayMs === undefined ? rest : { ...rest, delayMs: counts?.[effect.fault]?.[2] };
