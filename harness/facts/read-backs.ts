@@ -45,17 +45,20 @@ export class ReadBacks {
     lines.set(index, line);
   }
 
-  /** Returns the elements that a member's set never had. A read that looked for a later element missed them too. */
-  missingElements(): MissedWrite[] {
-    const lines = [...this.#lines].flatMap(([op, all]) =>
-      this.#operations.workload(op) === 'g-set' ? [...all.values()] : [],
-    );
+  /** Returns the writes that a member never had. A read that looked for a later write of the key missed them too. */
+  neverArrived(): MissedWrite[] {
+    const lines = [...this.#lines.values()].flatMap((all) => [...all.values()]);
+    const replicaOf = ({ member, operation }: ReadBackLine): string =>
+      this.#operations.workload(operation) === 'g-set' ? member : `${member} ${this.#operations.key.get(operation)}`;
     const readAt = new Map<string, number>();
-    for (const { member, operation } of lines)
-      readAt.set(member, Math.max(readAt.get(member) ?? 0, this.#operations.invokedAt.get(operation)));
+    for (const line of lines)
+      readAt.set(
+        replicaOf(line),
+        Math.max(readAt.get(replicaOf(line)) ?? 0, this.#operations.invokedAt.get(line.operation)),
+      );
     return lines.flatMap((firstMiss) => {
       const { operation: op, member, found, time } = firstMiss;
-      const lastMissAt = readAt.get(member) ?? 0;
+      const lastMissAt = readAt.get(replicaOf(firstMiss)) ?? 0;
       return found || lastMissAt <= time ? [] : { op, member, firstMiss, lastMissAt };
     });
   }

@@ -45,6 +45,46 @@ export function wrongViewIntervals(
   { asOf = Infinity, ignoresMissing = false, awaitsRefutations = false }: WrongViewOptions = {},
 ): Intervals {
   const wrong = new IntervalUnion(since);
+  const subjects = subjectsOf(timeline, ignored, asOf);
+  for (const { uptimes } of subjects.values())
+    for (const [index, uptime] of uptimes.entries()) wrong.add(downAt(uptime), uptimes[index + 1]?.from ?? 0);
+  for (const { name, startAtMs } of members) wrong.add(startAtMs * 1e6, subjects.get(name)?.startedAt ?? 0);
+  for (const view of bootViews(views, subjects, since))
+    addWrongEntries(wrong, views, subjects, view, { since, asOf, ignoresMissing });
+  if (awaitsRefutations) addStaleIncarnations(wrong, views, subjects, since, asOf);
+  return wrong.end();
+}
+
+/** One view was wrong about one member throughout. */
+export interface WrongEntry {
+  readonly observer: string;
+  readonly subject: string;
+  readonly from: number;
+  readonly until: number;
+}
+
+/** Returns the entries that were wrong for longer than `minNs` without a break. */
+export function wrongEntries(
+  views: ViewHistory,
+  timeline: Timeline,
+  ignored: ReadonlySet<string>,
+  minNs: number,
+): WrongEntry[] {
+  const subjects = subjectsOf(timeline, ignored, Infinity);
+  const found: WrongEntry[] = [];
+  const whole = { since: 0, asOf: Infinity, ignoresMissing: false };
+  for (const view of bootViews(views, subjects, 0)) {
+    for (const subject of view.names) {
+      const wrong = new IntervalUnion(0);
+      addWrongEntries(wrong, views, subjects, { ...view, names: [subject] }, whole);
+      for (const [from, until] of wrong.end())
+        if (until - from > minNs) found.push({ observer: view.observer, subject, from, until });
+    }
+  }
+  return found;
+}
+
+function subjectsOf(timeline: Timeline, ignored: ReadonlySet<string>, asOf: number): Map<string, Subject> {
   const subjects = new Map<string, Subject>();
   for (const [name, all] of timeline.uptimes) {
     const uptimes = all.filter(({ from }) => from <= asOf);
@@ -52,9 +92,11 @@ export function wrongViewIntervals(
     if (ignored.has(name) || first === undefined || last === undefined) continue;
     const pausedAt = last.pauses.find(({ from, until }) => from <= asOf && asOf < until)?.from ?? Infinity;
     subjects.set(name, { uptimes, startedAt: first.from, goneAt: Math.min(downAt(last), pausedAt) });
-    for (const [index, uptime] of uptimes.entries()) wrong.add(downAt(uptime), uptimes[index + 1]?.from ?? 0);
   }
-  for (const { name, startAtMs } of members) wrong.add(startAtMs * 1e6, subjects.get(name)?.startedAt ?? 0);
+  return subjects;
+}
+
+function* bootViews(views: ViewHistory, subjects: ReadonlyMap<string, Subject>, since: number): Generator<BootView> {
   // In a pre-formed cluster, a view without status lines is right about every member that never went down.
   const interrupted = [...subjects].filter(([, { uptimes, goneAt }]) => uptimes.length > 1 || goneAt < Infinity);
   const interruptedNames = interrupted.map(([name]) => name);
@@ -63,12 +105,9 @@ export function wrongViewIntervals(
       if (downAt(uptime) <= since) continue;
       const isPreformed = views.isPreformed && uptime.life === 1;
       const names = isPreformed ? new Set([...views.subjectsOf(observer), ...interruptedNames]) : subjects.keys();
-      const [from, until] = [uptime.from, Math.min(downAt(uptime), goneAt)];
-      addWrongEntries(wrong, views, subjects, { observer, index, from, until, names }, { since, asOf, ignoresMissing });
+      yield { observer, index, from: uptime.from, until: Math.min(downAt(uptime), goneAt), names };
     }
   }
-  if (awaitsRefutations) addStaleIncarnations(wrong, views, subjects, since, asOf);
-  return wrong.end();
 }
 
 function addStaleIncarnations(

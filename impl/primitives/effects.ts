@@ -24,6 +24,15 @@ export function attemptsNeeded(effects: readonly FaultEffect[], missProbability 
     : Math.max(1, Math.ceil(Math.log(missProbability) / Math.log(failure)));
 }
 
+/** Linux's minimum retransmission timeout (TCP_RTO_MIN). It doubles with each retransmission. */
+export const TCP_RTO_MIN_MS = 200;
+/** Accepted probability that a segment needs more retransmissions than allowed for. */
+const TCP_MISS_PROBABILITY = 1e-6;
+
+/** Returns how long the loss of these faults may stall a TCP connection while they last. */
+export const tcpRetransmissionMs = (effects: readonly FaultEffect[]): number =>
+  TCP_RTO_MIN_MS * (2 ** (attemptsNeeded(effects, TCP_MISS_PROBABILITY) - 1) - 1);
+
 /**
  * Whether the faults may keep a running member from getting a response from another for `ms`, if it tries every
  * `retryMs`.

@@ -1,13 +1,12 @@
-/** Finds members that failed every request for longer than the bound between two faults. Times are in ns. */
+/** Finds members that failed every request for longer than the bound between two severe faults. Times are in ns. */
 
 import type { CheckContext, MaybeResult } from '../../../harness/facts/checker.ts';
 import type { ProbedMember } from '../../../harness/facts/final-probes.ts';
-import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
 import { groupByForm } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import { initialSize } from '../../../harness/model/plans/added-members.ts';
-import { formatDuration, plural, seconds } from '../../../harness/util/format.ts';
+import { plural, seconds } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { groupBy } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
@@ -15,7 +14,8 @@ import { claimOf, conclude, declaredClaim, NOTHING_CHECKED, unconditionalClaim }
 import { failedJoinExemptions } from '../common/disconnected-members.ts';
 import { Exemptions } from '../common/exemptions.ts';
 import { lastErrors } from '../common/forms.ts';
-import { recoveryIntervals } from '../common/recovery-intervals.ts';
+import { describeBound, type RecoveryGroup, recoveryIntervals } from '../common/recovery-intervals.ts';
+import { recoveryWideningOf } from '../common/recovery-widening.ts';
 import { type Answer, type Answers, answersOf, expectationOf } from './expected-service.ts';
 import { boundOf, MIN_PROBED_MS } from './final-probes.ts';
 
@@ -30,6 +30,7 @@ interface Counts {
 
 interface Outage extends ProbedMember {
   readonly isFull: boolean;
+  readonly group: RecoveryGroup;
 }
 
 /** Returns undefined if there was no such outage. */
@@ -39,19 +40,21 @@ export function checkEarlierOutages(context: CheckContext, channel: CheckedChann
   const boundMs = Math.max(MIN_PROBED_MS, boundOf(context, channel));
   const claimed = claimOf(context, channel, PROPERTY) ?? claimOf(context, channel, 'convergence');
   const exemptions = claimed?.exemptions ?? new Exemptions(failedJoinExemptions(context));
-  const intervals = recoveryIntervals(context, () => boundMs, exemptions);
-  if (intervals.length === 0) return undefined;
+  const all = recoveryIntervals(context, () => boundMs, exemptions, recoveryWideningOf(context, channel, boundMs));
+  // The others may need an exempt member for a quorum or a shard.
+  const groups = all.groups.filter(({ exempt }) => exempt.length === 0);
+  if (groups.length === 0) return undefined;
   const isDecided = atEnd?.verdict === 'valid' || atEnd?.verdict === 'invalid';
   const judgedAtEnd = (final: readonly ProbedMember[]): string[] =>
     final.flatMap(({ member, state }) => (isDecided && state !== 'ok' ? member : []));
   const outages = [...groupBy(probed, ({ workload, f }) => `${workload} ${f}`).values()]
-    .flatMap((ofKind) => new OutageFinder(context, ofKind).find(intervals, boundMs, judgedAtEnd(ofKind)))
+    .flatMap((ofKind) => new OutageFinder(context, ofKind).find(groups, judgedAtEnd(ofKind)))
     .filter((outage) => !isAllowed(context, channel, outage));
-  const stallOf = ({ from, until }: Outage) => context.timeline.delays.explainDelay(from, until, boundMs);
+  const stallOf = ({ from, until, group }: Outage) => context.timeline.delays.explainDelay(from, until, group.boundMs);
   const shown = outages.find((outage) => stallOf(outage) === undefined) ?? outages[0];
   if (shown === undefined) return undefined;
-  const describe = ({ f, member, from, until }: Outage): string =>
-    `every ${f} through ${member} failed from ${seconds(from)} to ${seconds(until)}, while no fault was active`;
+  const describe = ({ f, member, from, until, group }: Outage): string =>
+    `every ${f} through ${member} failed from ${seconds(from)} to ${seconds(until)}, ${describeBound(group)}`;
   const witnessOf = (outage: Outage) => ({
     summary: `${outage.member} failed ${plural(outage.failures, outage.f)} in a row, from ${seconds(outage.from)} on.`,
     lines: lastErrors(context, 'operate', [outage.member]),
@@ -61,7 +64,7 @@ export function checkEarlierOutages(context: CheckContext, channel: CheckedChann
     checked: new Set(probed.map(({ member }) => member)).size,
     violations: 1,
     isLate: true,
-    invalidReason: `${describe(shown)}; bound: ${formatDuration(boundMs)}`,
+    invalidReason: describe(shown),
     witness: witnessOf(shown),
     forms: groupByForm(outages, ({ isFull }) => (isFull ? 'full-outage' : 'partial-outage'), witnessOf, stallOf),
   });
@@ -94,12 +97,19 @@ class OutageFinder {
   }
 
   /** Leaves out the last outage of the members in `judgedAtEnd`, if it never ended. */
-  find(intervals: Intervals, boundMs: number, judgedAtEnd: readonly string[]): Outage[] {
-    return [...this.#answers.keys()]
-      .flatMap((member) => intervals.flatMap(([from, until]) => this.#streaksOf(member, from, until)))
-      .filter(({ from, until }) => until - from > boundMs * NS_PER_MS)
-      .filter(({ member, until }) => !judgedAtEnd.includes(member) || this.#lastService(member, Infinity) > until)
-      .flatMap((streak) => this.#judge(streak) ?? []);
+  find(groups: readonly RecoveryGroup[], judgedAtEnd: readonly string[]): Outage[] {
+    const within = (group: RecoveryGroup): Outage[] =>
+      [...this.#answers.keys()]
+        .flatMap((member) => group.intervals.flatMap(([from, until]) => this.#streaksOf(member, from, until)))
+        .filter(({ from, until }) => until - from > group.boundMs * NS_PER_MS)
+        .filter(({ member, until }) => !judgedAtEnd.includes(member) || this.#lastService(member, Infinity) > until)
+        .flatMap((streak) => this.#judge(streak, group) ?? []);
+    const all = groups.flatMap(within);
+    // Groups overlap, so several may show one outage.
+    return all.filter(
+      (one) =>
+        one === all.find(({ member, from, until }) => member === one.member && from <= one.until && one.from <= until),
+    );
   }
 
   /** Returns the series of failures in one role. Each ends when its last request was sent. */
@@ -117,7 +127,7 @@ class OutageFinder {
   }
 
   /** Returns the streak as an outage, unless the member's role or the usual rate of failures explains it. */
-  #judge(streak: ProbedMember): Outage | undefined {
+  #judge(streak: ProbedMember, group: RecoveryGroup): Outage | undefined {
     const { member, from, until, failures } = streak;
     const members = [...this.#answers.keys()];
     const serving = members.filter((name) => this.#lastService(name, until) > from);
@@ -128,7 +138,7 @@ class OutageFinder {
     ];
     const failureRate = (before.failed + others.failed + 1) / (before.sent + others.sent + 2);
     const isOutage = failureRate ** failures <= ALPHA && this.#expectation(serving, failing, until)(member);
-    return isOutage ? { ...streak, isFull: serving.length === 0 } : undefined;
+    return isOutage ? { ...streak, group, isFull: serving.length === 0 } : undefined;
   }
 
   #countUntil(member: string, time: number): number {

@@ -11,7 +11,8 @@ import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { type BoundBefore, boundBefore } from '../common/earlier-bounds.ts';
 import type { Exemptions } from '../common/exemptions.ts';
-import { recoveryIntervals } from '../common/recovery-intervals.ts';
+import { type RecoveryGroup, recoveryIntervals } from '../common/recovery-intervals.ts';
+import { recoveryWidening } from '../common/recovery-widening.ts';
 
 interface Progress {
   /** The lines by which members accepted or delivered it. Each obliges all others while its member is correct. */
@@ -21,7 +22,7 @@ interface Progress {
 
 export interface OverdueDelivery {
   readonly dueLine: ObserveLine;
-  /** Those that lacked it at `time`, the last moment of a fault-free interval. */
+  /** Those that lacked it at `time`, the last moment of an interval between severe faults. */
   readonly members: readonly string[];
   readonly time: number;
   readonly isPartial: boolean;
@@ -30,6 +31,7 @@ export interface OverdueDelivery {
 
 export class OverdueDeliveries {
   readonly #context: CheckContext;
+  readonly #channel: CheckedChannel;
   readonly #boundBefore: BoundBefore;
   readonly #honest: ReadonlySet<string>;
   /** By instance. It is null once all members have delivered it in time. */
@@ -38,6 +40,7 @@ export class OverdueDeliveries {
   constructor(context: CheckContext, channel: CheckedChannel) {
     const { plan, conditions } = context;
     this.#context = context;
+    this.#channel = channel;
     this.#boundBefore = boundBefore(context, [channel], 'deliveryMs');
     const members = hasFeature(plan, 'recovery-between-faults') && plan.faults.length > 0 ? plan.members : [];
     this.#honest = new Set(members.map(({ name }) => name).filter((name) => !conditions.byzantine.includes(name)));
@@ -55,13 +58,23 @@ export class OverdueDeliveries {
 
   /** Returns the first miss of each instance. */
   find(exemptions: Exemptions): Map<number, OverdueDelivery> {
-    const { timeline } = this.#context;
     const found = new Map<number, OverdueDelivery>();
+    const property = this.#channel.role === 'consensus' ? 'consensus-termination' : 'broadcast-safety';
+    const widening = recoveryWidening(this.#context, this.#channel, property, 'deliveryMs');
+    // The others may need an exempt member for a quorum.
+    for (const group of recoveryIntervals(this.#context, this.#boundBefore, exemptions, widening).groups)
+      if (group.exempt.length === 0) this.#addMisses(found, group);
+    return found;
+  }
+
+  #addMisses(found: Map<number, OverdueDelivery>, { intervals, boundMs, isFaultFree }: RecoveryGroup): void {
+    const { timeline } = this.#context;
     const waiting = [...this.#instances].flatMap(([instance, one]) => (one ? { instance, ...one } : [])).reverse();
     let open: typeof waiting = [];
-    for (const [from, until] of recoveryIntervals(this.#context, this.#boundBefore, exemptions)) {
-      if (until === timeline.healedAt) break;
-      const [time, boundMs] = [until - 1, this.#boundBefore(from)];
+    for (const [from, until] of intervals) {
+      // The bound of the final check begins after the last fault, however mild.
+      if (until === timeline.healedAt && isFaultFree) break;
+      const time = until - 1;
       const dueBy = time - boundMs * NS_PER_MS;
       const correct = [...this.#honest].filter(
         (name) => timeline.ranThroughout(name, from, from) && (timeline.lifeEndedAt(name, 1) ?? Infinity) > time,
@@ -69,7 +82,7 @@ export class OverdueDeliveries {
       while ((waiting.at(-1)?.lines[0]?.time ?? Infinity) < dueBy) open.push(...waiting.splice(-1));
       open = open.filter(({ instance, lines, deliveredAt }) => {
         const members = correct.filter((name) => (deliveredAt.get(name) ?? Infinity) > time);
-        if (members.length === 0) return false;
+        if (members.length === 0 || (found.has(instance) && found.get(instance)?.stall === undefined)) return false;
         const dueLine = lines.find((line) => line.time < dueBy && correct.includes(line.member));
         if (dueLine === undefined) return true;
         const stall = timeline.delays.explainDelay(Math.max(from, dueLine.time), time, boundMs);
@@ -77,6 +90,5 @@ export class OverdueDeliveries {
         return stall !== undefined;
       });
     }
-    return found;
   }
 }

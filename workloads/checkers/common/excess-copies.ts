@@ -14,7 +14,7 @@ import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
 import { isCopyFault } from '../../../nemesis/copies.ts';
 import { effectOf } from '../../../nemesis/registry.ts';
-import { activeWindows } from './exempt-intervals.ts';
+import { activeWindows } from './active-windows.ts';
 import type { AppliedExemption } from './exemptions.ts';
 import type { Impairment } from './fault-free-intervals.ts';
 

@@ -10,7 +10,8 @@ import { createServiceChecker } from '../availability/service.ts';
 import { createRegisterChecker } from '../data/register.ts';
 import { createAccuracyChecker } from '../membership/accuracy.ts';
 import { createDetectionChecker } from '../membership/detection.ts';
-import { activeWindows, exemptIntervals } from './exempt-intervals.ts';
+import { activeWindows } from './active-windows.ts';
+import { exemptIntervals } from './exempt-intervals.ts';
 import { kill as killOf, loss, pause, Scenario as Run } from './scenario.testkit.ts';
 
 /** A brief fault that is outside the fault model of every claim in these tests. */

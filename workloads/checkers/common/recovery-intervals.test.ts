@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { claim, MEMBERS } from '../../../harness/facts/history.testkit.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import type { EffectCounts } from '../../../harness/model/recorded/effects.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { createFinalAvailabilityChecker } from '../availability/final-availability.ts';
@@ -50,6 +51,10 @@ const operatorStep = (step: string, atMs: number): PlannedFault => ({
   atMs,
   untilMs: atMs + 1000,
 });
+
+const throughout = (fields: object): PlannedFault =>
+  ({ id: 'mild', links: 'all', atMs: 1000, untilMs: 30_000, ...fields }) as PlannedFault;
+const skew = (skewMs: number) => throughout({ type: 'clock-skew', links: undefined, targets: ['n2'], skewMs });
 
 const convergence = (run: Scenario) => run.check(createConvergenceChecker)[0];
 const availability = (run: Scenario) => run.check(createFinalAvailabilityChecker)[0];
@@ -133,10 +138,36 @@ describe.each([
 
   it.each<Variation>([
     { faults: [loss(6000, 22_000)] },
+    { faults: [skew(6000)] },
+    { faults: [loss(1000, 30_000, 0.06), loss(1001, 30_000, 0.06)] },
+    { exempt: [{ why: 'split', fromMs: 2000, members: ['n1'] }] },
     { exempt: [{ why: 'split', fromMs: 2000, untilMs: 22_000 }] },
     { faults: [operatorStep('evict', 4000), operatorStep('join', 22_000)] },
     { plan: { checksRecoveries: undefined } },
   ])('is no violation with %j', (variation) => expect(outcomeOf(resultOf(twoFaults(variation)))).toBe('valid'));
+
+  it.each([
+    loss(1000, 30_000, 0.01),
+    throughout({ type: 'delay', delayMs: 2, jitterMs: 0 }),
+    throughout({ type: 'duplicate', probability: 0.5 }),
+    skew(1000),
+  ])('is a violation beside mild $type, which widens the bound', (mild) => {
+    expect(outcomeOf(resultOf(twoFaults({ faults: [mild] })))).toBe(form);
+    expect(resultOf(twoFaults({ faults: [mild] }))?.reason).toContain('only mild faults');
+  });
+
+  it('may last for three bounds under 1% loss, but only for one before that loss begins', () => {
+    expect(outcomeOf(resultOf(twoFaults({ faults: [loss(1000, 30_000, 0.01)] }), 12_900))).toBe('valid');
+    expect(outcomeOf(resultOf(twoFaults({ faults: [loss(12_000, 30_000, 0.01)] }), 12_900))).toBe(form);
+  });
+
+  it('is a violation beside a fault of a transport that carried nothing', () => {
+    const outcomeWith = (counts: EffectCounts) => {
+      const run = twoFaults({ faults: [{ ...loss(1000, 30_000, 1), transport: 'tcp' }] });
+      return outcomeOf(resultOf(run.add({ type: 'effects', time: 33e9, counts })));
+    };
+    expect([outcomeWith({}), outcomeWith({ 'loss-1000': [1, 1] })]).toEqual([form, 'valid']);
+  });
 
   it('is no violation while a member is slow to restart', () => {
     const run = twoFaults().member('n3', 3000, 'crash').up('n3', 22_000, 1, 2);
@@ -149,7 +180,44 @@ describe.each([
   });
 });
 
+it.each([
+  ['a wrong view', wrongView],
+  ['a missing write', (run: Scenario) => lagging(run, 3000, 24_500)],
+])('%s is not excused by the exemption of a third member', (_, add) => {
+  const exempt = [{ why: 'forgotten', fromMs: 2000, members: ['n3'] }];
+  expect(outcomeOf(convergence(add(twoFaults({ exempt }))))).toBe('late');
+});
+
+it('lets mild loss cause one brief suspicion after another', () => {
+  const outcomeWith = (faults: readonly PlannedFault[]) => {
+    const run = twoFaults({ faults });
+    for (let atMs = 4000; atMs < 23_000; atMs += 1000) {
+      const observer = atMs % 2000 === 0 ? 'n2' : 'n3';
+      run.mark(atMs, observer, 'n1', 'suspect').mark(atMs + 1500, observer, 'n1', 'alive');
+    }
+    return outcomeOf(convergence(run));
+  };
+  expect([outcomeWith([loss(1000, 30_000, 0.01)]), outcomeWith([])]).toEqual(['valid', 'late']);
+});
+
+it('counts a recovery as skipped if the next fault comes before both it and its bound', () => {
+  const skippedOf = (untilMs: number) =>
+    convergence(wrongView(twoFaults({ faults: [pause('n3', 6000, 7000)] }), untilMs))?.details?.unjudged;
+  expect([skippedOf(7500), skippedOf(5500)]).toEqual([1, undefined]);
+});
+
 describe('a missing write', () => {
+  it('is a violation if neither it nor a newer one ever reaches a member that is then removed', () => {
+    const run = twoFaults().member('n1', 24_000, 'crash');
+    for (let atMs = 3000; atMs < 24_000; atMs += 1000) {
+      const operation = run.invoke(atMs, 'n2', 'register', 'db', 'write', { key: 'k', value: atMs });
+      run.complete(atMs + 1, operation, 'ok');
+      for (const member of MEMBERS)
+        run.observe(atMs + 2, member, 'db', { kind: 'read-back', operation, found: member !== 'n1' });
+    }
+    expect(outcomeOf(convergence(run))).toContain('late');
+  });
+
   it('may have lost a conflict, if a newer one arrives in time', () => {
     expect(outcomeOf(convergence(lagging(lagging(twoFaults(), 3000, 15_100), 15_000, 15_100)))).toBe('valid');
   });

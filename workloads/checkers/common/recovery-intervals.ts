@@ -1,41 +1,130 @@
 /**
- * The intervals before the heal in which a cluster must recover: from its start or one fault until the next fault.
+ * The intervals before the heal in which a cluster must recover: from its start or one severe fault until the next.
  * The final checks do not see them, and a later fault, such as a restart, may repair what was wrong in them.
+ *
+ * A mild fault widens the bound, and an exemption of some members leaves the others. The parts of an interval without
+ * that fault or exemption are intervals too, so adding one never weakens the check of the rest.
  */
 
 import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { type Intervals, mergeIntervals } from '../../../harness/facts/timeline/intervals.ts';
+import { type Intervals, mergeIntervals, overlaps } from '../../../harness/facts/timeline/intervals.ts';
 import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
+import { observedEffect } from '../../../harness/model/recorded/effects.ts';
+import { formatDuration } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { drainMs } from '../../../nemesis/registry.ts';
+import { entryOf } from '../../../impl/primitives/entries.ts';
+import { drainMs, effectOf } from '../../../nemesis/registry.ts';
+import type { Widening } from './bound-clock.ts';
 import type { BoundBefore } from './earlier-bounds.ts';
 import type { Exemptions } from './exemptions.ts';
-import { timingMarginMs } from './fault-free-intervals.ts';
+import { type Impairment, timingMarginMs } from './fault-free-intervals.ts';
+import { spansOf } from './mild-faults.ts';
 
-/**
- * Returns those that outlast the bound, in ns. In them no fault is active, no member is exempt, and none starts, stops
- * or waits for its restart.
- */
-export function recoveryIntervals(context: CheckContext, boundBefore: BoundBefore, exemptions: Exemptions): Intervals {
-  const { plan, timeline, conditions } = context;
-  const { healedAt } = timeline;
-  if (!hasFeature(plan, 'recovery-between-faults') || healedAt === undefined || timeline.faults.length === 0) return [];
-  const drainsNs = new Map(plan.faults.map((fault) => [fault.id, drainMs(fault) * NS_PER_MS]));
+/** Intervals that are checked alike. In them no member starts, stops or waits for its restart. */
+export interface RecoveryGroup {
+  /** In ns, in order and disjoint. Those of different groups may overlap. */
+  readonly intervals: Intervals;
+  /** The subject's bound, and what mild faults make of it. */
+  readonly statedMs: number;
+  readonly boundMs: number;
+  readonly isFaultFree: boolean;
+  /** The members of which nothing is required. */
+  readonly exempt: readonly string[];
+}
+
+export interface RecoveryIntervals {
+  /** The intervals that outlast their bound. */
+  readonly groups: readonly RecoveryGroup[];
+  /** The intervals between two severe faults that do not, in ns. */
+  readonly tooShort: Intervals;
+}
+
+/** Stands for the factor of a time without any fault. */
+const FAULT_FREE = 0;
+
+export function recoveryIntervals(
+  context: CheckContext,
+  boundBefore: BoundBefore,
+  exemptions: Exemptions,
+  widening: Widening,
+): RecoveryIntervals {
+  const { plan, timeline } = context;
+  if (!hasFeature(plan, 'recovery-between-faults') || timeline.healedAt === undefined || timeline.faults.length === 0)
+    return { groups: [], tooShort: [] };
+  const spans = spansOf(faultsOf(context)).map((span) => ({ ...span, factor: widening(span.effects) }));
+  const mild = spans.map(({ factor }) => factor).filter(Number.isFinite);
+  const factors = [...new Set([FAULT_FREE, ...mild])].sort((a, b) => a - b);
+  const changes = changesOf(context);
+  const gapsUpTo = (factor: number, exempted: Intervals): Intervals => {
+    const worse = spans.filter((span) => span.factor > factor).map(({ from, until }) => [from, until] as const);
+    return gapsBetween(context, [...changes, ...exempted, ...worse]);
+  };
+  const named = plan.members.map(({ name }) => name).filter((name) => exemptions.of(name) !== exemptions.of());
+  const groups = new Map<string, RecoveryGroup & { intervals: Intervals[number][] }>();
+  const seen = new Set<string>();
+  for (const exempted of new Set([exemptions.ofAny, exemptions.of()])) {
+    for (const factor of factors) {
+      for (const [from, until] of gapsUpTo(factor, exempted)) {
+        if (seen.has(`${from} ${until}`)) continue;
+        seen.add(`${from} ${until}`);
+        const [statedMs, isFaultFree] = [boundBefore(from), factor === FAULT_FREE];
+        const boundMs = statedMs * Math.max(1, factor);
+        if (until - from <= boundMs * NS_PER_MS) continue;
+        const exempt = named.filter((name) => exemptions.covers([name], from - marginOf(context), until - 1));
+        const group = { statedMs, boundMs, isFaultFree, exempt: exempted === exemptions.ofAny ? [] : exempt };
+        entryOf(groups, JSON.stringify([factor, group]), () => ({ ...group, intervals: [] })).intervals.push([
+          from,
+          until,
+        ]);
+      }
+    }
+  }
+  const checked = mergeIntervals([...groups.values()].flatMap(({ intervals }) => intervals));
+  const tooShort = gapsUpTo(Number.MAX_VALUE, exemptions.ofAny).filter(
+    ([from, until]) => until < (timeline.healedAt ?? 0) && !overlaps(checked, from, until - 1),
+  );
+  return { groups: [...groups.values()], tooShort };
+}
+
+/** Completes a sentence about a missed bound. */
+export function describeBound({ statedMs, boundMs, isFaultFree }: RecoveryGroup): string {
+  const widened = boundMs > statedMs ? `, widened to ${formatDuration(boundMs)}` : '';
+  return `while ${isFaultFree ? 'no fault was' : 'only mild faults were'} active; bound: ${formatDuration(statedMs)}${widened}`;
+}
+
+function faultsOf({ plan, timeline, facts }: CheckContext): Impairment[] {
+  const planned = new Map(plan.faults.map((fault) => [fault.id, fault]));
+  return timeline.faults.flatMap((window) => {
+    const [fault, extent] = [planned.get(window.id), timeline.extentOf(window.id)];
+    if (fault === undefined) return [];
+    const from = Math.max(window.from, extent.from);
+    // A fault without a duration still interrupts.
+    const until = Math.min(Math.max(window.from + 1, window.until + drainMs(fault) * NS_PER_MS), extent.until);
+    return from < until ? { from, until, effect: observedEffect(effectOf(fault), facts.effects) } : [];
+  });
+}
+
+/** Returns the times outside the load, and those at which members came or went. */
+function changesOf(context: CheckContext): Intervals {
+  const { plan, timeline } = context;
+  const { healedAt = Infinity } = timeline;
   const firstFaultAt = timeline.faults.reduce((first, { from }) => Math.min(first, from), healedAt);
-  const marginNs = Math.max(conditions.schedulingMs, timingMarginMs(context)) * NS_PER_MS;
-  const disturbed: Intervals = [
+  return [
     // Bounds do not allow for the spread of preloaded keys.
     [0, plan.preload === undefined ? 0 : firstFaultAt],
-    ...timeline.faults.map(({ id, from, until }) => [from, until + (drainsNs.get(id) ?? 0)] as const),
     ...plan.members.flatMap(({ name, startAtMs }) => absencesOf(context, name, startAtMs * NS_PER_MS)),
     ...plan.members.flatMap(({ name }) => maintenanceOf(context, name)),
-    ...exemptions.ofAny,
     [healedAt, Infinity],
   ];
+}
+
+const marginOf = (context: CheckContext): number =>
+  Math.max(context.conditions.schedulingMs, timingMarginMs(context)) * NS_PER_MS;
+
+function gapsBetween(context: CheckContext, disturbed: Intervals): Intervals {
+  const marginNs = marginOf(context);
   const merged = mergeIntervals(disturbed.map(([from, until]) => [from, until + marginNs]));
-  return merged
-    .map(([, from], index) => [from, merged[index + 1]?.[0] ?? 0] as const)
-    .filter(([from, until]) => until - from > boundBefore(from) * NS_PER_MS);
+  return merged.slice(1).map(([until], index) => [merged[index]?.[1] ?? until, until]);
 }
 
 /** A member that never returns disturbs the others only until it has exited. */

@@ -20,8 +20,9 @@ import type {
   RunEvidence,
 } from '../../../impl/protocol.ts';
 import { effectOf } from '../../../nemesis/registry.ts';
+import { activeWindows } from './active-windows.ts';
 import { acquaintedGroups } from './disconnected-members.ts';
-import { activeWindows, withObservedEffects } from './exempt-intervals.ts';
+import { withObservedEffects } from './exempt-intervals.ts';
 import type { AppliedExemption } from './exemptions.ts';
 
 /** Returns a claim's `exemptions`. Call it after the last line. */

@@ -1,7 +1,7 @@
 /**
  * Decides when a real system has recovered from the loss of a member's state. The member must list a majority as alive
  * again. After that, a write must succeed through it and through each member that kept its state. If some never accept
- * writes, any member's write counts once the recovery bound has passed without a fault. Times are in ns.
+ * writes, any member's write counts once the recovery bound has passed without a severe fault. Times are in ns.
  */
 
 import type { CheckContext } from '../../../harness/facts/checker.ts';
@@ -13,8 +13,9 @@ import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { addTo } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { NO_EXEMPTIONS } from './exemptions.ts';
-import { firstEndingAfter, type Intervals } from './fault-free-intervals.ts';
-import { recoveryIntervals } from './recovery-intervals.ts';
+import { firstEndingAfter } from './fault-free-intervals.ts';
+import { type RecoveryGroup, recoveryIntervals } from './recovery-intervals.ts';
+import { recoveryWideningOf } from './recovery-widening.ts';
 
 /** A successful write, or a streak of successful probes with at most `gap` between two. */
 interface Success {
@@ -26,16 +27,15 @@ interface Success {
 export class StateRecoveries {
   readonly #context: CheckContext;
   readonly #channel: string;
-  readonly #boundNs: number;
-  readonly #faultFree: Intervals;
+  readonly #groups: readonly RecoveryGroup[];
   /** By member, in the order of their ends. */
   readonly #successes = new Map<string, Success[]>();
 
-  constructor(context: CheckContext, { name }: CheckedChannel, boundMs: number) {
+  constructor(context: CheckContext, channel: CheckedChannel, boundMs: number) {
     this.#context = context;
-    this.#channel = name;
-    this.#boundNs = boundMs * NS_PER_MS;
-    this.#faultFree = recoveryIntervals(context, () => boundMs, NO_EXEMPTIONS);
+    this.#channel = channel.name;
+    const widening = recoveryWideningOf(context, channel, boundMs);
+    this.#groups = recoveryIntervals(context, () => boundMs, NO_EXEMPTIONS, widening).groups;
     const { operations, probes } = context.facts;
     for (let op = 0; op < operations.size; op++) {
       const f = operations.kinds[operations.kind.get(op)]?.f;
@@ -89,9 +89,12 @@ export class StateRecoveries {
   }
 
   #anyServedAfterBound(joinedAt: number): number {
-    const interval = this.#faultFree[firstEndingAfter(this.#faultFree, joinedAt)];
-    if (interval === undefined) return Infinity;
-    const dueAt = Math.max(joinedAt, interval[0] + this.#boundNs);
+    const expiries = this.#groups.map(
+      ({ intervals, boundMs }) =>
+        (intervals[firstEndingAfter(intervals, joinedAt)]?.[0] ?? Infinity) + boundMs * NS_PER_MS,
+    );
+    const dueAt = Math.max(joinedAt, Math.min(...expiries));
+    if (dueAt === Infinity) return Infinity;
     return Math.min(...[...this.#successes.keys()].map((member) => this.#servedAt(member, dueAt)));
   }
 

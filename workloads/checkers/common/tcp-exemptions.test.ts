@@ -5,8 +5,8 @@ import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';
 import type { FaultedConnection } from '../../../harness/model/recorded/connections.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { createAccuracyChecker } from '../membership/accuracy.ts';
+import { activeWindows } from './active-windows.ts';
 import { faultFreeSince } from './claims.ts';
-import { activeWindows } from './exempt-intervals.ts';
 import { connectivityOf } from './mild-faults.ts';
 
 const FAULT: PlannedFault = { id: 'f', type: 'tcp-fault', mode: 'silence', links: 'all', atMs: 1000, untilMs: 4000 };

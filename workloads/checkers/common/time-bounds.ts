@@ -11,7 +11,7 @@ import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Bounds } from '../../../impl/protocol.ts';
 import { kindOf } from '../../../nemesis/registry.ts';
-import { activeWindows } from './exempt-intervals.ts';
+import { activeWindows } from './active-windows.ts';
 import { mergeIntervals } from './fault-free-intervals.ts';
 
 /** An interval (ns) of overlapping faults, and the time bounds that apply under them. */

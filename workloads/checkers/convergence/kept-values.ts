@@ -5,12 +5,13 @@
  */
 
 import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { truncate } from '../../../harness/util/format.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { groupBy } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import type { RecoveryGroup } from '../common/recovery-intervals.ts';
 import type { KeyHistory, KeyRead } from '../data/key-history.ts';
 import { updatesByKey } from '../data/key-updates.ts';
 import type { Lag } from './lag.ts';
@@ -19,9 +20,11 @@ export function keptValues(
   { timeline }: CheckContext,
   channel: CheckedChannel,
   { reads, updates }: KeyHistory,
-  intervals: Intervals,
-  boundNs: number,
+  { intervals, boundMs, exempt }: RecoveryGroup,
 ): Lag[] {
+  // An exempt member may pass on its writes at any time.
+  if (exempt.length > 0) return [];
+  const boundNs = boundMs * NS_PER_MS;
   const effective = [...updates.values()].filter(({ ended }) => ended?.type !== 'fail');
   const byKey = updatesByKey(effective);
   const sorted = reads.toSorted((a, b) => a.invoked.time - b.invoked.time);

@@ -3,8 +3,9 @@ import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import type { RecoveryGroup } from '../common/recovery-intervals.ts';
 
-/** Views or data were wrong throughout this part of a fault-free interval, in ns. */
+/** Views or data were wrong throughout this part of an interval between severe faults, in ns. */
 export interface Lag {
   readonly from: number;
   readonly until: number;
@@ -17,8 +18,8 @@ export interface Lag {
 export interface LagFinder {
   readonly lineKinds: readonly LineKind[];
   line(line: HistoryLine): void;
-  /** Returns the lags in fault-free intervals that have this bound, and possibly shorter ones. */
-  within(intervals: Intervals, boundNs: number): Lag[];
+  /** Returns the lags that outlast the group's bound, and possibly shorter ones. */
+  within(group: RecoveryGroup): Lag[];
 }
 
 /** Returns the parts of the intervals that lie in [from, until]. */

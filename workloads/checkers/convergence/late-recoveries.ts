@@ -1,29 +1,24 @@
 /** Finds views and data that stayed wrong beyond the bound before the heal. Times are in ns. */
 
 import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
-import { wrongViewIntervals } from '../../../harness/facts/view-errors.ts';
-import { statusLineOf } from '../../../harness/facts/views.ts';
 import { groupByForm, mergeForms } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
-import { formatDuration, seconds } from '../../../harness/util/format.ts';
+import { plural, seconds } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { groupBy } from '../../../impl/primitives/entries.ts';
-import { byzantineOn } from '../../../nemesis/registry.ts';
 import { convergingInTurn, type Findings } from '../common/claims.ts';
 import { type BoundBefore, boundBefore } from '../common/earlier-bounds.ts';
 import type { Exemptions } from '../common/exemptions.ts';
-import { recoveryIntervals } from '../common/recovery-intervals.ts';
+import { describeBound, recoveryIntervals } from '../common/recovery-intervals.ts';
+import { recoveryWidening } from '../common/recovery-widening.ts';
 import { KeyHistory, OPERATION_LINES } from '../data/key-history.ts';
 import { keptValues } from './kept-values.ts';
-import { type Lag, type LagFinder, partsWithin } from './lag.ts';
+import type { LagFinder } from './lag.ts';
 import { missedWrites } from './missed-writes.ts';
 import { OldVersions } from './old-versions.ts';
 import { UnequalDigests } from './unequal-digests.ts';
-
-const MAX_CITED = 5;
+import { WrongViews } from './wrong-views.ts';
 
 const boundOf = (context: CheckContext, channel: CheckedChannel): BoundBefore =>
   boundBefore(context, convergingInTurn(context, channel), 'convergenceMs');
@@ -34,9 +29,9 @@ export function lagFindersOf(context: CheckContext, channel: CheckedChannel): La
   if (!hasFeature(plan, 'recovery-between-faults') || plan.faults.length === 0) return [];
   if (plan.systemData?.isCompared) {
     const keys = new KeyHistory(channel.name, copiedMembers(plan));
-    const within: LagFinder['within'] = (...scope) => [
-      ...missedWrites(context, channel, ...scope),
-      ...keptValues(context, channel, keys, ...scope),
+    const within: LagFinder['within'] = (group) => [
+      ...missedWrites(context, channel, group),
+      ...keptValues(context, channel, keys, group),
     ];
     return [{ lineKinds: OPERATION_LINES, line: (line) => keys.line(line), within }];
   }
@@ -53,24 +48,33 @@ export function withLateRecoveries(
   finders: readonly LagFinder[],
   final: Findings,
 ): Findings {
-  const boundAt = boundOf(context, channel);
-  const intervals = recoveryIntervals(context, boundAt, exemptions);
-  if (intervals.length === 0) return final;
+  const widening = recoveryWidening(context, channel, 'convergence', 'convergenceMs');
+  const { groups, tooShort } = recoveryIntervals(context, boundOf(context, channel), exemptions, widening);
+  if (groups.length + tooShort.length === 0) return final;
+  const views = new WrongViews(context, channel, final);
   const hasFailed = final.violations > 0 && final.witness?.stall === undefined;
-  const found = [...groupBy(intervals, ([from]) => boundAt(from))].flatMap(([boundMs, alike]) =>
-    finders.flatMap((finder) => finder.within(alike, boundMs * NS_PER_MS)),
-  );
-  const late = [...viewLags(context, channel, intervals, final), ...found]
-    .filter(({ from, until }) => until - from > boundAt(from) * NS_PER_MS)
+  const late = groups
+    .flatMap((group) => [views, ...finders].flatMap((finder) => finder.within(group).map((lag) => ({ ...lag, group }))))
+    .filter(({ from, until, group }) => until - from > group.boundMs * NS_PER_MS)
     // What is wrong at the end was usually wrong before, and is one failure.
     .filter(({ isData }) => !hasFailed || isData !== (final.details?.isData === true))
     .sort((a, b) => b.until - b.from - (a.until - a.from));
-  const stallOf = ({ from, until }: Lag) => context.timeline.delays.explainDelay(from, until, boundAt(from));
+  const stallOf = ({ from, until, group }: (typeof late)[number]) =>
+    context.timeline.delays.explainDelay(from, until, group.boundMs);
   const shown = late.find((lag) => stallOf(lag) === undefined) ?? late[0];
-  const details = { ...final.details, recoveryIntervals: intervals.length };
-  if (shown === undefined) return { ...final, details };
+  const [checked, unjudged] = [groups.flatMap(({ intervals }) => intervals).length, views.countUnrecovered(tooShort)];
+  const details = {
+    ...final.details,
+    ...(checked > 0 && { recoveryIntervals: checked }),
+    ...(unjudged > 0 && { unjudged }),
+  };
+  if (shown === undefined) {
+    const skipped = `; ${plural(unjudged, 'recovery', 'recoveries')} not checked, because the next fault came before the bound expired`;
+    return checked + unjudged === 0
+      ? final
+      : { ...final, details, validReason: final.validReason + (unjudged > 0 ? skipped : '') };
+  }
   const [what, lines] = shown.describe();
-  const reason = `${shown.isData ? 'data differed' : 'views were wrong'} from ${seconds(shown.from)} to ${seconds(shown.until)}, while no fault was active`;
   const forms = groupByForm(
     [shown],
     () => 'late',
@@ -84,42 +88,7 @@ export function withLateRecoveries(
     checked: Math.max(1, final.checked),
     isLate: true,
     witness: forms[0]?.witness,
-    invalidReason: `${reason}; bound: ${formatDuration(boundAt(shown.from))}`,
+    invalidReason: `${shown.isData ? 'data differed' : 'views were wrong'} from ${seconds(shown.from)} to ${seconds(shown.until)}, ${describeBound(shown.group)}`,
     details: { ...details, isData: shown.isData },
   };
-}
-
-function viewLags(
-  { facts, timeline, plan }: CheckContext,
-  { name, isSystem }: CheckedChannel,
-  intervals: Intervals,
-  final: Findings,
-): Lag[] {
-  const views = facts.views.get(name);
-  if (views === undefined || views.logs.length === 0) return [];
-  const wrong = wrongViewIntervals(views, timeline, plan.members, byzantineOn(plan.faults, name), 0);
-  // If a protocol's final views are right although its statuses are not, it does not report every change.
-  const endsRight = final.checked === facts.correctAtEnd(name).size && final.violations === 0 && !final.missing;
-  const [wrongFrom = 0, wrongUntil = 0] = wrong.at(-1) ?? [];
-  if (!isSystem && endsRight && wrongFrom < (timeline.finalAt ?? 0) && wrongUntil >= timeline.lastTime) return [];
-  const describeAt = (time: number): ReturnType<Lag['describe']> => {
-    const runs = (member: string): boolean => timeline.upThroughout(member, time, time);
-    const errors = views.logs.flatMap(({ observer, subject, entries }) => {
-      const entry = entries.findLast((one) => one.time <= time);
-      if (entry === undefined || !timeline.upThroughout(observer, entry.time, time)) return [];
-      const isRight = entry.status !== 'suspect' && (entry.status === 'alive') === runs(subject);
-      return isRight ? [] : { observer, subject, entry };
-    });
-    const [first] = errors;
-    const example = first
-      ? `${first.observer} listed ${first.subject} as ${first.entry.status}`
-      : 'a view lacked a running member';
-    const lines = errors
-      .slice(0, MAX_CITED)
-      .map(({ observer, subject, entry }) => statusLineOf(observer, subject, entry));
-    return [example, lines];
-  };
-  return wrong
-    .flatMap(([from, until]) => partsWithin(intervals, from, until))
-    .map(([from, until]) => ({ from, until, isData: false, describe: () => describeAt(until - 1) }));
 }

@@ -3,13 +3,14 @@
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { FAIL, OK } from '../../../harness/facts/operations.ts';
 import type { MissedWrite, ReadBacks } from '../../../harness/facts/read-backs.ts';
-import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { seconds } from '../../../harness/util/format.ts';
+import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { addTo } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
+import type { RecoveryGroup } from '../common/recovery-intervals.ts';
 import { type Lag, partsWithin } from './lag.ts';
 
 /** Twice the longest interval at which the driver looks for a missing write. */
@@ -18,17 +19,17 @@ const READ_GAP_NS = 2e9;
 export function missedWrites(
   context: CheckContext,
   { name }: CheckedChannel,
-  intervals: Intervals,
-  boundNs: number,
+  { intervals, boundMs, exempt }: RecoveryGroup,
 ): Lag[] {
+  const boundNs = boundMs * NS_PER_MS;
   const { facts, timeline, plan } = context;
   const readBacks = facts.readBacks.get(name);
   if (readBacks === undefined) return [];
-  const byzantine = byzantineOn(plan.faults, name);
-  const spread = new WriteSpread(context, readBacks, byzantine, boundNs);
-  return [...readBacks.missed, ...readBacks.missingElements()].flatMap((missed) => {
+  const ignored = new Set([...byzantineOn(plan.faults, name), ...exempt]);
+  const spread = new WriteSpread(context, readBacks, ignored, boundNs);
+  return [...readBacks.missed, ...readBacks.neverArrived()].flatMap((missed) => {
     const { member, op, firstMiss, lastMissAt, arrival } = missed;
-    if (facts.operations.outcome.get(op) !== OK || byzantine.has(member)) return [];
+    if (facts.operations.outcome.get(op) !== OK || ignored.has(member)) return [];
     const acknowledgedAt = facts.operations.endedAt.get(op);
     const describe: Lag['describe'] = () => [
       `${member} lacked a write that was acknowledged at ${seconds(acknowledgedAt)}, and that another member had`,
@@ -50,15 +51,15 @@ export function missedWrites(
 class WriteSpread {
   readonly #context: CheckContext;
   readonly #readBacks: ReadBacks;
-  readonly #byzantine: ReadonlySet<string>;
+  readonly #ignored: ReadonlySet<string>;
   readonly #boundNs: number;
   /** The writes that may have taken effect, by key, in the order of their invocation. */
   readonly #writes = new Map<number, number[]>();
 
-  constructor(context: CheckContext, readBacks: ReadBacks, byzantine: ReadonlySet<string>, boundNs: number) {
+  constructor(context: CheckContext, readBacks: ReadBacks, ignored: ReadonlySet<string>, boundNs: number) {
     this.#context = context;
     this.#readBacks = readBacks;
-    this.#byzantine = byzantine;
+    this.#ignored = ignored;
     this.#boundNs = boundNs;
     const { operations } = context.facts;
     for (let op = 0; op < operations.size; op++)
@@ -68,7 +69,7 @@ class WriteSpread {
       ops.sort((a, b) => operations.invokedAt.get(a) - operations.invokedAt.get(b));
   }
 
-  /** Returns since when in the fault-free interval another member had data that this one needed, or else Infinity. */
+  /** Returns since when in the interval another member had data that this one needed, or else Infinity. */
   dueFrom({ op, arrival }: MissedWrite, from: number, until: number): number {
     const { operations } = this.#context.facts;
     const writes = this.#writes.get(operations.key.get(op)) ?? [];
@@ -90,7 +91,7 @@ class WriteSpread {
   #heldSince(op: number, until: number): number {
     const { timeline } = this.#context;
     const keptIt = ({ member, life, time }: MissedWrite['firstMiss']): boolean =>
-      time < until && !this.#byzantine.has(member) && (timeline.lifeEndedAt(member, life) ?? Infinity) >= until;
+      time < until && !this.#ignored.has(member) && (timeline.lifeEndedAt(member, life) ?? Infinity) >= until;
     return Math.min(
       ...this.#readBacks
         .arrivalsOf(op)

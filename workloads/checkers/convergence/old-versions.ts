@@ -1,13 +1,13 @@
 /** Finds divergence in the versions that the members of a replicated map report. Times are in ns. */
 
 import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
 import type { Apply, RegisterHistory } from '../../../harness/facts/writes.ts';
 import type { HistoryLine, MemberLine } from '../../../harness/model/history.ts';
 import { seconds } from '../../../harness/util/format.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import type { RecoveryGroup } from '../common/recovery-intervals.ts';
 import { type Lag, type LagFinder, partsWithin } from './lag.ts';
 
 interface KeyVersions {
@@ -52,10 +52,11 @@ export class OldVersions implements LagFinder {
     }
   }
 
-  within(intervals: Intervals): Lag[] {
+  within({ intervals, exempt }: RecoveryGroup): Lag[] {
     if (this.#missed.length === 0 || !this.#isReported()) return [];
     const { timeline } = this.#context;
     return this.#missed.flatMap(({ member, newer, ...missed }) => {
+      if (exempt.includes(member) || exempt.includes(newer.member)) return [];
       const describe: Lag['describe'] = () => [
         `${member} lacked version ${newer.version} of ${newer.key}, which ${newer.member} had applied at ${seconds(newer.time)}`,
         [newer as Data],

@@ -4,10 +4,10 @@
  */
 
 import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { HistoryLine, ViewLine } from '../../../harness/model/history.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import type { RecoveryGroup } from '../common/recovery-intervals.ts';
 import { type Lag, type LagFinder, partsWithin } from './lag.ts';
 
 interface UnequalPoll {
@@ -46,7 +46,9 @@ export class UnequalDigests implements LagFinder {
     if (first.time - since > this.#minNs) this.#overdue.push(this.#last);
   }
 
-  within(intervals: Intervals): Lag[] {
+  within({ intervals, isFaultFree, exempt }: RecoveryGroup): Lag[] {
+    // Digests do not show whose view differs and why. Under loss, each poll may find another brief suspicion.
+    if (exempt.length > 0 || (!isFaultFree && this.#channel.role === 'membership')) return [];
     const { timeline } = this.#context;
     return this.#overdue.flatMap(({ since, pair }) => {
       const [a, b] = pair;

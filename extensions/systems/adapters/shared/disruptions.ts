@@ -1,13 +1,14 @@
 /** When faults keep the members of a real system from exchanging state. */
-import { attemptsNeeded, combinedDelayMs, combinedLossRate } from '../../../../impl/primitives/effects.ts';
+import {
+  combinedDelayMs,
+  combinedLossRate,
+  TCP_RTO_MIN_MS,
+  tcpRetransmissionMs,
+} from '../../../../impl/primitives/effects.ts';
 import type { Conditions, ObservedProcess, PlannedEffect } from '../../../../impl/protocol.ts';
 
-/** Linux's minimum retransmission timeout (TCP_RTO_MIN). It doubles with each retransmission. */
-const TCP_RTO_MIN_MS = 200;
-/** Its maximum (TCP_RTO_MAX). */
+/** Linux's maximum retransmission timeout (TCP_RTO_MAX). */
 const TCP_RTO_MAX_MS = 120_000;
-/** Accepted probability that a segment needs more retransmissions than allowed for. */
-const MISS_PROBABILITY = 1e-6;
 /** Faults that do not disconnect members hold up an exchange for less than this. */
 export const MAX_LAG_MS = 2000;
 /** A longer round trip fails memberlist's direct probes, and takes Raft's shortest leader lease. */
@@ -17,7 +18,7 @@ const MAX_ROUND_TRIP_MS = 500;
 function retransmissionMs(effects: readonly PlannedEffect[]): number {
   const lossy = effects.filter(({ lossRate }) => lossRate !== undefined);
   const untilHealedMs = lossy.reduce((sum, { atMs, untilMs }) => sum + 2 * (untilMs - atMs) + TCP_RTO_MIN_MS, 0);
-  return Math.min(untilHealedMs, TCP_RTO_MIN_MS * (2 ** (attemptsNeeded(lossy, MISS_PROBABILITY) - 1) - 1));
+  return Math.min(untilHealedMs, tcpRetransmissionMs(lossy));
 }
 
 /** Returns how long a connection that survived the faults may stay silent after the heal. */
