@@ -27,7 +27,17 @@ export const CHANGED_IN: ReadonlyMap<number, readonly string[]> = new Map([
   ],
   [
     5,
-    ['convergence_ms', 'recovery_ms', 'merge_ms', 'partitions_unmerged', 'channels_unequal', 'partition_detection_ms'],
+    [
+      'convergence_ms',
+      'recovery_ms',
+      'merge_ms',
+      'partitions_unmerged',
+      'channels_unequal',
+      'partition_detection_ms',
+      'refutation_ms',
+      'false_suspicions_per_member_hour',
+      'false_deaths_per_member_hour',
+    ],
   ],
 ]);
 

@@ -4,6 +4,7 @@ import type { FaultWindow } from '../timeline/fault-windows.ts';
 import { isRunning } from '../timeline/uptimes.ts';
 import { DurationLog, type Durations, maxOf } from './durations.ts';
 import type { Rejoins } from './rejoins.ts';
+import { GRACE_NS } from './separations.ts';
 import type { MembershipSource } from './source.ts';
 import { type Mark, marksBySubject } from './suspicions.ts';
 
@@ -11,6 +12,8 @@ export interface Accuracy {
   /** Mistakes during the load. Those about one member that overlap in time are one. */
   readonly falseSuspicions: number;
   readonly falsePositives: number;
+  /** How often a member was marked dead and then alive again, other than because a separation ended. */
+  readonly flaps: number;
   /** Like `falsePositives`, but also if a pause or a blocked link caused it. */
   readonly markedDead: number;
   /** How often an observer took part in one of the false positives. */
@@ -40,6 +43,7 @@ class AccuracyLog {
   readonly #counts = {
     falseSuspicions: 0,
     falsePositives: 0,
+    flaps: 0,
     markedDead: 0,
     mistakenObservers: 0,
     separatedObservers: 0,
@@ -59,9 +63,17 @@ class AccuracyLog {
     const deadMistakes = mistakes.filter(({ entry }) => entry.status === 'dead');
     counts.falseSuspicions += countOverlappingOnce(mistakes.filter(({ entry }) => entry.status === 'suspect'));
     counts.falsePositives += countOverlappingOnce(deadMistakes);
+    counts.flaps += countOverlappingOnce(duringLoad.filter((mark) => this.#isFlap(mark) && !this.#isDueToStall(mark)));
     counts.markedDead += countOverlappingOnce(duringLoad.filter(({ entry }) => entry.status === 'dead'));
     counts.mistakenObservers += deadMistakes.length;
     marks.forEach(this.#add, this);
+  }
+
+  #isFlap({ period: { log, first }, entry, until, outcome }: Mark): boolean {
+    if (entry.status !== 'dead' || outcome !== 'completed') return false;
+    // A real fault is recorded as ended a little after it has.
+    const [from, end] = [first.time - GRACE_NS, until + GRACE_NS];
+    return this.#source.separations.between(log.observer, log.subject, from, end).every((one) => one.until > end);
   }
 
   #isDueToStall({ entry, period }: Mark): boolean {

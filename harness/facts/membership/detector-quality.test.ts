@@ -326,7 +326,6 @@ describe('suspicions of n3', () => {
   const suspected = (cluster: Cluster, atMs = 3000, observer = 'n1') =>
     cluster.marks(observer, 'n3', { [atMs]: 'suspect' });
   const cut = (...blocks: string[]) => trio(partition(2000, 5000, ...blocks));
-  const refuted = () => cut('n1 > n3').marks('n1', 'n3', { 3000: 'suspect', 4000: 'alive' });
 
   it.each<[string, Cluster, string[]]>([
     [
@@ -358,36 +357,10 @@ describe('suspicions of n3', () => {
       ['n1 5999 2000', 'n1 9000 2000'],
     ],
     ['are mistakes a second after a partition', suspected(cut('n1 > n3'), 6000), ['n1 6000']],
-    ['are not learned at the same instant', suspected(refuted(), 3000, 'n2'), ['n1 3000 2000', 'n2 3000']],
     [
-      'are learned for under a second after their refutation',
-      suspected(refuted(), 4999, 'n2'),
-      ['n1 3000 2000', 'n2 4999 2000'],
-    ],
-    ['are not learned later', suspected(refuted(), 5000, 'n2'), ['n1 3000 2000', 'n2 5000']],
-    [
-      'are not learned from an isolated member',
-      suspected(suspected(cut('n1 > n2 n3')), 3500, 'n2'),
+      'are mistakes over a healthy link, although gossip from a separated member may have caused them',
+      suspected(suspected(cut('n1 > n3')), 3500, 'n2'),
       ['n1 3000 2000', 'n2 3500'],
-    ],
-    [
-      'are learned once it is connected again',
-      suspected(suspected(cut('n1 > n2 n3')), 3500, 'n2').marks('n2', 'n3', { 5500: 'dead' }),
-      ['n1 3000 2000', 'n2 3500', 'n2 5500 2000'],
-    ],
-    [
-      'are learned through the suspect itself',
-      suspected(suspected(cut('n1 > n2', 'n3 > n1')), 3500, 'n2'),
-      ['n1 3000 2000', 'n2 3500 2000'],
-    ],
-    [
-      'keep a learned cause when their source is isolated',
-      suspected(
-        suspected(trio(partition(3000, 5000, 'n1 n2 > n2 n3')).pause('n1', 2000, 2500), 2600),
-        2700,
-        'n2',
-      ).marks('n2', 'n3', { 3500: 'dead' }),
-      ['n1 2600 2000', 'n2 2700 2000', 'n2 3500 3000 2000'],
     ],
   ])('%s', (_, cluster, expected) => {
     expect(marksOf(cluster)).toEqual(expected);
@@ -398,6 +371,7 @@ describe('accuracy', () => {
   const NONE = {
     falseSuspicions: 0,
     falsePositives: 0,
+    flaps: 0,
     markedDead: 0,
     mistakenObservers: 0,
     separatedObservers: 0,
@@ -407,6 +381,7 @@ describe('accuracy', () => {
   };
   const mistakes = (count: number, observers: number) => ({
     falsePositives: count,
+    flaps: count,
     markedDead: count,
     mistakenObservers: observers,
   });
@@ -442,7 +417,7 @@ describe('accuracy', () => {
     [
       'counts a mistake before the heal',
       trio().marks('n1', 'n3', { 14999: 'dead' }),
-      { ...mistakes(1, 1), longest: 'n1 5001', unrefuted: [5001] },
+      { ...mistakes(1, 1), flaps: 0, longest: 'n1 5001', unrefuted: [5001] },
     ],
     ['only times a mistake from the heal on', trio().marks('n1', 'n3', { 15000: 'dead' }), { longest: 'n1 5000' }],
     [
@@ -455,11 +430,16 @@ describe('accuracy', () => {
       cut({ 3000: 'dead', 5000: 'alive' }),
       { ...SEPARATED, refuted: [0] },
     ],
+    [
+      'counts each return over a bad link as a flap, but not the one that the heal brings',
+      cut({ 2100: 'dead', 2500: 'alive', 3000: 'dead', 3999: 'alive', 4500: 'dead', 5000: 'alive' }),
+      { markedDead: 3, separatedObservers: 3, flaps: 2, refuted: [0] },
+    ],
     ['times no refutation within the partition', cut({ 3000: 'dead', 4000: 'alive' }), SEPARATED],
     [
-      'times a learned suspicion from the end of its cause',
+      'counts and times a suspicion over a healthy link from its start',
       cut({ 3000: 'suspect', 5600: 'alive' }).marks('n2', 'n3', { 3500: 'suspect', 5400: 'alive' }),
-      { refuted: [600, 400] },
+      { falseSuspicions: 1, refuted: [600, 1900] },
     ],
     [
       'takes the longest connected part of a mark',

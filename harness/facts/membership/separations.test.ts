@@ -47,23 +47,14 @@ it.each([
 });
 
 it.each([
-  ['n1', 'n2', 1999, true],
-  ['n1', 'n2', 2000, false],
-  ['n2', 'n1', 2000, true],
-  ['n1', 'n2', 4000, true],
-])('the link from %s to %s is open at %i ms: %s', (sender, receiver, atMs, expected) => {
-  expect(separationsOf([PARTITION]).isLinkOpen(sender, receiver, atMs * MS)).toBe(expected);
-});
-
-it('members are in one group if every fault blocks their outgoing links alike', () => {
-  const second: PlannedFault = { ...PARTITION, id: 'q', cuts: [{ from: ['n3', 'n4'], to: ['n1'] }] };
-  const groupsOf = (...faults: PlannedFault[]) => {
-    const separations = separationsOf(faults);
-    const groups = ['n1', 'n2', 'n3', 'n4'].map((name) => separations.groupOf(name));
-    return groups.map((group) => groups.indexOf(group));
-  };
-  expect(groupsOf(PARTITION, loss(0.9))).toEqual([0, 1, 1, 0]);
-  expect(groupsOf(PARTITION, second)).toEqual([0, 1, 2, 3]);
+  [0, []],
+  [1, [span(2000, 4000)]],
+])('a partition of one transport that dropped %i messages separates during %j', (affected, expected) => {
+  const counts = { p: [affected, affected] } as const;
+  const separations = separationsOf([{ ...PARTITION, transport: 'tcp' }], (history) =>
+    history.add({ type: 'effects', time: 9000 * MS, counts }),
+  );
+  expect(separations.onLink('n1', 'n2', 0, 9000 * MS)).toMatchObject(expected);
 });
 
 it('a member is absent while it is paused, and before a restart', () => {

@@ -6,6 +6,7 @@ import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { isFullPartition, isPartitionFault, lossRateOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { type LinkBlock, linkMatcher, linksOf } from '../../model/fault.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
+import { isEmptyExtent } from '../timeline/fault-extents.ts';
 import type { FaultWindow } from '../timeline/fault-windows.ts';
 import type { Timeline } from '../timeline.ts';
 
@@ -50,10 +51,7 @@ export class Separations {
   /** Those of all traffic. Members need not detect a partition of one transport, but it explains their suspicions. */
   readonly partitions: readonly { window: FaultWindow; cuts: readonly LinkBlock[] }[];
   readonly #linkFaults: Candidates<{ window: FaultWindow; blocks: (from: string, to: string) => boolean }>;
-  /** The IDs of the faults that let one transport pass. */
-  readonly #partial: ReadonlySet<string>;
   readonly #absences = new Map<string, Candidates<Separation>>();
-  readonly #groups = new Map<string, string>();
 
   constructor({ faults }: PlanWithoutOps, timeline: Timeline) {
     const cutsByFault = new Map(faults.filter(isFullPartition).map(({ id, cuts }) => [id, cuts]));
@@ -61,11 +59,12 @@ export class Separations {
       const cuts = cutsByFault.get(window.id);
       return cuts === undefined ? [] : [{ window, cuts }];
     });
-    this.#partial = new Set(faults.flatMap(({ id, transport }) => (transport === undefined ? [] : id)));
     const linksByFault = new Map(faults.filter(blocksLinks).map((fault) => [fault.id, linksOf(fault)]));
     const linkFaults = timeline.faults.flatMap((window) => {
       const links = linksByFault.get(window.id);
-      return links === undefined ? [] : [{ window, blocks: linkMatcher(links) }];
+      return links === undefined || isEmptyExtent(timeline.extentOf(window.id))
+        ? []
+        : [{ window, blocks: linkMatcher(links) }];
     });
     this.#linkFaults = candidatesOf(linkFaults, ({ window }) => window);
     for (const [member, uptimes] of timeline.uptimes) {
@@ -79,18 +78,6 @@ export class Separations {
           candidatesOf(absences, (absence) => absence),
         );
     }
-    const blocks = [...linksByFault.values()].flatMap((links) => (links === 'all' ? [] : (links ?? [])));
-    for (const [index, { from }] of blocks.entries()) {
-      for (const sender of from) this.#groups.set(sender, `${this.groupOf(sender)} ${index}`);
-    }
-  }
-
-  /**
-   * Returns a key that is equal for members whose outgoing links every fault blocks alike, such as one side of a
-   * partition.
-   */
-  groupOf(sender: string): string {
-    return this.#groups.get(sender) ?? '';
   }
 
   /** Returns a member's pauses, and the downtime before each of its restarts: at least those in [from, until]. */
@@ -117,14 +104,6 @@ export class Separations {
     for (const absence of this.absencesOf(a, from, until)) if (overlaps(absence, from, until)) found.push(absence);
     for (const absence of this.absencesOf(b, from, until)) if (overlaps(absence, from, until)) found.push(absence);
     return found;
-  }
-
-  /** Whether a message from `sender` could reach `receiver` at that time. */
-  isLinkOpen(sender: string, receiver: string, time: number): boolean {
-    for (const { window, blocks } of this.#linkFaults(time, time)) {
-      if (overlaps(window, time, time) && blocks(sender, receiver) && !this.#partial.has(window.id)) return false;
-    }
-    return true;
   }
 
   /**

@@ -180,11 +180,11 @@ describe('mistakes', () => {
     expect(fixture.mistakes()).toEqual([3, 1]);
   });
 
-  it('exclude what spreads by gossip after a partition, until it has recovered', () => {
+  it('include what spreads by gossip within one side after a partition', () => {
     const fixture = formed(HALVES).marks('n1', 'n4', { 3000: 'dead', 7000: 'alive' });
-    expect(fixture.marks('n3', 'n4', { 6800: 'dead', 7500: 'alive' }).mistakes()).toEqual([0, 0]);
+    expect(fixture.marks('n3', 'n4', { 6800: 'dead', 7500: 'alive' }).mistakes()).toEqual([1, 0]);
     expect(fixture.read('merge_ms.max')?.value).toBe(2500);
-    expect(fixture.marks('n2', 'n4', { 8600: 'dead', 9000: 'alive' }).mistakes()).toEqual([1, 0]);
+    expect(fixture.marks('n2', 'n4', { 8600: 'dead', 9000: 'alive' }).mistakes()).toEqual([2, 0]);
     // The views had not stayed right.
     expect(fixture.read('merge_ms.max')?.value).toBe(4000);
   });
@@ -199,25 +199,10 @@ describe('mistakes', () => {
     expect(fixture.read('false_deaths_per_member_hour')?.value).toBeCloseTo(3600 / 36);
   });
 
-  it('exclude gossip during a partition only if it could arrive', () => {
-    const during = (fault: PlannedFault): Fixture =>
-      formed(fault)
-        .marks('n1', 'n4', { 3000: 'dead', 5100: 'alive' })
-        .marks('n3', 'n4', { 3500: 'dead', 5200: 'alive' });
-    expect(during(HALVES).mistakes()).toEqual([1, 0]);
-    const partial = during(partition(['n1'], ['n4']));
-    expect(partial.mistakes()).toEqual([0, 0]);
-    expect(partial.read('refutation_ms.max')).toMatchObject({ count: 2, value: 200 });
-  });
-
-  it('exclude gossip that the suspected member relays', () => {
-    const cuts = [
-      { from: ['n4'], to: ['n1'] },
-      { from: ['n1'], to: ['n3'] },
-    ];
-    const fixture = formed({ id: 'p', type: 'partition', shape: 'chosen', atMs: 2000, untilMs: 5000, cuts });
-    fixture.marks('n1', 'n4', { 3000: 'suspect' }).marks('n3', 'n4', { 3500: 'suspect' });
-    expect(fixture.mistakes()).toEqual([0, 0]);
+  it.each([HALVES, partition(['n1'], ['n4'])])('include a mark over a healthy link during a partition', (fault) => {
+    const fixture = formed(fault).marks('n1', 'n4', { 3000: 'dead', 5100: 'alive' });
+    expect(fixture.marks('n3', 'n4', { 3500: 'dead', 5200: 'alive' }).mistakes()).toEqual([1, 0]);
+    expect(fixture.read('refutation_ms.max')).toMatchObject({ count: 2, value: 1700 });
   });
 
   it('exclude the timeouts of an observer that has just resumed', () => {
@@ -306,6 +291,7 @@ describe('the findings of failure detectors', () => {
     refutations: NONE,
     falseSuspicions,
     falsePositives,
+    flaps: 1,
   });
   const QUIET = {
     isObserved: true,
@@ -380,6 +366,9 @@ describe('the findings of failure detectors', () => {
       'b/false_deaths_per_member_hour': 1,
       false_suspicions_per_member_hour: 5,
       false_deaths_per_member_hour: 1.5,
+      'a/flaps_per_member_hour': 0.25,
+      'b/flaps_per_member_hour': 0.25,
+      flaps_per_member_hour: 0.5,
     });
   });
 

@@ -81,10 +81,11 @@ function measureScope(sink: MetricSink, prefix: string, all: readonly DetectorQu
   setUndetected(sink, prefix, observed);
   const hours = memberHoursOfLoad(timeline);
   if (hours <= 0 || observed.length === 0) return;
-  const rateOf = (count: 'falseSuspicions' | 'falsePositives'): number =>
+  const rateOf = (count: 'falseSuspicions' | 'falsePositives' | 'flaps'): number =>
     observed.reduce((sum, { accuracy }) => sum + accuracy[count], 0) / hours;
   sink.set(`${prefix}false_suspicions_per_member_hour`, rateOf('falseSuspicions'));
   sink.set(`${prefix}false_deaths_per_member_hour`, rateOf('falsePositives'));
+  sink.set(`${prefix}flaps_per_member_hour`, rateOf('flaps'));
 }
 
 function setUndetected(sink: MetricSink, prefix: string, detectors: readonly DetectorQuality[]): void {

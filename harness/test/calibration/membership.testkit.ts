@@ -92,6 +92,7 @@ export const MEMBERSHIP_CALIBRATIONS: readonly Calibration[] = [
       'refutation_ms.p50': 2000,
       false_suspicions_per_member_hour: (plan) => onePerMemberHour(plan, downtimeMs(plan)),
       false_deaths_per_member_hour: (plan) => onePerMemberHour(plan, downtimeMs(plan)),
+      flaps_per_member_hour: (plan) => onePerMemberHour(plan, downtimeMs(plan)),
     },
   },
   {
@@ -107,6 +108,7 @@ export const MEMBERSHIP_CALIBRATIONS: readonly Calibration[] = [
       'merge_ms.count': 1,
       'merge_ms.max': nextHeartbeatPlus(700),
       partitions_unmerged: 0,
+      flaps_per_member_hour: 0,
       // Two members on one side and three on the other, in both directions.
       'refutation_ms.count': 12,
       'refutation_ms.p50': nextHeartbeatPlus(700),
@@ -218,6 +220,7 @@ export const MEMBERSHIP_CALIBRATIONS: readonly Calibration[] = [
       'refutation_ms.never': 4,
       'refutation_ms.min': (plan) => untilDeadline(plan, 5000 + BOOT_MS),
       false_deaths_per_member_hour: onePerMemberHour,
+      flaps_per_member_hour: 0,
     },
   },
   {

@@ -16,7 +16,8 @@ export const isAliveIn = (line: Status | undefined, life: number): boolean =>
   line?.status === 'alive' && line.subjectLife === life;
 
 /** Whether the fault is a partition or packet loss above 50% on the link `from` -> `to`. */
-export function blocks({ planned }: Fault, from: string, to: string): boolean {
+export function blocks({ planned, affected }: Fault, from: string, to: string): boolean {
+  if (planned.transport !== undefined && affected === 0) return false;
   const isHeavyLoss = planned.type === 'loss' && planned.probability > 0.5;
   const links = planned.type === 'partition' ? planned.cuts : isHeavyLoss ? planned.links : [];
   return links === 'all' || links.some((block) => block.from.includes(from) && block.to.includes(to));

@@ -37,7 +37,11 @@ export interface Boot extends Span {
   /** When the member's next process was up; Infinity if never. */
   readonly next: number;
 }
-export type Fault = Span & { readonly planned: Plan['faults'][number]; readonly type: string };
+export type Fault = Span & {
+  readonly planned: Plan['faults'][number];
+  readonly type: string;
+  readonly affected: number;
+};
 export type Operation = InvokeLine & { readonly end: CompletionLine };
 export type Observed<Kind> = Extract<ObserveLine, { kind: Kind }>;
 type Line<Type> = Extract<HistoryLine, { type: Type }>;
@@ -86,7 +90,8 @@ export function readRun(plan: Plan, history: readonly HistoryLine[], channels: r
     .flatMap(({ fault, time }) => {
       const until = lines('fault').find((line) => line.fault === fault && line.event === 'end')?.time ?? Infinity;
       const planned = plan.faults.find(({ id }) => id === fault);
-      return planned === undefined ? [] : [{ planned, type: planned.type, from: time, until }];
+      const affected = lines('effects')[0]?.counts[fault]?.[1] ?? 0;
+      return planned === undefined ? [] : [{ planned, affected, type: planned.type, from: time, until }];
     });
   const ends = [...lines('ok'), ...lines('fail'), ...lines('info')];
   const operations: Operation[] = lines('invoke').flatMap((invoke) =>

@@ -1,8 +1,14 @@
 /** Recounts refutation, false positives and partition recovery. */
-import { blocks, separationsOf, statusesOf } from './beliefs.testkit.ts';
+import { separationsOf, statusesOf } from './beliefs.testkit.ts';
 import { addWaits, listingsOf, type Wait } from './detection.testkit.ts';
-import { contains, MS, type Run, SECOND, type Span, touches } from './run.testkit.ts';
+import { MS, type Run, SECOND, type Span, touches } from './run.testkit.ts';
 import { byScope, sum, type Tally } from './tally.testkit.ts';
+
+interface Mark {
+  readonly time: number;
+  readonly status: string;
+  readonly causes: readonly Span[];
+}
 
 interface Suspicion extends Span {
   readonly observer: string;
@@ -10,7 +16,7 @@ interface Suspicion extends Span {
   readonly outcome: Wait['outcome'];
   readonly separations: readonly Span[];
   /** Its start and, if that is another line, its first "dead". */
-  readonly marks: readonly { readonly time: number; readonly status: string; readonly causes: Span[] }[];
+  readonly marks: readonly Mark[];
 }
 
 function suspicionsOf(run: Run, channel: string): Suspicion[] {
@@ -34,47 +40,51 @@ function suspicionsOf(run: Run, channel: string): Suspicion[] {
         previousEnd = alive === undefined ? lines.length : lines.indexOf(alive);
         const dead = lines.slice(index, previousEnd).find(({ status }) => status === 'dead');
         if (first.time < ignoredUntil) continue;
+        const separations = separationsOf(run, observer.member, subject.member);
         found.push({
           observer: observer.member,
           subject: subject.member,
           from: first.time,
           until: alive?.time ?? Math.min(down, run.end),
           outcome: alive !== undefined ? 'alive' : down < Infinity ? 'down' : 'end of run',
-          separations: separationsOf(run, observer.member, subject.member),
-          marks: [...new Set([first, dead ?? first])].map(({ time, status }) => ({ time, status, causes: [] })),
+          separations,
+          marks: [...new Set([first, dead ?? first])].map(({ time, status }) => ({
+            time,
+            status,
+            causes: separations.filter((span) => touches(span, first.time - SECOND, time)),
+          })),
         });
       }
     }
   }
-  addCauses(run, found);
   return found;
 }
 
-function addCauses(run: Run, suspicions: readonly Suspicion[]): void {
-  const marks = suspicions.flatMap((of) => of.marks.map((mark) => ({ ...mark, of }))).sort((a, b) => a.time - b.time);
-  for (const { time, causes, of } of marks) {
-    const isOpen = (from: string, to: string) =>
-      !run.faults.some((fault) => contains(fault, time) && blocks(fault, from, to));
-    const canSend = (from: string) =>
-      isOpen(from, of.observer) || (isOpen(from, of.subject) && isOpen(of.subject, of.observer));
-    const heard = marks
-      .filter((other) => other.of.subject === of.subject && other.time < time && time < other.of.until + SECOND)
-      .filter((other) => canSend(other.of.observer));
-    const direct = of.separations.filter((span) => touches(span, of.from - SECOND, time));
-    causes.push(...new Set([...direct, ...heard.flatMap((other) => other.causes)]));
-  }
-}
-
-function countMistakes(run: Run, suspicions: readonly Suspicion[], status: string): number {
-  const mistakes = suspicions
-    .flatMap(({ marks, subject, until }) => marks.map((mark) => ({ ...mark, subject, until })))
-    .filter((mark) => mark.status === status && mark.causes.length === 0 && mark.time < run.loadEnd)
+function countMarks(
+  run: Run,
+  suspicions: readonly Suspicion[],
+  counts: (mark: Mark, of: Suspicion) => boolean,
+): number {
+  const marks = suspicions
+    .flatMap((of) =>
+      of.marks.filter((mark) => mark.time < run.loadEnd && counts(mark, of)).map(({ time }) => ({ ...of, time })),
+    )
     .sort((a, b) => a.time - b.time);
-  return mistakes.filter(
+  return marks.filter(
     ({ subject, time }, index) =>
-      !mistakes.slice(0, index).some((earlier) => earlier.subject === subject && time <= earlier.until),
+      !marks.slice(0, index).some((earlier) => earlier.subject === subject && time <= earlier.until),
   ).length;
 }
+
+const isMistake =
+  (wanted: string) =>
+  ({ status, causes }: Mark) =>
+    status === wanted && causes.length === 0;
+
+const isFlap = ({ status }: Mark, { from, until, outcome, separations }: Suspicion): boolean =>
+  status === 'dead' &&
+  outcome === 'alive' &&
+  !separations.some((span) => from - SECOND < span.until && span.until <= until + SECOND);
 
 function refutationOf({ from, until, outcome, marks, separations }: Suspicion): Wait[] {
   const overlapping = separations.filter((span) => touches(span, from, until - 1));
@@ -92,9 +102,10 @@ export function recountSuspicions(run: Run, tally: Tally): void {
 
   const upMs = sum(run.boots.map(({ from, until }) => Math.max(0, Math.min(until, run.loadEnd) - from))) / MS;
   for (const [prefix, group] of byScope(protocols, ({ name }) => [name])) {
-    const rate = (status: string) =>
-      sum(group.map(({ suspicions }) => countMistakes(run, suspicions, status))) / (upMs / 3_600_000);
-    tally.set(`${prefix}false_suspicions_per_member_hour`, rate('suspect'));
-    tally.set(`${prefix}false_deaths_per_member_hour`, rate('dead'));
+    const rate = (counts: Parameters<typeof countMarks>[2]) =>
+      sum(group.map(({ suspicions }) => countMarks(run, suspicions, counts))) / (upMs / 3_600_000);
+    tally.set(`${prefix}false_suspicions_per_member_hour`, rate(isMistake('suspect')));
+    tally.set(`${prefix}false_deaths_per_member_hour`, rate(isMistake('dead')));
+    tally.set(`${prefix}flaps_per_member_hour`, rate(isFlap));
   }
 }

@@ -2,7 +2,7 @@ import { distribution, LEAST_RECOVERY_MS, type MetricSpec, number } from '../dec
 
 const SEPARATED =
   'Two members are separated while either is paused or down, or while a partition or packet loss above 50% affects their link in ' +
-  'either direction; no other fault separates.';
+  'either direction, unless that is a fault of one transport and affected no message; no other fault separates.';
 
 const SUSPICION =
   'A suspicion lasts from when an observer first marks a member that is up as suspect or dead until it lists it as alive or in a later life, or either ' +
@@ -12,8 +12,7 @@ const SUSPICION =
 
 const CAUSE =
   'A separation causes a mark (the start of a suspicion, or its first "dead") if it separated the two at any time from 1 s before the ' +
-  'suspicion began until the mark. By gossip, it also causes a mark if it caused an earlier mark of the same member, in a suspicion that ' +
-  'is open or ended less than 1 s ago, at an observer that can send to this one, directly or through that member.';
+  'suspicion began until the mark. A mark that an observer learned by gossip is no exception.';
 
 const CRASH = 'the start of the fault that kills the member; its exit if it was leaving or ended by itself';
 
@@ -150,6 +149,14 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
     changed:
       'A false positive counts once instead of once per observer, and not at all if a partition or pause caused it, which lowers it; only the load counts as time.',
     compared: [{ least: 0.5, dependsOnPace: true }],
+  }),
+  number('flaps_per_member_hour', '1/h', ['channel'], {
+    title: 'flaps',
+    doc: 'How often a running member was marked dead and then alive again, also over a bad link, per member-hour of load.',
+    sample:
+      'as false_deaths_per_member_hour, but of the "dead" marks, whatever caused them, whose suspicion ends because the observer lists the ' +
+      'member as alive. Left out are those for which a separation of the two ends from 1 s before the suspicion begins until 1 s after it ends',
+    resolution: { ...RATE_RESOLUTION, text: 'one flap: 36 per member-hour with 5 members and 20 s of load' },
   }),
   distribution('merge_ms', 'ms', ['channel'], {
     title: 'partition recovery',

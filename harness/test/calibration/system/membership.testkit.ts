@@ -18,9 +18,9 @@ function marks(log: EventLog, status: string) {
     });
 }
 
-function perMemberHour(log: EventLog, status: string): number {
+function perMemberHour(log: EventLog, status: string, endedBy = Infinity): number {
   const [from, until] = log.fault;
-  const wrong = marks(log, status).filter(({ at }) => !(at >= from && at <= until));
+  const wrong = marks(log, status).filter((mark) => !(mark.at >= from && mark.at <= until) && mark.until <= endedBy);
   const distinct = wrong.filter(
     ({ subject, at }) => !wrong.some((other) => other.subject === subject && other.at < at && at < other.until),
   );
@@ -44,6 +44,7 @@ export const MEMBERSHIP: Truths = {
   },
   false_suspicions_per_member_hour: (log) => perMemberHour(log, 'suspect'),
   false_deaths_per_member_hour: (log) => perMemberHour(log, 'dead'),
+  flaps_per_member_hour: (log) => perMemberHour(log, 'dead', Number.MAX_VALUE),
   ...distribution('refutation_ms', (log) =>
     marks(log, 'suspect').map(({ at, until }) => until - Math.max(at, log.fault[1] || 0)),
   ),
