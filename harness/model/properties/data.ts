@@ -87,6 +87,7 @@ export const DATA = {
     adapterNeeds: ['register', 'lin-kv'],
     isSuggested: true,
     recovers: 'always',
+    inexcusable: ['unwritten'],
     harm: 'anomaly',
   },
   answers: {
@@ -119,6 +120,7 @@ export const DATA = {
     workloads: ['kafka'],
     adapterNeeds: ['kafka'],
     recovers: 'always',
+    inexcusable: ['unwritten'],
     harm: 'lost-data',
   },
   isolation: {
@@ -134,6 +136,7 @@ export const DATA = {
     },
     workloads: ['txn-rw-register'],
     adapterNeeds: ['txn-rw-register'],
+    inexcusable: ['unwritten'],
     harm: 'anomaly',
   },
   'mass-conservation': {

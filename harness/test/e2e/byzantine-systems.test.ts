@@ -131,7 +131,10 @@ describe('beyond the tolerance', () => {
   });
 
   it('does not excuse a value that nobody wrote', () => {
-    expect(new TwinRun().read(5000, 'n4', 'invented').analyze().invalid).toContain('phantom-values');
+    expect(new TwinRun().read(5000, 'n4', 'invented').analyze().invalid.sort()).toEqual([
+      'linearizability',
+      'phantom-values',
+    ]);
   });
 
   it('excuses nothing if the fault had no effect', () => {
