@@ -194,7 +194,7 @@ export function serfBounds(chosen: SerfSettings, conditions: Conditions): Bounds
   return memberlistBounds(consulProfiles[profile], serfReconnectMs(retryIntervalMs, reconnectIntervalMs), conditions);
 }
 
-/** Exempts the members that the user's configuration keeps out of the cluster after a graceful restart. */
+/** Exempts the members that the user's configuration keeps out after a graceful restart, until they are joined. */
 function membersStayingOut(
   { seedsAtReturn, snapshot, leaveOnTerminate }: SerfSettings,
   { config }: Conditions,
@@ -209,7 +209,26 @@ function membersStayingOut(
   const stayingOut = processes.filter(
     (one) => one.leftAtMs !== undefined && successorOf(processes, one)?.life === one.life,
   );
-  return stayingOut.map(({ member, untilMs }) => ({ why, members: [member], fromMs: untilMs }));
+  return stayingOut.map(({ member, untilMs: fromMs }) => ({
+    why,
+    members: [member],
+    fromMs,
+    untilMs: joinedAtMs(run, member, fromMs),
+  }));
+}
+
+/** Returns when a peer first listed the member as alive again after an operator's `join`, which may also fail. */
+function joinedAtMs(run: RunEvidence, member: string, sinceMs: number): number | undefined {
+  const processes = run.processes();
+  const listings = run
+    .suspicions()
+    .filter(({ subject, untilMs }) => subject === member && untilMs < run.finalAtMs)
+    .filter(({ observer, untilMs }) => !processes.some((one) => one.member === observer && one.untilMs === untilMs));
+  const joins = run.faults().filter(({ operatorStep, untilMs }) => operatorStep === 'join' && untilMs > sinceMs);
+  const listedAt = listings
+    .map(({ untilMs }) => untilMs)
+    .filter((ms) => ms > sinceMs && joins.some(({ atMs }) => atMs <= ms));
+  return listedAt.length === 0 ? undefined : Math.min(...listedAt);
 }
 
 const separatedMembers: NonNullable<Claim<SerfSettings>['exemptions']> = (...given) => [

@@ -64,6 +64,18 @@ describe('a member that stays alone', () => {
     expect(exempt({}, false)).toMatchObject([{ members: ['n1'] }]);
     expect([...exempt({}, true), ...exempt({ rejoin_after_leave: true }, false)]).toEqual([]);
   });
+
+  it('is no longer exempt in Serf once an operator has joined it', () => {
+    const join = { id: 'join', type: 'operator', step: 'join', targets: ['n1'], atMs: 5000, untilMs: 6000 } as const;
+    const joined = () =>
+      new ScriptedRun(serf, [terminate('n1', 1000, 2000), join], {
+        set: { leaveOnTerminate: true, seedsAtReturn: false },
+      })
+        .marks('n2,n3', 'n1', 'alive', 0)
+        .marks('n2,n3', 'n1', 'left', 1005);
+    expect(convergence(joined().endsWith('n1').endsWith('n2,n3'))).toBe('excused');
+    expect(convergence(joined().marks('n2', 'n1', 'alive', 5100).endsWith('n1').endsWith('n2,n3'))).toBe('invalid');
+  });
 });
 
 describe('a restart without state', () => {
