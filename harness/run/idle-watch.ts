@@ -70,7 +70,7 @@ export class IdleWatch {
     const { cluster } = this.#ports;
     const context = this.#ports.context();
     const end = Math.floor(
-      (cluster.now() - (cluster.kind === 'sim' ? 0 : REAL_LAG_NS)) / context.facts.traffic.bucketNs,
+      (cluster.now() - (cluster.kind === 'sim' ? 0 : REAL_LAG_NS)) / context.facts.idle.traffic.bucketNs,
     );
     return assessTraffic(context, [end - 1, end]).excesses.length > 0;
   }

@@ -73,11 +73,14 @@ const byKind = (rates: readonly Rate[]) => Object.fromEntries(rates.map(({ kind,
  * Returns the windows of `width` buckets, from just before the final read on, of which the members' counts cover at
  * least `coverage`.
  */
-export function finalWindows(context: CheckContext, width: number, coverage: number, isAmongLive = true): Buckets[] {
-  const {
-    facts: { traffic },
-    timeline,
-  } = context;
+export function finalWindows(
+  context: CheckContext,
+  width: number,
+  coverage: number,
+  isAmongLive = true,
+  traffic = context.facts.traffic,
+): Buckets[] {
+  const { timeline } = context;
   const bucketOf = (time: number): number => Math.floor(time / traffic.bucketNs);
   const minSeconds = (coverage * Math.max(1, upAtEnd(timeline).size) * width * traffic.bucketNs) / 1e9;
   const secondsOf = (window: Buckets): number =>
@@ -146,10 +149,8 @@ function whyBusier(context: CheckContext, channel: CheckedChannel, idle: number)
 export function assessTraffic(context: CheckContext, latest?: Buckets): Assessment {
   const baseline = baselineOf(context);
   if (typeof baseline === 'string') return unchecked(baseline);
-  const {
-    facts: { traffic },
-    timeline,
-  } = context;
+  const { timeline } = context;
+  const { traffic } = context.facts.idle;
   const fromMs = formedAtMs(context, baseline);
   const before: Buckets = [
     Math.ceil((fromMs * 1e6) / traffic.bucketNs),
@@ -158,7 +159,7 @@ export function assessTraffic(context: CheckContext, latest?: Buckets): Assessme
   if (traffic.upSeconds(before) === 0 || traffic.kinds.size === 0)
     return unchecked('no traffic was measured before the first fault');
   const { isQuiet = false, isAmongLive = false } = baseline;
-  const windows = finalWindows(context, isQuiet ? QUIET_WINDOW : 1, 0.5, isAmongLive);
+  const windows = finalWindows(context, isQuiet ? QUIET_WINDOW : 1, 0.5, isAmongLive, traffic);
   const latestSeconds = latest && (isAmongLive ? traffic.liveSeconds(latest) : traffic.upSeconds(latest));
   if (windows.length === 0 && latest !== undefined && latestSeconds) windows.push(latest);
   if (windows.length === 0) return unchecked('the run ended too soon after the heal');
