@@ -38,6 +38,22 @@ function check(steps: readonly Step[], final: Data | undefined, property = 'lost
   return history.property(createRegisterChecker, property);
 }
 
+it.each([
+  ['n1', [], 'unknown'],
+  ['n1', ['linearizability'], 'invalid'],
+  ['n3', [], 'invalid'],
+])(
+  'a write through n1 that the others lack while %s hangs, with the further claims %j, is %s',
+  (hung, more, verdict) => {
+    const claims = ['lost-writes', ...more].map((name) => claim(name));
+    const run = new Scenario({ channels: [{ name: 'db', role: 'membership', claims }] });
+    run.complete(1010, run.invoke(1000, 'n1', 'register', 'db', 'write', { key: 'k', value: 'a' }), 'ok');
+    run.add({ type: 'process', event: 'unresponsive', member: hung, life: 1, since: 1.1e9, time: 5e9 });
+    run.view(20_000, 'n2', 1, 'db', 'same', { alive: [], suspect: [], values: { k: null } });
+    expect(run.finish().check(createFinalValuesChecker)[0]?.verdict).toBe(verdict);
+  },
+);
+
 const WRITE_A: Step = ['write', 'a', 0, 10, 'ok'];
 
 describe('unversioned keys', () => {

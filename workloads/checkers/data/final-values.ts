@@ -9,7 +9,7 @@ import type { CheckContext, Checker, CountedAmount } from '../../../harness/fact
 import { lostByProcess } from '../../../harness/facts/copies.ts';
 import type { DataFields } from '../../../harness/facts/data-fields.ts';
 import { preferCorrect } from '../../../harness/facts/stored-keys.ts';
-import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
+import { upAtEnd, uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { CompletionLine, HistoryLine, ViewLine } from '../../../harness/model/history.ts';
@@ -31,6 +31,7 @@ import {
   claimOf,
   conclude,
   concludeInModel,
+  declaredClaim,
   operationsPlanned,
   whyIncomplete,
   whyNotPlanned,
@@ -192,9 +193,24 @@ class FinalValuesChecker {
     return [...ofClients, ...stored];
   }
 
+  /**
+   * A write that no other member has may be intact on the one that acknowledged it, if that no longer responds. A
+   * linearizable store must return it through the others too.
+   */
+  #mayBeOnHungMember({ last, readers, older }: FinalKey): boolean {
+    if (last === undefined || older.length < readers || declaredClaim(this.#channel, 'linearizability')) return false;
+    const { timeline } = this.#context;
+    const { member, time } = last.invoked;
+    return (
+      timeline.silences.has(member) && timeline.silences.get(member)?.life === uptimeAt(timeline, member, time)?.life
+    );
+  }
+
   /** Finds the keys whose final value is older than their last write that is not exempt. */
   #findLost(context: CheckContext, exemptions: Exemptions): Findings {
-    const keys = this.#finalKeys(context, exemptions);
+    const keys = this.#finalKeys(context, exemptions).map((one) =>
+      this.#mayBeOnHungMember(one) ? { ...one, readers: 0, older: [] } : one,
+    );
     const unread = keys.filter(({ readers }) => readers === 0).map(({ key }) => key);
     const checked = keys.length - unread.length;
     const lost = new Violations();
