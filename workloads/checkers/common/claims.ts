@@ -26,7 +26,7 @@ import { exemptIntervals, whyNotGuaranteed } from './exempt-intervals.ts';
 import { type AppliedExemption, Exemptions, isWholeRun, NO_EXEMPTIONS, wholeRun } from './exemptions.ts';
 import { coveredLength } from './fault-free-intervals.ts';
 import { observedExemptions } from './run-evidence.ts';
-import { usesMembership, whyToleranceExceeded } from './tolerance.ts';
+import { toleranceExceededSinceMs, usesMembership, whyToleranceExceeded } from './tolerance.ts';
 
 export interface ResolvedClaim {
   readonly property: PropertyName;
@@ -96,13 +96,28 @@ export function isGuaranteedAtEnd(context: CheckContext, channel: CheckedChannel
 
 /** Returns the exemptions that follow from the plan's faults and settings. */
 function plannedExemptions(context: CheckContext, channel: CheckedChannel, claim: Claim): readonly AppliedExemption[] {
-  const tolerance = whyToleranceExceeded(context, channel, claim.property);
-  if (tolerance !== undefined) return [wholeRun('byzantine', `${TOLERANCE_EXCEEDED} (${tolerance})`)];
+  const byzantine = byzantineExemptions(context, channel, claim);
+  if (byzantine.some(isWholeRun)) return byzantine;
   const unpromised = whyNotGuaranteed(context, channel, claim);
   if (unpromised !== undefined) return [wholeRun('unclaimed', `${NOT_GUARANTEED} (${unpromised})`)];
   const own = exemptIntervals(context, channel, claim);
-  if (!definitionOf(claim.property).needsConnectivity) return own;
-  return [...inherited(context, channel, exemptIntervals), ...topologyExemptions(context, channel), ...own];
+  if (!definitionOf(claim.property).needsConnectivity) return [...byzantine, ...own];
+  return [
+    ...byzantine,
+    ...inherited(context, channel, exemptIntervals),
+    ...topologyExemptions(context, channel),
+    ...own,
+  ];
+}
+
+/** What Byzantine members have spread may stay, so this exemption never ends. */
+function byzantineExemptions(context: CheckContext, channel: CheckedChannel, { property }: Claim): AppliedExemption[] {
+  const tolerance = whyToleranceExceeded(context, channel, property);
+  if (tolerance === undefined) return [];
+  const exemption = wholeRun('byzantine', `${TOLERANCE_EXCEEDED} (${tolerance})`);
+  const isTimed = hasFeature(context.plan, 'checks-before-exemptions');
+  const fromMs = isTimed ? toleranceExceededSinceMs(context, channel, property) : 0;
+  return [fromMs > 0 ? { ...exemption, fromMs } : exemption];
 }
 
 /** Returns the exemptions that only the history reveals. */
@@ -250,7 +265,8 @@ export function concludeInModel(
   const found = exemptions.list.length > 0 && fraction > 0 ? find(exemptions) : undefined;
   if (found === undefined || found.checked + found.violations === 0) return [conclude(claimed, all)];
   // That the claim held before members became Byzantine is not worth a result.
-  if (exemptions !== resolved.exemptions && found.violations === 0) return [conclude(claimed, all)];
+  if (exemptions.list.some(({ cause }) => cause === 'byzantine') && found.violations === 0)
+    return [conclude(claimed, all)];
   const extent = exemptions.list.some(({ members }) => members !== undefined)
     ? 'in part'
     : `for ${formatDuration((fraction * end) / 1e6)} of ${formatDuration(end / 1e6)}`;

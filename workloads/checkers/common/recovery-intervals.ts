@@ -13,7 +13,8 @@ import { observedEffect } from '../../../harness/model/recorded/effects.ts';
 import { formatDuration } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
-import { drainMs, effectOf } from '../../../nemesis/registry.ts';
+import { isCopyFault } from '../../../nemesis/copies.ts';
+import { byzantineBehaviourOf, drainMs, effectOf } from '../../../nemesis/registry.ts';
 import type { Widening } from './bound-clock.ts';
 import type { BoundBefore } from './earlier-bounds.ts';
 import type { Exemptions } from './exemptions.ts';
@@ -100,7 +101,14 @@ function faultsOf({ plan, timeline, facts }: CheckContext): Impairment[] {
     const from = Math.max(window.from, extent.from);
     // A fault without a duration still interrupts.
     const until = Math.min(Math.max(window.from + 1, window.until + drainMs(fault) * NS_PER_MS), extent.until);
-    return from < until ? { from, until, effect: observedEffect(effectOf(fault), facts.effects) } : [];
+    if (from >= until) return [];
+    const effect = observedEffect(effectOf(fault), facts.effects);
+    if (byzantineBehaviourOf(fault) === undefined || isCopyFault(fault)) return { from, until, effect };
+    // A claim either tolerates the behaviour or is exempt. At its end, the member may reveal what it kept to itself.
+    return [
+      { from, until, effect: { ...effect, isByzantine: undefined } },
+      ...(until < Infinity ? [{ from: until - 1, until, effect }] : []),
+    ];
   });
 }
 

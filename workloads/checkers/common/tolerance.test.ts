@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
-import type { TestChannel } from '../../../harness/facts/history.testkit.ts';
+import { claim, type TestChannel } from '../../../harness/facts/history.testkit.ts';
 import { uncheckedName } from '../../../harness/model/properties/catalogue.ts';
 import type { EffectCounts } from '../../../harness/model/recorded/effects.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { Scenario } from './scenario.testkit.ts';
+import { createConvergenceChecker } from '../convergence/convergence.ts';
+import { outcomeOf, Scenario } from './scenario.testkit.ts';
 import { whyToleranceExceeded } from './tolerance.ts';
 
 const CHANNELS: readonly TestChannel[] = [
@@ -67,4 +68,18 @@ it('applies the lowest tolerance of several behaviours, and adds up their effect
   expect(
     context.channels.map((channel) => whyToleranceExceeded({ ...context, facts: { effects } }, channel, 'convergence')),
   ).toEqual(['2 Byzantine members on swim (n1, n2: b1, b2) affected 5 messages; the claim tolerates at most f = 1']);
+});
+
+it.each([
+  [[6000, 6000], 'late'],
+  [[0, 6000], 'late'],
+  [[0, 2000], 'not-applicable'],
+  [[0, 0], 'not-applicable'],
+])('with one liar too many, from %j ms on, a view that is wrong from 1 s on is %s', (starts, outcome) => {
+  const channel = { ...CHANNELS[0], converges: true, claims: [claim('convergence')], bounds: { convergenceMs: 3000 } };
+  const faults = starts.map((atMs, index) => ({ ...attack('lie', `n${index + 3}`), id: `b${index}`, atMs }));
+  const members = ['n1', 'n2', 'n3', 'n4'];
+  const run = new Scenario({ members, channels: [channel as TestChannel], faults }, { checksRecoveries: true });
+  run.meet().mark(1000, 'n1', 'n2', 'dead').finish();
+  expect(outcomeOf(run.check(createConvergenceChecker)[0])).toBe(outcome);
 });

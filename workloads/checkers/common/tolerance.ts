@@ -7,8 +7,10 @@ import { targetsOf } from '../../../harness/model/fault.ts';
 import { definitionOf, type PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import type { EffectCounts } from '../../../harness/model/recorded/effects.ts';
 import { names, plural } from '../../../harness/util/format.ts';
+import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { isCopyFault } from '../../../nemesis/copies.ts';
 import { byzantineBehaviourOf } from '../../../nemesis/registry.ts';
+import { activeWindows } from './active-windows.ts';
 
 /** The kinds of protocol that get their peers from the membership protocol. */
 const MEMBERSHIP_DEPENDENT_ROLES = ['dissemination', 'map', 'aggregation'];
@@ -44,6 +46,22 @@ export function whyToleranceExceeded(
   const membership = context.channels.find(({ role }) => role === 'membership');
   const inherited = membership && whyExceededOnChannel(context, membership, 'convergence');
   return inherited && `${channel.name} samples its peers from views that need not converge: ${inherited}`;
+}
+
+/** Returns since when the Byzantine members were outside the fault model, in ms. Call it only if they were. */
+export function toleranceExceededSinceMs(
+  context: CheckContext,
+  channel: CheckedChannel,
+  property: PropertyName,
+): number {
+  const attacks = activeWindows(context)
+    .filter(({ fault }) => byzantineBehaviourOf(fault) !== undefined)
+    .sort((a, b) => a.from - b.from);
+  const isToleratedUpTo = (index: number): boolean => {
+    const faults = attacks.slice(0, index + 1).map(({ fault }) => fault);
+    return whyToleranceExceeded({ ...context, plan: { ...context.plan, faults } }, channel, property) === undefined;
+  };
+  return attacks[countBefore(attacks.length, isToleratedUpTo)]?.from ?? 0;
 }
 
 function attacksOn({ plan, facts, conditions }: ToleranceContext, channel: string): Attack[] {
