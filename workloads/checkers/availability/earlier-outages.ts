@@ -18,6 +18,7 @@ import { describeBound, type RecoveryGroup, recoveryIntervals } from '../common/
 import { recoveryWideningOf } from '../common/recovery-widening.ts';
 import { type Answer, type Answers, answersOf, expectationOf } from './expected-service.ts';
 import { boundOf, MIN_PROBED_MS } from './final-probes.ts';
+import { unrecoveredAt } from './recovery.ts';
 
 const PROPERTY = 'final-availability';
 /** The probability below which a series of failures is no accident, such as of requests for other members' shards. */
@@ -162,7 +163,8 @@ const countsOf = (answers: readonly Answer[]): Counts => ({
 });
 
 /** The fault model of a system that declares none, as for the final probes, but from the faults until then. */
-function isAllowed({ plan, timeline }: CheckContext, channel: CheckedChannel, outage: Outage): boolean {
+function isAllowed(context: CheckContext, channel: CheckedChannel, outage: Outage): boolean {
+  const { plan, timeline } = context;
   const { member, from, until, isFull } = outage;
   if (!timeline.upThroughout(member, from, until)) return true;
   if (declaredClaim(channel, PROPERTY) !== undefined) return false;
@@ -170,5 +172,5 @@ function isAllowed({ plan, timeline }: CheckContext, channel: CheckedChannel, ou
   if (!isFull && steps.flatMap(targetsOf).includes(member)) return true;
   const running = plan.members.filter(({ name }) => timeline.upThroughout(name, from, until));
   if (2 * running.length <= initialSize(plan)) return true;
-  return isFull && plan.members.some(({ name }) => (timeline.lifeEndedAt(name, 1) ?? Infinity) < from);
+  return isFull && unrecoveredAt(context, channel, from).length > 0;
 }

@@ -79,7 +79,7 @@ function exemptionOf(
   if (2 * running <= size) return `only ${running} of ${size} members ran`;
   // If another member serves the same request, no shard is missing.
   if (!isFull) return undefined;
-  return isolated.length > 0 ? `${names(isolated)} stayed isolated` : whyOutageIsAllowed(context, channel);
+  return isolated.length > 0 ? `${names(isolated)} stayed isolated` : whyOutageIsAllowed(context, channel, isFull);
 }
 
 export const needsFinalProbes: NeedsProbes = (context, all, stalls) =>

@@ -278,6 +278,16 @@ describe('failed requests', () => {
     expect(outcomeOf(availability(writing(twoFaults(), (_, atMs) => isBetween(atMs))))).toBe('full-outage');
   });
 
+  it.each([
+    [5000, 'full-outage'],
+    [2000, 'valid'],
+  ])('through every member from %i ms on, after one lost its state at 3 s, are %s', (fromMs, outcome) => {
+    const run = twoFaults().member('n2', 3000, 'crash').up('n2', 3100, 2);
+    const status = { type: 'observe', kind: 'status', channel: 'db', status: 'alive', incarnation: 0 } as const;
+    run.add({ ...status, time: 3.2e9, member: 'n2', life: 2, subject: 'n3', subjectLife: 1 });
+    expect(outcomeOf(availability(writing(run, (_, atMs) => atMs > fromMs && isBetween(atMs))))).toBe(outcome);
+  });
+
   it('that never end are not excused by a later exemption', () => {
     const run = twoFaults({ refusing: ['n1'], exempt: [{ why: 'split', fromMs: 24_000 }] });
     expect(outcomeOf(availability(outage(run, Infinity)))).toBe('partial-outage');

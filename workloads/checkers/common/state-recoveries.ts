@@ -64,6 +64,16 @@ export class StateRecoveries {
     return Infinity;
   }
 
+  /** Whether the member had recovered by then from each loss of its state until then. */
+  hasRecovered(member: string, time: number): boolean {
+    const { timeline } = this.#context;
+    const lives = new Set(timeline.uptimes.get(member)?.map(({ life }) => life));
+    const lostAt = Math.max(
+      ...[...lives].map((life) => timeline.lifeEndedAt(member, life) ?? Infinity).filter((at) => at < time),
+    );
+    return lostAt === -Infinity || this.recoveredAt(member, lostAt) <= time;
+  }
+
   #joinedAt(member: string, uptimeIndex: number): number {
     const { plan, facts } = this.#context;
     const views = facts.views.get(this.#channel);
