@@ -7,7 +7,7 @@ test('a stored value is comparable only if its definition is known to be the sam
   const revisions = [undefined, DEFINITIONS, DEFINITIONS + 1];
   expect(revisions.map((revision) => isComparable('delivery_ms.p99', revision))).toEqual([false, true, false]);
   expect(revisions.map((revision) => isComparable('usefulness.p50', revision))).toEqual([true, true, false]);
-  expect(['detection_ms.max', 'refutation_ms.max'].map((name) => isComparable(name, 2))).toEqual([false, true]);
+  expect(['detection_ms.max', 'write_outage_ms'].map((name) => isComparable(name, 2))).toEqual([false, true]);
   expect(['convergence_ms.max', 'recovery_ms.max', 'merge_ms.max'].filter((name) => isComparable(name, 4))).toEqual([]);
   const names = ['detection_ms.max', 'return_ms.max', 'delivery_ms.never_share', 'missed_deliveries'];
   expect(names.filter((name) => isComparable(name, 3))).toEqual(['detection_ms.max']);
