@@ -1,10 +1,14 @@
 /** Bugs of the example membership protocol, and the ways of writing the fault that exposes each. */
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import type { RunOptions } from '../../library/types.ts';
 
 export type Fault = Readonly<Record<string, string | number>>;
 
-export const CORRECT = readFileSync(new URL('../../../examples/my-membership.mjs', import.meta.url), 'utf8');
+const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
+
+export const CORRECT = readFileSync(join(ROOT, 'examples/my-membership.mjs'), 'utf8');
 
 export function edited(source: string, find: string, replacement: string): string {
   if (source.split(find).length !== 2) throw new Error(`the example does not have this exactly once: ${find}`);
