@@ -34,6 +34,7 @@ export function parseInjection(key: string, kind: StepKind, fields: Fields): Req
     withoutState: flagOf('restartWithoutState', fields.restartWithoutState),
     graceMs: 'grace' in fields ? parseGrace(textOf('grace', fields.grace, '10s')) : undefined,
     change: version && { version, atOnce: flagOf('atOnce', fields.atOnce) === true },
+    bringsBack: key === 'restart' || key === 'replace',
     fields: {
       ...(version && { version }),
       ...(transport && { transport }),
