@@ -13,7 +13,7 @@ export interface RecoveryContext {
   readonly conditions: Conditions;
 }
 
-export const promisesConvergence = ({ converges, claims }: CheckedChannel): boolean =>
+export const promisesConvergence = ({ converges, claims }: Pick<CheckedChannel, 'converges' | 'claims'>): boolean =>
   converges && claims.some(({ property, strength }) => property === 'convergence' && strength !== 'none');
 
 /** Whether members report the broadcasts that they deliver, and no comparison of their views covers them. */
