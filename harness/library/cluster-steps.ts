@@ -6,13 +6,14 @@ import { LINK_KEYS } from '../app/options/steps/step-kinds.ts';
 import { isMapping, shown } from '../app/options/steps/step-values.ts';
 import type { Subject } from '../app/subjects/subject.ts';
 import { declarationsOf } from '../app/support/support.ts';
+import { promisesConvergence } from '../facts/recovery/guarantees.ts';
 import { rolesOf } from '../model/claims/declarations.ts';
 import { UserError } from '../model/errors.ts';
 import type { Plan } from '../model/plan.ts';
 import { regionByMember } from '../model/plans/network.ts';
 import type { InjectStep } from '../model/plans/steps.ts';
 import type { RequestedFault } from '../plan/plan-request.ts';
-import { aimable, checkLabel, type KnownNames, selectionOf, waitOf } from '../plan/steps/selectors.ts';
+import { aimable, checkDirection, checkLabel, type KnownNames, selectionOf, waitOf } from '../plan/steps/selectors.ts';
 import type { LiveRun } from '../run/interactive-run.ts';
 import { split } from '../util/rng.ts';
 import type { TargetedFault, Wait } from './types.ts';
@@ -31,7 +32,11 @@ export class ClusterSteps {
     this.#run = run;
     const [members, roles] = [plan.members.map(({ name }) => name), rolesOf(declarationsOf(plan, subject))];
     const hasViews = declarationsOf(plan, subject).some(({ role }) => role === 'membership');
-    this.#known = { members, roles, regions: regionByMember(plan), hasViews, labels: new Set() };
+    // An interactive run compares only views.
+    const converges = declarationsOf(plan, subject).some(
+      (one) => one.role === 'membership' && promisesConvergence(one),
+    );
+    this.#known = { members, roles, regions: regionByMember(plan), hasViews, converges, labels: new Set() };
     this.#random = split(plan.seed, 'victims');
   }
 
@@ -58,6 +63,7 @@ export class ClusterSteps {
     const step = this.#parse(given);
     if (step.type !== 'inject' || step.fault === undefined || (step.length !== undefined && isMapping(given.partition)))
       throw new UserError('this call takes a fault and its targets', shown(given), "pass { loss: 0.1, from: 'n1' }");
+    checkDirection(step);
     const select = step.select && selectionOf(step.select, this.#known);
     const faults = aimable(step, plan(step.fault)).map((fault) => ({
       ...fault,
@@ -87,8 +93,9 @@ export class ClusterSteps {
     if (step.until === 'log' && this.#subject.attached !== undefined)
       throw new UserError('hearsay does not read the logs of attached members', step.text, 'wait for something else');
     const wait = waitOf(step, this.#known);
-    const missing = await this.#run.drive((steps) => steps.wait(wait, this.#random));
-    if (missing !== undefined) throw new Error(`${step.text} timed out: ${missing}`);
+    const unmet = await this.#run.drive((steps) => steps.wait(wait, this.#random));
+    if (unmet !== undefined)
+      throw new Error(`${step.text} ${unmet.isVoid ? 'had nothing to observe' : 'timed out'}: ${unmet.reason}`);
     if (step.as !== undefined) this.#known.labels.add(step.as);
   }
 

@@ -2,6 +2,8 @@
 
 import { addTo } from '../../impl/primitives/entries.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
+import { churn } from '../../nemesis/churn.ts';
+import { hasLeave } from '../adapters/client-methods.ts';
 import { hasAddresses, rolesOf, usesSeeds } from '../model/claims/declarations.ts';
 import { claimedProperties, toleratedMembers } from '../model/claims/tolerance.ts';
 import type { NemesisContext } from '../model/nemesis.ts';
@@ -10,6 +12,7 @@ import type { Obstacle } from '../model/support/refusal.ts';
 import { subjectSupport, systemAmong } from '../model/support/subject-support.ts';
 import { type AttackTarget, defaultAttacks } from './default-attacks.ts';
 import type { PlanRequest, RequestedFault } from './plan-request.ts';
+import { faultsOf } from './steps/requested-steps.ts';
 
 /** Roles that take their peers from the membership protocol, if there is one. */
 export const MEMBERSHIP_CONSUMERS = ['dissemination', 'map', 'aggregation'];
@@ -35,12 +38,19 @@ function toleratedByzantineMembers(
   return tolerated.length === 0 ? { all: 0, some: 0 } : { all: Math.min(...tolerated), some: Math.max(...tolerated) };
 }
 
+/** Whether the members are those of an adapter that has no way to make them leave. This creates one of its clients. */
+export function lacksLeave(protocols: readonly AnyDeclaration[]): boolean {
+  const system = systemAmong(protocols);
+  return system !== undefined && !hasLeave(system);
+}
+
 export function sharedContext(
   request: PlanRequest,
   protocols: readonly AnyDeclaration[],
   channels: readonly PlannedChannel[],
   n: number,
 ): Omit<NemesisContext, 'members' | 'timeMs' | 'random' | 'windows'> {
+  const hasChurn = [...request.faults, ...faultsOf(request.steps)].some(({ nemesis }) => nemesis.type === churn.type);
   const behaviours = new Map<string, string[]>();
   for (const protocol of protocols) {
     for (const behaviour of Object.keys(protocol.byzantineBehaviours ?? {}))
@@ -67,7 +77,7 @@ export function sharedContext(
     operatorSteps: Object.assign({}, ...protocols.map((protocol) => protocol.operatorSteps)),
     withoutState: request.withoutState === true,
     isVolatile: request.isVolatile,
-    cannotLeave: protocols.some((protocol) => protocol.cannotLeave === true),
+    cannotLeave: protocols.some((protocol) => protocol.cannotLeave === true) || (hasChurn && lacksLeave(protocols)),
     haveAddresses: protocols.some(hasAddresses),
   };
 }

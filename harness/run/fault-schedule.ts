@@ -79,6 +79,13 @@ export class FaultSchedule {
       this.#clock?.at(atMs * NS_PER_MS, () => this.#crossBoundary(atMs, starting.get(atMs) ?? []));
   }
 
+  /** Like `launch`. The active faults in `replaced` end as the first of the others starts, with no gap between them. */
+  launchInPlaceOf(replaced: Faults, faults: Faults): void {
+    const untilMs = faults.reduce((ms, { atMs }) => Math.min(ms, atMs), Infinity);
+    for (const fault of replaced) this.#options.active.set(fault.id, { ...fault, untilMs });
+    this.launch(faults);
+  }
+
   isOver(id: string): boolean {
     return !this.#unfinished.has(id) && !this.#options.active.has(id);
   }

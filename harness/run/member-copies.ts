@@ -17,9 +17,9 @@ export class MemberCopies {
     this.#members = members;
   }
 
-  scheduleSaves(faults: readonly PlannedFault[], cluster: Cluster): void {
+  scheduleSaves(faults: readonly PlannedFault[], cluster: Cluster | undefined): void {
     for (const { id, targets, atMs, ageMs } of faults.filter(isStale))
-      for (const target of targets) cluster.at((atMs - ageMs) * NS_PER_MS, () => cluster.saveDirectory?.(target, id));
+      for (const target of targets) cluster?.at((atMs - ageMs) * NS_PER_MS, () => cluster.saveDirectory?.(target, id));
   }
 
   /** Call once the cluster has been told of the change. */

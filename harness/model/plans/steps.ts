@@ -2,6 +2,9 @@
  * The steps of a plan, with repetitions unrolled and seeded choices made. They say when the plan's faults start and
  * whom they hit: the times in `faults` are then the earliest ones, and the targets are candidates.
  */
+import { linksBetween } from '../../../nemesis/targets.ts';
+import type { LinkBlock } from '../fault.ts';
+import type { Version } from '../nemesis.ts';
 import type { Phase } from './upgrade-phases.ts';
 
 /** Chooses members when a step starts. Without `names`, `victimsOf` and `role`, every member is a candidate. */
@@ -26,6 +29,16 @@ export type Selection =
       readonly direction?: 'in' | 'out' | undefined;
     };
 
+export const linksOfSelection = (
+  members: readonly string[],
+  peers: readonly string[],
+  direction: 'in' | 'out' | undefined,
+): LinkBlock[] => linksBetween(members, peers).filter((_, index) => direction !== ['in', 'out'][index]);
+
+/** A new member runs the new version once all `size` others do. */
+export const versionOfAdded = (upgraded: number, size: number): Version =>
+  upgraded >= Math.max(1, size) ? 'new' : 'old';
+
 export interface StepLabel {
   /** Its position as written: `2.1` is the first step within the second. */
   readonly step: string;
@@ -49,6 +62,19 @@ export interface InjectStep extends StepLabel {
   readonly choice?: string | undefined;
   /** Set if it upgrades or rolls back members. With several faults, each takes one member, as long as one is left. */
   readonly phase?: Phase | undefined;
+  /** Each of its faults takes one victim, so that a later step can end it alone. */
+  readonly isPerMember?: boolean | undefined;
+  /** It ends the faults of the steps at these positions that keep its victims down. */
+  readonly ends?: readonly string[] | undefined;
+}
+
+export interface HealStep extends StepLabel {
+  readonly type: 'heal';
+  /** Only the faults with this `as`. */
+  readonly name?: string | undefined;
+  /** Only the faults on these members, of the steps at the positions in `ends`. */
+  readonly members?: readonly string[] | undefined;
+  readonly ends?: readonly string[] | undefined;
 }
 
 export const CONDITIONS = ['detected', 'ready', 'converged', 'role', 'new-role', 'log'] as const;
@@ -60,6 +86,8 @@ export interface WaitStep extends StepLabel {
   /** The role, or the text of the log line. */
   readonly value?: string | undefined;
   readonly of?: Selector | undefined;
+  /** The positions of the faults that it is about, in other branches of `together`. Defaults to the last before it. */
+  readonly about?: readonly string[] | undefined;
   /** Names the members that got the role. */
   readonly as?: string | undefined;
   readonly withinMs?: number | undefined;
@@ -70,7 +98,7 @@ export interface WaitStep extends StepLabel {
 export type SingleStep =
   | InjectStep
   | WaitStep
-  | (StepLabel & { readonly type: 'heal'; readonly name?: string | undefined })
+  | HealStep
   | (StepLabel & { readonly type: 'sleep'; readonly forMs: number })
   | (StepLabel & { readonly type: 'check' | 'checkpoint' });
 

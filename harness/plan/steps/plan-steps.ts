@@ -1,19 +1,21 @@
-/** Unrolls the steps of a request, makes their seeded choices, and plans their faults at the earliest times. */
+/** Unrolls the steps of a request as `followSteps` has decided, and plans their faults at the earliest times. */
 
 import type { Random } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { lasting, repeat, type Schedule, sequence, together } from '../../../nemesis/schedule.ts';
 import { UserError } from '../../model/errors.ts';
 import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
-import { type PlannedStep, STEP_LIMITS, type StepLabel, WARM_UP } from '../../model/plans/steps.ts';
+import { type PlannedStep, STEP_LIMITS, type StepLabel, WARM_UP, type WaitStep } from '../../model/plans/steps.ts';
 import { nextNames } from '../../util/member-names.ts';
 import { split } from '../../util/rng.ts';
 import type { PlanRequest } from '../plan-request.ts';
-import { checkOrder } from './check-order.ts';
-import { atStep, leavesOf, type Range, type RequestedStep } from './requested-steps.ts';
-import { checkLabel, selectionOf, waitOf } from './selectors.ts';
-import { StepFaults, type StepSubject } from './step-faults.ts';
-import { mostTargets, UpgradeProgress } from './version-steps.ts';
+import { presentIn } from './cluster-state.ts';
+import { FaultDrafts, type StepSubject } from './fault-drafts.ts';
+import { followSteps } from './follow-steps.ts';
+import { atStep, type Range, type RequestedStep, type StepOf } from './requested-steps.ts';
+import { separateTwins } from './separate-twins.ts';
+import { StepFaults } from './step-faults.ts';
+import { mostTargets } from './version-steps.ts';
 
 /** The load before the first step, which gives the baselines of traffic and availability. */
 const WARM_UP_MS = 5000;
@@ -27,23 +29,18 @@ export interface PlannedSteps {
 
 export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: number): PlannedSteps {
   const { steps: requested = [], seed } = request;
-  checkOrder(requested);
-  const faults = new StepFaults(request, subject);
-  const labels = new Set<string>();
-  const progress = new UpgradeProgress();
+  const drafts = new FaultDrafts(request, subject);
+  const { outcomeOf, branchOf, divided, last } = followSteps(requested, drafts, seed);
+  const faults = new StepFaults(drafts, last.members);
   let checkpoints = 0;
-  const nextBranch = new Map<string, number>();
-  const announced = new Map<string, RequestedStep>();
+  /** The positions of `inTurn`. */
+  const turning = new Set<string>();
 
   const scheduleOf =
     (one: RequestedStep, repetition: readonly number[]): Schedule<PlannedStep> =>
     (cursor, planned) =>
       atStep(one, () => {
         const end = build(one, repetition, cursor.atMs)(cursor, planned);
-        if ('as' in one && one.as !== undefined) {
-          checkLabel(one.as, faults.names);
-          labels.add(one.as);
-        }
         if (end.atMs < PLAN_LIMITS.timeMs) return end;
         throw new UserError('the steps would last more than a day', one.text, 'shorten them, or lower repeat');
       });
@@ -52,7 +49,6 @@ export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: n
     const label: StepLabel = { step: one.step, ...(repetition.length > 0 && { repetition }), text: one.text };
     const random = split(seed, 'step', one.step, repetition.join());
     const inner = (steps: readonly RequestedStep[], at = repetition) => steps.map((each) => scheduleOf(each, at));
-    const known = { ...faults.names, labels };
     switch (one.type) {
       case 'sequence':
         return sequence(inner(one.steps));
@@ -60,16 +56,9 @@ export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: n
         return repeat(one.count, (index) => sequence(inner(one.steps, [...repetition, index + 1])));
       case 'oneOf':
       case 'inTurn': {
-        const index = nextBranch.get(one.step) ?? random.int(one.steps.length);
-        if (one.type === 'inTurn') nextBranch.set(one.step, (index + 1) % one.steps.length);
-        const isCertain = (name: string): boolean => one.steps.every((branch) => labelsOf(branch).includes(name));
-        const uncertain = labelsOf(one).filter((name) => !labels.has(name) && !isCertain(name));
-        return (cursor, planned) => {
-          const end = sequence(inner(one.steps.slice(index, index + 1)))(cursor, planned);
-          // Whether a later step is valid must not depend on the seed.
-          for (const name of uncertain) labels.delete(name);
-          return end;
-        };
+        const index = branchOf(one, repetition);
+        if (one.type === 'inTurn') turning.add(one.step);
+        return sequence(inner(one.steps.slice(index, index + 1)));
       }
       case 'together':
         return concurrently(inner(one.steps));
@@ -80,43 +69,48 @@ export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: n
       case 'check':
         return taking(0, { type: 'check', ...label });
       case 'checkpoint':
-        checkCheckpointLimits(++checkpoints, faults.present.length);
+        checkCheckpointLimits(++checkpoints, presentIn(outcomeOf(one, repetition).before).length);
         return taking(0, { type: 'checkpoint', ...label });
       case 'wait':
-        return taking(0, { ...waitOf(one, known), ...label });
-      case 'heal':
-        faults.heal(one.name, atMs);
-        return taking(0, { type: 'heal', ...label, name: one.name });
-      default: {
-        // Some systems must be told of a member before it starts.
-        const next = one.fault?.nemesis.type === 'operator' ? nextNames(known.members, 1) : [];
-        const select = one.select && selectionOf(one.select, { ...known, members: [...known.members, ...next] });
-        if (next.some((name) => select && 'members' in select && select.members.names?.includes(name)))
-          announced.set(next.join(), one);
-        const forMs = one.length && draw(one.length, random);
-        const size = faults.present.length;
-        const phase =
-          one.change && select && 'members' in select ? progress.phaseOf(one.change, select.members, size) : undefined;
-        const turns = one.change?.atOnce === false ? mostTargets(select, size) : 1;
-        const own = Array.from({ length: turns }, (_, turn) => atMs + turn * (forMs ?? 0)).flatMap((fromMs) =>
-          faults.plan(one, select, { atMs: fromMs, untilMs: fromMs + (forMs ?? 1) }, random),
-        );
-        const lengthMs = own.reduce((ms, { untilMs }) => Math.max(ms, untilMs - atMs), forMs ?? 0);
-        const ids = own.map(({ id }) => id);
-        const choice = [...nextBranch.keys()].find((outer) => one.step.startsWith(`${outer}.`));
-        return taking(lengthMs, {
-          type: 'inject',
-          ...label,
-          atMs,
-          faults: ids,
-          select,
-          as: one.as,
-          forMs,
-          choice,
-          phase,
-        });
+        return taking(0, { ...(outcomeOf(one, repetition).wait as WaitStep), ...label });
+      case 'heal': {
+        const { release } = outcomeOf(one, repetition);
+        if (release === undefined) faults.heal(one.name, atMs);
+        else faults.release(release, atMs);
+        const own = release ? { members: release.ids, ends: release.steps } : { name: one.name };
+        return taking(0, { type: 'heal', ...label, ...own });
       }
+      default:
+        return injection(one, label, atMs, random);
     }
+  }
+
+  function injection(one: StepOf<'inject'>, label: StepLabel, atMs: number, random: Random): Schedule<PlannedStep> {
+    const { before: state, state: after, select, phase, release } = outcomeOf(one, label.repetition ?? []);
+    const [next = ''] = one.fault?.nemesis.type === 'operator' ? nextNames(state.members, 1) : [];
+    if (select && 'members' in select && select.members.names?.includes(next) && !last.members.includes(next))
+      throw new UserError('no later step adds this member', next, 'add the step add: 1, or name another member');
+    const forMs = one.length && draw(one.length, random);
+    if (release !== undefined) faults.release(release, atMs);
+    const isDivided = divided.has(one.step) && after.open.some((open) => open.step === one.step && open.isDivisible);
+    const turns = one.change?.atOnce === false ? mostTargets(select, presentIn(state).length) : 1;
+    const own = Array.from({ length: turns }, (_, turn) => atMs + turn * (forMs ?? 0)).flatMap((fromMs) =>
+      faults.plan({ step: one, state, select }, { atMs: fromMs, untilMs: fromMs + (forMs ?? 1) }, random, isDivided),
+    );
+    const lengthMs = own.reduce((ms, { untilMs }) => Math.max(ms, untilMs - atMs), forMs ?? 0);
+    return taking(lengthMs, {
+      type: 'inject',
+      ...label,
+      atMs,
+      faults: own.map(({ id }) => id),
+      select,
+      as: one.as,
+      forMs,
+      choice: [...turning].find((outer) => one.step.startsWith(`${outer}.`)),
+      phase,
+      isPerMember: (isDivided && own.length > 1) || undefined,
+      ends: release?.steps,
+    });
   }
 
   const [warmUp, forMs] = [{ step: WARM_UP, text: 'warm-up' }, WARM_UP_MS + shiftMs];
@@ -126,14 +120,10 @@ export function planSteps(request: PlanRequest, subject: StepSubject, shiftMs: n
     taking(forMs, { type: 'sleep', ...warmUp, forMs }),
     ...requested.map((one) => scheduleOf(one, [])),
   ])({ atMs: 0 }, steps);
-  for (const [name, one] of announced)
-    atStep(one, () => {
-      if (!faults.names.members.includes(name))
-        throw new UserError('no later step adds this member', name, 'add the step add: 1, or name another member');
-    });
   faults.heal(undefined, timeMs);
+  const fitted = separateTwins({ steps, faults: faults.all }, last.members, split(seed, 'copies'));
   // Drops the undefined fields, so that the plan equals its file.
-  return { steps: JSON.parse(JSON.stringify(steps)), faults: faults.all, timeMs };
+  return { steps: JSON.parse(JSON.stringify(fitted.steps)), faults: fitted.faults, timeMs };
 }
 
 /** Each checkpoint reads all earlier values of all members at all members. */
@@ -150,8 +140,6 @@ function checkCheckpointLimits(count: number, size: number): void {
 }
 
 const taking = (forMs: number, step: PlannedStep): Schedule<PlannedStep> => lasting(forMs, () => step);
-
-const labelsOf = (one: RequestedStep): string[] => leavesOf(one).flatMap((leaf) => ('as' in leaf && leaf.as) || []);
 
 const draw = ([minMs, maxMs]: Range, random: Random): number => Math.round(minMs + random.next() * (maxMs - minMs));
 

@@ -38,6 +38,8 @@ export interface RequestedInjection {
   readonly withoutState?: boolean | undefined;
   readonly graceMs?: number | undefined;
   readonly change?: VersionChange | undefined;
+  /** It also starts the victims that earlier faults keep down until a heal. */
+  readonly bringsBack?: boolean | undefined;
   /** These replace fields of the planned faults. */
   readonly fields?: object | undefined;
 }
@@ -62,6 +64,11 @@ export interface StepSource {
 }
 
 export type RequestedStep = StepBody & StepSource & { readonly text: string };
+
+export type StepOf<Type extends StepBody['type']> = RequestedStep & { readonly type: Type };
+
+export const isFault = (one: RequestedStep): one is StepOf<'inject'> =>
+  one.type === 'inject' && one.fault !== undefined;
 
 /** A UserError that says which step is wrong. */
 export class StepError extends UserError {}

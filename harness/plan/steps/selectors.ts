@@ -1,5 +1,6 @@
 /** Decides what the words in a step's targets stand for: members, regions, roles or the victims of earlier steps. */
 import { chooseVictims, describeTargets, expandRegions, type TargetSpec } from '../../../nemesis/targets.ts';
+import { tcpFault } from '../../../nemesis/tcp-fault.ts';
 import { UserError, unknownName } from '../../model/errors.ts';
 import type { NemesisContext } from '../../model/nemesis.ts';
 import type { Selection, Selector, WaitStep } from '../../model/plans/steps.ts';
@@ -9,6 +10,8 @@ import type { RequestedInjection, RequestedSelection, RequestedTargets, Requeste
 
 export interface KnownNames extends Pick<NemesisContext, 'members' | 'regions' | 'roles'> {
   readonly hasViews: boolean;
+  /** Some protocol claims convergence, so that its members can be compared. */
+  readonly converges: boolean;
   /** What earlier steps gave as `as`. */
   readonly labels: ReadonlySet<string>;
 }
@@ -31,6 +34,12 @@ export function waitOf(requested: RequestedWait, known: KnownNames): Omit<WaitSt
       'until: detected',
       'use sleep, or add the protocol swim',
     );
+  if (until === 'converged' && !known.converges && onTimeout !== 'continue')
+    throw new UserError(
+      'these members claim no convergence, so there is nothing to compare',
+      'until: converged',
+      'use until: ready or sleep, or give the subject a claim of convergence',
+    );
   if ((until === 'role' || until === 'new-role') && !known.roles.includes(value ?? '')) {
     const all = ['detected', 'ready', 'converged', ...known.roles.flatMap((role) => [role, `new ${role}`])];
     const hint = `write ${all.join(', ')} or { log: TEXT }${known.roles.length > 0 ? '' : '; these members have no roles'}`;
@@ -42,6 +51,13 @@ export function waitOf(requested: RequestedWait, known: KnownNames): Omit<WaitSt
 /** Returns the faults of a flag that a step can aim. Skews ahead and behind would cancel out on the same victims. */
 export const aimable = <Fault>({ fault, select }: RequestedInjection, planned: readonly Fault[]): readonly Fault[] =>
   select !== undefined && fault?.nemesis.family === 'clock' ? planned.slice(0, 1) : planned;
+
+export function checkDirection({ fault, select }: RequestedInjection): void {
+  if (fault?.nemesis.type !== tcpFault.type || select === undefined || 'shape' in select || !select.direction) return;
+  const given = select.peers ? 'from and to' : select.direction === 'in' ? 'to' : 'from';
+  const hint = select.peers ? 'write between: [A, B]' : `write at instead of ${given}`;
+  throw new UserError('tcpFault breaks both directions of a connection', given, hint);
+}
 
 export function checkLabel(label: string, { members, roles, regions }: Omit<KnownNames, 'labels'>): void {
   if ([...members, ...roles, ...(regions?.values() ?? [])].includes(label))

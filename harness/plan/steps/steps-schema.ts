@@ -23,16 +23,32 @@ export function stepsSchema(z: typeof Zod, { name, names, timeMs, howMany }: Par
   const label = { step: text, repetition: z.array(z.int().min(1)).max(STEP_LIMITS.depth).optional(), text };
   const kind = (type: string, required: Zod.ZodRawShape, optional: Zod.ZodRawShape = {}) =>
     z.strictObject({ type: z.literal(type), ...label, ...required, ...z.object(optional).partial().shape });
-  const wait = { value: text, of: selector, as: name, withinMs: timeMs, onTimeout: z.enum(TIMEOUT_ACTIONS) };
+  const positions = z.array(text);
+  const wait = {
+    value: text,
+    of: selector,
+    about: positions,
+    as: name,
+    withinMs: timeMs,
+    onTimeout: z.enum(TIMEOUT_ACTIONS),
+  };
   const steps: Zod.ZodType = z
     .array(
       z.discriminatedUnion('type', [
         kind(
           'inject',
           { atMs: timeMs, faults: z.array(name) },
-          { select, as: name, forMs: timeMs, choice: text, phase: z.enum(PHASE_NAMES) },
+          {
+            select,
+            as: name,
+            forMs: timeMs,
+            choice: text,
+            phase: z.enum(PHASE_NAMES),
+            isPerMember: z.boolean(),
+            ends: positions,
+          },
         ),
-        kind('heal', {}, { name }),
+        kind('heal', {}, { name, members: names, ends: positions }),
         kind('sleep', { forMs: timeMs }),
         kind('wait', { until: z.enum(CONDITIONS) }, wait),
         kind('check', {}),

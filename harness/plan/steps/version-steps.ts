@@ -1,27 +1,46 @@
 /** Follows how many members the steps have upgraded, which gives each `upgrade` and `rollback` its phase. */
 import { victimCountOf } from '../../../nemesis/targets.ts';
 import { UserError } from '../../model/errors.ts';
+import type { Version } from '../../model/nemesis.ts';
 import type { Selection, Selector } from '../../model/plans/steps.ts';
 import type { Phase } from '../../model/plans/upgrade-phases.ts';
+import { type ClusterState, type Group, hasId, isDrawn, type Versions } from './cluster-state.ts';
 import type { VersionChange } from './requested-steps.ts';
 
-export class UpgradeProgress {
-  #upgraded = 0;
-  #hasFinished = false;
-
-  /** `size` is the number of members. */
-  phaseOf({ version, atOnce }: VersionChange, targets: Selector, size: number): Phase {
-    const [before, count] = [this.#upgraded, countOf(targets, size)];
-    if (version === 'old') {
-      if (before === 0) throw new UserError('there is no member to roll back', undefined, 'put an upgrade before it');
-      this.#upgraded = Math.max(0, before - count);
-      return this.#hasFinished ? 'rollback' : 'mixed-rollback';
-    }
-    this.#upgraded = Math.min(size, before + count);
-    this.#hasFinished = this.#upgraded === size;
-    if (!this.#hasFinished) return 'mixed';
-    return atOnce && before === 0 ? 'full-stop' : 'completion';
+export function changeVersions(
+  state: ClusterState,
+  { version, atOnce }: VersionChange,
+  targets: Selector,
+  group: Group,
+): { readonly phase: Phase; readonly versions: Versions } {
+  const before = state.versions;
+  const versions = withVersion(state, version, group, countOf(targets, state.size));
+  if (version === 'new') {
+    const phase = !versions.hasFinished ? 'mixed' : atOnce && before.upgraded === 0 ? 'full-stop' : 'completion';
+    return { phase, versions };
   }
+  if (versions.upgraded === before.upgraded)
+    throw new UserError('there is no member to roll back', undefined, 'put an upgrade before it');
+  return { phase: before.hasFinished ? 'rollback' : 'mixed-rollback', versions };
+}
+
+/** `estimate` is the number of members, for a group that only the run knows. */
+export function withVersion(
+  { versions, size }: ClusterState,
+  version: Version,
+  group: Group,
+  estimate = group.count,
+): Versions {
+  const count = group.ids.some(isDrawn) ? estimate : group.ids.length;
+  const known = group.ids.filter((id) => hasId(versions, id));
+  if (version === 'new') {
+    const upgraded = Math.min(size, versions.upgraded + (known.length === group.ids.length ? 0 : count - known.length));
+    return { upgraded, ids: [...new Set([...versions.ids, ...group.ids])], hasFinished: upgraded === size };
+  }
+  const isExact = ![...versions.ids, ...group.ids].some(isDrawn) && versions.ids.length === versions.upgraded;
+  const upgraded = Math.max(0, versions.upgraded - (isExact ? known.length : count));
+  const kept = versions.ids.filter((id) => !known.includes(id));
+  return { ...versions, upgraded, ids: isExact ? kept : [] };
 }
 
 export function mostTargets(select: Selection | undefined, size: number): number {

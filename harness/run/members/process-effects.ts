@@ -31,7 +31,10 @@ export class ProcessEffects extends Effects {
     } else if (member.state !== 'down') {
       this.of(fault.id).seen++;
       member.exitRequestedBy.add(fault.id);
-    } else if (member.downBy.size > 0) this.count(fault.id, !isIdleRestart(fault));
+    } else if (member.downBy.size > 0) {
+      const staysDown = [...member.downBy].some((id) => this.#context.active.has(id));
+      this.count(fault.id, !(staysDown && isIdleRestart(fault)));
+    }
   }
 
   /**

@@ -10,6 +10,8 @@ export class ClusterWatch {
   /** By observer and subject, for the observer's current process. */
   readonly #statuses = new Map<string, Map<string, MemberStatus>>();
   readonly #restarted = new Set<string>();
+  /** The members that another one has ever listed. */
+  readonly #listed = new Set<string>();
   /** A protocol's Byzantine members. Those of a real system are correct again once their copies are gone. */
   readonly #byzantine: readonly string[];
 
@@ -20,9 +22,10 @@ export class ClusterWatch {
   }
 
   observe(member: string, observation: Observation): void {
-    if (observation.kind === 'status' || observation.kind === 'recall')
+    if (observation.kind === 'status' || observation.kind === 'recall') {
       entryOf(this.#statuses, member, () => new Map()).set(observation.subject, observation.status);
-    else if (observation.kind === 'forget') this.#statuses.get(member)?.set(observation.subject, 'left');
+      if (observation.subject !== member) this.#listed.add(observation.subject);
+    } else if (observation.kind === 'forget') this.#statuses.get(member)?.set(observation.subject, 'left');
   }
 
   down(member: string): void {
@@ -43,14 +46,20 @@ export class ClusterWatch {
   }
 
   /** This and the following methods return what is still missing, or undefined if nothing is. */
-  whyNotUp(): string | undefined {
-    const down = this.expected.filter((name) => !this.#run.members.isUp(name));
+  whyNotUp(members: readonly string[] = this.expected): string | undefined {
+    const down = members.filter((name) => !this.#run.members.isUp(name));
     return down.length === 0 ? undefined : `${names(down)} had not started`;
   }
 
   whyNotReady(members: readonly string[]): string | undefined {
     const unready = members.filter((name) => !this.#run.members.hasPassed(name, 'ready'));
     return unready.length === 0 ? undefined : `${names(unready)} had not become ready`;
+  }
+
+  /** Nobody can detect the failure of a member that nobody knew. */
+  whyNeverListed(members: readonly string[]): string | undefined {
+    const unknown = this.#run.plan.hasFormed ? [] : members.filter((name) => !this.#listed.has(name));
+    return unknown.length === 0 ? undefined : `no member had ever listed ${names(unknown)}`;
   }
 
   whyUndetected(victims: readonly string[]): string | undefined {

@@ -49,6 +49,13 @@ export class RecoveryCheck {
     }
   }
 
+  /** How many members a comparison needs: a view can be wrong by itself, and data only beside other data. */
+  get fewestCompared(): number | undefined {
+    const { channels } = this.#parts;
+    if (channels.length === 0) return undefined;
+    return channels.some(({ role }) => role === 'membership') ? 1 : 2;
+  }
+
   /** The wait `converged`, which may run under faults. */
   *converge(withinMs: number): Coroutine<Missing> {
     const { run, load } = this.#parts;

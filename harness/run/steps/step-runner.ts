@@ -1,7 +1,7 @@
 /** Runs the steps of a plan, and records each in the history. The first one that cannot be completed ends them all. */
 
 import type { Observation, Random } from '../../../impl/protocol.ts';
-import { longestGraceMs, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
+import { endsProcesses, longestGraceMs, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
 import { responseBoundMs } from '../../model/claims/channel-claims.ts';
 import { linksOf, targetsOf, withLinks } from '../../model/fault.ts';
 import type { StepLine } from '../../model/history.ts';
@@ -11,11 +11,13 @@ import { isOperatorFault } from '../../model/plans/operator-steps.ts';
 import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
 import {
   checksIn,
+  type HealStep,
   type InjectStep,
   type PlannedStep,
   type Selection,
   type SingleStep,
   singleSteps,
+  versionOfAdded,
   type WaitStep,
 } from '../../model/plans/steps.ts';
 import { PHASES } from '../../model/plans/upgrade-phases.ts';
@@ -29,16 +31,17 @@ import { type Coroutine, runCoroutine } from '../phases/coroutine.ts';
 import type { RunState } from '../run-state.ts';
 import { ClusterWatch } from './cluster-watch.ts';
 import { type Missing, sleep, waitFor } from './deadline.ts';
+import { branchOff, joined, noteFault, nothingRecent, type Recent } from './recent-faults.ts';
 import { type CheckParts, RecoveryCheck } from './recovery-check.ts';
 import { VictimTurns } from './victim-turns.ts';
 import { type Chosen, Victims } from './victims.ts';
-import { awaitCondition, noteFault, nothingRecent, type Recent, type WaitParts } from './waits.ts';
+import { awaitCondition, type Unmet, type WaitParts } from './waits.ts';
 
 const MIN_DEADLINE_MS = 30_000;
 const UNMATCHED = 'too few members matched its targets';
 const MIN_LEFT_MS = 5000;
 
-type Result = Pick<StepLine, 'reason' | 'checkpoint'>;
+type Result = Pick<StepLine, 'reason' | 'checkpoint'> & Pick<Unmet, 'isVoid'>;
 
 export class StepRunner {
   /** A checkpoint has failed, or a member has crashed in a run with checkpoints. Waiting would add nothing. */
@@ -52,8 +55,8 @@ export class StepRunner {
   readonly #faults: FaultInjector;
   readonly #parts: WaitParts;
   readonly #planned: ReadonlyMap<string, PlannedFault>;
-  /** By ID: the name under which a fault waits for its heal. */
-  readonly #unhealed = new Map<string, string | undefined>();
+  /** By ID: the step of a fault that waits for its heal. */
+  readonly #unhealed = new Map<string, InjectStep>();
   readonly #recent = nothingRecent();
   readonly #turns = new VictimTurns();
   readonly #hasChecks: boolean;
@@ -120,7 +123,7 @@ export class StepRunner {
 
   /** Waits until enough members match, and returns the faults on them. Returns undefined at the deadline. */
   *aim(
-    { select, as, step = '' }: Partial<Pick<InjectStep, 'select' | 'as' | 'step'>>,
+    { select, as, step = '', isPerMember }: Partial<Pick<InjectStep, 'select' | 'as' | 'step' | 'isPerMember'>>,
     faults: readonly PlannedFault[],
     random: Random,
     recent = this.#recent,
@@ -131,12 +134,18 @@ export class StepRunner {
     const members = chosen?.members ?? [...new Set(planned)];
     const ids = faults.map(({ id }) => id);
     this.#parts.victims.remember(members, ids, as);
-    if (faults.length > 0) noteFault(this.#parts, recent, members, ids);
+    if (faults.length > 0) noteFault(this.#parts, recent, { step, victims: members, faults: ids });
     if (chosen === undefined) return faults;
+    if (isPerMember)
+      return faults.slice(0, members.length).map((fault, index) => {
+        const targets = members.slice(index, index === faults.length - 1 ? undefined : index + 1);
+        this.#parts.victims.remember(targets, [fault.id], undefined);
+        return { ...fault, targets };
+      });
     return faults.map((fault) => (linksOf(fault) ? withLinks(fault, chosen.links) : { ...fault, targets: members }));
   }
 
-  wait(step: Omit<WaitStep, 'step' | 'text'>, random: Random, recent = this.#recent): Coroutine<Missing> {
+  wait(step: Omit<WaitStep, 'step' | 'text'>, random: Random, recent = this.#recent): Coroutine<Unmet | undefined> {
     return awaitCondition(this.#parts, { ...step, withinMs: step.withinMs ?? this.#deadlineMs }, recent, random);
   }
 
@@ -155,16 +164,13 @@ export class StepRunner {
   }
 
   *#runTogether(branches: readonly (readonly PlannedStep[])[], recent: Recent): Coroutine {
-    const own = branches.map(() => ({ ...recent }));
+    const own = branchOff(recent, branches);
     let open = branches.length;
     yield (resume) => {
       for (const [index, steps] of branches.entries())
         this.spawn(this.#runAll(steps, own[index] ?? recent), () => --open === 0 && this.#run.after(1, resume));
     };
-    const changed = own.filter(({ holders, logs }) => holders !== recent.holders || logs !== recent.logs);
-    const victims = changed.flatMap((one) => (one.victims === recent.victims ? [] : one.victims));
-    const deposed = new Map(own.flatMap((one) => [...one.deposed]));
-    Object.assign(recent, changed[0], { deposed }, victims.length > 0 && { victims });
+    Object.assign(recent, joined(recent, own));
   }
 
   *#runOne(step: SingleStep, recent: Recent): Coroutine {
@@ -175,7 +181,9 @@ export class StepRunner {
     const { recovery } = this.#parts;
     if (step.type === 'inject' || step.type === 'checkpoint') recovery.stopWatching();
     const activeBefore = this.#run.activeFaults.size;
-    const result = yield* this.#execute(step, recent);
+    const { isVoid, ...result } = yield* this.#execute(step, recent);
+    const goesOn = step.type === 'wait' && step.onTimeout === 'continue';
+    if (isVoid && !goesOn) return this.#abort(step, result.reason ?? '');
     const hasHealed =
       step.type === 'heal'
         ? this.#run.activeFaults.size < activeBefore
@@ -183,7 +191,7 @@ export class StepRunner {
     if (hasHealed && this.#hasChecks && result.reason === undefined) recovery.watchRecovery();
     this.#record(step, result.reason === undefined ? 'end' : 'timeout', result);
     this.isDecided ||= result.reason !== undefined && result.checkpoint !== undefined;
-    if (result.reason !== undefined && !(step.type === 'wait' && step.onTimeout === 'continue')) this.#onEnd?.();
+    if (result.reason !== undefined && !goesOn) this.#onEnd?.();
   }
 
   #abort(step: SingleStep, reason: string): void {
@@ -192,7 +200,11 @@ export class StepRunner {
     this.#onEnd?.();
   }
 
-  #record({ type: kind, step, repetition }: SingleStep, event: StepLine['event'], result?: Result): void {
+  #record(
+    { type: kind, step, repetition }: SingleStep,
+    event: StepLine['event'],
+    result?: Omit<Result, 'isVoid'>,
+  ): void {
     this.#run.record({ type: 'step', time: this.#run.now(), step, repetition, kind, event, ...result });
   }
 
@@ -207,9 +219,9 @@ export class StepRunner {
       case 'checkpoint':
         return yield* this.#checkpoints.check(this.#deadlineMs);
       case 'heal':
-        return { reason: yield* this.#heal(step.name, recent) };
+        return { reason: yield* this.#heal(step, recent) };
       case 'wait':
-        return { reason: yield* this.wait(step, random, recent) };
+        return (yield* this.wait(step, random, recent)) ?? {};
       case 'sleep':
         yield* sleep(run, step.forMs);
         return {};
@@ -224,13 +236,21 @@ export class StepRunner {
     random: Random,
     faults: readonly PlannedFault[],
   ): Coroutine<Chosen | undefined> {
-    const mustRun = faults.some((fault) => processOf(fault)?.action === 'leave');
+    const { members } = this.#run;
+    const actions = faults.map((fault) => processOf(fault)?.action);
+    // A pause would miss a process that is still starting.
+    const canBeHit = (name: string): boolean =>
+      actions.includes('leave')
+        ? members.isRunning(name)
+        : !actions.includes('pause') || members.isUp(name) || members.isHeld(name);
     const turns = this.#turns.of(step, select);
+    const { victims } = this.#parts;
+    const allowsRemoved = faults.length > 0 && faults.every(isOperatorFault);
     let chosen: Chosen | undefined;
     yield* waitFor(this.#run, this.#deadlineMs, () => {
-      chosen = this.#parts.victims.choose(select, random, faults.every(isOperatorFault), turns);
-      if (mustRun && !chosen?.members.every((name) => this.#run.members.isRunning(name))) chosen = undefined;
-      return chosen === undefined ? 'targets' : undefined;
+      chosen = victims.choose(select, random, faults.every(isOperatorFault), turns);
+      if (!chosen?.members.every(canBeHit)) chosen = undefined;
+      return chosen === undefined && (allowsRemoved || !victims.whyNever(select)) ? 'targets' : undefined;
     });
     turns.take(chosen?.drawn ?? chosen?.members ?? []);
     return chosen;
@@ -240,20 +260,28 @@ export class StepRunner {
     const run = this.#run;
     const planned = step.faults.flatMap((id) => this.#planned.get(id) ?? []);
     const aimed = yield* this.aim(step, planned, random, recent);
-    if (aimed === undefined) return UNMATCHED;
+    if (aimed === undefined) return (step.select && this.#parts.victims.whyNever(step.select)) ?? UNMATCHED;
     const { forMs } = step;
     const nowMs = Math.floor(run.now() / NS_PER_MS);
     const faults = aimed.map((fault) => ({
-      ...fault,
+      ...this.#withVersion(fault),
       atMs: forMs === undefined ? nowMs : fault.atMs - step.atMs + nowMs,
       untilMs: forMs === undefined ? PLAN_LIMITS.timeMs : fault.untilMs - step.atMs + nowMs,
     }));
     if (forMs !== undefined) {
-      this.#faults.schedule.launch(faults);
+      const members = faults.flatMap(targetsOf);
+      const held = this.#takeUnhealed(
+        (fault, from) =>
+          step.ends?.includes(from.step) === true &&
+          endsProcesses(fault) &&
+          this.#parts.victims.hitsOnly(fault.id, members),
+      );
+      run.copies.scheduleSaves(faults, run.cluster);
+      this.#faults.schedule.launchInPlaceOf(held, faults);
       yield* sleep(run, forMs);
       return yield* this.#awaitEnd(faults);
     }
-    for (const { id } of faults) this.#unhealed.set(id, step.as);
+    for (const { id } of faults) this.#unhealed.set(id, step);
     this.#faults.schedule.change([], faults);
     yield* this.#settle();
     const stopped = faults.filter((fault) => processOf(fault)?.action === 'kill').flatMap(targetsOf);
@@ -268,9 +296,11 @@ export class StepRunner {
     const { select, faults, as } = step;
     const { victims } = this.#parts;
     const choose = () => victims.toChange(select && 'members' in select ? select.members : {}, version, random);
-    yield* waitFor(this.#run, this.#deadlineMs, () => (choose() ? undefined : UNMATCHED));
+    yield* waitFor(this.#run, this.#deadlineMs, () =>
+      choose() || (select && victims.whyNever(select)) ? undefined : UNMATCHED,
+    );
     const members = choose();
-    if (members === undefined) return { reason: UNMATCHED };
+    if (members === undefined) return { reason: (select && victims.whyNever(select)) ?? UNMATCHED };
     victims.remember(members, [], as);
     // If one step takes all members, no other can check them while they are mixed.
     const checksMixed = members.length === this.#run.members.present.length && this.#run.activeFaults.size === 0;
@@ -296,10 +326,29 @@ export class StepRunner {
     return result;
   }
 
-  *#heal(name: string | undefined, recent: Recent): Coroutine<Missing> {
-    const ids = [...this.#unhealed].flatMap(([id, own]) => (name === undefined || name === own ? id : []));
-    const faults = ids.flatMap((id) => this.#run.activeFaults.get(id) ?? []);
-    for (const id of ids) this.#unhealed.delete(id);
+  #withVersion(fault: PlannedFault): PlannedFault {
+    if (fault.type !== 'add' || fault.version !== undefined) return fault;
+    const { members } = this.#run;
+    const upgraded = members.present.filter((name) => members.versionOf(name) === 'new');
+    return versionOfAdded(upgraded.length, members.present.length) === 'new' ? { ...fault, version: 'new' } : fault;
+  }
+
+  /** Returns the active faults that match among those that wait for a heal, which the caller must end. */
+  #takeUnhealed(matches: (fault: PlannedFault, from: InjectStep) => boolean): PlannedFault[] {
+    const taken = [...this.#unhealed].flatMap(([id, from]) => {
+      const fault = this.#run.activeFaults.get(id);
+      return fault !== undefined && matches(fault, from) ? fault : [];
+    });
+    for (const { id } of taken) this.#unhealed.delete(id);
+    return taken;
+  }
+
+  *#heal({ name, members, ends }: HealStep, recent: Recent): Coroutine<Missing> {
+    const faults = this.#takeUnhealed(({ id }, from) =>
+      members === undefined
+        ? name === undefined || name === from.as
+        : ends?.includes(from.step) === true && this.#parts.victims.hitsOnly(id, members),
+    );
     if (faults.length > 0) this.markLogs(recent);
     this.#faults.schedule.end(faults);
     return yield* this.#awaitEnd(faults);

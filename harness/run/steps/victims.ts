@@ -2,10 +2,11 @@
 
 import type { Random } from '../../../impl/protocol.ts';
 import { blockedLinksOf, type PartitionShape, supportsShape } from '../../../nemesis/partition.ts';
-import { linksBetween, victimCountOf } from '../../../nemesis/targets.ts';
+import { victimCountOf } from '../../../nemesis/targets.ts';
 import type { LinkBlock } from '../../model/fault.ts';
 import type { Version } from '../../model/nemesis.ts';
-import type { Selection, Selector } from '../../model/plans/steps.ts';
+import { linksOfSelection, type Selection, type Selector } from '../../model/plans/steps.ts';
+import { nameList } from '../../util/member-names.ts';
 import type { RoleHolders } from '../role-holders.ts';
 import type { RunState } from '../run-state.ts';
 import type { Turns } from './victim-turns.ts';
@@ -37,6 +38,25 @@ export class Victims {
     return this.#byLabel.get(label);
   }
 
+  /** Whether the fault has victims, and all are among these members. */
+  hitsOnly(fault: string, members: readonly string[]): boolean {
+    const victims = this.#byFault.get(fault) ?? [];
+    return victims.length > 0 && victims.every((name) => members.includes(name));
+  }
+
+  /** Returns why waiting cannot help the selection to match, or undefined if it may. */
+  whyNever(selection: Selection): string | undefined {
+    if ('shape' in selection) return undefined;
+    const { present, future } = this.#run.members;
+    for (const { names = [], victimsOf = [] } of [selection.members, selection.peers ?? {}]) {
+      const all = [...names, ...victimsOf.flatMap((label) => this.#byLabel.get(label) ?? [])];
+      const isKnown = all.length > 0 && victimsOf.every((label) => this.#byLabel.has(label));
+      if (isKnown && !all.some((name) => present.includes(name) || future.includes(name)))
+        return `${nameList(all)} had left the cluster for good`;
+    }
+    return undefined;
+  }
+
   /** Returns undefined if too few members match. With `allowsRemoved`, a name may stand for a former member. */
   choose(selection: Selection, random: Random, allowsRemoved: boolean, turns: Turns): Chosen | undefined {
     if ('shape' in selection) return this.#ofShape(selection.shape as PartitionShape, random, turns);
@@ -48,7 +68,7 @@ export class Victims {
     const rest = this.#run.plan.members.flatMap(({ name }) => (members.includes(name) ? [] : name));
     const peers = reserved ?? (other ? this.select(other, random, members) : rest);
     if (members.length === 0 || (other !== undefined && peers.length === 0)) return undefined;
-    const links = linksBetween(members, peers).filter((_, index) => direction !== ['in', 'out'][index]);
+    const links = linksOfSelection(members, peers, direction);
     return { members, links: peers.length === 0 ? [] : links };
   }
 

@@ -1,6 +1,7 @@
-/** The conditions of `until`. Some refer to the faults before them, which `noteFault` announces. */
+/** The conditions of `until`. None is met for lack of members to observe. */
 import type { Random } from '../../../impl/protocol.ts';
-import type { LogSearch } from '../../model/cluster.ts';
+import { processOf } from '../../../nemesis/registry.ts';
+import { targetsOf } from '../../model/fault.ts';
 import type { WaitStep } from '../../model/plans/steps.ts';
 import { names } from '../../util/format.ts';
 import type { Coroutine } from '../phases/coroutine.ts';
@@ -8,6 +9,7 @@ import type { RoleHolders } from '../role-holders.ts';
 import type { RunState } from '../run-state.ts';
 import type { ClusterWatch } from './cluster-watch.ts';
 import { elapsedMs, type Missing, waitFor } from './deadline.ts';
+import { faultsBeside, type Recent } from './recent-faults.ts';
 import type { RecoveryCheck } from './recovery-check.ts';
 import type { Victims } from './victims.ts';
 
@@ -19,63 +21,76 @@ export interface WaitParts {
   readonly recovery: RecoveryCheck;
 }
 
-/** One sequence of steps has its own, so that the branches of `together` do not see each other's faults. */
-export interface Recent {
-  /** The victims of the last fault that had any. */
-  victims: readonly string[];
-  /** The roles of all members, as the last fault began. */
-  holders: ReadonlyMap<string, readonly string[]>;
-  /** By role: its holders as the last fault on one of them began. Later faults keep this while that one lasts. */
-  deposed: ReadonlyMap<string, { readonly holders: readonly string[]; readonly faults: readonly string[] }>;
-  /** Searches what was logged since the last fault or heal began. */
-  logs: LogSearch | undefined;
+/** Why a wait did not succeed. */
+export interface Unmet {
+  readonly reason: string;
+  /** It had nothing to observe, which says nothing about the members. */
+  readonly isVoid?: boolean;
 }
 
-export const nothingRecent = (): Recent => ({ victims: [], holders: new Map(), deposed: new Map(), logs: undefined });
-
-export function noteFault(
-  { roles, run }: WaitParts,
-  recent: Recent,
-  victims: readonly string[],
-  faults: readonly string[],
-): void {
-  if (victims.length > 0) recent.victims = victims;
-  recent.holders = roles.byRole();
-  const lasting = [...recent.deposed].filter(([, earlier]) => earlier.faults.some((id) => run.activeFaults.has(id)));
-  const hit = [...recent.holders].filter(([, holders]) => holders.some((name) => victims.includes(name)));
-  recent.deposed = new Map([...lasting, ...hit.map(([role, holders]) => [role, { holders, faults }] as const)]);
-  recent.logs = run.cluster?.searchLogs?.();
-}
+type Wait = Pick<WaitStep, 'until' | 'value' | 'of' | 'as' | 'about'> & { readonly withinMs: number };
 
 export function* awaitCondition(
-  { run, watch, victims, roles, recovery }: WaitParts,
-  {
-    until,
-    value = '',
-    of,
-    as,
-    withinMs,
-  }: Pick<WaitStep, 'until' | 'value' | 'of' | 'as'> & { readonly withinMs: number },
-  recent: Recent,
+  parts: WaitParts,
+  { until, value = '', of, as, about = [], withinMs }: Wait,
+  own: Recent,
   random: Random,
-): Coroutine<Missing> {
+): Coroutine<Unmet | undefined> {
+  const { run, watch, victims, roles, recovery } = parts;
   const since = run.now();
-  const wait = (whyPending: () => Missing) => waitFor(run, withinMs - elapsedMs(run, since), whyPending);
+  const isUp = (name: string): boolean => run.members.isRunning(name) && !run.members.isHeld(name);
+  /** `whyVoid` says if the members that the wait needs are missing. Other branches may yet bring them back. */
+  function* wait(whyPending: () => Missing, whyVoid = (): Missing => undefined): Coroutine<Unmet | undefined> {
+    const isFinal = (): boolean => own.beside.length === 0 && whyVoid() !== undefined;
+    const leftMs = withinMs - elapsedMs(run, since);
+    const missing = yield* waitFor(run, leftMs, () => (isFinal() ? undefined : (whyVoid() ?? whyPending())));
+    const reason = whyVoid();
+    return reason === undefined ? unmet(missing) : { reason, isVoid: true };
+  }
+  const whyNobody = (): Missing => (watch.expected.length === 0 ? 'no member was running' : undefined);
+
+  const early = yield* wait(() => (faultsBeside(own, about) ? undefined : 'its fault had not begun'));
+  if (early !== undefined) return { ...early, isVoid: true };
+  const recent = faultsBeside(own, about) ?? own;
   const select = () => of && victims.select(of, random, [], true);
   const unmatched = yield* wait(() => (select()?.length === 0 ? 'too few members matched of' : undefined));
   if (unmatched !== undefined) return unmatched;
   const given = select();
   const nobody = given === undefined ? 'no member' : `none of ${names(given)}`;
+  const whyStopped = (needed: 'some' | 'every'): Missing => {
+    // A member that exits on a full disk is held too, but that may be what the wait is to show.
+    const hit = [...run.activeFaults.values()].filter(processOf).flatMap(targetsOf);
+    const stopped = given?.filter(
+      (name) => (run.members.isHeld(name) && hit.includes(name)) || run.members.absent.has(name),
+    );
+    if (given === undefined || stopped === undefined) return whyNobody();
+    const isBlocked = needed === 'every' ? stopped.length > 0 : stopped.length === given.length;
+    return isBlocked ? `a fault kept ${names(stopped)} from running` : undefined;
+  };
   switch (until) {
-    case 'converged':
-      return yield* recovery.converge(withinMs);
+    case 'converged': {
+      const fewest = recovery.fewestCompared;
+      if (fewest === undefined) return { reason: 'the members claim no convergence', isVoid: true };
+      const whyTooFew = () =>
+        whyNobody() ?? (watch.expected.length < fewest ? 'only one member was running' : undefined);
+      const empty = yield* wait(() => undefined, whyTooFew);
+      if (empty !== undefined) return empty;
+      const missing = yield* recovery.converge(withinMs - elapsedMs(run, since));
+      return missing === undefined ? yield* wait(() => undefined, whyTooFew) : unmet(missing);
+    }
     case 'ready':
-      return yield* wait(() => watch.whyNotReady(given ?? watch.expected));
+      return yield* wait(
+        () => watch.whyNotReady(given ?? watch.expected),
+        () => whyStopped('every'),
+      );
     case 'detected': {
       const subjects = given ?? recent.victims;
-      if (subjects.length === 0) return 'no fault had a victim to detect';
-      if (watch.expected.every((name) => subjects.includes(name))) return 'no other member was running';
-      return yield* wait(() => watch.whyUndetected(subjects));
+      if (subjects.length === 0) return { reason: 'no fault had a victim to detect', isVoid: true };
+      const observers = () => watch.expected.filter((name) => !subjects.includes(name));
+      return yield* wait(
+        () => watch.whyNotUp(observers()) ?? watch.whyUndetected(subjects),
+        () => (observers().length === 0 ? 'no other member was running' : watch.whyNeverListed(subjects)),
+      );
     }
     case 'log': {
       const members = given ?? run.plan.members.map(({ name }) => name);
@@ -83,15 +98,20 @@ export function* awaitCondition(
       return yield* wait(() => (isLogged?.() ? undefined : `${nobody} had logged the text`));
     }
     default: {
-      const before = until === 'role' ? [] : (recent.deposed.get(value)?.holders ?? recent.holders.get(value) ?? []);
-      if (until === 'new-role') recent.deposed = new Map([...recent.deposed].filter(([role]) => role !== value));
-      const hasRole = (name: string): boolean => !before.includes(name) && roles.holds(name, value);
+      const { deposed, holders } = recent;
+      if (until === 'new-role' && holders === undefined) return { reason: 'no fault came before it', isVoid: true };
+      const before = until === 'role' ? [] : (deposed.get(value)?.holders ?? holders?.get(value) ?? []);
+      if (until === 'new-role') recent.deposed = new Map([...deposed].filter(([role]) => role !== value));
+      const hasRole = (name: string): boolean => !before.includes(name) && isUp(name) && roles.holds(name, value);
       const missing = `${nobody}${before.length > 0 ? ` other than ${names(before)}` : ''} was ${value}`;
-      return yield* wait(() => {
-        const holders = (given ?? watch.expected).filter(hasRole);
-        victims.remember(holders, [], as);
-        return holders.length > 0 ? undefined : missing;
-      });
+      const whyPending = (): Missing => {
+        const found = (given ?? watch.expected).filter(hasRole);
+        victims.remember(found, [], as);
+        return found.length > 0 ? undefined : missing;
+      };
+      return yield* wait(whyPending, () => whyStopped('some'));
     }
   }
 }
+
+const unmet = (reason: Missing): Unmet | undefined => (reason === undefined ? undefined : { reason });

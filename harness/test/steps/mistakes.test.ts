@@ -35,7 +35,7 @@ it.each([
   ['churn: 6/min', 'add for: 30s'],
   ['remove: [n1, n2, n3, n4, n5]', 'keep one'],
   ['[{ remove: one }, rollout]', 'by its name'],
-  ['heal: nothing', 'as: nothing'],
+  ['heal: nothing', 'as: victim'],
   ['until: new leader', 'these members have no roles'],
   ['until: detected', 'put a fault before it'],
   ['[kill, check]', 'add heal before it'],
