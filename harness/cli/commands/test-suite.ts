@@ -5,6 +5,7 @@ import { publishDirectory } from '../../app/execution/latest-link.ts';
 import { parseRuns, parseSeed } from '../../app/options/parse-options.ts';
 import { uncomparedRelease } from '../../app/revisions/previous-release.ts';
 import { withBuilds } from '../../gates/suite/builds.ts';
+import { checkSteps } from '../../gates/suite/check-steps.ts';
 import { combineSuite, inputsOf } from '../../gates/suite/combine.ts';
 import { readSuite } from '../../gates/suite/file/read-suite.ts';
 import { writeSuiteFiles } from '../../gates/suite/output/suite-files.ts';
@@ -91,6 +92,7 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
       const all = await readSuite(flags.file);
       const suite = selectScenarios(all, names);
       if (flags.list) {
+        await checkSteps(suite);
         const listed = suite.scenarios.map(({ name }) => name);
         io.stdout.write(`${flags.json ? JSON.stringify(listed) : listed.join('\n')}\n`);
         return;
