@@ -24,6 +24,7 @@ import { conditionsOf, conditionsWithin, plannedKinds } from '../model/claims/co
 import { originOf, targetsOf } from '../model/fault.ts';
 import type { Plan } from '../model/plan.ts';
 import { PLAN_LIMITS } from '../model/plans/plan-limits.ts';
+import { singleSteps, stepsByFault } from '../model/plans/steps.ts';
 import type { PropertyName } from '../model/properties/catalogue.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 
@@ -81,6 +82,22 @@ function shortCrashes(context: PlanContext, channel: CheckedChannel): ShortWindo
   return isTested ? [] : crashes.slice(0, 1);
 }
 
+/** Only the longest crash matters. One without a duration may outlast a wait, whose length no plan knows. */
+function shortStepCrashes(plan: Plan, protocols: readonly AnyDeclaration[], cluster: string): ShortWindow[] {
+  const waits = singleSteps(plan.steps).filter((step) => step.type === 'wait');
+  const stepOf = stepsByFault(plan.steps);
+  const crashes = plan.faults.filter((fault) => needsDetection(fault) && !isGraceful(fault));
+  const mayLast = (fault: PlannedFault): boolean => waits.length > 0 && stepOf.get(fault.id)?.forMs === undefined;
+  if (waits.some(({ until }) => until === 'detected') || plan.faults.some(isPermanent) || crashes.some(mayLast))
+    return [];
+  const [longest] = crashes.toSorted((a, b) => b.untilMs - b.atMs - (a.untilMs - a.atMs));
+  if (longest === undefined) return [];
+  // The other faults list their candidates and earliest times, which would inflate the bound.
+  const alone = { ...longest, targets: targetsOf(longest).slice(0, 1) };
+  const context = contextOf({ ...plan, faults: [alone] }, protocols, cluster);
+  return context.channels.flatMap((channel) => shortCrashes(context, channel));
+}
+
 /** A mild fault tests that it causes no false positive, which takes as long as a suspicion can last. */
 function shortMildFaults(context: PlanContext, channel: CheckedChannel): ShortWindow[] {
   const { plan } = context;
@@ -100,7 +117,7 @@ function shortMildFaults(context: PlanContext, channel: CheckedChannel): ShortWi
 
 /** Plans do not depend on the backend, so the default has the bounds of real hosts, which are the longest. */
 export function shortWindows(plan: Plan, protocols: readonly AnyDeclaration[], cluster = 'local'): ShortWindow[] {
-  if (plan.steps !== undefined) return [];
+  if (plan.steps !== undefined) return shortStepCrashes(plan, protocols, cluster);
   const context = contextOf(plan, protocols, cluster);
   return context.channels.flatMap((channel) => [
     ...shortCrashes(context, channel),

@@ -1,6 +1,7 @@
 /** Says before a run which properties its faults are too short for, and what would be long enough. */
 import type { Plan } from '../../model/plan.ts';
 import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
+import { stepsByFault } from '../../model/plans/steps.ts';
 import { type ShortWindow, shortWindows, withExtendedCrashes } from '../../plan/check-windows.ts';
 import type { PlanRequest } from '../../plan/plan-request.ts';
 import { sufficientTimeMs } from '../../plan/run-length.ts';
@@ -18,16 +19,22 @@ interface Origin {
 
 export function windowWarnings(subject: Subject, plan: Plan, cluster: string, origin?: Origin): string[] {
   const short = shortWindows(plan, subject.registry.catalog.protocols, cluster);
+  const steps = stepsByFault(plan.steps);
   return short.map((window) => {
+    const step = steps.get(window.fault.id);
+    if (step !== undefined) {
+      const fix = `let one crash last ${Math.ceil(window.neededMs / 1000)}s, or put until: detected before its heal`;
+      return `warning: ${describe(window, `the longest crash, in step ${step.step},`)}; ${fix}`;
+    }
     const fix = origin === undefined ? planFix(subject, plan, window) : flagFix(subject, origin, window, cluster);
     return `warning: ${describe(window)}; ${fix}`;
   });
 }
 
-function describe({ property, fault, plannedMs, neededMs }: ShortWindow): string {
+function describe({ property, fault, plannedMs, neededMs }: ShortWindow, name = fault.id): string {
   const [planned, needed] = [formatDuration(plannedMs), formatDuration(neededMs)];
   return property === 'detection'
-    ? `${fault.id} lasts ${planned}, and a late detection shows only after ${needed}`
+    ? `${name} lasts ${planned}, and a late detection shows only after ${needed}`
     : `accuracy needs ${needed} without severe faults, and the load has ${planned}`;
 }
 
