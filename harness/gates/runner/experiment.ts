@@ -33,6 +33,7 @@ import { Host } from './host.ts';
 import { keepAttempt, removeCiFiles } from './kept-attempts.ts';
 import { type Attempt, runSchedule, type StopReason } from './schedule.ts';
 import { stepProgress } from './step-progress.ts';
+import { waitProgress } from './wait-progress.ts';
 
 export interface Experiment<A extends Arm, Result> {
   readonly arms: readonly A[];
@@ -250,12 +251,16 @@ class Runner<A extends Arm, Result> {
     if (directory !== undefined) this.#unreported.delete(directory);
     try {
       const plan = await arm.planOf(run);
-      const progress = plan.steps && stepProgress(plan, (text) => this.#experiment.log(`run ${run}: ${text}`));
+      const log = (text: string): void => this.#experiment.log(`run ${run}: ${text}`);
+      const progress = plan.steps && stepProgress(plan, log);
       const onLine: HistorySink = (line) => {
         watcher?.line(line);
         progress?.(line);
       };
-      const listeners = { onLine: watcher && onLine, onProgress: arm.progressOf?.(run) };
+      const listeners = {
+        onLine: watcher && onLine,
+        onProgress: arm.progressOf?.(run) ?? (watcher && waitProgress(log)),
+      };
       const options = { ...target, ...listeners, plan, signal, run: arm.labelOf?.(run) };
       if (options.plan.probes?.leadMs !== undefined) watcher?.probesLater();
       if (singleSteps(plan.steps).some((step) => step.type === 'inject' && step.repetition)) watcher?.repeatsFaults();
