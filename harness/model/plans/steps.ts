@@ -2,9 +2,6 @@
  * The steps of a plan, with repetitions unrolled and seeded choices made. They say when the plan's faults start and
  * whom they hit: the times in `faults` are then the earliest ones, and the targets are candidates.
  */
-import { linksBetween } from '../../../nemesis/targets.ts';
-import type { LinkBlock } from '../fault.ts';
-import type { Version } from '../nemesis.ts';
 import type { Phase } from './upgrade-phases.ts';
 
 /** Chooses members when a step starts. Without `names`, `victimsOf` and `role`, every member is a candidate. */
@@ -28,16 +25,6 @@ export type Selection =
       /** As the victims see it. Defaults to both. */
       readonly direction?: 'in' | 'out' | undefined;
     };
-
-export const linksOfSelection = (
-  members: readonly string[],
-  peers: readonly string[],
-  direction: 'in' | 'out' | undefined,
-): LinkBlock[] => linksBetween(members, peers).filter((_, index) => direction !== ['in', 'out'][index]);
-
-/** A new member runs the new version once all `size` others do. */
-export const versionOfAdded = (upgraded: number, size: number): Version =>
-  upgraded >= Math.max(1, size) ? 'new' : 'old';
 
 export interface StepLabel {
   /** Its position as written: `2.1` is the first step within the second. */

@@ -1,11 +1,13 @@
 /** Collects the faults of the steps, with the members and links that each can hit, and its earliest end. */
+
 import type { Random } from '../../../impl/protocol.ts';
 import { faultId } from '../../../nemesis/arguments.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { linksOf, targetsOf, withLinks } from '../../model/fault.ts';
 import type { TimeWindow } from '../../model/nemesis.ts';
 import { checkFaultCount, checkFaultNameCount, faultNameCount } from '../../model/plans/plan-size.ts';
-import { linksOfSelection, type Selection, type Selector } from '../../model/plans/steps.ts';
+import { linksOfSelection } from '../../model/plans/step-rules.ts';
+import type { Selection, Selector } from '../../model/plans/steps.ts';
 import { type ClusterState, presentIn } from './cluster-state.ts';
 import type { FaultDrafts } from './fault-drafts.ts';
 import type { StepOf } from './requested-steps.ts';

@@ -9,6 +9,7 @@ import type { Version } from '../../model/nemesis.ts';
 import type { Plan } from '../../model/plan.ts';
 import { isOperatorFault } from '../../model/plans/operator-steps.ts';
 import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
+import { versionOfAdded } from '../../model/plans/step-rules.ts';
 import {
   checksIn,
   type HealStep,
@@ -17,7 +18,6 @@ import {
   type Selection,
   type SingleStep,
   singleSteps,
-  versionOfAdded,
   type WaitStep,
 } from '../../model/plans/steps.ts';
 import { PHASES } from '../../model/plans/upgrade-phases.ts';

@@ -5,7 +5,8 @@ import { blockedLinksOf, type PartitionShape, supportsShape } from '../../../nem
 import { victimCountOf } from '../../../nemesis/targets.ts';
 import type { LinkBlock } from '../../model/fault.ts';
 import type { Version } from '../../model/nemesis.ts';
-import { linksOfSelection, type Selection, type Selector } from '../../model/plans/steps.ts';
+import { linksOfSelection } from '../../model/plans/step-rules.ts';
+import type { Selection, Selector } from '../../model/plans/steps.ts';
 import { nameList } from '../../util/member-names.ts';
 import type { RoleHolders } from '../role-holders.ts';
 import type { RunState } from '../run-state.ts';
