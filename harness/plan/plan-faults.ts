@@ -137,6 +137,7 @@ function retarget(
   return planned
     .filter(({ atMs }) => !starts.has(atMs) && starts.add(atMs))
     .map(({ role: _, howMany: __, ...fault }) => {
+      if ('links' in fault && at.type === 'all') return fault;
       return { ...fault, ...('links' in fault ? linksAt : resolveTargets)(at, context, what) };
     });
 }

@@ -273,6 +273,17 @@ it('says how many members a step hits where its words do not', () => {
   expect(describeImpliedVictims(steps)).toEqual(['partition follower hits one follower', 'kill hits one member']);
 });
 
+it.each([
+  [{ partition: '2' }, 12],
+  [{ partition: '20%' }, 8],
+  [{ loss: '30% at all' }, 20],
+])('%j hits %d links as a flag too', async (fault, count) => {
+  const options = { protocol: 'swim', cluster: 'sim', members: 5, seed: '1', ...fault } as const;
+  const { plan } = await prepareRun(await resolveCall({ kind: 'run', adapter: undefined, options }, undefined));
+  const [names, links] = [plan.members.map(({ name }) => name), plan.faults[0]?.cuts ?? plan.faults[0]?.links ?? []];
+  expect(names.flatMap((a) => names.filter((b) => a !== b && containsLink(links, a, b)))).toHaveLength(count);
+});
+
 describe('for a real system', () => {
   const systemWith = (client: object) =>
     ({ ...swim, name: 'svc', connect: () => ({ close() {}, ...client }) }) as unknown as AnyDeclaration;
