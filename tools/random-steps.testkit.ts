@@ -1,11 +1,14 @@
 /** Runs random schedules on correct subjects, and lists each run that is not valid. */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { Traffic } from '../harness/facts/traffic.ts';
 import type { Run } from '../harness/library/types.ts';
 import { runOnSim } from '../harness/test/e2e/scenario.testkit.ts';
 import { planOfSteps, randomSteps } from '../harness/test/steps/steps.testkit.ts';
 import { protocols } from '../impl/registry.ts';
 import { SUITE } from '../impl/suite.ts';
+
+type Transport = 'tcp' | 'udp';
 
 const text = { type: 'string' } as const;
 const { values } = parseArgs({
@@ -16,6 +19,7 @@ const { values } = parseArgs({
     system: text,
     profile: text,
     roles: text,
+    transports: text,
     out: text,
     elastic: { type: 'boolean' },
   },
@@ -26,13 +30,25 @@ const subjects = [
   ...[...protocols.keys()].filter((name) => !name.startsWith('textbook/')).map((name) => [name]),
 ];
 const { run }: { run: Run } = await import(new URL('../entry/index.js', import.meta.url).href);
+
+/** Returns the transports over which these protocols send messages around a partition. */
+function transportsOf(names: readonly string[]): Transport[] {
+  const traffic = new Traffic();
+  const plan = planOfSteps([{ partition: 'one', for: '30s' }], { protocols: names });
+  runOnSim(plan, { record: (line) => line.type === 'traffic' && traffic.add(line) });
+  return (['tcp', 'udp'] as const).filter((transport) => traffic.transports[transport] > 0);
+}
+
+const used = system === undefined ? subjects.map(transportsOf) : [];
+const given = (values.transports?.split(',') ?? ['tcp', 'udp']) as Transport[];
 const counts = { valid: 0, unknown: 0, invalid: 0 };
 
 for (let index = Number(values.first ?? 1); index <= Number(values.runs ?? 500); index++) {
   const seed = `${values.seed ?? 'steps'}-${index}`;
   const subject = subjects[index % subjects.length] ?? SUITE;
   const hasViews = system !== undefined || subject.some((name) => protocols.get(name)?.role === 'membership');
-  const steps = randomSteps(seed, { roles: values.roles?.split(',') ?? [], isElastic, hasViews });
+  const transports = used[index % subjects.length] ?? given;
+  const steps = randomSteps(seed, { roles: values.roles?.split(',') ?? [], transports, isElastic, hasViews });
   const { properties } =
     system === undefined
       ? runOnSim(planOfSteps(steps, { seed, protocols: subject, nodes: 5 + (index % 3) }))

@@ -61,7 +61,7 @@ class AccuracyLog {
     const duringLoad = marks.filter(({ entry }) => entry.time < this.#loadUntil);
     const mistakes = duringLoad.filter(({ causes }) => causes.length === 0).filter((mark) => !this.#isDueToStall(mark));
     const deadMistakes = mistakes.filter(({ entry }) => entry.status === 'dead');
-    counts.falseSuspicions += countOverlappingOnce(mistakes.filter(({ entry }) => entry.status === 'suspect'));
+    counts.falseSuspicions += countOverlappingOnce(mistakes.filter(({ entry, period }) => entry === period.first));
     counts.falsePositives += countOverlappingOnce(deadMistakes);
     counts.flaps += countOverlappingOnce(duringLoad.filter((mark) => this.#isFlap(mark) && !this.#isDueToStall(mark)));
     counts.markedDead += countOverlappingOnce(duringLoad.filter(({ entry }) => entry.status === 'dead'));

@@ -101,6 +101,7 @@ export function routesOf(fault: Fault, flagMs: number): Route[] {
     'repeated step': { steps: [{ repeat: 3, steps: [short, 'check'] }] },
     'step, sleep, heal': { steps: [fault, { sleep: `${flagMs}ms` }, 'heal'] },
     'step, wait, heal': { steps: [fault, ...detected, 'heal', 'check'] },
+    'step and wait together': { steps: [{ together: [long, detected] }, 'check'] },
     'step, idle, wipe': { steps: [long, IDLE, WIPE] },
   };
   for (const other of HARMLESS_FAULTS) {

@@ -76,10 +76,9 @@ function countMarks(
   ).length;
 }
 
-const isMistake =
-  (wanted: string) =>
-  ({ status, causes }: Mark) =>
-    status === wanted && causes.length === 0;
+const isFalseSuspicion = (mark: Mark, { marks }: Suspicion): boolean => mark === marks[0] && mark.causes.length === 0;
+
+const isFalseDeath = ({ status, causes }: Mark): boolean => status === 'dead' && causes.length === 0;
 
 const isFlap = ({ status }: Mark, { from, until, outcome, separations }: Suspicion): boolean =>
   status === 'dead' &&
@@ -104,8 +103,8 @@ export function recountSuspicions(run: Run, tally: Tally): void {
   for (const [prefix, group] of byScope(protocols, ({ name }) => [name])) {
     const rate = (counts: Parameters<typeof countMarks>[2]) =>
       sum(group.map(({ suspicions }) => countMarks(run, suspicions, counts))) / (upMs / 3_600_000);
-    tally.set(`${prefix}false_suspicions_per_member_hour`, rate(isMistake('suspect')));
-    tally.set(`${prefix}false_deaths_per_member_hour`, rate(isMistake('dead')));
+    tally.set(`${prefix}false_suspicions_per_member_hour`, rate(isFalseSuspicion));
+    tally.set(`${prefix}false_deaths_per_member_hour`, rate(isFalseDeath));
     tally.set(`${prefix}flaps_per_member_hour`, rate(isFlap));
   }
 }

@@ -12,6 +12,8 @@ export const planOfSteps = (steps: unknown, options: Partial<PlanRequest> = {}):
 
 export interface StepSpace {
   readonly roles?: readonly string[];
+  /** Those to which a fault may be limited. Defaults to both. */
+  readonly transports?: readonly ('tcp' | 'udp')[];
   /** Members may leave, lose their state, and be added and removed. */
   readonly isElastic: boolean;
   readonly hasViews?: boolean;
@@ -23,7 +25,8 @@ export interface StepSpace {
 }
 
 /** Returns two to four episodes of faults, waits and checks. */
-export function randomSteps(seed: string, { roles = [], isElastic, hasViews = true, isWild }: StepSpace): Step[] {
+export function randomSteps(seed: string, space: StepSpace): Step[] {
+  const { roles = [], transports = ['tcp', 'udp'], isElastic, hasViews = true, isWild } = space;
   const random = split(seed, 'random steps');
   if (isWild) return wildSteps(random, roles);
   const any = <T>(...items: readonly T[]): T => items[random.int(items.length)] as T;
@@ -33,7 +36,7 @@ export function randomSteps(seed: string, { roles = [], isElastic, hasViews = tr
     any<FaultStep>(
       { partition: any(target(), 'halves', 'bridge', 'one-way') },
       { partition: links() },
-      { partition: target(), transport: any('tcp', 'udp') },
+      { partition: target(), transport: any(...transports) },
       { loss: any('10%', '50%'), ...any({}, links()) },
       { delay: any('50ms', '400ms'), ...any({}, links()) },
       { kill: any(target(), target(), 'majority'), restartWithoutState: false },

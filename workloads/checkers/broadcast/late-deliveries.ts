@@ -4,10 +4,11 @@ import { type BroadcastLog, type Deliver, earliestTimeOf } from '../../../harnes
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { BoundClock, wideningOf } from '../common/bound-clock.ts';
+import { BoundClock } from '../common/bound-clock.ts';
 import type { ResolvedClaim } from '../common/claims.ts';
 import { downtimes, type Intervals } from '../common/fault-free-intervals.ts';
 import { observedImpairments, withoutWallClocks } from '../common/mild-faults.ts';
+import { recoveryWidening } from '../common/recovery-widening.ts';
 
 export interface LateDelivery {
   readonly line: Deliver;
@@ -23,12 +24,12 @@ export function lateDeliveries(
   log: BroadcastLog,
   { property, exemptions }: Pick<ResolvedClaim, 'property' | 'exemptions'>,
 ): (instance: number) => LateDelivery[] {
-  const { timeline, conditions } = context;
+  const { timeline } = context;
   const { deliveryMs } = channel.bounds;
   if (deliveryMs === undefined || log.slow.size === 0) return () => [];
   const clock = new BoundClock(
     withoutWallClocks(observedImpairments(context)),
-    wideningOf(conditions, channel, property, 'deliveryMs'),
+    recoveryWidening(context, channel, property, 'deliveryMs'),
     [...absences(context, channel), ...exemptions.ofAny],
   );
   return (instance) =>

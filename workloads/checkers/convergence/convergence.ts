@@ -325,7 +325,7 @@ function differedOnlyInData(
 function describeConvergence(context: CheckContext, channel: CheckedChannel, convergenceMs: number): string {
   if (channel.role !== 'membership') return `equal ${formatDuration(convergenceMs)} after the heal`;
   const merges = recoveriesOf(context.facts).mergesOf(channel.name);
-  const slowest = merges.reduce((max, { after = 0 }) => Math.max(max, after), 0);
+  const slowest = merges.reduce((max, { after = 0, partitionedNs }) => Math.max(max, after - partitionedNs), 0);
   const merged = slowest === 0 ? '' : `, partition recovery max ${formatDuration(slowest / NS_PER_MS)}`;
   return `equal and correct at the end${merged}`;
 }

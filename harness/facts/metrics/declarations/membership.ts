@@ -132,7 +132,8 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
     title: 'false suspicions',
     doc: 'How often a running, reachable member was suspected, per member-hour of load.',
     sample:
-      'as false_deaths_per_member_hour, but of the suspicions that begin with the status "suspect", each from its start until its end',
+      'as false_deaths_per_member_hour, but of the starts of suspicions, each until its end. In a system that shows no status "suspect", ' +
+      'a suspicion starts with "dead"',
     resolution: RATE_RESOLUTION,
     changed:
       'Overlapping suspicions of a member count once and those caused by a partition or pause not at all, which lowers it; only the load counts as time.',
