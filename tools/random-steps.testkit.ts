@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Traffic } from '../harness/facts/traffic.ts';
-import type { Run } from '../harness/library/types.ts';
+import type { Run, Step } from '../harness/library/types.ts';
 import { runOnSim } from '../harness/test/e2e/scenario.testkit.ts';
 import { planOfSteps, randomSteps } from '../harness/test/steps/steps.testkit.ts';
 import { protocols } from '../impl/registry.ts';
@@ -22,6 +22,7 @@ const { values } = parseArgs({
     transports: text,
     out: text,
     elastic: { type: 'boolean' },
+    mild: { type: 'boolean' },
   },
 });
 const { system, profile, out, elastic: isElastic = system === undefined } = values;
@@ -39,6 +40,18 @@ function transportsOf(names: readonly string[]): Transport[] {
   return (['tcp', 'udp'] as const).filter((transport) => traffic.transports[transport] > 0);
 }
 
+const MILD: readonly Step[] = [{ loss: '1%' }, { delay: '5ms' }, { loss: '5%' }, { duplicate: '10%' }];
+
+/** The cluster must recover from a partition while the mild fault goes on. */
+const underMildFault = (index: number): Step[] => [
+  MILD[index % MILD.length] ?? 'heal',
+  { partition: 'one', for: '2s..5s' },
+  { sleep: '45s' },
+  { pause: 'one', for: '1s' },
+  'heal',
+  'check',
+];
+
 const used = system === undefined ? subjects.map(transportsOf) : [];
 const given = (values.transports?.split(',') ?? ['tcp', 'udp']) as Transport[];
 const counts = { valid: 0, unknown: 0, invalid: 0 };
@@ -48,7 +61,8 @@ for (let index = Number(values.first ?? 1); index <= Number(values.runs ?? 500);
   const subject = subjects[index % subjects.length] ?? SUITE;
   const hasViews = system !== undefined || subject.some((name) => protocols.get(name)?.role === 'membership');
   const transports = used[index % subjects.length] ?? given;
-  const steps = randomSteps(seed, { roles: values.roles?.split(',') ?? [], transports, isElastic, hasViews });
+  const drawn = randomSteps(seed, { roles: values.roles?.split(',') ?? [], transports, isElastic, hasViews });
+  const steps = values.mild ? [...underMildFault(index), ...drawn] : drawn;
   const { properties } =
     system === undefined
       ? runOnSim(planOfSteps(steps, { seed, protocols: subject, nodes: 5 + (index % 3) }))
