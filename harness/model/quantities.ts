@@ -41,3 +41,15 @@ export function splitQuantity(text: string): [number: number, unit: string] {
   const [, digits, unit = ''] = /^([+-]?\d+(?:\.\d+)?)(.*)$/s.exec(text.trim()) ?? [];
   return [Number(digits), unit.trim()];
 }
+
+/** Returns a duration such as `1.5s` or `1m30s` in ms, or NaN. Every part needs a unit, smaller than the one before. */
+export function durationMs(text: string): number {
+  const [, sign, body = ''] = /^([+-]?)((?:\d+(?:\.\d+)?\s*[a-z]+\s*)+)$/i.exec(text.trim()) ?? [];
+  let [total, lastScale] = [0, Number.POSITIVE_INFINITY];
+  for (const [, digits, unit = ''] of body.matchAll(/([\d.]+)\s*([a-z]+)/gi)) {
+    const scale = scaleOf(unit, 'ms');
+    if (!(scale < lastScale)) return Number.NaN;
+    [total, lastScale] = [total + Number(digits) * scale, scale];
+  }
+  return sign === undefined ? Number.NaN : sign === '-' ? -total : total;
+}

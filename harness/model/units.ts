@@ -4,7 +4,7 @@
  */
 import { warnOnce } from '../util/warn-once.ts';
 import { UserError } from './errors.ts';
-import { scaleOf, splitQuantity, UNITS } from './quantities.ts';
+import { durationMs, scaleOf, splitQuantity, UNITS } from './quantities.ts';
 
 /** Returns the error for a number without a unit, with a suggestion such as `--time 20s`. */
 function missingUnitError(text: string, label: string, unit: string): UserError {
@@ -21,9 +21,9 @@ export function parseDuration(
   options: { suggestedUnit?: 'ms' | 's'; min?: number; max?: number; signed?: boolean } = {},
 ): number {
   const [number, unit] = splitQuantity(text);
-  const value = number * scaleOf(unit || 'ms', 'ms');
+  const value = unit === '' ? number : durationMs(text);
   if (Number.isNaN(value))
-    throw new UserError(`${label} is not a duration`, text, 'write a number and a unit: 500ms, 30s or 2m');
+    throw new UserError(`${label} is not a duration`, text, 'write a number and a unit: 500ms, 30s or 1m30s');
   if (unit === '' && value !== 0) throw missingUnitError(text, label, options.suggestedUnit ?? 'ms');
   const min = options.min ?? (options.signed ? Number.NEGATIVE_INFINITY : 0);
   const max = options.max ?? 24 * 3_600_000;

@@ -32,6 +32,8 @@ const words = (text: string): string => text.split(' ').map(anyCase).join('\\s+'
 const oneOf = (patterns: readonly string[]): string => `(${patterns.join('|')})`;
 
 const NUMBER = '[+-]?\\d+(\\.\\d+)?([eE][+-]?\\d+)?';
+/** What follows the first number of a duration such as `1m30s`. */
+const TIME_UNITS = `\\s*${oneOf(Object.keys(UNITS.ms))}(\\s*\\d+(\\.\\d+)?\\s*${oneOf(Object.keys(UNITS.ms))})*`;
 /** Above 0, and at most 100. */
 const PERCENT = '(?=[\\d.]*[1-9])0*(100(\\.0+)?|\\d\\d?(\\.\\d+)?)';
 const PERCENTAGE = `${PERCENT}\\s*%\\s+${words('of')}(\\s+${oneOf(['the', 'all'].map(words))})?`;
@@ -70,7 +72,7 @@ function thresholdSchema(unit: MetricSpec['unit'], spec: MetricSpec): ThresholdS
   const isOverRuns = spec === UNKNOWN_RUNS;
   const isPoolable = spec.shape === 'distribution';
   const operators = OPERATORS.filter((operator) => !isOverRuns || operator.startsWith('<'));
-  const unitPattern = units.length === 0 ? '' : `(\\s*${oneOf(units)})?`;
+  const unitPattern = units.length === 0 ? '' : unit === 'ms' ? `(${TIME_UNITS})?` : `(\\s*${oneOf(units)})?`;
   const clause = isOverRuns ? '' : `(\\s+${oneOf([IN_RUNS, ...(isPoolable ? [words('over all runs')] : [])])})?`;
   const example = EXAMPLES[unit];
   const examples = isOverRuns
@@ -87,7 +89,7 @@ function thresholdSchema(unit: MetricSpec['unit'], spec: MetricSpec): ThresholdS
 
 const RECOVERIES: ThresholdSchema = {
   type: 'string',
-  pattern: `^\\s*<=?\\s*${NUMBER}(\\s*${oneOf(Object.keys(UNITS.ms))})?\\s+${IN_FRACTION}${words('recoveries')}\\s*$`,
+  pattern: `^\\s*<=?\\s*${NUMBER}(${TIME_UNITS})?\\s+${IN_FRACTION}${words('recoveries')}\\s*$`,
   examples: ['< 2s in 95% of recoveries'],
   description: 'A threshold such as "< 2s in 95% of recoveries"',
 };

@@ -1,7 +1,7 @@
 /** Parses thresholds such as `< 2000`, `<= 2s`, `< 5 %` and `<= 10kB`. */
 
 import type { MetricSpec } from '../facts/metrics/declaration.ts';
-import { scaleOf, UNITS } from '../model/quantities.ts';
+import { durationMs, scaleOf, UNITS } from '../model/quantities.ts';
 
 export const OPERATORS = ['<', '<=', '>', '>='] as const;
 export type Operator = (typeof OPERATORS)[number];
@@ -29,13 +29,13 @@ export function parseThreshold(text: string, unit: MetricSpec['unit']): Threshol
   }
   if (digits === undefined) return { what: 'no number after the operator', hint: `write it as "${example}"` };
   const scale = suffix === '' ? 1 : scaleOf(suffix, unit);
-  if (Number.isNaN(scale)) {
+  const value = unit === 'ms' && Number.isNaN(scale) ? durationMs(digits + suffix) : Number(digits) * scale;
+  if (Number.isNaN(value)) {
     // A bandwidth may leave out `/s`, which would double the list.
     const known = Object.keys(UNITS[unit]).filter((name) => !(`${name}/s` in UNITS[unit]));
     const hint = known.length === 0 ? 'write a bare number' : `use ${known.join(', ')} or a bare number in ${unit}`;
     return { what: `invalid unit ${suffix} for a metric in ${unit}`, hint };
   }
-  const value = Number(digits) * scale;
   if (!Number.isFinite(value)) return { what: 'the number is out of range', hint: `write it as "${example}"` };
   return { operator, value };
 }

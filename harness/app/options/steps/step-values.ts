@@ -34,15 +34,16 @@ export function choiceOf<T extends string>(key: string, value: unknown, choices:
   throw unknownName(`${key} is unknown`, shown(value), choices, `write one of ${choices.join(', ')}`);
 }
 
-export const durationOf = (key: string, value: unknown): number =>
-  parseDuration(textOf(key, value, '2s'), key, { suggestedUnit: 's', min: 1, max: PLAN_LIMITS.timeMs });
+export const durationOf = (key: string, value: unknown, min = 1): number =>
+  parseDuration(textOf(key, value, '2s'), key, { suggestedUnit: 's', min, max: PLAN_LIMITS.timeMs });
 
 export function rangeOf(key: string, value: unknown): Range {
   const text = textOf(key, value, '2s, or 1s..3s');
   const [minMs = 0, maxMs = minMs, more] = text
     .split('..')
-    .map((part, index, all) => (index < all.length - 1 && /^0(m?s)?$/.test(part) ? 1 : durationOf(key, part)));
-  if (minMs <= maxMs && more === undefined) return [minMs, maxMs];
+    .map((part, index, all) => durationOf(key, part, key === 'sleep' || index < all.length - 1 ? 0 : 1));
+  // A fault cannot last 0 ms, so a range from 0 draws at least 1 ms.
+  if (minMs <= maxMs && more === undefined) return [minMs || Math.min(1, maxMs), maxMs];
   throw new UserError(`${key} is not a range from a shorter to a longer time`, text, `write ${key}: 1s..3s`);
 }
 
