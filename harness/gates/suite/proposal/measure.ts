@@ -119,17 +119,9 @@ export async function measureSuite(
   );
   const proposals = new Map<string, Proposal>();
   for (const attempt of attempts) {
-    const { name, slos, sharedSlos } = attempt.scenario;
+    const { name, sharedSlos } = attempt.scenario;
     const own = measuredOf(attempt);
-    // A threshold that a scenario already has is measured again.
-    const stated = [...proposals.values()]
-      .flatMap((earlier) => earlier.slos.map((slo) => slo.name))
-      .filter((metric) => slos.every((slo) => slo.name !== metric));
-    const proposal = propose(own.runs, own.plan, {
-      getsSlos: getsSlos(attempt),
-      bounds: boundsOf(sideOf(attempt)),
-      stated,
-    });
+    const proposal = propose(own.runs, own.plan, { getsSlos: getsSlos(attempt), bounds: boundsOf(sideOf(attempt)) });
     proposals.set(name, {
       ...proposal,
       problem: errors.get(labelOf(attempt)) ?? proposal.problem,

@@ -143,11 +143,10 @@ test('a loss that many runs did not have is stated once, and may still be rare',
   ]);
 });
 
-test('no threshold exceeds its bound, or is stated twice', () => {
+test('no threshold exceeds its bound', () => {
   expect(propose(USUAL, PLAN, { bounds: { detectionMs: 1500 } }).slos).toMatchObject([
     { threshold: '< 1.5s in 2 of 3 runs' },
   ]);
-  expect(propose(USUAL, PLAN, { stated: ['detection_ms.p50'] }).slos).toEqual([]);
 });
 
 test.each([

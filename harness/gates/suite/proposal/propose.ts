@@ -49,13 +49,11 @@ interface Wanted {
   readonly getsSlos?: boolean;
   /** No threshold exceeds these. */
   readonly bounds?: Bounds;
-  /** The metrics that another scenario has an SLO on. */
-  readonly stated?: readonly string[];
 }
 
 /** `plan` is that of any of the runs. */
 export function propose(measured: readonly RunVerdict[], plan: Plan, wanted: Wanted = {}): Proposal {
-  const { getsSlos = true, bounds = {}, stated = [] } = wanted;
+  const { getsSlos = true, bounds = {} } = wanted;
   const expect = expectationsFor(measured);
   const runs = measured.map((run) => verdictExpecting(run, expect));
   const counted = runs.filter((run) => run.isOverloaded !== true);
@@ -69,7 +67,6 @@ export function propose(measured: readonly RunVerdict[], plan: Plan, wanted: Wan
   const slos: ProposedSlo[] = [];
   const notes = counted.length < runs.length ? [`${overloaded}, which are left out`] : [];
   for (const slo of getsSlos ? thresholdsFor(valid, plan, bounds) : []) {
-    if (stated.includes(slo.name)) continue;
     if ('reason' in slo) notes.push(`no SLO on ${slo.name}: ${slo.reason}`);
     else slos.push(slo);
   }
