@@ -15,9 +15,17 @@ test('parses durations in every unit', () => {
     ['250us', 0.25],
     [' 7 ms', 7],
     ['0', 0],
+    ['1m30s', 90_000],
+    ['1h 2min 3.5s', 3_723_500],
+    ['1s500ms', 1500],
   ];
   for (const [text, ms] of cases) expect(parseDuration(text, '--time')).toBe(ms);
   expect(parseDuration('-2s', '--skew', { signed: true })).toBe(-2000);
+  expect(parseDuration('-1m30s', '--skew', { signed: true })).toBe(-90_000);
+});
+
+test.each(['1m30', '30s1m', '1s1s', '1m-30s', '1m30x'])('%s is not a duration', (text) => {
+  userErrorMessage(() => parseDuration(text, '--time'), '--time', text);
 });
 
 test('parses fractions, rates, bandwidths and numbers', () => {

@@ -50,8 +50,12 @@ test('each scenario gets its first alternative that works, and only a violation 
 
 test('scenarios that measure the same metric each get its threshold', async () => {
   enterProject({});
-  const standard = { light: [{ options: PLAIN }], heavy: [{ options: { ...PLAIN, members: 4 } }] };
-  const file = { protocol: 'swim', cluster: 'sim', members: 3, scenarios: supportedOf(standard) };
+  const file = {
+    protocol: 'swim',
+    cluster: 'sim',
+    members: 3,
+    scenarios: { small: PLAIN, large: { ...PLAIN, members: 4 } },
+  };
   const options = { runs: 3, seed: '1', log: () => undefined, onRun: () => undefined };
   const { proposals } = await measureSuite({}, () => parseSuite(JSON.stringify(file), 'hearsay.yaml'), options);
   expect([...proposals.values()].map(({ slos }) => slos.map(({ name }) => name))).toEqual([
