@@ -111,8 +111,11 @@ function addTested(tested: Tested | undefined, add: AddSample): void {
 function addSlos(slos: readonly SloRow[], add: AddSample): void {
   for (const status of SLO_STATUSES)
     add('slos', 'SLOs by result.', { status }, slos.filter((slo) => slo.status === status).length);
-  for (const { name, status } of slos.filter((slo) => slo.status !== 'not-due'))
-    add('slo_met', '1 if the SLO was met, 0 if it was missed or is unknown.', { slo: name }, Number(status === 'met'));
+  for (const { name, id, status } of slos.filter((slo) => slo.status !== 'not-due')) {
+    // Several SLOs on one metric differ only in their thresholds.
+    const slo = slos.some((other) => other.name === name && other.id !== id) ? id : name;
+    add('slo_met', '1 if the SLO was met, 0 if it was missed or is unknown.', { slo }, Number(status === 'met'));
+  }
 }
 
 function addMetric(run: Measurements, key: string, add: AddSample): void {

@@ -11,6 +11,7 @@ import { regionByMember } from '../model/plans/network.ts';
 import { nonMembersOf } from '../model/plans/non-members.ts';
 import { headerBytes, packetHeaderBytes } from '../model/recorded/packet-headers.ts';
 import { NS_PER_SECOND } from '../util/time-units.ts';
+import type { NamedSteps } from './named-steps.ts';
 import { PairTraffic, pairIntervalOf } from './pair-traffic.ts';
 import { type Intervals, mergeIntervals } from './timeline/intervals.ts';
 import type { Timeline } from './timeline.ts';
@@ -132,7 +133,7 @@ const perSecond = (bytes: number, seconds: number): number => bytes / Math.max(1
 export class BandwidthLog {
   /** When a client first read or changed data, in ns. Reads of the member list cause no traffic between members. */
   firstDataOperationAt = Number.POSITIVE_INFINITY;
-  /** By scope: empty for the whole load, a protocol, `during:FAULT`, `idle` or `load`. Only scopes that have lines. */
+  /** By scope: empty for the whole load, a protocol, `during:FAULT`, `after:STEP`, `idle` or `load`. None is without lines. */
   readonly scopes = new Map<string, ScopeTraffic>();
   /** By the same scopes except protocols, where traffic was counted by pair. Empty without a plan. */
   readonly pairs = new Map<string, PairTraffic>();
@@ -142,6 +143,7 @@ export class BandwidthLog {
   /** Bytes sent by all members before bootstrap ended: an estimate and its bounds. */
   readonly bootstrap = { bytes: 0, low: 0, high: 0 };
   readonly #timeline: Timeline;
+  readonly #steps: NamedSteps | undefined;
   readonly #members: ReadonlyMap<string, number>;
   readonly #findBootstrapEnd: () => number | undefined;
   /** When the load of an extended run ended, before its heal. */
@@ -165,7 +167,9 @@ export class BandwidthLog {
     channels: readonly string[],
     findBootstrapEnd: () => number | undefined,
     plan?: Pick<Plan, 'closing' | 'systemData' | 'network' | 'faults' | 'steps'>,
+    steps?: NamedSteps,
   ) {
+    this.#steps = steps;
     this.#batchLines = plan?.steps === undefined ? BATCH_LINES : BATCH_LINES_WITH_STEPS;
     this.#regionOf = plan && regionByReceiver(plan);
     this.#loadEnd = (plan?.closing.loadEndMs ?? Number.POSITIVE_INFINITY) * 1e6;
@@ -201,11 +205,11 @@ export class BandwidthLog {
     return Math.min(this.#timeline.healedAt ?? Number.POSITIVE_INFINITY, this.#loadEnd);
   }
 
-  /** Returns a function that gives the scopes of a span of the load so far: `''`, and its faults or its phase. */
+  /** Returns a function that gives the scopes of a span of the load so far: `''`, its steps, and its faults or phase. */
   classifier(): (since: number, time: number) => string[] {
     const [bootstrapEnd, faults] = [this.#formedAt(), faultsByKind(this.#timeline)];
     return (since, time) => {
-      const scopes = [''];
+      const scopes = ['', ...(this.#steps?.scopesOf(since, time) ?? [])];
       let isSteady = since >= bootstrapEnd;
       for (const { scope, windows } of faults) {
         const window = windows[countBefore(windows.length, (at) => (windows[at]?.[1] ?? 0) <= since)];

@@ -3,8 +3,9 @@
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { StepLine } from '../model/history.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
-import { phaseOf, type SingleStep, singleSteps, stepKey, WARM_UP } from '../model/plans/steps.ts';
+import { nameOf, phaseOf, type SingleStep, singleSteps, stepKey, WARM_UP } from '../model/plans/steps.ts';
 import type { Phase } from '../model/plans/upgrade-phases.ts';
+import { NamedSteps } from './named-steps.ts';
 
 export interface StepRun {
   readonly step: SingleStep;
@@ -20,6 +21,7 @@ const isUsersCheck = ({ type, step }: SingleStep): boolean => type === 'check' &
 export class StepLog {
   readonly planned: readonly SingleStep[];
   readonly begun: StepRun[] = [];
+  readonly named = new NamedSteps();
   /** The step that ended the others early. */
   stoppedAt: (StepRun & { readonly end: StepLine }) | undefined;
   readonly #byKey: ReadonlyMap<string, SingleStep>;
@@ -32,6 +34,8 @@ export class StepLog {
   add(line: StepLine): void {
     const step = this.#byKey.get(stepKey(line.kind, line));
     if (step === undefined) return;
+    const name = nameOf(step);
+    if (name !== undefined && line.event === 'start') this.named.began(name, line.time);
     if (line.event === 'start')
       return void this.begun.push({ step, from: line.time, phase: phaseOf(step) ?? this.begun.at(-1)?.phase });
     const begun = this.begun.findLast((one) => one.step === step);
@@ -39,6 +43,7 @@ export class StepLog {
     begun.end = line;
     const goesOn = line.event === 'timeout' && step.type === 'wait' && step.onTimeout === 'continue';
     if (line.event !== 'end' && !goesOn) this.stoppedAt ??= { ...begun, end: line };
+    else if (name !== undefined) this.named.ended(name, line.time);
   }
 
   get hasChecks(): boolean {

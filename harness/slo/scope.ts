@@ -2,6 +2,7 @@
 import { FAULT_KINDS } from '../../nemesis/registry.ts';
 import type { MetricSpec } from '../facts/metrics/declaration.ts';
 import type { Plan } from '../model/plan.ts';
+import { NAME_PATTERN } from '../model/plans/plan-limits.ts';
 
 export const PHASES = ['idle', 'load'];
 const AFTER_LOAD = 'after:load';
@@ -27,13 +28,20 @@ export function parseScope(text: string): Scope {
   return PHASES.includes(text) ? { kind: 'phase' } : { kind: 'part', name: text.split('.')[0] ?? text };
 }
 
-/** Lists the scopes of a metric, except kinds of messages, which only the protocols know. */
+/** Returns the name in `after:STEP`. For the metrics of convergence, `after:` names a fault instead. */
+export function stepOf({ scope, spec }: { readonly scope: string | undefined; readonly spec: MetricSpec }) {
+  const name = spec.scopes.includes('step') ? /^after:(.*)/.exec(scope ?? '')?.[1] : undefined;
+  return name !== undefined && NAME_PATTERN.test(name) ? name : undefined;
+}
+
+/** Lists the scopes of a metric, except kinds of messages and steps, which only the protocols and the plan know. */
 export function scopesOf({ scopes }: MetricSpec, { workloads, channels }: SloScopes): string[] {
   const faults = (prefix: string): string[] => FAULT_KINDS.map(({ type }) => `${prefix}:${type}`);
   const byKind = {
     workload: workloads,
     channel: channels,
     kind: [],
+    step: [],
     phase: PHASES,
     during: faults('during'),
     after: [AFTER_LOAD, ...faults('after')],

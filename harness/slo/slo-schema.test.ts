@@ -10,19 +10,30 @@ const schema = sloSchema();
 const SCOPES = { workloads: ['register'], channels: ['swim', 'bracha'] };
 const scoped = Object.entries(schema.patternProperties).map(([key, entry]) => [new RegExp(key, 'u'), entry] as const);
 
-const excluded = new RegExp(schema.allOf[0].additionalProperties.not.pattern, 'u');
+const excluded = new RegExp(schema.allOf[0].additionalProperties.not.anyOf[0].pattern, 'u');
+
+interface Form {
+  readonly $ref?: string;
+  readonly anyOf?: readonly Form[];
+  readonly items?: Form;
+  readonly pattern?: string;
+}
+
+function matches({ $ref, anyOf, items, pattern = '' }: Form, value: unknown): boolean {
+  if ($ref !== undefined) return matches(schema.definitions[$ref.split('/').at(-1) ?? ''] as Form, value);
+  if (anyOf !== undefined) return anyOf.some((form) => matches(form, value));
+  if (items === undefined) return typeof value === 'string' && new RegExp(pattern, 'u').test(value);
+  const isSet = Array.isArray(value) && value.length > 0 && new Set(value).size === value.length;
+  return isSet && value.every((each) => matches(items, each));
+}
 
 /** Applies the few keywords that the schema uses. */
 function schemaAccepts(text: string): boolean {
   const entries = Object.entries(parse(text) ?? {});
   const isValid = ([key, value]: [string, unknown]): boolean => {
     const entry = schema.properties[key] ?? scoped.find(([pattern]) => pattern.test(key))?.[1];
-    const threshold = schema.definitions[entry?.allOf[0].$ref.split('/').at(-1) ?? ''];
     return (
-      threshold !== undefined &&
-      typeof value === 'string' &&
-      new RegExp(threshold.pattern, 'u').test(value) &&
-      !excluded.test(value)
+      entry !== undefined && matches(entry.allOf[0], value) && ![value].flat().some((each) => excluded.test(`${each}`))
     );
   };
   return entries.length >= schema.minProperties && entries.every(isValid);
@@ -61,6 +72,8 @@ test('the schema and the parser agree on good and bad files', () => {
     '<1',
     '>= 1.5e2',
     '< 2s',
+    '< 1m30s',
+    '< 1m30',
     '< 5 %',
     '< 3 kB',
     '< 3 kB/s',
@@ -89,12 +102,16 @@ test('the schema and the parser agree on good and bad files', () => {
       'during:loss',
       'after:load',
       'during:lunch',
+      'after:grown',
       ...(scopes.includes('kind') ? ['swim.ping'] : []),
     ];
     const keys = [name, `${name}.max`, `${name}.p42`, `${key}x`, ...prefixes.map((scope) => `${scope}/${key}`)];
     return [
       ...keys.map((each) => `${each}: "< 1"`),
       ...thresholds.map((threshold) => `${key}: "${threshold}"`),
+      ...['[]', '["< 1"]', '["< 1", "< 2"]', '["< 1", "< 1"]', '["< 1", 2]'].flatMap((list) =>
+        name === UNKNOWN_RUNS.name && list === '["< 1"]' ? [] : `${key}: ${list}`,
+      ),
       `${name}.count: "< 1"`,
       `${name}.count: "< 1s"`,
     ];
@@ -133,5 +150,7 @@ test('the schema and the parser agree on numbers of runs', () => {
 
 test('thresholds and keys use only keywords of the standard', () => {
   const parts = [schema.definitions, schema.properties, schema.patternProperties].flatMap(Object.values);
-  expect(new Set(parts.flatMap(Object.keys))).toEqual(new Set(['type', 'pattern', 'examples', 'description', 'allOf']));
+  expect(new Set(parts.flatMap(Object.keys))).toEqual(
+    new Set(['type', 'pattern', 'examples', 'description', 'allOf', 'anyOf']),
+  );
 });

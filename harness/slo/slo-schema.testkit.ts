@@ -97,7 +97,13 @@ const RECOVERIES: ThresholdSchema = {
 function scopePattern(spec: MetricSpec): string {
   const hasNames = spec.scopes.includes('channel') || spec.scopes.includes('workload');
   const name = `(?!${anyCase(oneOf(PHASES))}[./])[^:/]+${spec.scopes.includes('kind') ? '(\\..+)?' : ''}`;
-  return oneOf([...scopesOf(spec, { workloads: [], channels: [] }).map(anyCase), ...(hasNames ? [name] : [])]);
+  const step = spec.scopes.includes('step') ? [`${anyCase('after')}:[A-Za-z][A-Za-z0-9-]{0,31}`] : [];
+  return oneOf([...scopesOf(spec, { workloads: [], channels: [] }).map(anyCase), ...step, ...(hasNames ? [name] : [])]);
+}
+
+function orList(id: string) {
+  const one = { $ref: `#/definitions/one-${id}` };
+  return { anyOf: [one, { type: 'array', minItems: 1, uniqueItems: true, items: one }] };
 }
 
 export function sloSchema() {
@@ -126,16 +132,23 @@ export function sloSchema() {
     properties[spec.name] = schema;
     patternProperties[`^${anyCase(spec.name)}$`] = schema;
   }
+  // The runs that may be unknown have one limit.
+  const lists = Object.entries(definitions).filter(([id]) => id !== UNKNOWN_RUNS.name);
+  const tooMany = { type: 'string', pattern: tooManyRuns() };
   return {
     $schema: 'http://json-schema.org/draft-07/schema#',
     $comment: 'Generated from harness/facts/metrics/declarations/. Do not edit; run: npm test -- slo-schema -u',
     title: 'hearsay SLOs',
-    description: 'Each key is [SCOPE/]METRIC[.STATISTIC], and each value a threshold.',
+    description: 'Each key is [SCOPE/]METRIC[.STATISTIC], and each value a threshold or a list of them.',
     type: 'object',
     minProperties: 1,
     additionalProperties: false,
-    allOf: [{ additionalProperties: { not: { type: 'string', pattern: tooManyRuns() } } }] as const,
-    definitions,
+    allOf: [{ additionalProperties: { not: { anyOf: [tooMany, { type: 'array', contains: tooMany }] } } }] as const,
+    definitions: {
+      ...definitions,
+      ...Object.fromEntries(lists.map(([id]) => [id, orList(id)])),
+      ...Object.fromEntries(lists.map(([id, one]) => [`one-${id}`, one])),
+    },
     properties,
     patternProperties,
   };

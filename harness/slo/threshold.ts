@@ -18,22 +18,22 @@ export interface ThresholdProblem {
   readonly hint: string;
 }
 
-export function parseThreshold(text: string, unit: MetricSpec['unit']): Threshold | ThresholdProblem {
-  const example = `< ${unit === 'ms' ? '2000' : unit === 'share' ? '0.05' : '10'}`;
+/** `clause` is what must follow the comparison, for the hints. */
+export function parseThreshold(text: string, unit: MetricSpec['unit'], clause = ''): Threshold | ThresholdProblem {
+  const example = `< ${unit === 'ms' ? '2000' : unit === 'share' ? '0.05' : '10'}${clause}`;
+  const operatorHint = `write it as "${example}"; operators are ${OPERATORS.join(', ')}`;
   const match = /^\s*([^\s\w.+-]*)\s*([+-]?\d+(?:\.\d+)?(?:e[+-]?\d+)?)?\s*(.*?)\s*$/i.exec(text);
   const [, operator = '', digits, suffix = ''] = match ?? [];
-  if (operator === '')
-    return { what: 'it is not a comparison', hint: `begin with one of ${OPERATORS.join(', ')}: "${example}"` };
-  if (!isOperator(operator)) {
-    return { what: `invalid operator ${operator}`, hint: `use one of ${OPERATORS.join(', ')}: "${example}"` };
-  }
+  if (operator === '') return { what: 'it is not a comparison', hint: operatorHint };
+  if (!isOperator(operator)) return { what: `invalid operator ${operator}`, hint: operatorHint };
   if (digits === undefined) return { what: 'no number after the operator', hint: `write it as "${example}"` };
   const scale = suffix === '' ? 1 : scaleOf(suffix, unit);
   const value = unit === 'ms' && Number.isNaN(scale) ? durationMs(digits + suffix) : Number(digits) * scale;
   if (Number.isNaN(value)) {
     // A bandwidth may leave out `/s`, which would double the list.
     const known = Object.keys(UNITS[unit]).filter((name) => !(`${name}/s` in UNITS[unit]));
-    const hint = known.length === 0 ? 'write a bare number' : `use ${known.join(', ')} or a bare number in ${unit}`;
+    const hint =
+      known.length === 0 ? 'write a bare number' : `units are ${known.join(', ')}; a bare number is in ${unit}`;
     return { what: `invalid unit ${suffix} for a metric in ${unit}`, hint };
   }
   if (!Number.isFinite(value)) return { what: 'the number is out of range', hint: `write it as "${example}"` };
@@ -68,9 +68,10 @@ export function parseSloThreshold(text: string, unit: MetricSpec['unit']): SloTh
   const threshold = parseThreshold(pooled ?? perRun ?? text, unit);
   const runs = fractionOf(some, all, percentage);
   const isBadFraction = perRun !== undefined && !(runs > 0 && runs <= 1);
-  const isBadRunClause = 'what' in threshold && /\bruns?\b/i.test(text) && (pooled ?? perRun) === undefined;
+  const isBadRunClause = 'what' in threshold && /\b(runs?|in|over)\b/i.test(text) && (pooled ?? perRun) === undefined;
   if (isBadFraction || isBadRunClause) {
-    const hint = 'write it as in "< 10s in 9 of 10 runs", or "< 10s over all runs"';
+    const limit = unit === 'ms' ? '< 10s' : unit === 'share' ? '< 5%' : '< 10';
+    const hint = `write it as in "${limit} in 9 of 10 runs"; a distribution can also end with: over all runs`;
     return { what: 'the number of runs is invalid', hint };
   }
   if ('what' in threshold) return threshold;
@@ -86,7 +87,7 @@ function parseRecoveryThreshold(text: string, unit: MetricSpec['unit']): SloThre
     return { what: 'no number of recoveries can show 100%', hint: `${hint}, or limit the slowest with .max` };
   if (comparison === undefined || !(recoveries > 0 && recoveries < 1))
     return { what: 'the fraction of recoveries is invalid', hint };
-  const threshold = parseThreshold(comparison, unit);
+  const threshold = parseThreshold(comparison, unit, text.slice(comparison.length).trimEnd());
   if ('what' in threshold) return threshold;
   return threshold.operator.startsWith('<')
     ? { ...threshold, recoveries }

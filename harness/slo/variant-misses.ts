@@ -3,6 +3,7 @@
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import { type RunVerdict, type SloResult, sloStatus } from '../model/verdict.ts';
 import { plural } from '../util/format.ts';
+import { sloKey } from './run-totals.ts';
 import type { Slo } from './slo-file.ts';
 import { twoPointP } from './trimmed-t.ts';
 
@@ -20,19 +21,16 @@ export class VariantMisses {
     if (variant === undefined) return;
     for (const slo of slos.filter((each) => sloStatus(each) !== 'unknown'))
       addTo(
-        entryOf(this.#results, slo.metric, () => new Map()),
+        entryOf(this.#results, sloKey(slo), () => new Map()),
         variant,
         !slo.met,
       );
   }
 
   /** Returns the result of all runs, unless it was met and a variant contradicts that. */
-  judge<Result extends SloResult>(
-    { name, threshold }: Slo,
-    result: Result,
-  ): Result & { readonly suspectVariant?: number } {
+  judge<Result extends SloResult>({ threshold }: Slo, result: Result): Result & { readonly suspectVariant?: number } {
     if (!result.met || typeof threshold.runs !== 'number' || threshold.runs < 0.5) return result;
-    const [worst] = [...(this.#results.get(name) ?? [])]
+    const [worst] = [...(this.#results.get(sloKey(result)) ?? [])]
       .map(([variant, runs]) => ({ variant, runs: runs.length, misses: runs.filter(Boolean).length }))
       .filter(({ runs, misses }) => misses >= MIN_FRACTION * runs)
       .sort((a, b) => b.misses - a.misses);

@@ -67,7 +67,8 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
   const count = (wanted: string): number => runs.filter(({ verdict }) => verdict === wanted).length;
   const verdicts = { valid: count('valid'), invalid: count('invalid'), unknown: count('unknown') };
   const slos = (summary.slos ?? []).map((slo) => {
-    const reason = [slo.reason, context.comparison?.missedBefore?.[slo.metric]].filter(Boolean).join('; ') || undefined;
+    const reason =
+      [slo.reason, context.comparison?.missedBefore?.[sloKey(slo)]].filter(Boolean).join('; ') || undefined;
     return sloRowOverRuns({ ...slo, reason }, totals?.slos[sloKey(slo)] ?? []);
   });
   const latency = (totals === undefined ? [] : latencyRows(totals, totals.protocols)).map((row) => ({

@@ -5,18 +5,19 @@ import { parseScope } from '../../slo/scope.ts';
 import { type Slo, UNKNOWN_RUNS } from '../../slo/slo-file.ts';
 import { isAdapter, isBuiltIn } from '../subjects/builtin-systems.ts';
 
-/**
- * Marks an SLO whose metric the adapter cannot report, which makes it unknown. Nothing can be added to a built-in
- * adapter, so there it only gets a remark. An SLO that is scoped to another protocol or workload belongs to other
- * plans.
- */
-export function withAdapterGap(slo: Slo, system: AnyDeclaration | undefined, plan: Plan): Slo {
-  if (!isAdapter(system) || slo.spec === UNKNOWN_RUNS) return slo;
+/** Returns why the adapter cannot report the metric. An SLO on another protocol or workload is for other plans. */
+export function adapterGap(slo: Slo, system: AnyDeclaration | undefined, plan: Plan): string | undefined {
+  if (!isAdapter(system) || slo.spec === UNKNOWN_RUNS) return undefined;
   const scope = slo.scope === undefined ? undefined : parseScope(slo.scope);
   if (scope?.kind === 'part' && [...plan.channels, ...plan.workloads].every(({ name }) => name !== scope.name))
-    return slo;
-  const unsupported = whyUnsupported(new AdapterSupport(system).metric(slo.spec));
-  if (unsupported === undefined) return slo;
+    return undefined;
+  return whyUnsupported(new AdapterSupport(system).metric(slo.spec));
+}
+
+/** Marks such an SLO, which makes it unknown. Nothing can be added to a built-in adapter, so there it gets a remark. */
+export function withAdapterGap(slo: Slo, system: AnyDeclaration | undefined, plan: Plan): Slo {
+  const unsupported = adapterGap(slo, system, plan);
+  if (unsupported === undefined || !isAdapter(system)) return slo;
   const remark = `the SLO ${slo.name} cannot be evaluated: ${unsupported}`;
   return { ...slo, remark, ...(!isBuiltIn(system) && { unsupported }) };
 }

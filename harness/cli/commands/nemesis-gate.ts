@@ -1,7 +1,7 @@
 /** `nemesis --against`: runs two builds side by side, and prints their comparison. */
 
 import { publishDirectory } from '../../app/execution/latest-link.ts';
-import { readSlo } from '../../app/options/read-slo.ts';
+import { readSloForRuns } from '../../app/options/read-slo.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { type GateSide, runGate } from '../../gates/multi-run/gate.ts';
 import { gateDirectories } from '../../gates/multi-run/output-files.ts';
@@ -29,7 +29,7 @@ export async function runGateAndShow(
   const { before, after, runs, maxRuns, notes } = await planGate(newer, flags, protocols, write);
   const { target, planOf } = after;
   const [plan, cluster] = [planOf(1), target.cluster];
-  const slo = await readSlo(output.slo, plan, write, target.subject);
+  const slo = await readSloForRuns(output.slo, { ...target, planOf }, write);
   return inResumableDirectory(output.out, { kind: 'gate', plan, cluster, runs }, async (directory) => {
     for (const note of notes) log(note);
     log(`${plural(runs, 'run')} of each build; the first: ${describeRun(plan, cluster)}`);

@@ -4,6 +4,7 @@ import type { Setting } from '../../../impl/protocol.ts';
 import { createOutputDirectory, writeOutputFiles } from '../../app/execution/files.ts';
 import { checkByzantineClaims } from '../../app/options/byzantine-claims.ts';
 import { checkPlacement, resolvePlacement } from '../../app/options/plan-from-options.ts';
+import { readSloForRuns } from '../../app/options/read-slo.ts';
 import type { ParsedOptions, RunRequest } from '../../app/options/run-request.ts';
 import { subjectOf } from '../../app/subjects/choose-subject.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
@@ -51,7 +52,12 @@ export async function planAndRun(
   }
 
   log(checkByzantineClaims(subject, planning, planned, runs));
-  const placement = await resolvePlacement(subject, backend, plan.members.length, (line) => io.stderr.write(line));
+  const write = (text: string): void => void io.stderr.write(text);
+  const target = await resolvePlacement(subject, backend, plan.members.length, write);
+  const placement = {
+    ...target,
+    slo: await readSloForRuns(output.slo, { ...target, planOf: planned.at, planning }, write),
+  };
   logNotes(placement.cluster);
   if (baseline !== undefined && planning.faultShift === undefined)
     io.stderr.write(baselineShiftNote(planned, baseline));

@@ -47,7 +47,9 @@ test('a shared SLO applies where it is due, and check agrees', async () => {
 });
 
 test('SLOs that are due nowhere do not pass, unless scenarios were left out', async () => {
-  expect((await runTest(`${DETECTION}scenarios:\n  steady: { time: 2s }\n`)).code).toBe(2);
+  const steady = 'scenarios:\n  steady: { time: 2s }\n';
+  expect((await runTest(`slo: { refutation_ms.max: "< 4s" }\n${steady}`)).code).toBe(2);
+  expect((await runTest(DETECTION + steady)).code).toBe(64);
   expect((await runTest(DETECTION + BOTH, 'steady')).code).toBe(0);
 });
 

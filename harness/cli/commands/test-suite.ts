@@ -5,6 +5,7 @@ import { publishDirectory } from '../../app/execution/latest-link.ts';
 import { parseRuns, parseSeed } from '../../app/options/parse-options.ts';
 import { uncomparedRelease } from '../../app/revisions/previous-release.ts';
 import { withBuilds } from '../../gates/suite/builds.ts';
+import { checkSlos } from '../../gates/suite/check-slos.ts';
 import { checkSteps } from '../../gates/suite/check-steps.ts';
 import { combineSuite, inputsOf } from '../../gates/suite/combine.ts';
 import { readSuite } from '../../gates/suite/file/read-suite.ts';
@@ -93,6 +94,7 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
       const suite = selectScenarios(all, names);
       if (flags.list) {
         await checkSteps(suite);
+        await checkSlos(all, suite);
         const listed = suite.scenarios.map(({ name }) => name);
         io.stdout.write(`${flags.json ? JSON.stringify(listed) : listed.join('\n')}\n`);
         return;
@@ -103,9 +105,10 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
       const ran =
         flags.combine !== undefined
           ? combineSuite(suite, flags.combine, { ...flags, inputs, isSelection })
-          : await withBuilds(suite, { ...flags, log: progress.log }, (builds) =>
-              runSuite(suite, { ...flags, ...progress, builds, isSelection }),
-            );
+          : await withBuilds(suite, { ...flags, log: progress.log }, async (builds) => {
+              await checkSlos(all, suite);
+              return runSuite(suite, { ...flags, ...progress, builds, isSelection });
+            });
       const { file, against, runs, maxRuns } = flags;
       const repeated = Object.entries({ file, against, runs, 'max-runs': maxRuns });
       const result = {

@@ -38,7 +38,7 @@ function expectAgreement(dir: string, code: number): void {
 const SWIM = ['nemesis', '--cluster', 'sim', '--protocol', 'swim', '--members', '3', '--time', '3s', '--seed', '1'];
 beforeAll(async () => {
   writeFileSync(at('tight.yaml'), 'bytes_per_member_second: "< 1"');
-  writeFileSync(at('not-due.yaml'), 'merge_ms.max: "< 1s"');
+  writeFileSync(at('not-due.yaml'), 'refutation_ms.max: "< 1s"');
   await callCli(...SWIM, '--runs', '7', '--out', at('old'));
 }, 120_000);
 

@@ -10,9 +10,10 @@ import type { Statistic } from '../../model/results/measurements.ts';
  * `swim/bytes_per_member_second`. `kind`: one kind of message of a protocol, `swim.ping/bytes_per_member_second`.
  * `during`: operations that began during a fault of that type, `during:partition/delivery_ms`. `after`: what began at
  * the end of a fault of that type or of the load, `after:load/convergence_ms`. `phase`: the time without faults, with
- * or without client operations, `load/bytes_per_member_second` and `idle/bytes_per_member_second`.
+ * or without client operations, `load/bytes_per_member_second` and `idle/bytes_per_member_second`. `step`: the time
+ * after the step of that name, `after:grown/bytes_per_member_second`. No metric has both `after` and `step`.
  */
-export type ScopeKind = 'workload' | 'channel' | 'kind' | 'during' | 'after' | 'phase';
+export type ScopeKind = 'workload' | 'channel' | 'kind' | 'during' | 'after' | 'phase' | 'step';
 
 export interface MetricSpec {
   /** The key in SLO files and JSON. Released keys never change. */

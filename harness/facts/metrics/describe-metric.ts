@@ -11,6 +11,7 @@ export const SCOPE_FORMS: Readonly<Record<ScopeKind, { readonly form: string; re
     form: 'after:FAULT/, after:load/',
     selects: 'what began at the end of a fault of that type, or of the load',
   },
+  step: { form: 'after:STEP/', selects: 'the time after the step with `as: STEP`, and what began in it' },
   phase: { form: 'idle/, load/', selects: 'the time without faults: without client operations, or with them' },
 };
 

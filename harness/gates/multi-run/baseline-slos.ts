@@ -1,11 +1,12 @@
 /** Only the new build is held to SLOs. If the old one misses them too, the change is probably not the cause. */
 import { specOfName } from '../../facts/metrics/format-metric.ts';
 import { isRecoveryMetric } from '../../model/results/recoveries.ts';
+import { sloKey } from '../../slo/run-totals.ts';
 import { readValue } from '../../slo/run-values.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { meetsThreshold, parseSloThreshold } from '../../slo/threshold.ts';
 
-/** Returns a remark for each missed SLO whose threshold the old build missed too, by its name. */
+/** Returns a remark for each missed SLO whose threshold the old build missed too, by its `sloKey`. */
 export function missedByBaseline(
   { runs }: Pick<Summary, 'runs'>,
   { slos = [] }: Pick<Summary, 'slos'>,
@@ -22,7 +23,12 @@ export function missedByBaseline(
     const noun = isRecoveryMetric(metric) ? 'recoveries' : 'runs';
     return length === 0
       ? []
-      : [[metric, `the old build missed the threshold too, in ${length} of ${values.length} ${noun}`]];
+      : [
+          [
+            sloKey({ metric, threshold: text }),
+            `the old build missed the threshold too, in ${length} of ${values.length} ${noun}`,
+          ],
+        ];
   });
   return Object.fromEntries(remarks);
 }

@@ -39,8 +39,8 @@ const timesOf = (metric: RecoveryMetric, dots: Side['dots']): string[] =>
       : formatReading(metric, { low: of(dots.map(({ low }) => low)), high: of(dots.map(({ high }) => high)) }),
   );
 
-function dotChart(id: string, label: string, sides: readonly Side[], limitMs: number | undefined): Chart {
-  const endMs = 1.05 * maxOf([limitMs ?? 1, ...sides.flatMap(({ dots }) => dots.map(({ low }) => low))]);
+function dotChart(id: string, label: string, sides: readonly Side[], limitsMs: readonly number[]): Chart {
+  const endMs = 1.05 * maxOf([1, ...limitsMs, ...sides.flatMap(({ dots }) => dots.map(({ low }) => low))]);
   const [unit, size] = displayUnit('ms', endMs);
   const x = {
     type: 'quantitative',
@@ -72,7 +72,7 @@ function dotChart(id: string, label: string, sides: readonly Side[], limitMs: nu
     ];
   });
   const threshold = {
-    data: { values: limitMs === undefined ? [] : [{ x: limitMs / size }] },
+    data: { values: limitsMs.map((ms) => ({ x: ms / size })) },
     mark: { type: 'rule', color: THRESHOLD_COLOUR, strokeWidth: 2, strokeDash: [5, 3] },
     encoding: { x: { ...x, field: 'x' } },
   };
@@ -86,16 +86,16 @@ export function recoveryCharts(
 ): Markup | undefined {
   const shown = RECOVERY_METRICS.flatMap((metric) => {
     const after = sideOf(baseline && 'after', summary, metric);
-    const slo = summary.slos?.find((each) => each.metric === metric);
+    const slos = (summary.slos ?? []).filter((each) => each.metric === metric);
     const isRepeated = summary.conditions?.steps !== undefined && after.dots.length > after.runs;
-    if (!(slo || isRepeated) || after.dots.every(({ low }) => low === 0)) return [];
+    if (!(slos.length > 0 || isRepeated) || after.dots.every(({ low }) => low === 0)) return [];
     const sides = baseline === undefined ? [after] : [sideOf('before', baseline, metric), after];
-    return { metric, title: capitalize(specOfName(metric)?.title ?? metric), slo, sides };
+    return { metric, title: capitalize(specOfName(metric)?.title ?? metric), slos, sides };
   });
   if (shown[0] === undefined) return undefined;
-  const cards = shown.map(({ metric, title, slo, sides }) => {
-    const threshold = slo && parseSloThreshold(slo.threshold, 'ms');
-    const limitMs = threshold && 'value' in threshold ? threshold.value : undefined;
+  const cards = shown.map(({ metric, title, slos, sides }) => {
+    const thresholds = slos.map(({ threshold }) => parseSloThreshold(threshold, 'ms'));
+    const limitsMs = thresholds.flatMap((threshold) => ('value' in threshold ? threshold.value : []));
     const sentences = sides.map(({ name, dots }) => {
       const [middle, slowest] = timesOf(
         metric,
@@ -110,8 +110,8 @@ export function recoveryCharts(
       ...sentences,
       ...(hasCensored ? ['These times leave out ▶, which had not happened by then.'] : []),
     ].join(' ');
-    const legend = slo === undefined ? [] : [{ colour: THRESHOLD_COLOUR, text: `SLO: ${slo.threshold}`, line: [5, 3] }];
-    const chart = dotChart(`${prefix}recoveries-${metric}`, `${title}. ${caption}`, sides, limitMs);
+    const legend = slos.map(({ threshold }) => ({ colour: THRESHOLD_COLOUR, text: `SLO: ${threshold}`, line: [5, 3] }));
+    const chart = dotChart(`${prefix}recoveries-${metric}`, `${title}. ${caption}`, sides, limitsMs);
     return html`<div><h3>${title}</h3>${charts.compactFigure(chart, legend, caption)}</div>`;
   });
   const rows = shown.flatMap(({ metric, title, sides }) => {

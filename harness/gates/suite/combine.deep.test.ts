@@ -18,7 +18,7 @@ const combine = (...flags: string[]) => callCli('test', '--combine', 'parts', '-
 test.each([
   ['an SLO that is due in one scenario', `${CRASH}slo: { detection_ms.max: "< 9s" }`, 0],
   ['a missed SLO', `${CRASH}slo: { detection_ms.max: "< 1ms" }`, 3],
-  ['an SLO that is due nowhere', `${STEADY}slo: { detection_ms.max: "< 9s" }`, 2],
+  ['an SLO that is due nowhere', `${STEADY}slo: { refutation_ms.max: "< 9s" }`, 2],
   ['a violation', CRASH.replace('swim', 'textbook/swim').replace('kill: one', 'partition: true'), 1],
 ])('%s has the exit code of the single command', async (_, text, code) => {
   await runApart(text);

@@ -10,6 +10,7 @@ import { UserError } from '../../model/errors.ts';
 import { repeatsFault } from '../../model/plans/steps.ts';
 import { hasVariants, VARIANT_COUNT } from '../../plan/variants.ts';
 import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
+import { thresholdsByName } from '../../slo/slo-file.ts';
 import type { Gate, GateSide } from '../multi-run/gate.ts';
 import { type GateFlags, type PlannedGate, planGate } from '../multi-run/plan-gate.ts';
 import { withFollowUps } from './follow-up.ts';
@@ -85,7 +86,7 @@ export function checkSubjectIsNamed({ system, protocol, program, plan, scenario 
 /** Adds the text of the SLO file that is stored with each run. */
 export function loadedSlos(slos: LoadedSlos['slos']): LoadedSlos | undefined {
   if (slos.length === 0) return undefined;
-  return { slos, text: stringify(Object.fromEntries(slos.map(({ name, text }) => [name, text]))) };
+  return { slos, text: stringify(Object.fromEntries(thresholdsByName(slos))) };
 }
 
 async function planSeries({ subject: given, request }: GateSide, runs: number, write: (text: string) => void) {

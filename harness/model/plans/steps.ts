@@ -120,6 +120,8 @@ export const keysForMsOf = (plan: WithSteps): number | undefined => (repeatsFaul
 export const stepsByFault = (steps: readonly PlannedStep[] | undefined): Map<string, InjectStep> =>
   new Map(singleSteps(steps).flatMap((step) => (step.type === 'inject' ? step.faults.map((id) => [id, step]) : [])));
 
+export const nameOf = (step: PlannedStep): string | undefined => ('as' in step ? step.as : undefined);
+
 export const phaseOf = (step: PlannedStep): Phase | undefined => (step.type === 'inject' ? step.phase : undefined);
 
 export const waitsForLogs = (steps: readonly PlannedStep[] | undefined): boolean =>

@@ -13,13 +13,13 @@ export const RATE_KEYS = [
   ...BYTE_COUNTS.flatMap((count) => [meanKey(count), busiestKey(count), peakKey(count)]),
 ];
 
-const SCOPES: ScopeKind[] = ['channel', 'during', 'phase'];
+const SCOPES: ScopeKind[] = ['channel', 'during', 'step', 'phase'];
 const MEAN = meanKey('bytes');
 
 const LINES =
   'Over the `traffic` lines whose midpoint is before the end of the load, or whose end is, if polls compare data by reads that may not be local. ' +
   '`during:FAULT/` takes those that lie entirely within ' +
-  'faults of that type. `idle/` and `load/` take those that overlap no fault and begin at or after the end of bootstrap (where ' +
+  'faults of that type, and `after:STEP/` those that lie entirely between the end of a step with that name and the next start of one, if any. `idle/` and `load/` take those that overlap no fault and begin at or after the end of bootstrap (where ' +
   '`forming_ms` is not due or no member reports a status: once every member has started). Of these, `load/` has the lines whose midpoint is after the first data operation ' +
   `(any \`f\` but \`members\`) was invoked, and \`idle/\` those that end by then; \`idle/\` is not due if that operation came in the first ${MIN_IDLE_SECONDS} s`;
 const SAME_LINES = `Over the same lines as \`${MEAN}\``;

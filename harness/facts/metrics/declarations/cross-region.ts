@@ -10,7 +10,7 @@ const resolution = {
 };
 
 export const CROSS_REGION_METRICS: readonly MetricSpec[] = [
-  number(CROSS_REGION.bytes, 'bytes/s', ['during', 'phase'], {
+  number(CROSS_REGION.bytes, 'bytes/s', ['during', 'step', 'phase'], {
     title: 'cross-region bandwidth',
     doc: 'Payload bytes sent to other regions per member and second during the load.',
     sample:
@@ -20,13 +20,13 @@ export const CROSS_REGION_METRICS: readonly MetricSpec[] = [
     resolution,
     compared: [{ least: 10, mayLackBaseline: true, dependsOnPace: true }],
   }),
-  number(CROSS_REGION.wireBytes, 'bytes/s', ['during', 'phase'], {
+  number(CROSS_REGION.wireBytes, 'bytes/s', ['during', 'step', 'phase'], {
     title: 'cross-region wire bandwidth',
     doc: 'Bytes sent to other regions, with IP, UDP and TCP headers, per member and second during the load.',
     sample: `the wire bytes in \`sentTo\` for receivers outside the sender's region, divided by the total duration. ${SAME_COUNTS}`,
     resolution,
   }),
-  number(CROSS_REGION.fraction, 'share', ['during', 'phase'], {
+  number(CROSS_REGION.fraction, 'share', ['during', 'step', 'phase'], {
     title: 'cross-region fraction',
     doc: 'The fraction of the payload between members that went to another region during the load.',
     sample: `the payload for receivers outside the sender's region, divided by all payload in \`sentTo\`, or 0 if there is none. ${SAME_COUNTS}`,

@@ -28,7 +28,7 @@ function writePropagation(
   fraction: string,
   details: Partial<MetricSpec> = {},
 ): MetricSpec {
-  return distribution(name, 'ms', ['workload', 'channel', 'during'], {
+  return distribution(name, 'ms', ['workload', 'channel', 'during', 'step'], {
     title,
     operations: ['write', 'delete'],
     doc: `Time until ${fraction} of the members have an acknowledged write, or a newer version of its key.`,
@@ -98,7 +98,7 @@ export const DISSEMINATION_METRICS: readonly MetricSpec[] = [
     resolution: COUNTED,
     changed: MISSING_CHANGED,
   }),
-  distribution('broadcast_all_ms', 'ms', ['workload', 'channel', 'during'], {
+  distribution('broadcast_all_ms', 'ms', ['workload', 'channel', 'during', 'step'], {
     title: 'dissemination',
     operations: ['broadcast'],
     doc: 'Time until every other member has delivered an accepted broadcast.',
@@ -115,7 +115,7 @@ export const DISSEMINATION_METRICS: readonly MetricSpec[] = [
       { statistic: 'p95', least: 5 },
     ],
   }),
-  distribution('delivery_ms', 'ms', ['workload', 'channel', 'during'], {
+  distribution('delivery_ms', 'ms', ['workload', 'channel', 'during', 'step'], {
     title: 'delivery',
     operations: ['broadcast'],
     doc: 'Time until a member has delivered an accepted broadcast, for each member but the sender.',

@@ -14,7 +14,7 @@ const ENDED =
   'all client operations that ended, including reads of views and those sent to members that were down or paused';
 
 export const OPERATIONS_METRICS: readonly MetricSpec[] = [
-  distribution('operation_ms', 'ms', ['workload', 'during'], {
+  distribution('operation_ms', 'ms', ['workload', 'during', 'step'], {
     title: 'client latency',
     operations: 'any',
     doc: 'Time until a running member responds to a client operation. Refusals count in the error rate instead.',

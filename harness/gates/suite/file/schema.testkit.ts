@@ -207,7 +207,12 @@ export function suiteSchema() {
       ...stepDefinitions(),
       ...expectDefinitions(),
       slo: mapping(slo.properties, { patternProperties: slo.patternProperties }),
-      ...Object.fromEntries(Object.entries(slo.definitions).map(([id, threshold]) => [id, orOff(threshold)])),
+      ...Object.fromEntries(
+        Object.entries(slo.definitions).map(([id, threshold]) => [
+          id,
+          id.startsWith('one-') ? threshold : orOff(threshold),
+        ]),
+      ),
     },
   };
 }

@@ -5,11 +5,11 @@ import { readSloText } from '../../../app/options/read-slo.ts';
 import { createRegistry } from '../../../app/registry.ts';
 import { UserError, unknownName } from '../../../model/errors.ts';
 import { parseScope } from '../../../slo/scope.ts';
-import { canonicalSloName, parseSlo, type Slo } from '../../../slo/slo-file.ts';
+import { canonicalSloName, checkedList, notComparisonError, parseSlo, type Slo } from '../../../slo/slo-file.ts';
 import { atEntry } from './key-errors.ts';
 import { checkValueLength } from './limits.ts';
 import { pathFrom } from './paths.ts';
-import { type Entry, entriesOf, isEmpty, isOff, parseYaml, withCanonicalKeys, wrongType } from './yaml-tree.ts';
+import { type Entry, entriesOf, isEmpty, isOff, itemsOf, parseYaml, withCanonicalKeys } from './yaml-tree.ts';
 
 const EXAMPLE = '{ convergence_ms.max: "< 8s" }';
 
@@ -45,7 +45,7 @@ function overrideSlos(inherited: readonly Slo[], entries: readonly Entry[]) {
   }
   return {
     sharedSlos: inherited.filter(({ name }) => !overridden.has(name)),
-    slos: entries.filter(({ value }) => !isOff(value)).map(sloOf),
+    slos: entries.filter(({ value }) => !isOff(value)).flatMap(slosOf),
   };
 }
 
@@ -58,13 +58,18 @@ function readThresholds(entry: Entry, path: string): readonly Entry[] {
   throw new UserError(`${entry.where}: the SLO file sets no threshold`, path, `write a mapping such as ${EXAMPLE}`);
 }
 
-function sloOf(entry: Entry): Slo {
+function slosOf(entry: Entry): readonly Slo[] {
   const { key, where, value } = entry;
-  if (value.type !== 'scalar' || typeof value.value !== 'string') throw wrongType(entry, 'a comparison', '"< 10"');
-  checkValueLength(entry, value.text);
   // A custom subject's name is known only once it is built and loaded, so `slosForPlan` checks the names in scopes.
   const scope = parseScope(key.slice(0, Math.max(0, key.lastIndexOf('/'))));
   const channels = scope.kind === 'part' && /^[^:]+$/.test(scope.name) ? [scope.name] : [];
   const workloads = createRegistry().catalog.workloads.map(({ name }) => name);
-  return { ...parseSlo(key, value.text, where, { workloads, channels }), source: where };
+  const scopes = { workloads, channels };
+  const slos = (itemsOf(value).length > 0 ? itemsOf(value) : [value]).map((item) => {
+    const given = item.type === 'scalar' ? item.value : undefined;
+    if (typeof given !== 'string') throw notComparisonError(key, given, where, scopes);
+    checkValueLength(entry, given);
+    return { ...parseSlo(key, given, where, scopes), source: where };
+  });
+  return checkedList(slos, where);
 }

@@ -2,6 +2,7 @@
 import { Document, isMap, isScalar, Pair, parseDocument, Scalar, YAMLMap } from 'yaml';
 import { installedPrefix } from '../../../app/execution/self-command.ts';
 import { wrapped } from '../../../app/text/terminal-text.ts';
+import { thresholdsByName } from '../../../slo/slo-file.ts';
 import type { Scenario, Suite } from '../suite.ts';
 import { type StandardScenarios, supportedOf } from './alternatives.ts';
 import { layOut } from './lay-out.ts';
@@ -149,7 +150,7 @@ function applyProposal(document: Document, entry: YAMLMap, scenario: Scenario, p
   if (slos.length > 0) {
     const map = ownMap(document, entry, 'slo');
     // These come from an SLO file.
-    for (const { name, text } of scenario.slos) if (!map.has(name)) map.set(name, text);
+    for (const [name, written] of thresholdsByName(scenario.slos)) if (!map.has(name)) map.set(name, written);
     setThresholds(map, slos);
   }
   for (const { property } of expect) {
