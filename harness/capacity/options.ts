@@ -4,6 +4,7 @@ import { parseProtocols } from '../app/options/parse-options.ts';
 import type { PlanOptions } from '../app/options/plan-from-options.ts';
 import { readSlo, slosForPlan } from '../app/options/read-slo.ts';
 import type { BackendOptions } from '../app/options/run-options.ts';
+import { asFlag, refuseUnusedOptions } from '../app/options/unused-options.ts';
 import type { Subject, SystemSubject } from '../app/subjects/subject.ts';
 import { UserError } from '../model/errors.ts';
 import type { Plan } from '../model/plan.ts';
@@ -108,6 +109,7 @@ export function checkConflicts(options: CapacityOptions): void {
       String(options[unused]),
       'add --system redis, or leave it out',
     );
+  refuseUnusedOptions({ context: options.context, cluster: options.cluster }, { spell: asFlag });
   if (options.fit !== undefined && options.fit.length < MIN_SIZES) {
     const hint = `give at least ${MIN_SIZES}: the largest tests the fit on the others`;
     throw new UserError('--fit has too few sizes', options.fit.join(','), hint);

@@ -233,6 +233,11 @@ it.each<[string, RunOptions]>([
   ).toEqual([]);
 });
 
+it('rejects a rollout that is to extend the run of an attached cluster', async () => {
+  const attached = { system: 'examples/my-system.mjs', attach: 'prod', rollout: 'same-address,extend' };
+  await expect(preparedRun(attached)).rejects.toThrow('--rollout extend');
+});
+
 it('has a sample for every option that is parsed', () => {
   expect(OPTION_NAMES.filter((name) => !(name in RUN))).toEqual(['signal']);
 });

@@ -260,8 +260,8 @@ export const OPTION_GROUPS = {
       'startCluster',
     ]),
     namespace: text('<name>', 'Kubernetes namespace (default: that of the kubectl context)', ATTACHED),
-    partitionClients: toggle("partition the project's other containers too", ['subject', 'cliOnly']),
-    allowUnconverged: toggle('start even if members disagree', ['subject', 'cliOnly']),
+    partitionClients: toggle("partition the project's other containers too", ['subject', 'cliOnly', 'needsAttach']),
+    allowUnconverged: toggle('start even if members disagree', ['subject', 'cliOnly', 'needsAttach']),
     allowDataLoss: toggle('kill and replace members even if their data may not survive', ATTACHED),
     ipv4Only: toggle(
       'allow packet faults on dual-stack members, which must not talk to each other over IPv6',

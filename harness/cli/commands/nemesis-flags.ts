@@ -3,6 +3,7 @@ import type { Command } from '@commander-js/extra-typings';
 import { flagOf } from '../../app/options/aliases.ts';
 import { helpOf, OPTION_GROUPS, type OptionName, PROCESS_FAULTS, RUN_OPTIONS } from '../../app/options/run-options.ts';
 import type { ParsedOptions } from '../../app/options/run-request.ts';
+import { asFlag, refuseUnusedOptions } from '../../app/options/unused-options.ts';
 import type { Sweep } from '../../gates/sweep/parse-sweep.ts';
 import { UserError } from '../../model/errors.ts';
 import type { RequestedFault } from '../../plan/plan-request.ts';
@@ -49,18 +50,16 @@ export function addNemesisFlags(command: Command): () => RequestedFault[] {
   return faults;
 }
 
-/** Throws a UserError if the flags do not say how often to run, and against what. */
+/** Throws a UserError if the flags do not say how often to run and against what, or if one has no effect. */
 export function checkRepetitionFlags(options: ParsedOptions, sweep: Sweep | undefined): void {
   if (sweep !== undefined) checkSweepFlags(options);
-  const { against, maxRuns, parallel, runs, baseline } = options;
-  checkBreak(options, (runs ?? against ?? baseline ?? sweep) !== undefined);
+  const { against, runs, baseline } = options;
+  const isSingleRun = (runs ?? against ?? baseline ?? sweep) === undefined;
+  checkBreak(options, !isSingleRun);
   const conflict = against && (['baseline', 'attach', 'capture'] as const).find((name) => options[name] !== undefined);
   if (conflict)
     throw new UserError('--against cannot be combined with this flag', flagOf(conflict), 'leave one of them out');
-  if (maxRuns !== undefined && against === undefined)
-    throw new UserError('--max-runs has no effect without --against', String(maxRuns), 'use --runs, or add --against');
-  if (parallel !== undefined && (runs ?? against ?? baseline ?? sweep) === undefined)
-    throw new UserError('--parallel has no effect on a single run', String(parallel), 'add --runs 10, or leave it out');
+  refuseUnusedOptions(options, { isSingleRun, spell: asFlag });
 }
 
 function checkSweepFlags(options: ParsedOptions): void {

@@ -13,6 +13,7 @@ import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
 import { thresholdsByName } from '../../slo/slo-file.ts';
 import type { Gate, GateSide } from '../multi-run/gate.ts';
 import { type GateFlags, type PlannedGate, planGate } from '../multi-run/plan-gate.ts';
+import { checkProfile } from './file/unused-keys.ts';
 import { withFollowUps } from './follow-up.ts';
 import { withRotatedVictims } from './rotate-victims.ts';
 import { runCountsOf } from './run-counts.ts';
@@ -48,6 +49,7 @@ export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Pr
   checkSubjectIsNamed(options);
   const seed = options.seed ?? (options.plan === undefined ? flags.seed : undefined);
   const { subject, request, protocols } = await resolveOptions({ ...options, seed });
+  const unused = checkProfile(scenario, subject);
   // The few runs that suffice for SLOs could never show a significant difference.
   const fewest = against === undefined ? 1 : GATE_DEFAULTS.runs;
   const runs = flags.runs ?? Math.max(request.runs ?? (hasVariants(options) ? VARIANT_COUNT : DEFAULT_RUNS), fewest);
@@ -67,7 +69,11 @@ export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Pr
     parallel: request.parallel,
     isRepeated: repeatsFault(plan) || undefined,
     after: { planOf, target: { ...target, slo: loadedSlos(slos) } },
-    notes: [...planned.notes, ...slos.flatMap(({ remark }) => (remark === undefined ? [] : `note: ${remark}`))],
+    notes: [
+      ...unused,
+      ...planned.notes,
+      ...slos.flatMap(({ remark }) => (remark === undefined ? [] : `note: ${remark}`)),
+    ],
   };
   const counted = flags.runs === undefined && {
     ...runCountsOf(drawn, request.runs),

@@ -16,6 +16,8 @@ export interface Scenario {
   readonly source: string;
   /** The file's options, overridden by the scenario's. Paths are relative to the current directory. */
   readonly options: Omit<RunOptions, 'slo' | 'out' | 'signal'>;
+  /** The names of the options that come from the top of the file. */
+  readonly inherited?: readonly string[];
   /** The file's SLOs that the scenario does not override. They apply only where they are due. */
   readonly sharedSlos: readonly Slo[];
   readonly slos: readonly Slo[];

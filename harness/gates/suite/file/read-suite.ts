@@ -17,6 +17,7 @@ import { checkScenarioCount, createTotalsCheck } from './limits.ts';
 import { type Options, optionsOf } from './options.ts';
 import { withResolvedPaths } from './paths.ts';
 import { createSloReader } from './slos.ts';
+import { checkKeysAreUsed } from './unused-keys.ts';
 import { upgradeOf, withFirstPath } from './upgrade.ts';
 import {
   type Entry,
@@ -54,6 +55,7 @@ export function readSuite(path?: string): Suite {
 
 export function parseSuite(text: string, path: string): Suite {
   const { build, scenarios, scenariosAt } = parseFile(text, path);
+  checkKeysAreUsed(scenarios);
   if (scenarios.length > 0) return { path, build, scenarios };
   throw new UserError(`${scenariosAt}: there are no scenarios`, undefined, `write scenarios: ${SCENARIOS_EXAMPLE}`);
 }
@@ -94,8 +96,10 @@ export function parseFile(text: string, path: string, base = dirname(path)) {
     const entries = entry === undefined ? [] : entriesOf(entry, '{ members: 5 }');
     const options = optionsOf(place === PLACES.scenario ? withFirstPath(entries) : entries, place, inherited);
     const upgrade = upgradeOf(entries, options);
+    const own = entries.map(({ key }) => place.options.get(key)?.name);
     return {
       options: withResolvedPaths(options, base),
+      inherited: Object.keys(options).filter((name) => !own.includes(name)),
       ...(upgrade && { upgrade }),
       ...slosOf(find(entries, 'slo'), inheritedSlos),
       expect: expectationsOf(find(entries, 'expect')),
@@ -217,7 +221,11 @@ function inheritedSubject(section: SectionName, shared: Options, own: readonly s
   const hasBackend = shared.system !== undefined && shared.cluster !== 'auto';
   // Released files can have regions for a protocol's scenarios, which must not change its sizes and estimates.
   const network = section === 'capacity' && shared.system !== undefined ? [...NETWORK, 'congestionControl'] : [];
-  const names = [...KINDS, ...DETAILS, ...network].filter((name) => name !== 'cluster' || hasBackend);
+  // No section attaches, so the context of an attached cluster is not for them.
+  const hasContext = shared.attach === undefined || shared.cluster === 'kubernetes' || own.includes('cluster');
+  const names = [...KINDS, ...DETAILS, ...network].filter(
+    (name) => (name !== 'cluster' || hasBackend) && (name !== 'context' || hasContext),
+  );
   return Object.fromEntries(Object.entries(shared).filter(([name]) => names.includes(name)));
 }
 

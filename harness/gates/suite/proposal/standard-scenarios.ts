@@ -2,6 +2,7 @@
 
 import { AdapterSupport, whyUnsupported } from '../../../adapters/adapter-support.ts';
 import { clusterOf } from '../../../app/cluster-registry.ts';
+import { asFlag, refuseUnusedOptions } from '../../../app/options/unused-options.ts';
 import { isAdapter, isBuiltIn } from '../../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../../app/subjects/subject.ts';
 import type { Requirement } from '../../../clusters/requirements.ts';
@@ -22,13 +23,22 @@ const LARGER_CLUSTER = 5;
 
 export const planOptions = (options: Options) =>
   planScenario(
-    { name: 'standard', options, source: SUITE_FILE, sharedSlos: [], slos: [], expect: [] },
+    {
+      name: 'standard',
+      options,
+      inherited: Object.keys(options),
+      source: SUITE_FILE,
+      sharedSlos: [],
+      slos: [],
+      expect: [],
+    },
     { seed: 'init', runs: 1, log: () => undefined },
   );
 
 /** Adds what keeps a suite short: the simulator for protocols, and shortened timeouts for real processes. */
 export async function withDefaults(given: Options): Promise<Options> {
   const { subject } = await resolveOptions(given);
+  refuseUnusedOptions(given, { subject, spell: asFlag });
   const cluster = given.cluster ?? (subject.simulation.isSimulated ? 'sim' : undefined);
   const { after } = await planOptions({ ...given, cluster });
   const { members, channels } = after.planOf(1);
