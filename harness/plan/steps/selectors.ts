@@ -4,7 +4,6 @@ import { tcpFault } from '../../../nemesis/tcp-fault.ts';
 import { UserError, unknownName } from '../../model/errors.ts';
 import type { NemesisContext } from '../../model/nemesis.ts';
 import type { Selection, Selector, WaitStep } from '../../model/plans/steps.ts';
-import { nameList } from '../../util/member-names.ts';
 import { split } from '../../util/rng.ts';
 import type { RequestedInjection, RequestedSelection, RequestedTargets, RequestedWait } from './requested-steps.ts';
 
@@ -69,12 +68,12 @@ function selectorOf({ targets, except }: RequestedTargets, known: KnownNames, of
   return { ...partOf(targets, known, ofRole), ...(except && { except: partOf(except, known, 'all') }) };
 }
 
-function partOf(requested: TargetSpec, known: KnownNames, ofRole: string): Selector {
+function partOf(requested: TargetSpec, known: KnownNames, ofRole: string, hasAmount = false): Selector {
   const { members, roles, labels } = known;
   const targets = expandRegions(requested, known);
   const amount = (howMany: string) => (howMany === 'all' ? {} : { howMany });
   if (targets.type === 'role')
-    return { ...partOf({ type: 'names', names: [targets.role] }, known, 'all'), ...amount(targets.howMany) };
+    return { ...partOf({ type: 'names', names: [targets.role] }, known, 'all', true), ...amount(targets.howMany) };
   if (targets.type !== 'names') {
     chooseVictims(targets, members, split('', 'fits'), 'the step');
     return amount(describeTargets(targets));
@@ -88,7 +87,9 @@ function partOf(requested: TargetSpec, known: KnownNames, ofRole: string): Selec
     const hint = `name its member first, with a step { pick: ${other}, as: NAME }`;
     throw new UserError('a list of targets cannot have a role', describeTargets(targets), hint);
   }
-  const choices = [nameList(members), ...roles, ...labels, 'one', 'minority', 'majority', 'all'];
-  const hint = `write ${choices.join(', ')}, or the name that an earlier step gives with as`;
+  const isInList = targets.names.length > 1;
+  const amounts = isInList || hasAmount ? [] : ['one', 'minority', 'majority', 'all'];
+  const choices = [members[0], ...(isInList ? [] : roles), ...labels, ...amounts];
+  const hint = `write ${choices.join(', ')}, or the name that an earlier step gives with as; members are ${members[0]} to ${members.at(-1)}`;
   throw unknownName('unknown target', other, [...roles, ...labels, ...members], hint);
 }
