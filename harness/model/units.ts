@@ -2,6 +2,7 @@
  * Parses values with units: `500ms`, `30s`, `1mbit`, `10%` or `0.1`, `6/min`. Every parser throws UserError on invalid
  * input.
  */
+import { listed } from '../util/format.ts';
 import { warnOnce } from '../util/warn-once.ts';
 import { UserError } from './errors.ts';
 import { durationMs, scaleOf, splitQuantity, UNITS } from './quantities.ts';
@@ -21,17 +22,23 @@ export function parseDuration(
   options: { suggestedUnit?: 'ms' | 's'; min?: number; max?: number; signed?: boolean } = {},
 ): number {
   const [number, unit] = splitQuantity(text);
-  const value = unit === '' ? number : durationMs(text);
-  if (Number.isNaN(value))
-    throw new UserError(`${label} is not a duration`, text, 'write a number and a unit: 500ms, 30s or 1m30s');
-  if (unit === '' && value !== 0) throw missingUnitError(text, label, options.suggestedUnit ?? 'ms');
-  const min = options.min ?? (options.signed ? Number.NEGATIVE_INFINITY : 0);
-  const max = options.max ?? 24 * 3_600_000;
-  if (value < min || Math.abs(value) > max) {
-    const lowest = Number.isFinite(min) ? min : -max;
-    const hint = `use a duration from ${durationText(lowest)} to ${durationText(max)}`;
-    throw new UserError(`${label} is out of range`, text, hint);
+  const { suggestedUnit = 'ms', max = 24 * 3_600_000, min = options.signed ? -max : 0 } = options;
+  const isInRange = (ms: number): boolean => ms >= min && ms <= max;
+  const value = unit === '' ? number * UNITS.ms[suggestedUnit] : durationMs(text);
+  if (Number.isNaN(value)) {
+    const examples = ['500ms', '30s', '1m30s'].filter((example) => isInRange(durationMs(example)));
+    throw new UserError(
+      `${label} is not a duration`,
+      text,
+      `write a number and a unit, such as ${listed(examples, 'or')}`,
+    );
   }
+  const lacksUnit = unit === '' && value !== 0;
+  if (!isInRange(value)) {
+    const hint = `use a duration from ${durationText(min)} to ${durationText(max)}`;
+    throw new UserError(`${label} ${lacksUnit ? 'has no unit' : 'is out of range'}`, text, hint);
+  }
+  if (lacksUnit) throw missingUnitError(text, label, suggestedUnit);
   return value;
 }
 
@@ -88,7 +95,8 @@ export function parseRate(text: string, label: string, options: { suggestedUnit?
   const value = (number * 1000) / Math.round(1000 / scaleOf(unit || '/s', '1/s'));
   const max = options.max ?? 1e6;
   if (!(value > 0 && value <= max)) {
-    throw new UserError(`${label} is not a rate above 0 and up to ${max}/s`, text, 'write it as 10/s or 6/min');
+    const hint = `write it as ${options.suggestedUnit === undefined ? '10/s or ' : ''}6/min`;
+    throw new UserError(`${label} is not a rate above 0 and up to ${max}/s`, text, hint);
   }
   if (unit === '' && options.suggestedUnit !== undefined) throw missingUnitError(text, label, options.suggestedUnit);
   return value;

@@ -35,3 +35,11 @@ export function nextNames(names: readonly string[], count: number): string[] {
   }
   return fresh;
 }
+
+/** Returns the members of a range such as `n1..n3` or `n1–3`, or undefined if the text is none. */
+export function namesInRange(text: string): string[] | undefined {
+  const [, prefix, first, last] = /^(.*?\D)(\d{1,4}) *(?:\.{2,3}|–) *(?:\1)?(\d{1,4})$/.exec(text) ?? [];
+  if (prefix === undefined) return undefined;
+  const [low = 0, high = 0] = [Number(first), Number(last)].sort((a, b) => a - b);
+  return Array.from({ length: high - low + 1 }, (_, index) => `${prefix}${low + index}`);
+}

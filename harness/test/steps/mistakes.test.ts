@@ -17,7 +17,7 @@ function plan(...steps: string[]) {
 it.each([
   ['kil: one', 'did you mean kill?'],
   ['kill one', 'write kill: one'],
-  ['wait: 2s', 'until or sleep'],
+  ['wait: 2s', 'did you mean sleep?'],
   ['for: 2s', 'remove the - before it'],
   ['{ kill: one, pause: one }', 'begin each with its own -'],
   ['{ kill: one, from: n1 }', 'its keys are: for, as'],

@@ -11,6 +11,7 @@ import {
   type RequestedWait,
   type StepBody,
 } from '../../../plan/steps/requested-steps.ts';
+import { didYouMean } from '../../../util/did-you-mean.ts';
 import { sumOf } from '../../../util/statistics.ts';
 import { labelOf, parseInjection } from './parse-injection.ts';
 import { MODIFIERS, STEP_KINDS, type StepKind } from './step-kinds.ts';
@@ -21,16 +22,22 @@ export const ITEM_LINES = new WeakMap<readonly unknown[], readonly string[]>();
 
 const SYNONYMS: ReadonlyMap<string, string> = new Map(
   Object.entries({
-    wait: 'until or sleep',
     crash: 'kill',
     isolate: 'partition',
     start: 'heal',
     resume: 'heal',
+    recover: 'heal',
+    repair: 'heal',
+    restore: 'heal',
     parallel: 'together',
     choose: 'oneOf',
     downgrade: 'rollback',
     loop: 'repeat',
   }),
+);
+
+const KEY_SYNONYMS: ReadonlyMap<string, string> = new Map(
+  Object.entries({ duration: 'for', timeout: 'within', target: 'at', name: 'as', protocol: 'transport' }),
 );
 
 export function parseSteps(given: unknown): readonly RequestedStep[] {
@@ -99,25 +106,36 @@ function kindOf(fields: Fields): readonly [string, StepKind] {
   const keys = Object.keys(fields);
   const [key = '', second] = keys.filter((one) => STEP_KINDS.has(one) && !(one === 'steps' && keys.length > 1));
   const kind = STEP_KINDS.get(key);
-  if (kind === undefined) throw unknownStep(keys.find((one) => !Object.hasOwn(MODIFIERS, one)) ?? keys[0] ?? '');
+  if (kind === undefined) {
+    const given = keys.find((one) => !Object.hasOwn(MODIFIERS, one)) ?? keys[0] ?? '';
+    throw unknownStep(given, fields[given]);
+  }
   if (second !== undefined) {
     const hint = keys.includes('repeat') ? 'put what is repeated under steps' : 'begin each with its own -';
     throw new UserError('these are two steps in one', `${key} and ${second}`, hint);
   }
   const extra = keys.find((one) => one !== key && !kind.keys.some((known) => known === one));
   if (extra === undefined) return [key, kind];
+  if (/^ports?$/i.test(extra) && kind.nemesis !== undefined) {
+    const hint = `remove it${kind.keys.includes('transport') ? ', or write transport: udp' : ''}`;
+    throw new UserError('a fault cannot select a port', extra, hint);
+  }
   const hint = kind.keys.length === 0 ? 'remove it' : `its keys are: ${kind.keys.join(', ')}`;
-  throw unknownName(`${key} does not take this key`, extra, kind.keys, hint);
+  const meant = kind.keys.find((known) => known === KEY_SYNONYMS.get(extra));
+  const guess = meant === undefined ? didYouMean(extra, kind.keys) : `did you mean ${meant}? `;
+  throw new UserError(`${key} does not take this key`, extra, guess + hint);
 }
 
-function unknownStep(given: string): UserError {
+function unknownStep(given: string, value: unknown): UserError {
   const [word = '', ...rest] = given.split(/[ :]+/);
   const error = (hint: string) => new UserError('unknown step', given, hint);
   if (STEP_KINDS.has(word) && rest.length > 0) return error(`write ${word}: ${rest.join(' ').slice(0, 40)}`);
   if (Object.hasOwn(MODIFIERS, given)) return error('this key belongs to another step, so remove the - before it');
+  if (word === 'wait' && value === true) return error('write sleep: 2s, or wait for a condition with until');
+  if (word === 'wait') return error(`did you mean ${/^\d/.test(shown(value)) ? 'sleep' : 'until'}?`);
   if (SYNONYMS.has(word)) return error(`did you mean ${SYNONYMS.get(word)}?`);
   const others = [...STEP_KINDS].flatMap(([name, { nemesis }]) => (nemesis ? [] : name));
-  const hint = `write a fault, such as kill or partition, or ${others.join(', ')}`;
+  const hint = `steps are faults, such as kill or partition, and ${others.join(', ')}`;
   return unknownName('unknown step', given.slice(0, 80), [...STEP_KINDS.keys()], hint);
 }
 
