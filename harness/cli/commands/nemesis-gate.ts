@@ -1,7 +1,7 @@
 /** `nemesis --against`: runs two builds side by side, and prints their comparison. */
 
 import { publishDirectory } from '../../app/execution/latest-link.ts';
-import { readSloForRuns } from '../../app/options/read-slo.ts';
+import { readSloForRuns } from '../../app/options/read-slo-for-runs.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { type GateSide, runGate } from '../../gates/multi-run/gate.ts';
 import { gateDirectories } from '../../gates/multi-run/output-files.ts';

@@ -4,7 +4,7 @@ import type { Setting } from '../../../impl/protocol.ts';
 import { createOutputDirectory, writeOutputFiles } from '../../app/execution/files.ts';
 import { checkByzantineClaims } from '../../app/options/byzantine-claims.ts';
 import { checkPlacement, resolvePlacement } from '../../app/options/plan-from-options.ts';
-import { readSloForRuns } from '../../app/options/read-slo.ts';
+import { readSloForRuns } from '../../app/options/read-slo-for-runs.ts';
 import type { ParsedOptions, RunRequest } from '../../app/options/run-request.ts';
 import { subjectOf } from '../../app/subjects/choose-subject.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
