@@ -32,6 +32,9 @@ const CONFLICTS = [
   /fault to change/,
   /only a new member can reuse an address/,
   /converged is about all running members/,
+  /removes the last member/,
+  /cannot be chosen among/,
+  /an earlier fault keeps one from running/,
 ];
 
 const hintOf = ({ message }: UserError): string => message.replace(/^.*?(\(given: .*?\))?; /, '');
