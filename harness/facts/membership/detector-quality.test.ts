@@ -380,6 +380,7 @@ describe('accuracy', () => {
     unrefuted: [],
   };
   const mistakes = (count: number, observers: number) => ({
+    falseSuspicions: count,
     falsePositives: count,
     flaps: count,
     markedDead: count,

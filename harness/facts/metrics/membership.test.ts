@@ -167,7 +167,7 @@ describe('rejoin', () => {
     const fixture = restarted().marks('n1', 'n4', { 2000: 'dead', 6000: 'alive' });
     fixture.marks('n2', 'n4', { 5500: 'dead', 6100: 'alive' });
     expect(fixture.mistakes()).toEqual([0, 0]);
-    expect(fixture.marks('n3', 'n4', { 7500: 'dead' }).mistakes()).toEqual([1, 0]);
+    expect(fixture.marks('n3', 'n4', { 7500: 'dead' }).mistakes()).toEqual([1, 1]);
   });
 });
 
@@ -177,21 +177,21 @@ describe('mistakes', () => {
     fixture.marks('n2', 'n4', { 3000: 'dead', 5000: 'alive' }).marks('n3', 'n4', { 4500: 'dead', 6000: 'alive' });
     expect(fixture.mistakes()).toEqual([1, 1]);
     fixture.marks('n1', 'n4', { 6500: 'dead' }).marks('n1', 'n3', { 3000: 'dead' });
-    expect(fixture.mistakes()).toEqual([3, 1]);
+    expect(fixture.mistakes()).toEqual([3, 3]);
   });
 
   it('include what spreads by gossip within one side after a partition', () => {
     const fixture = formed(HALVES).marks('n1', 'n4', { 3000: 'dead', 7000: 'alive' });
-    expect(fixture.marks('n3', 'n4', { 6800: 'dead', 7500: 'alive' }).mistakes()).toEqual([1, 0]);
+    expect(fixture.marks('n3', 'n4', { 6800: 'dead', 7500: 'alive' }).mistakes()).toEqual([1, 1]);
     expect(fixture.read('merge_ms.max')?.value).toBe(2500);
-    expect(fixture.marks('n2', 'n4', { 8600: 'dead', 9000: 'alive' }).mistakes()).toEqual([2, 0]);
+    expect(fixture.marks('n2', 'n4', { 8600: 'dead', 9000: 'alive' }).mistakes()).toEqual([2, 2]);
     // The views had not stayed right.
     expect(fixture.read('merge_ms.max')?.value).toBe(4000);
   });
 
   it('include a mark at the same moment as one that a partition caused', () => {
     const fixture = formed(partition(['n1'], ['n4']));
-    expect(fixture.marks('n1', 'n4', { 3000: 'dead' }).marks('n3', 'n4', { 3000: 'dead' }).mistakes()).toEqual([1, 0]);
+    expect(fixture.marks('n1', 'n4', { 3000: 'dead' }).marks('n3', 'n4', { 3000: 'dead' }).mistakes()).toEqual([1, 1]);
   });
 
   it('are divided by the time in which members were up and not leaving', () => {
@@ -201,14 +201,14 @@ describe('mistakes', () => {
 
   it.each([HALVES, partition(['n1'], ['n4'])])('include a mark over a healthy link during a partition', (fault) => {
     const fixture = formed(fault).marks('n1', 'n4', { 3000: 'dead', 5100: 'alive' });
-    expect(fixture.marks('n3', 'n4', { 3500: 'dead', 5200: 'alive' }).mistakes()).toEqual([1, 0]);
+    expect(fixture.marks('n3', 'n4', { 3500: 'dead', 5200: 'alive' }).mistakes()).toEqual([1, 1]);
     expect(fixture.read('refutation_ms.max')).toMatchObject({ count: 2, value: 1700 });
   });
 
   it('exclude the timeouts of an observer that has just resumed', () => {
     const fixture = formed().member('n1', 2000, 'pause').member('n1', 5000, 'resume');
     expect(fixture.marks('n1', 'n2', { 5001: 'dead', 5100: 'alive' }).mistakes()).toEqual([0, 0]);
-    expect(fixture.marks('n1', 'n3', { 6500: 'dead' }).mistakes()).toEqual([1, 0]);
+    expect(fixture.marks('n1', 'n3', { 6500: 'dead' }).mistakes()).toEqual([1, 1]);
   });
 
   it.each([
@@ -216,7 +216,7 @@ describe('mistakes', () => {
     [0.6, 0],
   ])('at a loss rate of %d number %d', (probability, count) => {
     const fixture = formed({ id: 'l', type: 'loss', links: 'all', probability, atMs: 2000, untilMs: 5000 });
-    expect(fixture.marks('n1', 'n2', { 3000: 'dead' }).mistakes()).toEqual([count, 0]);
+    expect(fixture.marks('n1', 'n2', { 3000: 'dead' }).mistakes()).toEqual([count, count]);
   });
 });
 

@@ -100,7 +100,7 @@ test('a missed SLO says whether the old build missed it too', () => {
     missedByBaseline(sidesOf([0, lost].map((lost_keys) => [{ figures: { lost_keys } }, {}]))[0], { slos: [SLO] });
   expect([0, 1].map(remarksWith)).toEqual([
     {},
-    { lost_keys: 'the old build missed the threshold too, in 1 of 2 runs' },
+    { 'lost_keys <= 0': 'the old build missed the threshold too, in 1 of 2 runs' },
   ]);
 });
 
