@@ -398,7 +398,7 @@ describe('accuracy', () => {
     [
       'counts suspicions and false positives apart',
       trio().marks('n1', 'n3', { 2000: 'suspect', 3000: 'dead', 3400: 'alive', 6000: 'suspect', 6200: 'alive' }),
-      { falseSuspicions: 2, ...mistakes(1, 1), longest: 'n1 400', refuted: [1400, 200] },
+      { ...mistakes(1, 1), falseSuspicions: 2, longest: 'n1 400', refuted: [1400, 200] },
     ],
     [
       'counts mistakes that overlap once',
