@@ -5,7 +5,7 @@
 
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { hitsColdStart, isFounding } from '../../nemesis/discovery.ts';
-import { drainMs, isGraceful, isPermanent, type PlannedFault } from '../../nemesis/registry.ts';
+import { drainMs, effectOf, isGraceful, isPermanent, type PlannedFault } from '../../nemesis/registry.ts';
 import {
   coveredLength,
   mergeIntervals,
@@ -86,7 +86,8 @@ function shortCrashes(context: PlanContext, channel: CheckedChannel): ShortWindo
 function shortStepCrashes(plan: Plan, protocols: readonly AnyDeclaration[], cluster: string): ShortWindow[] {
   const waits = singleSteps(plan.steps).filter((step) => step.type === 'wait');
   const stepOf = stepsByFault(plan.steps);
-  const crashes = plan.faults.filter((fault) => needsDetection(fault) && !isGraceful(fault));
+  const isCrash = (fault: PlannedFault): boolean => !isGraceful(fault) && effectOf(fault).process !== 'leave';
+  const crashes = plan.faults.filter((fault) => needsDetection(fault) && isCrash(fault));
   const mayLast = (fault: PlannedFault): boolean => waits.length > 0 && stepOf.get(fault.id)?.forMs === undefined;
   if (waits.some(({ until }) => until === 'detected') || plan.faults.some(isPermanent) || crashes.some(mayLast))
     return [];

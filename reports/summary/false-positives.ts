@@ -123,8 +123,11 @@ function describeRecovery(episode: Episode, last: number, recoveries: readonly M
     const ended = episode.reduce((max, { until }) => Math.max(max, until), 0);
     return `The last wrong view was corrected at ${seconds(ended)}.`;
   }
-  const { partition, time } = recovery;
-  return `The cluster had recovered at ${seconds(time[1])}, ${seconds(time[1] - partition.until)} after ${faultName(partition.kind, partition.id)} ended.`;
+  const { partition, window, time, after } = recovery;
+  // No view can be right while another partition or a crash lasts.
+  const ended =
+    window.start > partition.until ? 'the last partition or crash' : faultName(partition.kind, partition.id);
+  return `The cluster had recovered at ${seconds(time[1])}, ${seconds(after)} after ${ended} ended.`;
 }
 
 function between(first: number, last: number): string {

@@ -122,7 +122,7 @@ test('a killed series resumes to the result of one that was not, and is then clo
 });
 
 test.each([
-  [['--max-runs', '20'], 'no effect without --against'],
+  [['--max-runs', '20'], 'no effect without a comparison'],
   [['--parallel', '2'], 'no effect on a single run'],
   [['--against', 'probeIntervalMs=400', '--max-runs', '5'], 'below --runs'],
   [['--against', 'probeIntervalMs=400', '--baseline', 'old'], 'cannot be combined'],

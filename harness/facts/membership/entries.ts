@@ -31,7 +31,7 @@ export type Lives = ReadonlyMap<string, number>;
 export interface EntrySource {
   /** Returns the size over time of the view of each process. */
   sizes(): ViewSize[];
-  /** Returns the ghosts in the views of the `observers`' latest processes. */
+  /** Returns the ghosts in the views of the `observers`' latest processes at that time. */
   ghostsAt(time: number, observers: Iterable<string>, running: Lives): Iterable<Ghost>;
   /** Returns how many departed members and old incarnations some view ever had. */
   countDeparted(time: number, running: Lives): number;

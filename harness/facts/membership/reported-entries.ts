@@ -64,9 +64,10 @@ export class ReportedEntries implements EntrySource {
     for (const entry of this.viewAt(observer, time)) this.add(observer, { ...entry, status: 'removed', time });
   }
 
-  /** Returns the entries of the observer's latest process. */
+  /** Returns the entries of the observer's latest process at that time. */
   viewAt(observer: string, time: number): Entry[] {
-    const view = this.#views.get(this.#lastUptime(observer))?.values() ?? [];
+    const uptime = this.#timeline.actualUptimes.get(observer)?.findLast(({ from }) => from <= time);
+    const view = this.#views.get(uptime ?? this.#lastUptime(observer))?.values() ?? [];
     return [...view].map((changes) => changes.findLast((change) => change.time <= time)).filter(isListed);
   }
 

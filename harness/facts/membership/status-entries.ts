@@ -66,8 +66,9 @@ export class StatusEntries implements EntrySource {
   *ghostsAt(time: number, observers: Iterable<string>, running: Lives): Iterable<Ghost> {
     const subjects = this.#departed(running);
     for (const observer of observers) {
+      const index = this.#timeline.uptimes.get(observer)?.findLastIndex(({ from }) => from <= time) ?? -1;
       for (const subject of subjects) {
-        const log = subject === observer ? undefined : this.#views.of(observer, subject, this.#lastIndex(observer));
+        const log = subject === observer ? undefined : this.#views.of(observer, subject, index);
         const entry = log && (entryAt(log.entries, time) ?? log.recalled);
         if (log === undefined || entry === undefined || entry.life >= (running.get(subject) ?? Infinity)) continue;
         if (!this.#spansOf(log).some(([from, until]) => from <= time && time < until)) continue;

@@ -209,7 +209,7 @@ export const MEMBERSHIP_CALIBRATIONS: readonly Calibration[] = [
       'refutation_ms.min': 2000,
       'refutation_ms.max': 2000,
       false_deaths_per_member_hour: onePerMemberHour,
-      false_suspicions_per_member_hour: 0,
+      false_suspicions_per_member_hour: onePerMemberHour,
     },
   },
   {

@@ -29,6 +29,8 @@ interface Case {
   readonly fields?: object;
   /** Whether n1 crashes, and whether it returns. */
   readonly crash?: 'restart' | 'permanent';
+  /** These restart near the end, which clears their views. */
+  readonly restartedLater?: readonly string[];
 }
 
 const [STORE, BUS] = [['register'], ['broadcast']] as const;
@@ -78,7 +80,11 @@ const CASES: Record<AdapterWorkload | keyof Bounds | Guarantee, Case> = {
 const CHECKS = { ...WORKLOAD_CHECKS, ...BOUND_CHECKS, ...GUARANTEE_CHECKS };
 const HARMLESS = { claims: [claim('no-crash')] };
 
-function run({ workloads = [], bounds, fields, crash }: Omit<Case, 'defect'>, defect: Defect | undefined, more = {}) {
+function run(
+  { workloads = [], bounds, fields, crash, restartedLater = [] }: Omit<Case, 'defect'>,
+  defect: Defect | undefined,
+  more = {},
+) {
   const method = () => undefined;
   const system = completeAdapter(
     {
@@ -93,10 +99,14 @@ function run({ workloads = [], bounds, fields, crash }: Omit<Case, 'defect'>, de
     },
     'adapter.mjs',
   );
-  const restart = crash === 'permanent' ? 'never' : 'with-state';
-  const kill = { id: 'kill-1', type: 'kill', targets: ['n1'], atMs: 2000, untilMs: 8000, restart } as PlannedFault;
+  const [restart, untilMs] = crash === 'permanent' ? ['never', 2100] : ['with-state', 8000];
+  const kill = { id: 'kill-1', type: 'kill', targets: ['n1'], atMs: 2000, untilMs, restart } as PlannedFault;
+  const later = restartedLater.map((member) => {
+    const window = { atMs: 11_000, untilMs: 11_200 };
+    return { id: `kill-${member}`, type: 'kill', targets: [member], restart: 'with-state', ...window } as PlannedFault;
+  });
   const options = { nodes: MEMBERS.length, timeMs: 13_000, protocols: [CHANNEL], ratePerSecond: 10 };
-  const request = requestOf('1', {}, { ...options, plannedFaults: crash ? [kill] : [] });
+  const request = requestOf('1', {}, { ...options, plannedFaults: [...(crash ? [kill] : []), ...later] });
   const { probes: _, idle: __, ...plan } = makePlan(request, { ...PLAN_CATALOG, protocols: [system] });
   checkAdapterGaps(system, plan);
   const { properties } = runPlanSync({
@@ -136,6 +146,18 @@ describe.each(Object.entries(CASES))('%s', (declaration, declared) => {
 it('fails a best-effort broadcast that arrives, but after the bound', () => {
   const slow = { workloads: BUS, bounds: { deliveryMs: BOUND_MS } };
   expect([run(slow, undefined).failures, run(slow, 'slow-broadcasts').invalid]).toEqual([[], ['coverage']]);
+});
+
+it.each<[string, Case]>([
+  ['ghosts', { ...CASES.retentionMs, restartedLater: ['n2', 'n3'] }],
+  // The restart comes within the bound of the broadcast, and long after all others have arrived.
+  [
+    'coverage',
+    { defect: 'drops-first-broadcast', workloads: BUS, bounds: { deliveryMs: 20_000 }, restartedLater: ['n2'] },
+  ],
+])('a later restart hides no violation of %s', (property, declared) => {
+  expect(run(declared, undefined).invalid).toEqual([]);
+  expect(run(declared, declared.defect).invalid).toContain(property);
 });
 
 it("lets a claim with strength 'none' opt out of what a workload implies", () => {

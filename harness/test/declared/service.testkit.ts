@@ -29,6 +29,7 @@ export type Defect =
   | 'alters-broadcasts'
   | 'slow-broadcasts'
   | 'no-catch-up'
+  | 'drops-first-broadcast'
   | 'swaps-broadcasts';
 
 interface Broadcast {
@@ -138,7 +139,9 @@ class Service {
       const { value, ...id } = this.#broadcasts[isSwapped ? 1 - index : index] ?? {};
       if (value === undefined) return;
       const given = this.#defect === 'alters-broadcasts' && member === 'n3' ? `${value}!` : value;
-      this.#observe(member, { kind: 'deliver', ...(id as Omit<Broadcast, 'value'>), originLife: 1, value: given });
+      const isDropped = this.#defect === 'drops-first-broadcast' && index === 0 && member !== (id as Broadcast).origin;
+      if (!isDropped)
+        this.#observe(member, { kind: 'deliver', ...(id as Omit<Broadcast, 'value'>), originLife: 1, value: given });
       this.#delivered.set(member, index + 1);
     }
   }

@@ -110,7 +110,7 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
   };
   const addFailure = (op: number): void => {
     const [at, until] = [operations.invokedAt.get(op), operations.endedAt.get(op)];
-    boundMs = Math.min(boundMs, serviceMsAt(at));
+    boundMs = Math.min(boundMs, serviceMsAt(at), backInServiceMsAt(at));
     violations.add(
       [...timeline.uptimes.keys()].some((member) => isDown(member, at)) ? 'member-down' : formByTime(context, at),
       () =>

@@ -38,6 +38,8 @@ const INCONCLUSIVE_P = 0.01;
 const MAX_TESTED_RATE = 0.5;
 /** How long a broadcast depends on single messages, before enough members have it. */
 const SPREAD_NS = 1e9;
+/** A real system's broadcast is no longer on its way after this many times its slowest delivery, or after `minNs`. */
+const IN_FLIGHT = { factor: 10, minNs: 2e9 } as const;
 
 export function checkCoverage(context: CheckContext, channel: CheckedChannel, log: BroadcastLog): MaybeResult {
   const claimed = claimOf(context, channel, 'coverage');
@@ -302,6 +304,7 @@ function takeSample(
   const isStalled = (sentAt: number): boolean =>
     (stalls?.explainEvent(sentAt, sentAt + Math.min(windowNs, SPREAD_NS)) ??
       stalls?.explainDelay(sentAt, endAt, windowNs / 1e6)) !== undefined;
+  const inFlightNs = channel.hasAdapterDeliveries ? inFlightNsOf(log, isDisturbed) : Infinity;
   const members = new Map(receivers.map((i) => [log.member(i), { delivered: 0, missed: 0 }]));
   const sample: CoverageSample = {
     members,
@@ -332,7 +335,7 @@ function takeSample(
     );
     // The run waits out the bound of a final broadcast only while a delivery is missing.
     const until = isFinal && missedBy.length === 0 ? log.lastAt.get(instance) : from + windowFrom(from);
-    if (isDisturbed(from, Math.min(until, endAt)) || isStalled(from)) {
+    if (isDisturbed(from, Math.min(until, endAt, from + inFlightNs)) || isStalled(from)) {
       sample.disturbed++;
       for (const member of required) {
         if (!timeline.upThroughout(log.member(member), from, endAt)) continue;
@@ -369,6 +372,16 @@ function takeSample(
   }
   sample.overlap = maxOverlap(spans);
   return sample;
+}
+
+/** Returns how long a fault can still cause the loss of a broadcast, so that a later one does not excuse it. */
+function inFlightNsOf(log: BroadcastLog, isDisturbed: (from: number, until: number) => boolean): number {
+  let slowest = -Infinity;
+  for (let instance = 0; instance < log.instances; instance++) {
+    const [from, until] = [log.dueFrom(instance), log.lastAt.get(instance)];
+    if (until - from > slowest && !isDisturbed(from, until)) slowest = until - from;
+  }
+  return slowest === -Infinity ? Infinity : Math.max(IN_FLIGHT.minNs, IN_FLIGHT.factor * slowest);
 }
 
 /** Returns the maximum number of closed intervals that overlap at one point in time. */

@@ -26,12 +26,17 @@ function checkAccuracy(faults: readonly PlannedFault[], atMs: number, subject = 
 }
 
 describe('accuracy', () => {
+  it('excuses what a member may tell the others when it resumes', () => {
+    expect(checkAccuracy([PAUSE], 3100, 'n2').verdict).toBe('valid');
+  });
+
   it.each<readonly [string, readonly PlannedFault[], number, string]>([
     ['without any fault', [], 500, 'n3'],
     ['under a little loss', [LOSS], 3000, 'n3'],
     ['long after a pause', [PAUSE], 4100, 'n3'],
     ['long after a restart', [KILL], 4100, 'n3'],
     ['while another member is down', [KILL], 2000, 'n2'],
+    ['while another member is paused', [PAUSE], 2000, 'n2'],
   ])('flags a false positive %s', (_, faults, atMs, subject) => {
     const result = checkAccuracy(faults, atMs, subject);
     expect(result).toMatchObject({ verdict: 'invalid', violations: 1, isLate: true });

@@ -1,7 +1,7 @@
 /**
  * Checks Chandra and Toueg's strong accuracy: no running, connected member is declared dead, even under mild faults
  * such as 10% packet loss. Any other fault, and a crash or start of the observer or the subject, is exempt while it
- * lasts and for the refutation bound afterwards. A member that left is not exempt after its return: no suspicion of its
+ * lasts and for the refutation bound afterwards. A pause of other members is exempt only from its end. A member that left is not exempt after its return: no suspicion of its
  * old process remains.
  */
 
@@ -16,7 +16,14 @@ import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { claimOf, concludeInModel, type Findings, whyIncomplete } from '../common/claims.ts';
 import type { Exemptions } from '../common/exemptions.ts';
-import { coveredLength, downtimes, type Intervals, mergeIntervals } from '../common/fault-free-intervals.ts';
+import {
+  coveredLength,
+  downtimes,
+  type Impairment,
+  type Intervals,
+  mergeIntervals,
+  timingMarginMs,
+} from '../common/fault-free-intervals.ts';
 import { formByMember } from '../common/forms.ts';
 import { falsePositiveScaleMs, isMild, observedImpairments, severeIntervals } from '../common/mild-faults.ts';
 
@@ -65,7 +72,13 @@ function checkAccuracy(
     const downtime = extendBy(downtimes(timeline, new Set(exempt)), graceNs);
     // One end of a broken connection may tell everyone that the other is dead, or may have lost its source of views.
     const own = faults.filter(({ members }) => members?.some((name) => name === member || name === subject) ?? true);
-    const impaired = own.length === faults.length ? disturbed : disturbedBy(own);
+    const excusing = own.map((fault) =>
+      isBystanderPause(context, fault, [member, subject]) ? fromItsEnd(context, fault) : fault,
+    );
+    const impaired =
+      excusing.every((fault, at) => fault === faults[at]) && own.length === faults.length
+        ? disturbed
+        : disturbedBy(excusing);
     if ([...impaired, ...downtime].some(([from, until]) => from <= time && time < until)) continue;
     violations.add(
       formByMember(context, subject, time),
@@ -101,6 +114,22 @@ function checkAccuracy(
     details: { deaths: deadMarks.length, calmMs: faultFreeMs },
   };
 }
+
+/** A paused minority sends nothing, and the others can do without it, as if it were down. */
+function isBystanderPause(
+  { plan, timeline }: CheckContext,
+  { effect, from, until }: Impairment,
+  pair: readonly string[],
+) {
+  if (effect.process !== 'pause' || pair.some((name) => effect.targets.includes(name))) return false;
+  return 2 * plan.members.filter(({ name }) => timeline.upThroughout(name, from, until)).length > plan.members.length;
+}
+
+/** On resuming, a member finds its timeouts expired, and may accuse anyone. */
+const fromItsEnd = (context: CheckContext, fault: Impairment): Impairment => ({
+  ...fault,
+  from: Math.max(fault.from, fault.until - 1 - 2 * timingMarginMs(context) * NS_PER_MS),
+});
 
 /**
  * Whether the observer saw the subject's previous process leave, and then listed as alive the running one that it now

@@ -35,6 +35,7 @@ import {
 } from '../common/claims.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import { NO_EXEMPTIONS } from '../common/exemptions.ts';
+import { earlierGhosts } from './earlier-ghosts.ts';
 
 const PROPERTY = 'ghosts';
 const WITNESS_LINES = 10;
@@ -88,22 +89,30 @@ function checkGhosts(context: CheckContext, channel: CheckedChannel): readonly P
 function findOverdue(
   context: CheckContext,
   channel: CheckedChannel,
-  { all, departed, time }: { readonly all: readonly RetainedGhost[]; readonly departed: number; readonly time: number },
+  {
+    all,
+    departed,
+    time: finalTime,
+  }: { readonly all: readonly RetainedGhost[]; readonly departed: number; readonly time: number },
   exemptions: Exemptions,
 ): Findings {
   const { facts, timeline } = context;
   const running = upAtEnd(timeline);
-  const observers = new Map([...facts.correctAtEnd(channel.name)].filter(([name]) => !exemptions.covers([name], time)));
-  const ghosts = all.filter(({ observer, subject = observer }) => !exemptions.covers([observer, subject], time));
+  const observers = new Map(
+    [...facts.correctAtEnd(channel.name)].filter(([name]) => !exemptions.covers([name], finalTime)),
+  );
+  const ghosts = all.filter(({ observer, subject = observer }) => !exemptions.covers([observer, subject], finalTime));
   const involved = [...observers.keys(), ...new Set(ghosts.flatMap(({ subject }) => subject ?? []))];
   const responses = facts.polls.get(channel.name)?.last;
   const silent = [...observers].filter(([name, life]) => responses?.get(name)?.life !== life).map(([name]) => name);
-  const elapsedMs = Math.max(0, time - Math.max(quietSince(context), exemptions.endFor(involved))) / NS_PER_MS;
+  const quietMs = Math.max(0, finalTime - Math.max(quietSince(context), exemptions.endFor(involved))) / NS_PER_MS;
   // The last report of a member that no longer responds may be out of date.
-  const overdue = ghosts.filter(({ boundMs, observer }) => elapsedMs > boundMs && !silent.includes(observer));
+  const atEnd = ghosts.filter(({ boundMs, observer }) => quietMs > boundMs && !silent.includes(observer));
+  const earlier = atEnd.length === 0 ? earlierGhosts(context, channel, exemptions) : undefined;
+  const { overdue, time, elapsedMs } = earlier ?? { overdue: atEnd, time: finalTime, elapsedMs: quietMs };
   const [first] = overdue;
   const describe = (found: readonly RetainedGhost[]): string => describeGhosts(found, running, observers.size);
-  const whyUnchecked = ghosts.length > 0 && `${describe(ghosts)}; ${whyNotDue(channel, ghosts, elapsedMs)}`;
+  const whyUnchecked = ghosts.length > 0 && `${describe(ghosts)}; ${whyNotDue(channel, ghosts, quietMs)}`;
   const whySilent = silent.length > 0 ? `no final view from ${names(silent)}` : undefined;
   const inapplicable = whyUnchecked || whySilent;
   return {
@@ -124,7 +133,7 @@ function findOverdue(
     invalidReason:
       first === undefined
         ? ''
-        : `${describe(overdue)} ${formatDuration(elapsedMs)} after the last fault; bound: ${formatDuration(first.boundMs)}`,
+        : `${describe(overdue)} ${formatDuration(elapsedMs)} after ${earlier ? 'a' : 'the last'} fault; bound: ${formatDuration(first.boundMs)}`,
     details: { departed, remaining: ghosts.length },
   };
 }

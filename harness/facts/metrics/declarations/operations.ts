@@ -21,7 +21,7 @@ export const OPERATIONS_METRICS: readonly MetricSpec[] = [
     sample:
       'an operation, including a read of a view, on a non-Byzantine member: one that ended as ok, unless the member was paused between ' +
       'invocation and response; or one that ended as info, if the member was up, not paused and not leaving or being killed for all of ' +
-      'that time (on a real cluster, with a margin of 50 ms)',
+      "that time (on a real cluster, with a margin of 50 ms). Only the load's operations count, and not hearsay's probes or read-backs",
     clock: {
       from: 'the sending of the request. Any wait in hearsay before that is `send_delay_ms`',
       until: 'its ok response',
