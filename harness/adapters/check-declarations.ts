@@ -10,8 +10,9 @@ import {
   NEEDED_BOUNDS,
   WORKLOAD_CHECKS,
 } from '../model/claims/declared-checks.ts';
+import { withRefutation } from '../model/claims/refutation-claim.ts';
 import { UserError, unknownName } from '../model/errors.ts';
-import { isPropertyName, type PropertyName, propertiesWhere } from '../model/properties/catalogue.ts';
+import { definitionOf, isPropertyName, type PropertyName, propertiesWhere } from '../model/properties/catalogue.ts';
 import type { AnySystem } from '../model/system.ts';
 import { isDataWorkload } from '../model/systems/system-data.ts';
 import { didYouMean } from '../util/did-you-mean.ts';
@@ -34,6 +35,8 @@ export function checkDeclarations(system: AnySystem, { settings, conditions, wor
   checkBounds(system, support, stated);
   for (const claim of own) {
     checkClaim(claim, own, support);
+    if (claim.property === 'convergence' && claim.strength !== 'none' && !system.converges)
+      throw new UserError('the adapter claims convergence, and has converges: false', undefined, 'remove one of them');
     const bound = NEEDED_BOUNDS[claim.property];
     if (claim.strength === 'none' || bound === undefined || stated[bound] !== undefined) continue;
     if (claim.beyond?.(settings, conditions) !== undefined) continue;
@@ -115,6 +118,11 @@ function checkBounds(system: AnySystem, support: AdapterSupport, stated: Bounds)
 
 function whatBoundLacks(system: AnySystem, support: AdapterSupport, key: keyof Bounds, stated: Bounds) {
   if (key === 'backInServiceMs' && stated.serviceMs === undefined) return 'serviceMs';
+  if (key === 'refutationMs' && system.role === 'membership') {
+    const claims = system.converges ? withRefutation(system.claims) : system.claims;
+    const isRead = claims.some(({ property }) => definitionOf(property).bounds?.includes(key));
+    return isRead ? undefined : 'a claim of refutation';
+  }
   // The other workloads have no writes.
   if (key === 'serviceMs' && !system.workloads.some((name) => isDataWorkload(name) || name === 'lin-kv'))
     return "'register' in workloads";

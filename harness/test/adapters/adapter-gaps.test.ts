@@ -53,6 +53,8 @@ it.each<[hint: string, refused: object, fixed: object]>([
     { claims: [] },
   ],
   ['write isLinearizable', { ...STORE, linearizable: true }, { linearizable: undefined }],
+  ['converges: false', { converges: false, claims: [claim('convergence')] }, { claims: [] }],
+  ['add a claim of refutation', { converges: false, ...withBounds({ refutationMs: 9 }) }, { converges: true }],
   ['write claims', { claim: [claim('accuracy')] }, { claim: 'of something else' }],
   ['write bounds', { bound: () => ({}) }, { bound: undefined, rounds: () => 3 }],
   ['write detectionMs', withBounds({ detection: 1000 }), withBounds({ detectionMs: 1000 })],

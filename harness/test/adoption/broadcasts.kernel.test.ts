@@ -15,7 +15,7 @@ describe.skipIf(skipReason !== undefined).concurrent('a service that claims reli
   it('is refused if its adapter reports no deliveries', async ({ expect }) => {
     const { code, output } = await nemesis('claims.mjs', ...FLAGS, '--set', 'service.flaw=drop');
     expect(code, output).toBe(EXIT.usage);
-    expect(output).toMatch(/broadcast-safety.*onDelivery\(\) or deliveries\(\)/);
+    expect(output).toMatch(/cannot check this workload.*onDelivery\(\) or deliveries\(\)/);
   });
 
   it('is invalid if it forwards nothing', async ({ expect }) => {
