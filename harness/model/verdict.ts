@@ -102,6 +102,8 @@ export interface SloResult {
   readonly recoveries?:
     | { readonly met: number; readonly missed: number; readonly clusters: number; readonly furtherClusters: number }
     | undefined;
+  /** It is unknown only for want of more runs, and the series of this run decides it. */
+  readonly isDeferred?: true | undefined;
   /** `workload=register`, `during=partition`, ... if the SLO has a scope. */
   readonly scope?: string | undefined;
 }

@@ -21,7 +21,7 @@ const RUNS_CLAUSE = /\s+(?:in|over)\s+(.*?)\s*(?:runs|recoveries)\s*$/i;
 export const hasRunsClause = ({ threshold }: Pick<SloResult, 'threshold'>): boolean => RUNS_CLAUSE.test(threshold);
 
 export function sloRows({ slos, slosLeftOut = [] }: Pick<RunVerdict, 'slos' | 'slosLeftOut'>): SloRow[] {
-  return [...slos.map(sloRow), ...slosLeftOut.map(notDueRow)];
+  return [...slos.map((slo) => (slo.isDeferred ? deferredRow(slo) : sloRow(slo))), ...slosLeftOut.map(notDueRow)];
 }
 
 function sloRow(slo: SloResult): SloRow {
@@ -129,4 +129,9 @@ export function sloDetail({ measured, threshold, caveat, reason, isMaximum }: Sl
   const found = measured === undefined ? 'not measured' : `measured ${measured}`;
   const maximum = isMaximum ? ' (the maximum: too few samples for the percentile)' : '';
   return [`${found}${maximum}, threshold ${threshold}`, caveat, reason].filter(Boolean).join('; ');
+}
+
+function deferredRow({ metric, threshold, count = 0, recoveries }: SloResult): SloRow {
+  const reason = `it is decided over all runs; this one met it in ${recoveries?.met} of ${count}`;
+  return notDueRow({ metric, threshold, reason });
 }

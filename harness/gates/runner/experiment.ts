@@ -123,6 +123,7 @@ const range = (first: number, last: number): number[] =>
 const targetOf = ({ target, isControl = false }: Arm, run: number): RunTarget => ({
   ...target,
   isRepetition: isControl || run > 1,
+  isInSeries: true,
 });
 
 class Runner<A extends Arm, Result> {

@@ -108,6 +108,7 @@ export async function completeStoredRun(
   const { plan, verdict } = await recheckStoredRun(directory, {
     subject,
     isRepetition,
+    isInSeries: true,
     partial: false,
     slo: undefined,
     write: lacksReport(directory),

@@ -64,6 +64,7 @@ export function createVerdictSchema(z: typeof Zod) {
     reason: z.string().optional(),
     bounds: z.tuple([z.number(), z.number().nullable()]).optional(),
     recoveries: z.strictObject({ met: count, missed: count, clusters: count, furtherClusters: count }).optional(),
+    isDeferred: z.literal(true).optional(),
     count: count.optional(),
     never: count.optional(),
     scope: z.string().optional(),

@@ -41,7 +41,10 @@ test('an SLO on recoveries is met with its confidence, also from the stored runs
   vi.stubEnv('HEARSAY_PROTOCOLS', './new.mjs');
   onTestFinished(() => void vi.unstubAllEnvs());
   expect((await hearsay('check', 'out/only')).exitCode).toBe(0);
-  const { recoveries } = JSON.parse(readFileSync('out/only/run-1/verdict.json', 'utf8'));
+  const { recoveries, exitCode: ofRun } = JSON.parse(readFileSync('out/only/run-1/verdict.json', 'utf8'));
+  // One run has too few recoveries, and leaves the SLO to its series.
+  expect([ofRun, (await hearsay('check', 'out/only/run-1')).exitCode]).toEqual([0, 0]);
+  expect(readFileSync('out/only/run-1/summary.md', 'utf8')).toContain('decided over all runs');
   expect(recoveries).toHaveLength(12);
   // The backoff, and up to three rounds of gossip.
   expect(Math.abs(recoveries[0].times.convergence_ms[1] - 1375)).toBeLessThanOrEqual(375);
