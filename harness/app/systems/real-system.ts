@@ -50,9 +50,11 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
   const systemSpec = builtinSystems().has(name) ? name : resolve(name);
   const flags = ['--system', systemSpec];
   if (strict === true) {
+    const isOptedOut = adapter.claims.some(({ property, strength }) => property === 'ghosts' && strength === 'none');
+    const checksGhosts = adapter.role === 'membership' && !isOptedOut;
     adapter = withOverrides(adapter, {
       claims: adapter.claims.map(withoutFaultModel),
-      ...(options.keepsRetention !== true && { retentionMs: strictRetention(adapter) }),
+      ...(checksGhosts && options.keepsRetention !== true && { retentionMs: strictRetention(adapter) }),
     });
     flags.push('--strict');
   }

@@ -63,7 +63,8 @@ describe.skipIf(skipLoudly('a service in containers'))('a service in containers'
     const watched = await hearsay('watch', ...attach, 'a,b,c', '--for', '4s');
     expect(watched.code, watched.output).toBe(0);
     const out = join(directory, 'chosen');
-    const chosen = await hearsay('nemesis', ...attach, 'shop:a,b,c', '--partition', '--time', '5s', '--out', out);
+    const load = ['--workload', 'membership,register', '--time', '5s'];
+    const chosen = await hearsay('nemesis', ...attach, 'shop:a,b,c', ...load, '--partition', '--out', out);
     expect(chosen.output.includes(OVERLOADED) ? [0, 2] : [0], chosen.output).toContain(chosen.code);
     expect(JSON.parse(readFileSync(join(out, 'plan.json'), 'utf8')).members).toMatchObject([
       { name: 'a' },

@@ -4,6 +4,7 @@ import adapter from './local-reads.mjs';
 export default {
   ...adapter,
   workloads: ['membership', 'register'],
+  bounds: (...given) => ({ ...adapter.bounds(...given), deliveryMs: undefined }),
   connect(member) {
     const client = adapter.connect(member);
     const first = adapter.connect({ ...member, ...member.others.find(({ name }) => name === 'n1') });
