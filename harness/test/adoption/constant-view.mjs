@@ -4,6 +4,7 @@ import adapter from './local-reads.mjs';
 export default {
   ...adapter,
   workloads: ['membership'],
+  claims: [],
   bounds: (...given) => ({ ...adapter.bounds(...given), deliveryMs: undefined }),
   connect(member) {
     const client = adapter.connect(member);
