@@ -4,6 +4,7 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { UNREAD_KEYS } from '../../../adapters/driver/read-repair.ts';
 import type { HistoryLine, InvokeLine } from '../../../model/history.ts';
 
 export const MEMBERS = ['n1', 'n2', 'n3'];
@@ -72,6 +73,8 @@ export class EventLog {
       .filter((file) => file.endsWith('.jsonl'))
       .flatMap((file) => readFileSync(join(directory, file), 'utf8').trim().split('\n'))
       .map((line) => JSON.parse(line))
+      // Nor do the keys that test for read repair.
+      .filter(({ key }) => !UNREAD_KEYS.includes(key))
       .sort((a, b) => a.at - b.at);
     const [origin, latest] = this.#findOrigin();
     this.errorMs = latest - origin;
