@@ -37,11 +37,9 @@ function arrivalsOf(log: EventLog, acceptsAmbiguous = false) {
   });
 }
 
-/** Returns when all members had the updates that were acknowledged by `moment`, except lost broadcasts. */
+/** Returns when all members had the writes that were acknowledged by `moment`. Best-effort broadcasts are not timed. */
 export function replicatedAt(log: EventLog, moment: number): number {
-  const due = arrivalsOf(log).filter(
-    ({ acknowledgedAt, isBroadcast, times }) => acknowledgedAt <= moment && !(isBroadcast && times.includes(Infinity)),
-  );
+  const due = arrivalsOf(log).filter(({ acknowledgedAt, isBroadcast }) => acknowledgedAt <= moment && !isBroadcast);
   return Math.max(0, ...due.flatMap(({ times }) => times));
 }
 
