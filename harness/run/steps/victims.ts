@@ -53,7 +53,7 @@ export class Victims {
       const all = [...names, ...victimsOf.flatMap((label) => this.#byLabel.get(label) ?? [])];
       const isKnown = all.length > 0 && victimsOf.every((label) => this.#byLabel.has(label));
       if (isKnown && !all.some((name) => present.includes(name) || future.includes(name)))
-        return `${nameList(all)} had left the cluster for good`;
+        return `${nameList(all)} had left the cluster permanently`;
     }
     return undefined;
   }

@@ -1,5 +1,5 @@
 /**
- * Finds the members that had departed for good, and were still listed after the bound when a later fault began. That
+ * Finds the members that had departed permanently, and were still listed after the bound when a later fault began. That
  * fault, such as a restart of the observer, may clear the entry before the final check. Times are in ns.
  */
 
