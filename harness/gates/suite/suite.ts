@@ -25,7 +25,12 @@ export interface Scenario {
   readonly acceptedLogs?: AcceptedLogs | undefined;
   readonly acceptsOldFailures?: boolean | undefined;
   readonly primary?: readonly string[] | undefined;
+  readonly hasOwnPrimary?: boolean | undefined;
+  /** It has SLOs or primary metrics of its own, or no scenario of the file does. */
+  readonly isMeasured?: boolean | undefined;
   readonly sloBudgetMs?: number | undefined;
+  /** Whether SLOs on recoveries must be shown with confidence. By default they must, unless there is a time limit. */
+  readonly needsConfidence?: boolean | undefined;
   /** They share one significance level, so a scenario has the same result whether or not the others run. */
   readonly scenariosInFile?: number;
   /** Set if the scenario runs two builds in one cluster. It then has no SLOs, and compares no metrics. */
@@ -41,6 +46,7 @@ export interface Suite {
   readonly path: string;
   /** A shell command that builds the subject, run in the file's directory. */
   readonly build?: string | undefined;
+  readonly timeLimitMs?: number | undefined;
   readonly scenarios: readonly Scenario[];
 }
 

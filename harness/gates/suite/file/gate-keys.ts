@@ -1,5 +1,5 @@
-/** Reads the keys `primary` and `sloBudget`. */
-import { unknownName } from '../../../model/errors.ts';
+/** Reads the keys `primary`, `sloBudget` and `timeLimit`. */
+import { UserError, unknownName } from '../../../model/errors.ts';
 import { PLAN_LIMITS } from '../../../model/plans/plan-limits.ts';
 import { parseDuration } from '../../../model/units.ts';
 import { PRIMARY_CHOICES } from '../../../slo/recoveries/compare-recoveries.ts';
@@ -22,4 +22,19 @@ export function sloBudgetOf(entry: Entry | undefined): number | undefined {
   if (isOff(entry.value)) return 0;
   const text = textOf(entry, '15m');
   return atEntry(entry, () => parseDuration(text, entry.key, { suggestedUnit: 's', min: 0, max: PLAN_LIMITS.timeMs }));
+}
+
+/** Throws a UserError. */
+export const parseTimeLimit = (text: string, name: string): number =>
+  parseDuration(text, name, { suggestedUnit: 'm', min: 1000, max: PLAN_LIMITS.timeMs });
+
+export function timeLimitOf(entry: Entry | undefined): number | undefined {
+  if (entry === undefined || isOff(entry.value)) return undefined;
+  const text = textOf(entry, '10m');
+  return atEntry(entry, () => parseTimeLimit(text, entry.key));
+}
+
+export function checkOneBudget(sloBudget: Entry | undefined, timeLimitMs: number | undefined): void {
+  if (sloBudget === undefined || timeLimitMs === undefined || isEmpty(sloBudget.value)) return;
+  throw new UserError(`${sloBudget.where}: sloBudget has no effect beside timeLimit`, undefined, 'remove one of them');
 }

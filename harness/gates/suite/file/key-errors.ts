@@ -7,7 +7,7 @@ import { keysOf, PLACES, type Place } from './keys.ts';
 import type { Entry } from './yaml-tree.ts';
 
 /** Options that differ from one call to the next. */
-const FLAGS_ONLY = ['out', 'against', 'maxRuns', 'allowRegression', 'json', 'markdown', 'verbose'];
+const FLAGS_ONLY = ['out', 'against', 'maxRuns', 'allowRegression', 'failOnFlaky', 'json', 'markdown', 'verbose'];
 
 const OTHER_NAMES = new Map([
   ['thresholds', 'slo'],

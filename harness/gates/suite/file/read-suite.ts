@@ -6,11 +6,11 @@ import { readFaults } from '../../../library/read-options.ts';
 import { UserError } from '../../../model/errors.ts';
 import type { Expectation, ScopedExpectation } from '../../../model/results/expectation.ts';
 import { formsOf, parseExpectations } from '../../../model/results/violation-forms.ts';
-import type { Slo } from '../../../slo/slo-file.ts';
+import { type Slo, UNKNOWN_RUNS } from '../../../slo/slo-file.ts';
 import type { Scenario, Suite } from '../suite.ts';
 import { acceptedLogsOf } from './accepted-logs.ts';
 import { readSuiteText } from './find-file.ts';
-import { primaryOf, sloBudgetOf } from './gate-keys.ts';
+import { checkOneBudget, primaryOf, sloBudgetOf, timeLimitOf } from './gate-keys.ts';
 import { atEntry } from './key-errors.ts';
 import { EXTENSION_KEY, keysOf, PLACES, type Place, RESERVED_NAMES, SCENARIO_NAME } from './keys.ts';
 import { checkScenarioCount, createTotalsCheck } from './limits.ts';
@@ -54,9 +54,9 @@ export function readSuite(path?: string): Suite {
 }
 
 export function parseSuite(text: string, path: string): Suite {
-  const { build, scenarios, scenariosAt } = parseFile(text, path);
+  const { build, timeLimitMs, scenarios, scenariosAt } = parseFile(text, path);
   checkKeysAreUsed(scenarios);
-  if (scenarios.length > 0) return { path, build, scenarios };
+  if (scenarios.length > 0) return { path, build, timeLimitMs, scenarios };
   throw new UserError(`${scenariosAt}: there are no scenarios`, undefined, `write scenarios: ${SCENARIOS_EXAMPLE}`);
 }
 
@@ -92,11 +92,15 @@ export function parseFile(text: string, path: string, base = dirname(path)) {
   const sharedLogs = acceptedLogsOf(find(top, 'acceptLogs'));
   const acceptsOldFailures = switchOf(find(top, 'acceptOldFailures'));
   const [primary, sloBudgetMs] = [primaryOf(find(top, 'primary')), sloBudgetOf(find(top, 'sloBudget'))];
+  const [timeLimitMs, needsConfidence] = [timeLimitOf(find(top, 'timeLimit')), switchOf(find(top, 'sloConfidence'))];
+  checkOneBudget(find(top, 'sloBudget'), timeLimitMs);
   const read = (entry: Entry | undefined, place: Place, inherited: Options, inheritedSlos?: readonly Slo[]) => {
     const entries = entry === undefined ? [] : entriesOf(entry, '{ members: 5 }');
     const options = optionsOf(place === PLACES.scenario ? withFirstPath(entries) : entries, place, inherited);
     const upgrade = upgradeOf(entries, options);
     const own = entries.map(({ key }) => place.options.get(key)?.name);
+    const ownPrimary = primaryOf(find(entries, 'primary'));
+    checkOneBudget(find(entries, 'sloBudget'), timeLimitMs);
     return {
       options: withResolvedPaths(options, base),
       inherited: Object.keys(options).filter((name) => !own.includes(name)),
@@ -105,7 +109,9 @@ export function parseFile(text: string, path: string, base = dirname(path)) {
       expect: expectationsOf(find(entries, 'expect')),
       acceptedLogs: acceptedLogsOf(find(entries, 'acceptLogs'), sharedLogs),
       acceptsOldFailures: switchOf(find(entries, 'acceptOldFailures')) ?? acceptsOldFailures,
-      primary: primaryOf(find(entries, 'primary')) ?? primary,
+      primary: ownPrimary ?? primary,
+      hasOwnPrimary: ownPrimary && true,
+      needsConfidence: switchOf(find(entries, 'sloConfidence')) ?? needsConfidence,
       sloBudgetMs: sloBudgetOf(find(entries, 'sloBudget')) ?? sloBudgetMs,
     };
   };
@@ -133,11 +139,18 @@ export function parseFile(text: string, path: string, base = dirname(path)) {
     return scenario;
   });
   const scenariosInFile = scenarios.filter(({ upgrade }) => upgrade === undefined).length;
+  const hasOwnMetrics = ({ slos, hasOwnPrimary, primary }: Scenario): boolean =>
+    slos.some(({ spec }) => spec !== UNKNOWN_RUNS) || (hasOwnPrimary === true && primary?.length !== 0);
+  const areAllMeasured = !scenarios.some(hasOwnMetrics);
+  const isMeasured = (scenario: Scenario): boolean => areAllMeasured || hasOwnMetrics(scenario);
   return {
     build: build === undefined || isOff(build.value) ? undefined : textOf(build, '"COMMAND && COMMAND"'),
+    timeLimitMs,
     shared: withResolvedPaths(shared, base),
     scenariosAt: listed?.where ?? `${path}:1`,
-    scenarios: scenarios.map((scenario): Scenario => ({ ...scenario, scenariosInFile })),
+    scenarios: scenarios.map(
+      (scenario): Scenario => ({ ...scenario, scenariosInFile, isMeasured: isMeasured(scenario) }),
+    ),
     capacity: section('capacity'),
     explore: section('explore'),
   };

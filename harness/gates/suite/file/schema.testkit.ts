@@ -108,6 +108,15 @@ const OTHER_KEYS: Readonly<Record<string, object>> = {
     description: 'how long further runs may start for an undecided SLO; the default is 15m',
     ...orOff(ref('text')),
   },
+  sloConfidence: {
+    description:
+      'an SLO on recoveries is met only if they show it with 95% confidence; the default without `timeLimit`',
+    type: ['boolean', 'null'],
+  },
+  timeLimit: {
+    description: 'how long a test may take, without the builds',
+    ...orOff(ref('text')),
+  },
   acceptLogs: {
     description: 'new log messages that are no regression, by a part of their text, each with a reason',
     ...orOff({ type: 'object', additionalProperties: ref('text') }),

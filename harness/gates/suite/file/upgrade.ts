@@ -41,7 +41,7 @@ export function upgradeOf(entries: readonly Entry[], options: Options): UpgradeS
     const hint = 'move it into the scenario that has upgradePaths';
     throw new UserError(`${policy.where}: upgradePolicy has no effect here`, undefined, hint);
   }
-  const idle = ['slo', 'expect', 'runs', 'acceptLogs', 'acceptOldFailures', 'primary', 'sloBudget']
+  const idle = ['slo', 'expect', 'runs', 'acceptLogs', 'primary', 'sloBudget', 'sloConfidence']
     .map((key) => given(entries, key))
     .find(Boolean);
   if (idle !== undefined) {

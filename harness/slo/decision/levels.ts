@@ -1,0 +1,38 @@
+/** The error levels and sample sizes of a gate. The manual's page on the gate's rules has the same table. */
+
+/** One-sided. */
+export const LEVELS = {
+  /** For each of three families: primary metrics, other times and costs, and counts. The scenarios share it. */
+  regression: 0.015,
+  /** The same, for a change that is probably much worse. It keeps a gate from passing. */
+  doubt: 0.05,
+  /** A signal that is worse at this level gets more runs. */
+  suspicion: { primary: 0.05, other: 0.005, large: 0.05 },
+  /** The chance that the bound on one change is too low. A gate has several, and looks at them after each run. */
+  bound: 0.005,
+  /** The same for the mean, which only has to exclude a doubling. */
+  meanBound: 0.02,
+  /** A failure that the old build has too has become more frequent. */
+  knownFailure: 0.002,
+  /** The chance that the bound on an SLO's fraction is too high. */
+  sloBound: 0.05,
+} as const;
+
+/** Runs of each build, unless stated otherwise. */
+export const RUNS = {
+  /** With fewer, a large change stays open whatever its p-value. */
+  toDismiss: 3,
+  toPass: 4,
+  /** Many metrics take one of two values, and fewer runs would too often split by build. */
+  toFail: 5,
+  /** Of a repeated fault. So many show, five times in six, that one start in five has become slow. */
+  clusters: 8,
+  /** Of the new build in every scenario. */
+  coverage: 4,
+  /** A failure that the old build never had must occur in so many runs of the new one. */
+  recurrences: 4,
+} as const;
+
+/** What a gate spends its time on, most valuable first. */
+export const PRIORITIES = ['first', 'minimum', 'measurement', 'finding', 'coverage', 'spare'] as const;
+export type Priority = (typeof PRIORITIES)[number];
