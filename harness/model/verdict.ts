@@ -100,7 +100,16 @@ export interface SloResult {
   readonly never?: number | undefined;
   /** For an SLO on a fraction of the recoveries, which are then the samples. `measured` is the slowest. */
   readonly recoveries?:
-    | { readonly met: number; readonly missed: number; readonly clusters: number; readonly furtherClusters: number }
+    | {
+        readonly met: number;
+        readonly missed: number;
+        readonly clusters: number;
+        readonly furtherClusters: number;
+        /** The 95% lower bound of the fraction, however much clusters differ. Undefined in older files. */
+        readonly atLeast?: number | undefined;
+        /** The SLO's own fraction is shown with 95% confidence, if clusters are alike. */
+        readonly hasConfidence?: true | undefined;
+      }
     | undefined;
   /** It is unknown only for want of more runs, and the series of this run decides it. */
   readonly isDeferred?: true | undefined;
@@ -118,6 +127,8 @@ export interface SkippedSlo {
   readonly threshold: string;
   /** A short reason, such as `no crash was injected`. */
   readonly reason: string;
+  /** It may be due in another run of the series. */
+  readonly isDeferred?: true | undefined;
 }
 
 /** What SLOs are evaluated against. */

@@ -38,11 +38,11 @@ function namesOf({ name, channel }: PropertyResult, all: readonly PropertyResult
 }
 
 /** Returns the violations that an expectation could cover. */
-export function violationsOf({ properties }: CheckedRun): { property: string; form: string; witness: string }[] {
+export function violationsOf({ properties }: CheckedRun) {
   return properties.flatMap((result) =>
     formsIn(result)
       .filter(({ form }) => formsOf(result.name).includes(form))
-      .map(({ form, witness }) => ({ property: namesOf(result, properties)[0], form, witness: witness.summary })),
+      .map(({ form, witness }) => ({ property: namesOf(result, properties)[0], form, witness: witness.summary, result })),
   );
 }
 

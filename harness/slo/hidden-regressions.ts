@@ -9,7 +9,7 @@ import type { RunValues } from './run-values.ts';
 const JITTER_MS = 10;
 
 /** Returns the run with its latencies counted from the planned sending. */
-export function asPlanned(run: RunValues): RunValues {
+export function asPlanned<Run extends RunValues>(run: Run): Run {
   const { fromPlan } = run;
   if (fromPlan === undefined) return run;
   const exceptLatencies = Object.entries(run.bounds ?? {}).filter(([name]) => !(name in fromPlan.figures));

@@ -1,14 +1,16 @@
-const Z = 1.959964;
-const EXACT = [12.706, 4.303, 3.182, 2.776];
+const quantiles = new Map<string, number>();
 
-/** Returns the 97.5th percentile of Student's t, within 0.2% (Abramowitz and Stegun, 26.7.5). */
-export function studentT(degrees: number): number {
-  const terms = [
-    (Z ** 3 + Z) / 4,
-    (5 * Z ** 5 + 16 * Z ** 3 + 3 * Z) / 96,
-    (3 * Z ** 7 + 19 * Z ** 5 + 17 * Z ** 3 - 15 * Z) / 384,
-  ];
-  return EXACT[degrees - 1] ?? terms.reduce((sum, term, index) => sum + term / degrees ** (index + 1), Z);
+/** Returns the value that Student's t exceeds with this probability. */
+export function studentT(degrees: number, tail = 0.025): number {
+  if (tail > 0.5) return -studentT(degrees, 1 - tail);
+  const key = `${degrees} ${tail.toPrecision(6)}`;
+  let [low, high] = [0, quantiles.get(key) ?? 1e6];
+  while (!quantiles.has(key) && high - low > 1e-7) {
+    const middle = (low + high) / 2;
+    [low, high] = studentTail(middle, degrees) > tail ? [middle, high] : [low, middle];
+  }
+  quantiles.set(key, high);
+  return high;
 }
 
 /**

@@ -5,7 +5,7 @@ import { type RunVerdict, type SloResult, sloStatus } from '../model/verdict.ts'
 import { plural } from '../util/format.ts';
 import { sloKey } from './run-totals.ts';
 import type { Slo } from './slo-file.ts';
-import { twoPointP } from './trimmed-t.ts';
+import { binomialTail } from './binomial.ts';
 
 /** From this many misses, a variant keeps the SLO from being met. They fail it once they are significant. */
 const MIN_MISSES = 3;
@@ -36,7 +36,7 @@ export class VariantMisses {
       .sort((a, b) => b.misses - a.misses);
     if (worst === undefined) return result;
     const reason = `variant ${worst.variant} missed it in ${worst.misses} of its ${plural(worst.runs, 'run')}`;
-    if (twoPointP(worst.misses, worst.runs, 1 - threshold.runs) <= LEVEL)
+    if (binomialTail(worst.misses, worst.runs, 1 - threshold.runs) <= LEVEL)
       return { ...result, reason, met: false, status: 'missed' };
     const doubt = worst.misses >= MIN_MISSES && { met: false, status: 'unknown' as const };
     return { ...result, reason, suspectVariant: worst.variant, ...doubt };

@@ -2,7 +2,9 @@
 import { specOfName } from '../facts/metrics/format-metric.ts';
 import type { CpuWait } from '../model/recorded/overload.ts';
 import { median } from '../util/statistics.ts';
-import { PAIRED } from './designs.ts';
+import { testShift } from './decision/shift-test.ts';
+import { samplesOf } from './decision/signal.ts';
+import type { SelectedRuns } from './compared-runs.ts';
 import type { SummarizedRun } from './summary.ts';
 
 type Runs = readonly Pick<SummarizedRun, 'cpuWait'>[];
@@ -40,8 +42,10 @@ const LEAST_WAIT = 0.005;
  * Whether pairs met the same noise. They did not if a gate reused one side's runs, and the host's load has changed
  * since.
  */
-export function waitedAlike(before: Runs, after: Runs): boolean {
-  const fractionsOf = (runs: Runs): number[] => runs.map(({ cpuWait }) => cpuWait?.fraction ?? 0);
-  const { higherP, lowerP } = PAIRED.test(fractionsOf(before), fractionsOf(after), LEAST_WAIT);
+export function waitedAlike(selected: SelectedRuns): boolean {
+  if (selected.pairs === 0) return false;
+  const samples = samplesOf(selected, ({ cpuWait }) => [{ value: cpuWait?.fraction ?? 0 }]);
+  const figure = { name: 'wait', doc: 'CPU wait', least: LEAST_WAIT };
+  const { higherP, lowerP } = testShift({ ...samples, figure, test: 'typical' }, selected.pairs);
   return Math.min(higherP, lowerP) > UNEQUAL_WAIT_P;
 }

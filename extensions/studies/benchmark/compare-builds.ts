@@ -1,7 +1,8 @@
 /** `--binary` and `--baseline-binary`: compares two builds or versions of one system. */
 import { basename } from 'node:path';
 import { wrapped } from '../../../harness/app/text/terminal-text.ts';
-import { compareRuns, conclusion } from '../../../harness/gates/multi-run/comparison.ts';
+import { compareRuns } from '../../../harness/gates/multi-run/comparison.ts';
+import { conclusion } from '../../../harness/gates/multi-run/comparison-text.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import { DEFAULT_CHANGE, minRuns } from '../../../harness/slo/compare.ts';
 import { DEFINITIONS } from '../../../harness/slo/definitions.ts';

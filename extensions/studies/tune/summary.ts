@@ -4,7 +4,7 @@
 
 import { PLAIN_TERMINAL, wrapped } from '../../../harness/app/text/terminal-text.ts';
 import { formatReading } from '../../../harness/facts/metrics/format-metric.ts';
-import { amountText, medianText, runsNeededText } from '../../../harness/gates/multi-run/comparison.ts';
+import { amountText, medianText, runsNeededText } from '../../../harness/gates/multi-run/comparison-text.ts';
 import {
   COMPARED_METRICS,
   type ComparedRow,

@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { createOpenSystem } from '../../../harness/app/systems/open-system.ts';
 import { callCli } from '../../../harness/cli/call-cli.testkit.ts';
 import { errorLine, maskPaths } from '../../../harness/cli/wording.testkit.ts';
-import { setupChanges } from '../../../harness/gates/multi-run/comparison.ts';
+import { setupChanges } from '../../../harness/gates/multi-run/comparison-text.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { describeSubject, SUMMARY_FORMAT, SUMMARY_VERSION } from '../../../harness/slo/summary.ts';
 import { serf } from '../adapters/serf/serf.ts';

@@ -3,11 +3,16 @@
 import { publishDirectory } from '../../app/execution/latest-link.ts';
 import { readSloForRuns } from '../../app/options/read-slo-for-runs.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
-import { type GateSide, runGate } from '../../gates/multi-run/gate.ts';
-import { gateDirectories } from '../../gates/multi-run/output-files.ts';
-import { type GateFlags, planGate } from '../../gates/multi-run/plan-gate.ts';
+import { metricsAbout } from '../../gates/budget/design.ts';
+import { runGate } from '../../gates/budget/run-gate.ts';
+import { SharedBudget } from '../../gates/budget/shared-budget.ts';
+import { writeSeriesFiles } from '../../gates/multi-run/result-files.ts';
+import { makeDirectories } from '../../host/directories.ts';
+import { trapInterrupt } from '../../host/interrupt.ts';
+import { DEFAULT_PRIMARY } from '../../slo/decision/primary.ts';
+import { gateDirectories, writeRunsPage } from '../../gates/multi-run/output-files.ts';
+import { type GateFlags, type GateSide, planGate } from '../../gates/multi-run/plan-gate.ts';
 import { inResumableDirectory } from '../../gates/runner/resumable-directory.ts';
-import { repeatsFault } from '../../model/plans/steps.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { plural } from '../../util/format.ts';
 import { shellQuote } from '../../util/shell-quote.ts';
@@ -33,26 +38,28 @@ export async function runGateAndShow(
   return inResumableDirectory(output.out, { kind: 'gate', plan, cluster, runs }, async (directory) => {
     for (const note of notes) log(note);
     log(`${plural(runs, 'run')} of each build; the first: ${describeRun(plan, cluster)}`);
-    let total = runs;
+    const interrupt = trapInterrupt();
+    const { signal } = interrupt;
     const sides = await runGate({
-      runs,
-      maxRuns,
-      isRepeated: repeatsFault(plan) || undefined,
-      parallel,
-      log,
-      before,
+      ...{ runs, maxRuns, parallel, log, before, signal },
       after: { target: { ...target, slo }, planOf },
+      planned: [{ priority: 'first', before: runs, after: runs }],
+      maxSloRuns: runs,
+      primary: DEFAULT_PRIMARY,
+      about: metricsAbout(DEFAULT_PRIMARY, plan, slo?.slos ?? []),
+      budget: new SharedBudget([''], signal),
+      dir: directory.path,
       output: directory,
-      onRun: (verdict, run, { name }) => showProgress(verdict, `${name}, run ${run} of ${total}`, io),
-      onMoreRuns(more) {
-        log(`undecided after ${plural(total, 'run')} of each build; going on to ${more}`);
-        total = more;
-      },
-    });
-    if (sides === undefined) {
+      onRun: (verdict, run, { name }) => showProgress(verdict, `${name}, run ${run} of ${Math.max(run, runs)}`, io),
+    }).finally(interrupt.end);
+    if (signal.aborted) {
+      const { comparison: dir } = gateDirectories(directory.path);
+      makeDirectories(dir);
+      await writeSeriesFiles({ dir, summary: sides.after.series.summary(), mode: 'gate', interruptedOf: runs });
       log(`interrupted: nothing was compared; to resume, repeat the command with --out ${shellQuote(directory.path)}`);
       return EXIT.interrupted;
     }
+    for (const arm of [sides.before, sides.after]) if (arm) await writeRunsPage(arm.dir, arm.series.summary());
     const dirs = gateDirectories(publishDirectory(directory.path, output.out));
     return showComparison(dirs.before, dirs.after, { ...output, gate: true, out: dirs.comparison, protocols }, io);
   });

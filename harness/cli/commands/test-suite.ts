@@ -8,6 +8,7 @@ import { withBuilds } from '../../gates/suite/builds.ts';
 import { checkSlos } from '../../gates/suite/check-slos.ts';
 import { checkSteps } from '../../gates/suite/check-steps.ts';
 import { combineSuite, inputsOf } from '../../gates/suite/combine.ts';
+import { parseTimeLimit } from '../../gates/suite/file/gate-keys.ts';
 import { readSuite } from '../../gates/suite/file/read-suite.ts';
 import { writeSuiteFiles } from '../../gates/suite/output/suite-files.ts';
 import { DEFAULT_RUNS } from '../../gates/suite/plan-scenario.ts';
@@ -50,6 +51,12 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
       `with --against: go on to n runs while undecided (default: ${GATE_DEFAULTS.budgetFactor} times --runs)`,
       integerFlag('--max-runs', 1, MAX_RUNS),
     )
+    .option(
+      '--time-limit <time>',
+      'how long the test may take, without the builds (default: as in the file)',
+      once('--time-limit', (text) => parseTimeLimit(text, '--time-limit')),
+    )
+    .option('--fail-on-flaky', 'with --against: fail on a violation that neither recurs nor occurs in the old build')
     .option('--allow-regression', 'with --against: report regressions, but do not fail on them')
     .option('--no-build', "do not run the file's build command in the working tree")
     .option(
@@ -85,7 +92,7 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
         return printPreviousRelease(flags.previousRelease, await readSuite(flags.file), io);
       }
       checkOneFormat(flags);
-      const idle = (flags.maxRuns && '--max-runs') ?? (flags.allowRegression && '--allow-regression');
+      const idle = (flags.maxRuns && '--max-runs') ?? (flags.allowRegression && '--allow-regression') ?? (flags.failOnFlaky && '--fail-on-flaky');
       if (idle && flags.against === undefined)
         throw new UserError(`${idle} has no effect without --against`, undefined, 'add --against, or leave it out');
       if (flags.list && flags.combine !== undefined)
@@ -107,7 +114,7 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
           ? combineSuite(suite, flags.combine, { ...flags, inputs, isSelection })
           : await withBuilds(suite, { ...flags, log: progress.log }, async (builds) => {
               await checkSlos(all, suite);
-              return runSuite(suite, { ...flags, ...progress, builds, isSelection });
+              return runSuite(suite, { ...flags, ...progress, builds, isSelection, timeLimit: flags.timeLimit ?? suite.timeLimitMs });
             });
       const { file, against, runs, maxRuns } = flags;
       const repeated = Object.entries({ file, against, runs, 'max-runs': maxRuns });
@@ -116,6 +123,7 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
         ...(against === undefined &&
           flags.combine === undefined && { notCompared: await uncomparedRelease(suite.path) }),
         inputs,
+        timeLimitMs: flags.timeLimit ?? suite.timeLimitMs,
         flags: repeated.flatMap(([flag, value]) => (value ? [`--${flag}`, `${value}`] : [])),
       };
       await writeSuiteFiles(result);

@@ -1,16 +1,34 @@
-/** The part of a comparison that looks at single runs: what their members logged, changes of leader, and outliers. */
+/** The part of a comparison that looks at events: what members logged, changes of leader, and outliers. */
 import { areCurrentLogs, areReadableLogs, downgradeLogs } from '../../model/recorded/run-logs.ts';
-import { frequencyRow } from '../../slo/anomalies.ts';
-import type { ComparedRow, SkippedMetric } from '../../slo/compare.ts';
-import { compareLeaders, type LeaderRise } from '../../slo/compare-leaders.ts';
+import type { ComparedMetric, ComparedRow, SkippedMetric } from '../../slo/compare.ts';
 import type { SelectedRuns } from '../../slo/compared-runs.ts';
-import type { RateRise } from '../../slo/event-rates.ts';
-import { compareLogs, type LogChange } from '../../slo/logs/compare-logs.ts';
-import { findOutliers, type Outlier } from '../../slo/outliers.ts';
+import { type Judged, judgeSignals, type Scope, shownOf } from '../../slo/decision/judge-signals.ts';
+import { leaderSignals } from '../../slo/decision/recovery-signals.ts';
+import type { Side } from '../../slo/decision/signal.ts';
+import { compareLogs, type LogChange, type RateRise, riseOf } from '../../slo/logs/compare-logs.ts';
 import type { Summary } from '../../slo/summary.ts';
+import { sumOf } from '../../util/statistics.ts';
+
+export interface LeaderRise {
+  readonly role: string;
+  readonly event: 'changes' | 'elections';
+  readonly rise: RateRise;
+  readonly isRegression: boolean;
+}
+
+export interface Outlier {
+  readonly figure: ComparedMetric;
+  /** The indexes of the runs among those compared. The worst comes first. */
+  readonly runs: readonly number[];
+  /** The value of each side's worst run. */
+  readonly before: number;
+  readonly after: number;
+  readonly isRegression: boolean;
+}
 
 export interface ComparedEvents {
-  readonly selected: SelectedRuns;
+  /** What each side logged. `omitted` counts the messages of too many kinds. */
+  readonly totals: Readonly<Record<Side, Readonly<Record<'runs' | 'lines' | 'omitted', number>>>>;
   /** The number and the seed of each new run that was compared. */
   readonly runs: readonly { readonly number: number; readonly seed: string }[];
   /** Undefined if they were not compared. */
@@ -22,57 +40,61 @@ export interface ComparedEvents {
 }
 
 export const LOGS = { name: 'logs', doc: 'logs', least: 0 } as const;
-const LEADERS = 'leaders';
 /** No output needs more to show that the logs changed. */
 export const MAX_LOG_CHANGES = 20;
 const TITLE_WORDS = 6;
 
-type Side = Pick<Summary, 'runs' | 'acceptedLogs' | 'expectations' | 'subject'>;
+type NewSide = Pick<Summary, 'runs' | 'acceptedLogs' | 'expectations' | 'subject'>;
 
-/** `metrics` are the rows of those that were compared. Returns a row for each regression. */
-export function compareEvents(
-  after: Side,
-  selected: SelectedRuns,
-  metrics: readonly ComparedRow[],
-  comparisons: number,
-) {
-  const { logs, reason } = compareStoredLogs(after, selected, comparisons);
-  const leaders = compareLeaders(selected, comparisons);
-  const outliers = findOutliers(metrics, selected, comparisons);
-  const skipped: SkippedMetric[] = reason === undefined ? [] : [{ figure: LOGS, reason, isDue: false }];
+/** `counts` include the signals of outliers. Returns a row for each regression, and each that may well be one. */
+export function compareEvents(after: NewSide, selected: SelectedRuns, counts: readonly Judged[], scope: Scope) {
+  const { compared, reason } = compareStoredLogs(after, selected, scope);
+  const logs = compared && withTitles(compared.changes.map(({ change }) => change));
+  const ofLeaders = leaderSignals(selected);
+  const judged = judgeSignals(
+    ofLeaders.map(({ signal }) => signal),
+    scope,
+  );
+  const leaders = shownOf(judged).flatMap((each) => {
+    const { role, event } = ofLeaders.find(({ signal }) => signal === each.signal) as (typeof ofLeaders)[number];
+    return { role, event, rise: riseOf(each) as RateRise, isRegression: each.row.change === 'worse', row: each.row };
+  });
+  const outlying = counts.filter(({ row }) => row.figure.name === 'outliers' && row.before === 0 && row.after > 0);
+  const titled = (row: ComparedRow | undefined, doc = ''): ComparedRow[] =>
+    row?.change === 'worse' || row?.isFarWorse ? [{ ...row, figure: { ...row.figure, doc } }] : [];
   const rows = [
-    ...(logs ?? [])
-      .filter(({ status }) => status === 'regression')
-      .slice(0, MAX_LOG_CHANGES)
-      .map((change) => withRate(frequencyRow({ name: LOGS.name, doc: change.title }, change, selected), change.rise)),
-    ...leaders
-      .filter(({ rise }) => rise.isConfirmed)
-      .map((each) =>
-        withRate(frequencyRow({ name: LEADERS, doc: leaderTitle(each) }, { after: [] }, selected), each.rise),
-      ),
-    ...outliers
-      .filter(({ isRegression }) => isRegression)
-      .map((each) => frequencyRow({ name: 'outliers', doc: outlierTitle(each) }, { after: each.runs }, selected)),
+    ...(compared?.changes ?? []).flatMap(({ row }, index) => titled(row, logs?.[index]?.title)).slice(0, MAX_LOG_CHANGES),
+    ...leaders.flatMap((each) => titled(each.row, leaderTitle(each))),
+    ...outlying.flatMap(({ row }) => titled(row, row.figure.doc)),
   ];
-  const suspects = [
-    ...(logs ?? []).flatMap((change) => (change.isSuspected ? change.after : [])),
-    ...(leaders.some(({ rise }) => !rise.isConfirmed) ? selected.after.keys() : []),
-    ...outliers.flatMap(({ isSuspected, runs }) => (isSuspected ? runs : [])),
-  ];
-  const runs = selected.after.map((run) => ({ number: after.runs.indexOf(run) + 1, seed: run.seed }));
+  const totalsOf = (runs: SelectedRuns[Side]) => ({
+    runs: runs.length,
+    lines: sumOf(runs.map(({ logs }) => logs?.lines ?? 0)),
+    omitted: sumOf(runs.map(({ logs }) => logs?.omitted ?? 0)),
+  });
   const events: ComparedEvents = {
-    selected,
-    runs,
+    totals: { before: totalsOf(selected.before), after: totalsOf(selected.after) },
+    runs: selected.after.map((run) => ({ number: after.runs.indexOf(run) + 1, seed: run.seed })),
     logs,
-    leaders,
-    outliers,
+    leaders: leaders.map(({ row: _, ...leader }) => leader),
+    outliers: outlying.flatMap(outlierOf),
     isScenario: after.expectations !== undefined,
   };
-  return { events, rows, skipped, suspectPairs: [...new Set(suspects)].sort((a, b) => a - b) };
+  const skipped: SkippedMetric[] = reason === undefined ? [] : [{ figure: LOGS, reason, isDue: false }];
+  return { events, rows, skipped, judged: [...judged, ...(compared?.judged ?? [])] };
+}
+
+function outlierOf({ signal: { parent, after }, row }: Judged): Outlier | [] {
+  if (parent === undefined) return [];
+  const costOf = (run: number): number => parent.after[run]?.[0]?.value ?? 0;
+  const runs = [...after.keys()].filter((run) => after[run]?.[0]?.value).sort((a, b) => costOf(b) - costOf(a));
+  const worst = [Math.max(...parent.before.flat().map(({ value }) => value)), costOf(runs[0] ?? 0)];
+  const [from = 0, to = 0] = worst.map((cost) => (parent.figure.isBetterWhenHigher ? 1 - cost : cost));
+  return { figure: parent.figure, runs, before: from, after: to, isRegression: row.change === 'worse' };
 }
 
 /** `reason` says why they were not compared, unless the members are silent. */
-function compareStoredLogs(after: Side, selected: SelectedRuns, comparisons: number) {
+function compareStoredLogs(after: NewSide, selected: SelectedRuns, scope: Scope) {
   const all = [...selected.before, ...selected.after];
   // Protocols have no version, and seldom log anything.
   if (after.subject?.version === undefined && !all.some(({ logs }) => logs?.lines)) return {};
@@ -80,35 +102,22 @@ function compareStoredLogs(after: Side, selected: SelectedRuns, comparisons: num
   if (lacking > 0)
     return { reason: `${lacking} of ${all.length} runs were stored without their log messages; repeat them` };
   if (selected.before.length === 0) return {};
-  const downgrade = (runs: SelectedRuns['before']) =>
+  const downgrade = (runs: SelectedRuns[Side]) =>
     runs.map((run) => ({ ...run, logs: run.logs && downgradeLogs(run.logs) }));
   const alike = all.every(({ logs }) => areCurrentLogs(logs))
     ? selected
     : { ...selected, before: downgrade(selected.before), after: downgrade(selected.after) };
-  const logs = withTitles(compareLogs(alike, comparisons, after.acceptedLogs));
+  const compared = compareLogs(alike, scope, after.acceptedLogs);
   const written = selected.after.flatMap((run) => (run.logs?.lines ? run.logs : []));
   // Stack traces and phrases such as "failed to" need no level, and what they show is reported.
-  if (logs.length > 0 || written.length === 0 || written.some(({ hasLevels }) => hasLevels !== false)) return { logs };
+  const hasLevels = written.length === 0 || written.some(({ hasLevels }) => hasLevels !== false);
+  if (compared.changes.length > 0 || hasLevels) return { compared };
   return { reason: 'no line had a known level, such as INFO or ERROR' };
-}
-
-/** Makes a row count recoveries instead of runs. */
-function withRate(row: ComparedRow, rise: RateRise | undefined): ComparedRow {
-  if (rise === undefined) return row;
-  const { before, after, p } = rise;
-  return {
-    ...row,
-    before: before[0] / before[1],
-    after: after[0] / after[1],
-    totals: [before, after],
-    interval: undefined,
-    p,
-  };
 }
 
 export const leaderTitle = ({ event, role }: LeaderRise): string => `more ${event} of ${role}`;
 
-export const isEventRow = ({ figure }: ComparedRow): boolean => [LOGS.name, LEADERS, 'outliers'].includes(figure.name);
+export const isEventRow = ({ figure }: ComparedRow): boolean => [LOGS.name, 'leaders', 'outliers'].includes(figure.name);
 
 export const outlierTitle = ({ figure }: Outlier): string => `outlier of ${figure.doc}`;
 

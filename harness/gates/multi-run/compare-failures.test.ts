@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import type { Amounts } from '../../model/results/measurements.ts';
 import type { SummarizedRun } from '../../slo/summary.ts';
-import { compareRuns, conclusion, exitCodeOf } from './comparison.ts';
+import { compareRuns, exitCodeOf } from './comparison.ts';
+import { conclusion } from './comparison-text.ts';
 import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
 
 /** A run that also took `ms` to detect a crash. */

@@ -1,11 +1,10 @@
-/** Compares the failures of two sets of runs, and says what differences in their sampling leave out. */
-
-import { AMOUNT_SPECS } from '../../facts/metrics/declarations/amounts.ts';
+/** The signals of the failures of two sets of runs, and what differences in their sampling leave out. */
 import { specOfName } from '../../facts/metrics/format-metric.ts';
-import { hasAmounts, testAmounts } from '../../slo/amounts.ts';
-import { decideCounts, EXCUSED, testAnomalies } from '../../slo/anomalies.ts';
-import type { ComparedRow, RunComparison } from '../../slo/compare.ts';
+import type { ComparedRow } from '../../slo/compare.ts';
 import type { SelectedRuns } from '../../slo/compared-runs.ts';
+import { amountSignals, anomalySignals, EXCUSED, frequencySignal, hasAmounts } from '../../slo/decision/failure-signals.ts';
+import { judgeSignals } from '../../slo/decision/judge-signals.ts';
+import { withShapes } from '../../slo/decision/signal.ts';
 import { isComparable } from '../../slo/definitions.ts';
 import type { Summary } from '../../slo/summary.ts';
 
@@ -30,18 +29,13 @@ export function whySampledApart(name: string, { sampling: a }: Side, { sampling:
   return isApart ? OTHER_SAMPLE : undefined;
 }
 
-/** Returns a row for each amount, and for each other kind of failure that became more frequent or may have. */
-export function compareFailures(
-  before: Side,
-  after: Side,
-  selected: SelectedRuns,
-  { alpha, margin }: { readonly alpha: number; readonly margin: number },
-): Pick<RunComparison, 'rows' | 'skipped'> {
+export function failureSignals(before: Side, after: Side, selected: SelectedRuns, margin: number) {
   const areCounted = hasAmounts([...selected.before, ...selected.after]);
   const whyOutdated = (name: string): string | undefined =>
     [before, after].every(({ definitions }) => isComparable(name, definitions)) ? undefined : OUTDATED;
-  const amounts = testAmounts(
+  const { signals, skipped } = amountSignals(
     selected,
+    margin,
     (name) => whySampledApart(name, before, after) ?? (areCounted ? whyOutdated(name) : NO_AMOUNTS),
   );
   const isSampledApart = whySampledApart('lost_keys', before, after) !== undefined;
@@ -49,14 +43,24 @@ export function compareFailures(
   const others =
     before.definitions === undefined || after.definitions === undefined
       ? []
-      : testAnomalies(selected, before.subject?.protocols === after.subject?.protocols).filter(
-          ({ row }) => !isSampledApart || !(row.figure.property === 'lost-writes' || row.figure.doc === EXCUSED.doc),
+      : anomalySignals(selected, margin, before.subject?.protocols === after.subject?.protocols).filter(
+          ({ figure }) => !isSampledApart || !(figure.property === 'lost-writes' || figure.doc === EXCUSED),
         );
-  const rows = decideCounts([...amounts.tests, ...others], alpha, margin, selected.look);
-  const isAmount = ({ figure }: ComparedRow): boolean => AMOUNT_SPECS.has(figure.name);
-  const repeatsAmount = ({ figure, change }: ComparedRow): boolean =>
-    rows.some((row) => isAmount(row) && row.change === change && row.figure.property === figure.property);
-  const isNotable = (row: ComparedRow): boolean =>
-    (row.change === 'worse' || row.isSuspected === true) && !repeatsAmount(row);
-  return { rows: rows.filter((row) => isAmount(row) || isNotable(row)), skipped: amounts.skipped };
+  return { signals: [...signals, ...others].flatMap(withShapes), skipped };
+}
+
+/** One violation proves a defect, so it needs no test if no run of the baseline violated that property. */
+export function newViolations(before: Summary['runs'], after: Summary['runs']): ComparedRow[] {
+  const properties = new Set(after.flatMap(({ broken = [] }) => broken.map(({ name }) => name)));
+  const signals = [...properties].map((property) =>
+    frequencySignal(
+      { name: 'violation', doc: `${property} violated` },
+      { before, after, pairs: 0 },
+      // Older files do not list what an invalid run violated.
+      ({ broken, verdict }) => broken?.some(({ name }) => name === property) ?? verdict === 'invalid',
+    ),
+  );
+  return judgeSignals(signals, { comparisons: 1, pairs: 0 }).flatMap(({ row }) =>
+    row.before === 0 ? { ...row, change: 'worse', isFarWorse: undefined, possibleHarm: undefined } : [],
+  );
 }

@@ -11,23 +11,16 @@ import { findingSections } from '../../../reports/terminal/sections.ts';
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
 import { formatMetric } from '../../facts/metrics/format-metric.ts';
 import { isSameBuild } from '../../model/recorded/build.ts';
-import { ALPHA, type ComparedRow, DEFAULT_CHANGE, type MetricChange, marginOf } from '../../slo/compare.ts';
+import { type ComparedRow, DEFAULT_CHANGE, type MetricChange, marginOf } from '../../slo/compare.ts';
 import { selectRuns } from '../../slo/compared-runs.ts';
 import { conditionsHeading } from '../../slo/conditions.ts';
+import { paceOf } from '../../slo/pace.ts';
 import { difference } from '../../slo/rank-tests.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { formatDuration, percent, plural } from '../../util/format.ts';
 import { markdownText } from '../../util/markdown.ts';
-import {
-  amountText,
-  byPossibleHarm,
-  type ComparedRuns,
-  discardedRunLines,
-  medianText,
-  runsNeededText,
-  setupChanges,
-  skippedLines,
-} from './comparison.ts';
+import { type ComparedRuns } from './comparison.ts';
+import { amountText, byPossibleHarm, discardedRunLines, medianText, runsNeededText, setupChanges, skippedLines } from './comparison-text.ts';
 import { logNotes, minorFindings } from './event-findings.ts';
 
 export interface ComparisonTable {
@@ -96,7 +89,7 @@ function sideText(row: ComparedRow, side: 0 | 1): string {
 
 /** Says which runs a row leaves out or ranks last. */
 function caveatsOf(row: ComparedRow, margin: number): string[] {
-  const { figure, sides, change, isBelowLeast, isWithinWait, marginAtPace } = row;
+  const { figure, sides, change, isBelowLeast, isWithinWait } = row;
   const counted = (field: 'notDue' | 'unmeasured' | 'never', what: string): string[] => {
     const [a, b] = sides.map((side) => side[field]);
     return a === 0 && b === 0 ? [] : [`${plural(a ?? 0, 'run')} before and ${b} after ${what}`];
@@ -110,10 +103,7 @@ function caveatsOf(row: ComparedRow, margin: number): string[] {
     ...(figure.isBetterWhenHigher && change !== 'same'
       ? [`the ${percent(margin)} threshold applies to the change in failures, not in successes`]
       : []),
-    ...(marginAtPace
-      ? [`the new build finished its steps sooner, so a rise must exceed ${percent(marginAtPace)}`]
-      : []),
-    ...(figure.dependsOnSpeed && !marginAtPace ? [`a change must exceed ${percent(marginOf(figure, margin))}`] : []),
+    ...(figure.dependsOnSpeed ? [`a change must exceed ${percent(marginOf(figure, margin))}`] : []),
     ...(isWithinWait ? [`${cause}, which can explain the change; use nemesis --against`] : []),
     ...(isBelowLeast ? [`a change below ${formatMetric(figure.name, figure.least)} does not count`] : []),
   ];
@@ -135,21 +125,19 @@ function notesOf(
   }
   const selected = selectRuns(before, after);
   const [a, b] = [selected.before.length, selected.after.length];
-  const test = selected.look === undefined ? 'Mann-Whitney U' : 'trimmed t-test of pairs, group-sequential';
-  const { comparisons = 1 } = selected.look ?? {};
-  const shared = comparisons === 1 ? '' : `, shared by ${comparisons} scenarios`;
   const runs = a === b ? `${plural(a, 'run')} per side` : `${plural(a, 'run')} before and ${b} after`;
   return [
     ...[...keysByCaveat].map(([caveat, keys]) => `${keys.join(', ')}: ${caveat}`),
     ...skippedLines(comparison.skipped),
     ...logNotes(comparison.events),
     ...discardedRunLines(before, after),
-    ...(selected.look === undefined ? machineLines(before, after) : []),
+    ...(selected.pairs === 0 ? machineLines(before, after) : []),
     ...congestionLines(before, after),
     ...faultShiftLines(before, after),
+    ...paceLines(paceOf(selected.before, selected.after)),
     ...storedCaveats([...before.runs, ...after.runs]),
     `Median of ${runs} ± 95% confidence interval (CI). A change counts if it exceeds ${percent(change)} and is\n` +
-      `significant (two-sided ${test}, Holm-corrected, α = ${ALPHA}${shared}).`,
+      'significant (t-test of the runs, corrected for the number of metrics and scenarios).',
     ...(shown.some((row) => cellsOf(row).some((cell) => cell.endsWith(NOISY))) ? [NOISY_NOTE] : []),
     ...(shown.some(({ totals }) => totals)
       ? ['Failures are totals of all runs. The test ranks the runs by their rate of failures.']
@@ -157,6 +145,9 @@ function notesOf(
     'Each run gives one value, whereas the summary of a series pools the samples of all runs.',
   ];
 }
+
+const paceLines = (pace: number): string[] =>
+  pace > 1 + DEFAULT_CHANGE ? [`the new build finished its steps ${percent(Number((pace - 1).toFixed(2)))} faster, so a rate must rise by that too`] : [];
 
 function machineLines({ recorded: before }: Summary, { recorded: after }: Summary): string[] {
   if (before === undefined && after === undefined) return [];

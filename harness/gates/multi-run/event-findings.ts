@@ -3,12 +3,10 @@ import type { Change, Finding } from '../../../reports/summary/model.ts';
 import { formatMetric } from '../../facts/metrics/format-metric.ts';
 import type { ComparedLeader, ComparedMessage, ComparedOutlier, ComparedRate } from '../../library/types.ts';
 import { describeKind } from '../../model/recorded/run-logs.ts';
-import type { LeaderRise } from '../../slo/compare-leaders.ts';
-import type { RateRise } from '../../slo/event-rates.ts';
-import { OUTLIER_FACTOR, type Outlier } from '../../slo/outliers.ts';
+import { OUTLIER_FACTOR } from '../../slo/decision/metric-signals.ts';
+import type { RateRise } from '../../slo/logs/compare-logs.ts';
 import { formatNumber, plural } from '../../util/format.ts';
-import { sumOf } from '../../util/statistics.ts';
-import { type ComparedEvents, leaderTitle, MAX_LOG_CHANGES, outlierTitle } from './compare-events.ts';
+import { type ComparedEvents, type LeaderRise, leaderTitle, MAX_LOG_CHANGES, type Outlier, outlierTitle } from './compare-events.ts';
 
 interface Described {
   readonly title: string;
@@ -32,11 +30,11 @@ function runText({ runs }: ComparedEvents, [index = 0]: readonly number[]): stri
 
 type TitledChange = NonNullable<ComparedEvents['logs']>[number];
 
-function frequencyText({ status, before, after, rise, flood }: TitledChange, { selected }: ComparedEvents): string {
+function frequencyText({ status, before, after, rise, flood }: TitledChange, { totals }: ComparedEvents): string {
   if (rise !== undefined) return `in ${rise.after.join(' of ')} recoveries (was ${rise.before.join(' of ')})`;
   if (flood !== undefined) return `${formatNumber(flood[1])} times a run (was ${formatNumber(flood[0])})`;
-  const was = status === 'reworded' ? '' : ` (was ${before.length} of ${selected.before.length})`;
-  return `in ${after.length} of ${plural(selected.after.length, 'run')}${was}`;
+  const was = status === 'reworded' ? '' : ` (was ${before.length} of ${totals.before.runs})`;
+  return `in ${after.length} of ${plural(totals.after.runs, 'run')}${was}`;
 }
 
 const shapeLines = (rise: RateRise | undefined): string[] =>
@@ -48,7 +46,7 @@ function describeLeader(leader: LeaderRise): Described {
     title,
     text: `${title}: ${rise.after.join(' in ')} recoveries (was ${rise.before.join(' in ')})`,
     evidence: shapeLines(rise),
-    status: rise.isConfirmed ? 'worse' : 'unclear',
+    status: leader.isRegression ? 'worse' : 'unclear',
     isNotable: true,
   };
 }
@@ -80,7 +78,7 @@ function describeOutlier(outlier: Outlier, events: ComparedEvents): Described {
   const [before, after] = [outlier.before, outlier.after].map((value) => formatMetric(figure.name, value));
   return {
     title: outlierTitle(outlier),
-    text: `${figure.doc} was over ${OUTLIER_FACTOR} times as bad as in any old run, in ${runs.length} of ${plural(events.runs.length, 'run')}`,
+    text: `${figure.doc} was over ${OUTLIER_FACTOR} times its median, in ${runs.length} of ${plural(events.runs.length, 'run')}`,
     evidence: [`${after} in ${runText(events, runs)}; the old build's worst was ${before}`],
     status: isRegression ? 'worse' : 'unclear',
     isNotable: true,
@@ -126,13 +124,12 @@ export const undecidedEvent = (events: ComparedEvents): string | undefined =>
   describeAll(events).find(({ status, isNotable }) => status === 'unclear' && isNotable)?.title;
 
 /** Says what the comparison of the logs rests on. */
-export function logNotes({ selected: { before, after }, logs }: ComparedEvents): string[] {
+export function logNotes({ totals: { before, after }, logs }: ComparedEvents): string[] {
   if (logs === undefined) return [];
-  const total = (runs: typeof before, key: 'lines' | 'omitted') => sumOf(runs.map((run) => run.logs?.[key] ?? 0));
   const both = (key: 'lines' | 'omitted', noun: string): string =>
-    `${plural(total(before, key), noun)} before and ${formatNumber(total(after, key))} after`;
+    `${plural(before[key], noun)} before and ${formatNumber(after[key])} after`;
   const shown = logs.length > MAX_LOG_CHANGES ? `, of which ${MAX_LOG_CHANGES} are shown` : '';
-  const isPartial = total([...before, ...after], 'omitted') > 0;
+  const isPartial = before.omitted + after.omitted > 0;
   return [
     `logs: ${both('lines', 'line')}, with ${plural(logs.length, logs.some(({ before }) => before.length > 0) ? 'new or changed kind' : 'new kind')} of warning or error${shown}`,
     ...(isPartial ? [`logs: ${both('omitted', 'message')} were not compared, because they are of too many kinds`] : []),
@@ -161,10 +158,10 @@ export function eventsJson(events: ComparedEvents | undefined): {
     ...(change.newCodes && { newCodes: change.newCodes }),
   }));
   const leaders = events.leaders.map(
-    ({ role, event, rise }): ComparedLeader => ({
+    ({ role, event, rise, isRegression }): ComparedLeader => ({
       role,
       event,
-      status: rise.isConfirmed ? 'regression' : 'undecided',
+      status: isRegression ? 'regression' : 'undecided',
       rate: rateJson(rise),
     }),
   );

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import { randomWord } from '../../facts/logs/logs.testkit.ts';
 import { split } from '../../util/rng.ts';
-import { compareRuns, conclusion, exitCodeOf } from './comparison.ts';
+import { compareRuns, exitCodeOf } from './comparison.ts';
+import { conclusion } from './comparison-text.ts';
 import { eventsJson } from './event-findings.ts';
 import { clusterOf, type Event, PAIRING } from './event-rates.testkit.ts';
 import { type Pair, sidesOf } from './paired-gate.testkit.ts';

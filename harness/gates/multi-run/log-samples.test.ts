@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { logsOf } from '../../facts/logs/logs.testkit.ts';
 import type { LogKind } from '../../model/recorded/run-logs.ts';
-import { conclusion } from './comparison.ts';
+import { conclusion } from './comparison-text.ts';
 import { eventFindings } from './event-findings.ts';
 import { pairedGate } from './paired-gate.testkit.ts';
 

@@ -21,7 +21,8 @@ import { type RunsContext, summarizeRuns } from '../../../reports/summary/runs.t
 import { setupFacts } from '../../../reports/summary/setup.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { listed, plural } from '../../util/format.ts';
-import { compareRuns, hasRegression, setupChanges } from './comparison.ts';
+import { type ComparedRuns, hasRegression } from './comparison.ts';
+import { setupChanges } from './comparison-text.ts';
 import { comparisonSection } from './comparison-table.ts';
 import { allMetricsTable, metricsSection, regressionCharts } from './metric-charts.ts';
 import { recoveryCharts } from './recovery-charts.ts';
@@ -31,6 +32,8 @@ export interface RunsPage extends GateContext, Pick<RunsContext, 'interruptedOf'
   readonly summary: Summary;
   /** Earlier runs to compare with. */
   readonly baseline?: Summary | undefined;
+  /** The comparison with them. */
+  readonly decision?: ComparedRuns | undefined;
   /** Relative changes of a metric below this are ignored. */
   readonly change?: number | undefined;
   /** The relative path of each run's report, or undefined if it has none. */
@@ -43,7 +46,7 @@ export interface RunsPage extends GateContext, Pick<RunsContext, 'interruptedOf'
 
 export function runsPage(input: RunsPage, draw: ChartRenderer): string {
   const { summary, baseline, events, reports, change, interruptedOf } = input;
-  const comparison = baseline && compareRuns(baseline, summary, change);
+  const comparison = baseline && input.decision;
   const model = summarizeRuns(summary, { reports, interruptedOf, comparison: comparisonOutcome(comparison, input) });
   const { result, setup, runs } = model;
   const charts = new ChartRegistry(draw);
@@ -77,7 +80,7 @@ export function runsPage(input: RunsPage, draw: ChartRenderer): string {
     findingsAndNotes(model.findings, model.notes, runs),
   );
   const body = html`${navigation(links)}${header}
-<main>${recoveries && html`<section id="recoveries"><h2>Recoveries</h2>${recoveries}</section>`}${comparison && comparisonSection({ comparison, before: baseline, after: summary, change }, regressionCharts(charted))}
+<main>${recoveries && html`<section id="recoveries"><h2>Recoveries</h2>${recoveries}</section>`}${baseline && comparison && comparisonSection({ comparison, before: baseline, after: summary, change }, regressionCharts(charted))}
 ${stepsSection(model.steps)}${overview(model, summary, charts)}${!isSide && metricsSection(charted)}
 <div id="details"><details class="fold" id="runs"${runs.length <= 20 && ' open'}><summary>Runs</summary>${runsTable(input)}</details>
 ${model.latency.length > 0 && html`<details class="fold"><summary>Latency in detail</summary>${latencyTable(model.latency)}</details>`}

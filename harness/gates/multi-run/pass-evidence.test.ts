@@ -3,7 +3,8 @@ import { describe, expect, it } from 'vitest';
 import type { Summary } from '../../slo/summary.ts';
 import { suitePage } from '../suite/output/suite-page.ts';
 import { summarizeSuite } from '../suite/output/suite-summary.ts';
-import { compareRuns, conclusion, exitCodeOf } from './comparison.ts';
+import { compareRuns, exitCodeOf } from './comparison.ts';
+import { conclusion } from './comparison-text.ts';
 import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
 import { seriesMarkdown, summarizeSeries } from './series-summary.ts';
 

@@ -1,25 +1,57 @@
 /** Resolves, plans and places both sides of a paired gate. */
 import { checkByzantineClaims } from '../../app/options/byzantine-claims.ts';
-import { resolvePlacement } from '../../app/options/plan-from-options.ts';
+import { type PlannedRuns, resolvePlacement } from '../../app/options/plan-from-options.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { resolveBaseline } from '../../app/subjects/baseline.ts';
 import { subjectOf } from '../../app/subjects/choose-subject.ts';
 import { UserError } from '../../model/errors.ts';
-import { levelOf } from '../../slo/compare.ts';
 import { checkSameConditions, runConditionsOf } from '../../slo/conditions.ts';
-import { PAIRED } from '../../slo/designs.ts';
-import { lookAt } from '../../slo/looks.ts';
+import { RUNS } from '../../slo/decision/levels.ts';
 import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
-import { type Gate, type GateSide, planSides } from './gate.ts';
+import type { GateArm } from '../budget/run-gate.ts';
+import { generateSeed } from '../../app/options/parse-options.ts';
+import type { RunRequest } from '../../app/options/run-request.ts';
+import type { Subject } from '../../app/subjects/subject.ts';
+import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
+import { nominalTimes } from '../../model/plan.ts';
+
+export interface GateSide {
+  readonly subject: Subject;
+  readonly request: RunRequest;
+}
+
+/**
+ * Plans both sides with one seed. Default lengths and fault times follow the timers, so both get those of the slower
+ * side.
+ */
+async function planSides(before: GateSide, after: GateSide, runs: number): Promise<[PlannedRuns, PlannedRuns]> {
+  const planBoth = async (shared: RunRequest['planning']): Promise<[PlannedRuns, PlannedRuns]> => {
+    const plan = ({ subject, request: { planning, backend } }: GateSide) =>
+      planSupportedRuns(subject, { planning: { ...planning, ...shared }, backend }, runs);
+    const newer = await plan(after);
+    return [await plan(before), newer];
+  };
+  const { planning } = after.request;
+  if (planning.plan !== undefined) return planBoth({});
+  const seed = planning.seed ?? generateSeed();
+  const own = await planBoth({ seed });
+  const windowMs = runs < 2 ? undefined : Math.max(...own.map(({ timerWindowMs = 0 }) => timerWindowMs));
+  const baselineTime = Math.max(...own.map(({ first }) => nominalTimes(first).healAtMs));
+  return planBoth({ seed, baselineTime, faultShift: planning.faultShift ?? windowMs });
+}
+
 
 export interface GateFlags {
   /** The values of `--against`, or the old side itself. */
   readonly against: readonly string[] | GateSide;
   readonly maxRuns?: number | undefined;
-  readonly comparisons?: Gate['comparisons'];
 }
 
-export interface PlannedGate extends Pick<Gate, 'before' | 'after' | 'runs' | 'maxRuns'> {
+export interface PlannedGate {
+  readonly before: GateArm;
+  readonly after: GateArm;
+  readonly runs: number;
+  readonly maxRuns: number;
   /** Warnings to show before the runs. */
   readonly notes: readonly string[];
 }
@@ -51,7 +83,7 @@ export async function planGate(
     before: { target: baseline, planOf: before.at },
     after: { target, planOf: after.at },
     notes: [
-      tooFewRunsWarning(runs, maxRuns, flags.comparisons),
+      tooFewRunsWarning(maxRuns),
       unchecked,
       after.configSummary,
       ...after.warnings(cluster),
@@ -59,16 +91,8 @@ export async function planGate(
   };
 }
 
-/** About this many metrics vary between the runs of a real system. Only the runs show how many do. */
-const USUAL_METRICS = 20;
-
-function tooFewRunsWarning(runs: number, maxRuns: number, comparisons = 1): string | undefined {
-  const isEnough = (last: number, metrics: number): boolean =>
-    metrics * PAIRED.smallestP(last, last) <=
-    levelOf({ comparisons, look: lookAt({ id: '', runs, maxRuns: last }, last) });
-  let needed = maxRuns;
-  while (!isEnough(needed, USUAL_METRICS)) needed++;
-  if (needed === maxRuns) return undefined;
-  const outcome = isEnough(maxRuns, 1) ? 'may end as unknown' : 'cannot pass';
-  return `warning: too few runs to detect a regression (${maxRuns} of each build), so the gate ${outcome}; use --max-runs ${needed} or more`;
+function tooFewRunsWarning(maxRuns: number): string | undefined {
+  if (maxRuns >= RUNS.clusters) return undefined;
+  const outcome = maxRuns < RUNS.toPass ? 'cannot pass' : 'may end as unknown';
+  return `warning: too few runs to detect a regression (${maxRuns} of each build), so the gate ${outcome}; use --max-runs ${RUNS.clusters} or more`;
 }

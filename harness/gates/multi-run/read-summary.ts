@@ -6,10 +6,11 @@ import { isDirectory, readText } from '../../app/execution/files.ts';
 import { rejectSuiteDirectory } from '../../app/execution/suite-directory.ts';
 import { UserError } from '../../model/errors.ts';
 import { MARKERS } from '../../run/store/store.ts';
-import { hasAmounts } from '../../slo/amounts.ts';
+import { hasAmounts } from '../../slo/decision/failure-signals.ts';
 import { DEFINITIONS } from '../../slo/definitions.ts';
 import { MAX_RUNS } from '../../slo/run-counts.ts';
 import { parseSummary, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
+import { storedDecision } from './stored-decision.ts';
 import { storedChangeThreshold } from './output-files.ts';
 import { storedContext } from './result-files.ts';
 import type { FinishedRuns } from './series-summary.ts';
@@ -42,7 +43,8 @@ export function readSummary(path: string): Summary {
 export function storedSeries(dir: string, summary: Summary): FinishedRuns & { readonly dir: string } {
   const path = join(dir, MARKERS.baseline);
   const baseline = existsSync(path) ? readSummary(path) : undefined;
-  return { ...storedContext(dir), dir, summary, baseline, change: storedChangeThreshold(dir) };
+  const decision = baseline && storedDecision(dir, baseline, summary);
+  return { ...storedContext(dir), dir, summary, baseline, decision, change: storedChangeThreshold(dir) };
 }
 
 /**

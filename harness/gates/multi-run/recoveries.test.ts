@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import type { SloOverRuns } from '../../slo/over-runs.ts';
 import { missedByBaseline } from './baseline-slos.ts';
-import { amountText, compareRuns, conclusion, exitCodeOf } from './comparison.ts';
+import { compareRuns, exitCodeOf } from './comparison.ts';
+import { amountText, conclusion } from './comparison-text.ts';
 import { exclusionText } from './exclusions.ts';
 import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
 import { createSimulation } from './recovery-rates.testkit.ts';

@@ -22,7 +22,7 @@ import { appendEvents, beginEvents, eventLines, runDirectoriesIn } from './outpu
 import { readLogs } from './read-logs.ts';
 import { RunSeries } from './run-series.ts';
 
-export interface SeriesRequest extends Pick<Arm, 'isControl'> {
+export interface SeriesRequest extends Pick<Arm, 'isControl' | 'progressOf'> {
   readonly dir: string;
   readonly runs: number;
   readonly target: RunTarget;
@@ -30,7 +30,8 @@ export interface SeriesRequest extends Pick<Arm, 'isControl'> {
   readonly planOf: (run: number) => Plan;
   /** Tells the series of one experiment apart. */
   readonly name?: string;
-  readonly scenario?: string;
+  readonly scenario?: string | undefined;
+  readonly gate?: Summary['gate'];
   readonly pairing?: Summary['pairing'];
   readonly expect?: readonly Expectation[] | undefined;
   readonly acceptedLogs?: Summary['acceptedLogs'];
@@ -38,6 +39,7 @@ export interface SeriesRequest extends Pick<Arm, 'isControl'> {
 
 export interface SeriesArm extends Arm, Pick<SeriesRequest, 'dir' | 'name' | 'pairing'> {
   readonly series: RunSeries;
+  directoryOf(run: number): string;
 }
 
 /** Writes nothing. */
@@ -59,6 +61,7 @@ export async function seriesArm(request: SeriesRequest): Promise<SeriesArm> {
       recorded: recordedOn(cluster),
       expect,
       acceptedLogs: request.acceptedLogs,
+      gate: Object.keys(request.gate ?? {}).length > 0 ? request.gate : undefined,
     }),
     directoryOf: (run) => join(dir, `run-${String(run).padStart(String(runs).length, '0')}`),
     labelOf(run) {
@@ -107,9 +110,10 @@ function standsUnderLoad(run: RunVerdict, { series, pairing, target }: SeriesArm
 /** Those of an earlier call may describe another build. */
 const RESULT_FILES = [SUMMARY_FILE, FILES.report, FILES.markdown, FILES.junit, FILES.openMetrics];
 
-export async function runSeries({ onRun, ...experiment }: SeriesExperiment): Promise<StopReason> {
+/** Prepares the directories. `output` is discarded if that fails. */
+export function beginSeries(arms: readonly SeriesArm[], output: SeriesExperiment['output']): void {
   try {
-    for (const arm of experiment.arms) {
+    for (const arm of arms) {
       const { dir, series } = arm;
       makeDirectories(dir);
       series.discarded.push(...resumeAttempts(arm, dir));
@@ -117,29 +121,43 @@ export async function runSeries({ onRun, ...experiment }: SeriesExperiment): Pro
       beginEvents(join(dir, MARKERS.events));
     }
   } catch (error) {
-    experiment.output?.discard();
+    output?.discard();
     throw error;
   }
+}
+
+export const seriesRules = (
+  arms: readonly SeriesArm[],
+): Pick<Experiment<SeriesArm, SeriesRun>, 'measure' | 'isConclusive' | 'onDiscard'> => ({
+  measure: async ({ plan, verdict, context }, _, run) => ({
+    verdict,
+    events: eventLines(run, verdict.seed, context),
+    logs: verdict.runDir === null ? undefined : await readLogs(verdict.runDir, plan, verdict),
+  }),
+  isConclusive: ({ verdict }) => arms.every((arm) => standsUnderLoad(verdict, arm)),
+  onDiscard: (discarded, { series }) => series.discarded.push(discarded),
+});
+
+/** Stores the next run of a series, and returns its verdict as the series counts it. */
+export function addRun({ dir, series }: SeriesArm, result: SeriesRun): RunVerdict {
+  const verdict = series.add(result.verdict, result.logs);
+  // The number of a run changes if the time limit ends an earlier one.
+  const events = result.events.replace(/^\d+,/gm, `${series.runs.length},`);
+  appendEvents(join(dir, MARKERS.events), events, () => storeSummary(dir, series.interimSummary()));
+  return verdict;
+}
+
+export async function runSeries({ onRun, ...experiment }: SeriesExperiment): Promise<StopReason> {
+  beginSeries(experiment.arms, experiment.output);
   const ended = await runExperiment({
     ...experiment,
+    ...seriesRules(experiment.arms),
     // Concurrent clusters raise each other's client latency. That cancels out between arms, but would distort a single
     // series.
-    parallel: experiment.parallel ?? (experiment.arms.length === 1 && experiment.host === undefined ? 1 : undefined),
+    parallel: experiment.parallel ?? (experiment.arms.length === 1 ? 1 : undefined),
     replacesOtherBuilds: true,
-    measure: async ({ plan, verdict, context }, _, run) => ({
-      verdict,
-      events: eventLines(run, verdict.seed, context),
-      logs: verdict.runDir === null ? undefined : await readLogs(verdict.runDir, plan, verdict),
-    }),
-    isConclusive: ({ verdict }) => experiment.arms.every((arm) => standsUnderLoad(verdict, arm)),
-    onDiscard: (discarded, { series }) => series.discarded.push(discarded),
     onRound(results, run) {
-      for (const { arm, result } of results) {
-        const { dir, series } = arm;
-        const verdict = series.add(result.verdict, result.logs);
-        appendEvents(join(dir, MARKERS.events), result.events, () => storeSummary(dir, series.interimSummary()));
-        onRun(verdict, run, arm);
-      }
+      for (const { arm, result } of results) onRun(addRun(arm, result), run, arm);
     },
   });
   if (ended !== 'all') return ended;

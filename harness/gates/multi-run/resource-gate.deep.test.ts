@@ -7,7 +7,8 @@ import { runValuesOf } from '../../slo/run-values.ts';
 import { seedCount } from '../../test/e2e/scenario.testkit.ts';
 import { split } from '../../util/rng.ts';
 import { evaluateProposed, propose } from '../suite/proposal/propose.ts';
-import { compareRuns, conclusion, exitCodeOf } from './comparison.ts';
+import { compareRuns, exitCodeOf } from './comparison.ts';
+import { conclusion } from './comparison-text.ts';
 import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
 
 const GATES = seedCount(6, 100);

@@ -19,6 +19,7 @@ import {
   seriesMarkdown,
   summarizeSeries,
 } from './series-summary.ts';
+import { storeDecision } from './stored-decision.ts';
 
 const CONTEXT_TYPES: Readonly<Record<keyof SeriesContext, string>> = {
   name: 'string',
@@ -42,7 +43,9 @@ export async function writeSeriesFiles(runs: FinishedRuns & { readonly dir: stri
   const { dir, summary, report } = runs;
   const series = summarizeSeries(runs);
   const context = JSON.stringify(runs, Object.keys(CONTEXT_TYPES), 1);
-  if (report !== undefined) await writeRunsPage(dir, summary, runs);
+  const { compared } = series;
+  if (compared !== undefined) storeDecision(dir, compared.comparison, compared.before, summary);
+  if (report !== undefined) await writeRunsPage(dir, summary, { ...runs, decision: compared?.comparison });
   if (context === '{}') removeFile(join(dir, MARKERS.context));
   writeAllAtomically(dir, {
     ...(context !== '{}' && { [MARKERS.context]: `${context}\n` }),

@@ -20,11 +20,12 @@ export interface SeriesSetup extends Pick<SummaryInput, 'cluster' | 'version' | 
   readonly slos: readonly Slo[] | undefined;
   readonly expect?: readonly Expectation[] | undefined;
   readonly acceptedLogs?: Summary['acceptedLogs'];
+  readonly gate?: Summary['gate'];
 }
 
-const talliesFor = ({ plan, slos, expect = [] }: SeriesSetup) => ({
+const talliesFor = ({ plan, slos, expect = [], gate }: SeriesSetup) => ({
   runs: [] as SummarizedRun[],
-  slos: slos && new MultiRunEvaluator(slos),
+  slos: slos && new MultiRunEvaluator(slos, gate?.skipsConfidence),
   pooled: new PooledMetrics(),
   totals: new RunTotalsRecorder(plan),
   expectations: expectationResults([], expect),
@@ -41,19 +42,30 @@ export class RunSeries {
   #tallies: ReturnType<typeof talliesFor>;
   /** The other runs of a gate's side may then end at an expected failure, whose frequency the gate compares. */
   #hasRunAllSteps = false;
+  #dropsIdleSlos = false;
 
   constructor(setup: SeriesSetup) {
     this.#setup = setup;
     this.#tallies = talliesFor(setup);
   }
 
-  /** Adds the expectations that a side of a gate does not have yet, and applies them to its earlier runs too. */
-  expectAlso(expectations: readonly Expectation[]): void {
-    const { expect = [] } = this.#setup;
-    const added = expectations.filter((each) => !expect.map(expectationLabel).includes(expectationLabel(each)));
-    if (added.length === 0) return;
-    this.#setup = { ...this.#setup, expect: [...expect, ...added] };
-    this.#countAgain();
+  /** Replaces the expectations of a side of a gate, also for its earlier runs. */
+  expectOnly(expect: readonly Expectation[]): void {
+    const [before, after] = [this.#setup.expect ?? [], expect].map((all) => all.map(expectationLabel).join());
+    this.#setup = { ...this.#setup, expect };
+    if (before !== after) this.#countAgain();
+    const reasonOf = (each: Expectation) => expect.find((one) => expectationLabel(one) === expectationLabel(each))?.reason;
+    this.#tallies.expectations = this.#tallies.expectations.map((each) => ({ ...each, reason: reasonOf(each) ?? each.reason }));
+  }
+
+  record(gate: Summary['gate']): void {
+    const entries = Object.entries({ ...this.#setup.gate, ...gate }).filter(([, value]) => value !== undefined);
+    this.#setup = { ...this.#setup, gate: entries.length === 0 ? undefined : Object.fromEntries(entries) };
+  }
+
+  /** Leaves the SLOs that were due in no run out of the summary. */
+  dropIdleSlos(): void {
+    this.#dropsIdleSlos = true;
   }
 
   #countAgain(): void {
@@ -64,7 +76,7 @@ export class RunSeries {
 
   /** Returns the verdict as the series counts it: without the expected failures. */
   add(run: RunVerdict, logs?: SummarizedRun['logs']): RunVerdict {
-    const { expect, pairing, plan } = this.#setup;
+    const { expect, pairing } = this.#setup;
     if (pairing !== undefined && !this.#hasRunAllSteps && ranAllSteps(run)) {
       this.#hasRunAllSteps = true;
       this.#countAgain();
@@ -75,8 +87,7 @@ export class RunSeries {
     const results = expectationResults(verdict.properties, expect ?? []);
     this.#tallies.expectations = sumExpectationResults([...this.#tallies.expectations, ...results]);
     this.#tallies.runs.push({ ...summarize(verdict), ...(logs && { logs }) });
-    // The further runs of a gate repeat the variants that look worse.
-    const isSelected = plan.variant !== undefined && this.runs.length > (pairing?.runs ?? Infinity);
+    const isSelected = this.#setup.gate?.selected?.includes(this.runs.length);
     const slos = this.#tallies.slos?.add(verdict, isSelected) ?? verdict.slos;
     this.#tallies.totals.add({ ...verdict, slos });
     if (verdict.isOverloaded !== true) this.#tallies.pooled.add(verdict);
@@ -97,7 +108,8 @@ export class RunSeries {
 
   /** Lacks the totals, which are too costly to compute after each run. */
   interimSummary(): Summary {
-    const { plan, cluster, version, build, pairing, recorded, expect, acceptedLogs } = this.#setup;
+    const { plan, cluster, version, build, pairing, recorded, expect, acceptedLogs, gate } = this.#setup;
+    const slos = this.#tallies.slos?.end(gate?.toleratesUnknown).filter(({ runs }) => runs > 0 || !this.#dropsIdleSlos);
     const summary = summaryOf(plan, {
       cluster,
       version,
@@ -105,13 +117,14 @@ export class RunSeries {
       pairing,
       recorded,
       runs: [...this.#tallies.runs],
-      slos: this.#tallies.slos?.end(),
+      slos: slos?.length === 0 ? undefined : slos,
     });
     return {
       ...summary,
       ...(this.discarded.length > 0 && { discarded: [...this.discarded] }),
       ...(expect && { expectations: this.#tallies.expectations }),
       ...(acceptedLogs && { acceptedLogs }),
+      ...(gate && { gate }),
     };
   }
 

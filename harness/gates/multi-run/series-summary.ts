@@ -9,7 +9,8 @@ import { type RunsContext, summarizeRuns } from '../../../reports/summary/runs.t
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { isEventRow, LOGS } from './compare-events.ts';
-import { type ComparedRuns, compareRuns, isMetric, medianText } from './comparison.ts';
+import { type ComparedRuns, compareRuns } from './comparison.ts';
+import { isMetric, medianText } from './comparison-text.ts';
 import { type ComparisonTable, markdownChanges, markdownTable } from './comparison-table.ts';
 import { eventChanges, eventFindings } from './event-findings.ts';
 import { runReportsIn } from './output-files.ts';
@@ -30,6 +31,8 @@ export interface FinishedRuns extends SeriesContext, Pick<RunsContext, 'caveat'>
   /** The path of their page, if it agrees with `summary`. */
   readonly report?: string | undefined;
   readonly baseline?: Summary | undefined;
+  /** The comparison with the baseline, if it has been made. */
+  readonly decision?: ComparedRuns | undefined;
   /** Relative changes of a metric below this are ignored. */
   readonly change?: number | undefined;
   /** Returns the command that replays a run. */
@@ -47,7 +50,7 @@ export function summarizeSeries(runs: FinishedRuns): SeriesSummary {
   const compared =
     baseline === undefined || summary.runs.length === 0
       ? undefined
-      : { comparison: compareRuns(baseline, summary, change), before: baseline, after: summary, change };
+      : { comparison: runs.decision ?? compareRuns(baseline, summary, change), before: baseline, after: summary, change };
   const reports = dir === undefined ? [] : runReportsIn(dir, summary).map((path) => path && join(dir, path));
   const comparison = comparisonOutcome(compared?.comparison, runs);
   const model = summarizeRuns(summary, { reports, interruptedOf, caveat, comparison });

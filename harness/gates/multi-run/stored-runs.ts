@@ -84,6 +84,7 @@ export async function recheckStoredRuns(dir: string, options: StoredRunsOptions 
     recorded: storedSummary(dir)?.recorded ?? recordedIn(first),
     expect: storedSummary(dir)?.expectations,
     acceptedLogs: storedSummary(dir)?.acceptedLogs,
+    gate: storedSummary(dir)?.gate,
     plan,
     cluster: verdict.cluster,
     version: storedSummary(dir)?.subject?.version ?? verdict.product,

@@ -3,13 +3,17 @@
  * here.
  */
 
+import { renameSync } from 'node:fs';
+import { join } from 'node:path';
 import type { OutputDirectory } from '../../app/execution/files.ts';
 import { removeResults } from '../../app/execution/remove-results.ts';
 import { type BatchRunOptions, type RunTarget, runOnce } from '../../app/execution/run-once.ts';
 import type { CheckContext } from '../../facts/checker.ts';
+import { removeFile } from '../../host/directories.ts';
+import { FILES, MARKERS } from '../../run/store/store.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
-import { InvariantError, isMemberStartFailure, StartError } from '../../model/errors.ts';
+import { InvariantError, StartError } from '../../model/errors.ts';
 import type { HistorySink } from '../../model/history.ts';
 import { singleSteps } from '../../model/plans/steps.ts';
 import { describeInjectorLimit } from '../../model/recorded/injector.ts';
@@ -31,7 +35,7 @@ import {
 } from './finished-runs.ts';
 import { Host } from './host.ts';
 import { keepAttempt, removeCiFiles } from './kept-attempts.ts';
-import { type Attempt, runSchedule, type StopReason } from './schedule.ts';
+import { type Attempt, runSchedule, type Schedule, type StopReason } from './schedule.ts';
 import { stepProgress } from './step-progress.ts';
 import { waitProgress } from './wait-progress.ts';
 
@@ -39,12 +43,6 @@ export interface Experiment<A extends Arm, Result> {
   readonly arms: readonly A[];
   /** Runs per arm. */
   readonly runs: number;
-  /** Called when all runs so far are reported. Returns a larger number of runs to go on to, or undefined to stop. */
-  moreRuns?(): number | undefined;
-  /** Whether the runs that were reported so far make the others unnecessary. */
-  readonly isDecided?: (() => boolean) | undefined;
-  /** How long a run takes at least, if experiments share the host. The longest start first. */
-  readonly runMs?: number | undefined;
   /** Reorders the numbers of the runs, which ascend by default. */
   order?(runs: readonly number[]): readonly number[];
   /** The user's limit on concurrent runs. */
@@ -57,8 +55,6 @@ export interface Experiment<A extends Arm, Result> {
   readonly replacesOtherBuilds?: boolean;
   /** Discarded if an error ends the experiment before any run has finished, unless a target has `keepsLogs`. */
   readonly output?: OutputDirectory | undefined;
-  /** Shared by experiments that run at the same time. */
-  readonly host?: Host | undefined;
   /** Defaults to Ctrl-C. */
   readonly signal?: AbortSignal | undefined;
   /** Reduces a new or a reused run to what the command needs. If it throws, the run has failed. */
@@ -82,19 +78,12 @@ type AnyExperiment<A extends Arm, Result> =
   | Experiment<A, Result>
   | (Omit<Experiment<A, Result>, 'measure'> & { readonly measure?: undefined; readonly executor: Executor<A, Result> });
 
-const controlStartFailures = new WeakSet<Error>();
-
-/** Whether an experiment was ended by members of a control arm that did not start. */
-export const isControlStartFailure = (error: unknown): error is Error =>
-  error instanceof Error && controlStartFailures.has(error);
-
 export async function runExperiment<A extends Arm, Result>(experiment: AnyExperiment<A, Result>): Promise<StopReason> {
   const interrupt = experiment.signal === undefined ? trapInterrupt() : undefined;
   const signal = AbortSignal.any([experiment.signal, interrupt?.signal].filter((each) => each !== undefined));
-  const { host = new Host() } = experiment;
-  const runner = new Runner(experiment, host, signal);
+  const runner = new Runner(experiment, new Host(), signal);
   try {
-    const ended = await host.afterAll(runner.run()).catch((error: unknown) => {
+    const ended = await runner.run().catch((error: unknown) => {
       // Between fork and setsid, a child still receives the terminal's SIGINT, so Ctrl-C can look like a failed start.
       if (error instanceof StartError && interrupt?.wasInterrupted()) return 'interrupted' as const;
       throw error;
@@ -126,7 +115,7 @@ const targetOf = ({ target, isControl = false }: Arm, run: number): RunTarget =>
   isInSeries: true,
 });
 
-class Runner<A extends Arm, Result> {
+export class Runner<A extends Arm, Result> {
   hasRuns = false;
   readonly #experiment: AnyExperiment<A, Result>;
   readonly #signal: AbortSignal;
@@ -135,43 +124,91 @@ class Runner<A extends Arm, Result> {
   readonly #unreported = new Map<string, RunTarget>();
   /** The directory of each discarded run, or undefined if runs are not stored. */
   readonly #discarded: (string | undefined)[] = [];
+  readonly #reused = new Map<A, Map<number, Measured<A, Result>>>();
+  readonly #cutOff: AbortSignal | undefined;
   #isPastLastStart = false;
 
-  constructor(experiment: AnyExperiment<A, Result>, host: Host, signal: AbortSignal) {
+  /** The runs that `cutOff` ends get no report. `signal` must include it. */
+  constructor(experiment: AnyExperiment<A, Result>, host: Host, signal: AbortSignal, cutOff?: AbortSignal) {
+    this.#cutOff = cutOff;
     this.#host = host;
     this.#experiment = experiment;
     this.#signal = signal;
   }
 
   async run(): Promise<StopReason> {
-    const { arms, parallel, budgetMs = Number.POSITIVE_INFINITY, moreRuns, onError, log } = this.#experiment;
-    const { executor, order = (runs) => runs, onRound = () => undefined } = this.#experiment;
+    const { arms, runs, budgetMs = Number.POSITIVE_INFINITY, onError } = this.#experiment;
+    const { order = (all) => all, onRound = () => undefined } = this.#experiment;
     const deadlineMs = performance.now() + budgetMs;
-    let done = 0;
-    for (let runs: number | undefined = this.#experiment.runs; runs !== undefined; runs = moreRuns?.()) {
-      const reused = await this.#readStored(done + 1, runs);
-      const ended = await runSchedule<A, Measured<A, Result>>({
-        arms,
-        deadlineMs,
-        onRound,
-        onError,
-        log,
-        rounds: order(range(done + 1, runs)),
-        isDecided: this.#experiment.isDecided,
-        signal: this.#signal,
-        host: this.#host,
-        staggerMs: STAGGER_MS,
-        runMs: this.#experiment.runMs ?? 0,
-        concurrencyOf: ({ target }) => executor?.threads ?? concurrencyOf(target, parallel),
-        hasRoom: ({ target }) => target.cluster === 'sim' || this.#host.admission.hasRoom(),
-        reuse: (arm, run) => reused.get(arm)?.get(run),
-        run: (arm, run, signal) => this.#execute(arm, run, signal),
-        onDiscard: ({ result, error }, arm, run) => this.#discard(result, error, arm, run),
-      });
-      if (ended !== 'all') return this.#isPastLastStart && !this.#signal.aborted ? 'budget' : ended;
-      done = runs;
-    }
-    return 'all';
+    await this.readStored(runs);
+    const ended = await runSchedule({ ...this.#schedule(), arms, rounds: order(range(1, runs)), deadlineMs, onRound, onError });
+    return ended !== 'all' && this.#isPastLastStart && !this.#signal.aborted ? 'budget' : ended;
+  }
+
+  /** Starts one run of these arms at once, since the caller has found room for them. */
+  runAdmitted(
+    arms: readonly A[],
+    run: number,
+    { onResult, onError }: { onResult(result: Result, arm: A): void; onError(error: unknown, arm: A): void },
+  ): Promise<StopReason> {
+    const schedule = this.#schedule();
+    const report = (measured: Measured<A, Result> | undefined) => measured && onResult(measured.result, measured.arm);
+    // The last attempt of each arm counts, even if its partner is cut off.
+    const latest = new Map(arms.map((arm) => [arm, schedule.reuse(arm, run)]));
+    let isAdmitted = true;
+    const ended = runSchedule<A, Measured<A, Result>>({
+      ...schedule,
+      // No arm always starts first.
+      arms: run % 2 === 0 ? arms.toReversed() : arms,
+      rounds: [run],
+      deadlineMs: Number.POSITIVE_INFINITY,
+      isLater: run > 1 || this.hasRuns,
+      hasRoom: (arm) => isAdmitted || schedule.hasRoom(arm),
+      run: async (arm, round, signal) => latest.set(arm, await schedule.run(arm, round, signal)).get(arm),
+      onDiscard(attempt, arm, round) {
+        latest.set(arm, undefined);
+        schedule.onDiscard(attempt, arm, round);
+      },
+      onRound: () => undefined,
+      onError,
+    });
+    isAdmitted = false;
+    const alone = (error: unknown): StopReason => {
+      if (arms.length > 1) throw error;
+      onError(error, arms[0] as A);
+      return 'all';
+    };
+    return ended.catch(alone).finally(() => latest.forEach(report));
+  }
+
+  #schedule() {
+    const { parallel, executor, log } = this.#experiment;
+    return {
+      log,
+      signal: this.#signal,
+      host: this.#host,
+      staggerMs: STAGGER_MS,
+      concurrencyOf: ({ target }) => executor?.threads ?? concurrencyOf(target, parallel),
+      hasRoom: ({ target }) => target.cluster === 'sim' || this.#host.admission.hasRoom(),
+      reuse: (arm, run) => this.#reused.get(arm)?.get(run),
+      run: (arm, run, signal) => this.#execute(arm, run, signal),
+      onDiscard: ({ result, error }, arm, run) => this.#discard(result, error, arm, run),
+    } satisfies Partial<Schedule<A, Measured<A, Result>>>;
+  }
+
+  isStored(arm: A, run: number): boolean {
+    return this.#reused.get(arm)?.has(run) === true;
+  }
+
+  /** Moves a finished run to the directory of an earlier one that is gone. */
+  renumber(arm: A, from: number, to: number): void {
+    const [source, target] = [arm.directoryOf?.(from), arm.directoryOf?.(to)];
+    if (source === undefined || target === undefined) return;
+    renameSync(source, target);
+    // The verdict names its directory, so it is written again with the report. The plan is not that of its new number.
+    for (const file of [FILES.verdict, MARKERS.finished]) removeFile(join(target, file));
+    this.#unreported.delete(source);
+    this.#unreported.set(target, targetOf(arm, to));
   }
 
   async writeReports(): Promise<void> {
@@ -203,13 +240,13 @@ class Runner<A extends Arm, Result> {
   }
 
   /** Measures the stored runs that may be reused. Changes no file unless all stored runs are acceptable. */
-  async #readStored(first: number, last: number) {
+  async readStored(last: number): Promise<(readonly [A, number])[]> {
     const { arms, records, replacesOtherBuilds, log } = this.#experiment;
     const reusable: { arm: A; run: number; directory: string; result: Result | undefined }[] = [];
     const outdated: string[] = [];
     let withoutDigest = 0;
     for (const arm of arms.filter(({ build }) => build !== undefined)) {
-      for (const run of range(first, last)) {
+      for (const run of range(1, last)) {
         const directory = arm.directoryOf?.(run);
         const state = directory === undefined ? 'unfinished' : await buildStateOf(arm, directory, records);
         if (directory === undefined || state === 'unfinished') continue;
@@ -230,16 +267,16 @@ class Runner<A extends Arm, Result> {
     if (reusable.length > 0) log(`reusing ${plural(reusable.length, 'finished run')}`);
     if (withoutDigest > 0)
       log(`note: no digest for ${withoutDigest} of them, so the build was matched only by version and file times`);
-    const reused = new Map(arms.map((arm) => [arm, new Map<number, Measured<A, Result>>()]));
+    for (const arm of arms) this.#reused.set(arm, new Map());
     for (const { arm, run, directory, result } of reusable) {
       if (result !== undefined && lacksReport(directory)) this.#unreported.set(directory, targetOf(arm, run));
       const outcome =
         result === undefined
           ? await this.#measure(await completeStoredRun(targetOf(arm, run), directory), arm, run)
           : { result };
-      reused.get(arm)?.set(run, this.#classify(outcome, arm));
+      this.#reused.get(arm)?.set(run, this.#classify(outcome, arm));
     }
-    return reused;
+    return reusable.map(({ arm, run }) => [arm, run]);
   }
 
   async #execute(arm: A, run: number, signal: AbortSignal): Promise<Measured<A, Result> | undefined> {
@@ -277,7 +314,6 @@ class Runner<A extends Arm, Result> {
       return measured;
     } catch (error) {
       if (error instanceof Error && asDiskFull(error) === undefined) observer?.discarded?.(mask(error.message), arm);
-      if (arm.isControl && isMemberStartFailure(error)) controlStartFailures.add(error);
       throw error;
     } finally {
       watcher?.end();
@@ -290,7 +326,10 @@ class Runner<A extends Arm, Result> {
     const verdict = await runOnce(
       {
         ...options,
-        needsReport: () => this.#host.running.size === 1 || options.signal.aborted,
+        // Only charts take long to render, and a repetition that passes gets none.
+        needsReport: ({ exitCode }) =>
+          this.#cutOff?.aborted !== true &&
+          (this.#host.running.size === 1 || options.signal.aborted || (!!this.#cutOff && !!options.isRepetition && exitCode === EXIT.ok)),
         onChecked: (checked) => {
           context = checked;
         },
@@ -298,7 +337,10 @@ class Runner<A extends Arm, Result> {
       directory,
     );
     if (verdict === undefined || context === undefined) return undefined;
-    if (directory !== undefined && lacksReport(directory)) this.#unreported.set(directory, targetOf(arm, run));
+    if (directory !== undefined && lacksReport(directory)) {
+      this.#unreported.set(directory, targetOf(arm, run));
+      this.#host.unreported++;
+    }
     return this.#measure({ plan: options.plan, verdict, context }, arm, run);
   }
 

@@ -45,10 +45,8 @@ export interface Schedule<Arm, Result extends Attempt> {
    * coincide.
    */
   readonly staggerMs?: number;
-  /** How long a run takes at least. Of concurrent schedules, the one with the longest runs starts them first. */
-  readonly runMs?: number;
-  /** Once this holds, no further round starts. Those that have started are finished. */
-  readonly isDecided?: (() => boolean) | undefined;
+  /** Other runs of these arms are under way or have ended, so the load may be why a cluster does not start. */
+  readonly isLater?: boolean;
   /** Returns the result of a run that need not be executed. */
   reuse(arm: Arm, round: number): Result | undefined;
   /** Resolves to undefined if aborted. */
@@ -84,10 +82,7 @@ interface Task<Arm, Result> {
 export function runSchedule<Arm, Result extends Attempt>(schedule: Schedule<Arm, Result>): Promise<StopReason> {
   const { host, arms, rounds } = schedule;
   host.remaining.set(schedule, arms.length * rounds.length);
-  return new Scheduler(schedule).run().finally(() => {
-    host.remaining.delete(schedule);
-    host.waiting.delete(schedule);
-  });
+  return new Scheduler(schedule).run().finally(() => host.remaining.delete(schedule));
 }
 
 class Scheduler<Arm, Result extends Attempt> {
@@ -99,29 +94,28 @@ class Scheduler<Arm, Result extends Attempt> {
   readonly #queue: Task<Arm, Result>[] = [];
   readonly #unreported: { round: number; tasks: Task<Arm, Result>[]; startMs?: number }[] = [];
   readonly #host: Host;
+  #turn = 0;
   #futileRetries = 0;
   #longestRoundMs = 0;
-  #hasResult = false;
+  #hasResult: boolean;
   #wake: () => void = () => undefined;
 
   constructor(schedule: Schedule<Arm, Result>) {
     this.#schedule = schedule;
     this.#host = schedule.host;
+    this.#hasResult = schedule.isLater === true;
     this.#signal = AbortSignal.any([schedule.signal, this.#failure.signal]);
     this.#groupSize = schedule.arms.length <= MAX_SIDE_BY_SIDE ? schedule.arms.length : 1;
   }
 
   async run(): Promise<StopReason> {
     let ended: StopReason = 'all';
-    let turn = 0;
-    this.#host.waiting.set(this.#schedule, this.#schedule.runMs ?? 0);
     for (const round of this.#schedule.rounds) {
-      if (!(await this.#startRound(round, turn++))) {
-        ended = this.#signal.aborted ? 'interrupted' : this.#schedule.isDecided?.() ? 'all' : 'budget';
+      if (!(await this.#startRound(round))) {
+        ended = this.#signal.aborted ? 'interrupted' : 'budget';
         break;
       }
     }
-    this.#host.waiting.delete(this.#schedule);
     while (this.#running.size > 0 || (this.#queue.length > 0 && !this.#signal.aborted)) {
       if (!this.#startSome()) await this.#nextEvent();
     }
@@ -130,14 +124,14 @@ class Scheduler<Arm, Result extends Attempt> {
   }
 
   /** Resolves once all runs of the round have started, or to false if they never will. */
-  async #startRound(round: number, turn: number): Promise<boolean> {
+  async #startRound(round: number): Promise<boolean> {
     const { arms, reuse } = this.#schedule;
     const tasks = arms.map((arm): Task<Arm, Result> => {
       const result = reuse(arm, round);
       return { arm, round, retries: 0, outcome: result && { result } };
     });
     // Rotate, so that no arm always starts first.
-    const first = turn % tasks.length;
+    const first = this.#turn++ % tasks.length;
     const missing = [...tasks.slice(first), ...tasks.slice(0, first)].filter(({ outcome }) => outcome === undefined);
     const entry = { round, tasks };
     this.#unreported.push(entry);
@@ -145,8 +139,7 @@ class Scheduler<Arm, Result extends Attempt> {
     this.#countDone(tasks.length - missing.length);
     this.#report();
     while (this.#queue.length > 0 && !this.#signal.aborted) {
-      const isWanted = this.#fitsBudget(this.#longestRoundMs) && this.#schedule.isDecided?.() !== true;
-      if (missing.length > 0 && !('startMs' in entry) && !isWanted) {
+      if (missing.length > 0 && !('startMs' in entry) && !this.#fitsBudget(this.#longestRoundMs)) {
         this.#queue.splice(-missing.length);
         this.#unreported.pop();
         return false;
@@ -181,10 +174,9 @@ class Scheduler<Arm, Result extends Attempt> {
     const [next] = this.#queue;
     if (next === undefined || this.#signal.aborted) return false;
     const peers = this.#queue.slice(0, this.#groupSize).filter(({ round }) => round === next.round);
-    const { running, waiting } = this.#host;
+    const { running } = this.#host;
     const limit = Math.min(this.#host.limit, ...running.values(), ...peers.map(({ arm }) => concurrencyOf(arm)));
     const group = peers.slice(0, limit);
-    if (Math.max(...waiting.values()) > (this.#schedule.runMs ?? 0)) return false;
     // A retry is queued just before its attempt ends.
     if (group.some((task) => this.#running.has(task))) return false;
     if (running.size > 0 && (running.size + group.length > limit || !hasRoom(next.arm))) return false;

@@ -7,25 +7,27 @@ import { subjectOf } from '../../app/subjects/choose-subject.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
 import { UserError } from '../../model/errors.ts';
-import { repeatsFault } from '../../model/plans/steps.ts';
 import { hasVariants, VARIANT_COUNT } from '../../plan/variants.ts';
-import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
+import { DEFAULT_PRIMARY } from '../../slo/decision/primary.ts';
+import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
 import { thresholdsByName } from '../../slo/slo-file.ts';
-import type { Gate, GateSide } from '../multi-run/gate.ts';
-import { type GateFlags, type PlannedGate, planGate } from '../multi-run/plan-gate.ts';
+import { metricsAbout, plannedRuns } from '../budget/design.ts';
+import type { Gate } from '../budget/run-gate.ts';
+import { type GateFlags, type GateSide, type PlannedGate, planGate } from '../multi-run/plan-gate.ts';
 import { checkProfile } from './file/unused-keys.ts';
-import { withFollowUps } from './follow-up.ts';
 import { withRotatedVictims } from './rotate-victims.ts';
-import { runCountsOf } from './run-counts.ts';
 import type { Scenario } from './suite.ts';
 
 export const DEFAULT_RUNS = 3;
 const DEFAULT_SLO_BUDGET_MS = 15 * 60_000;
+/** A time limit allows one run of each build in a scenario for so much of it. */
+const MS_PER_RUN = 6000;
 
 export interface ScenarioFlags extends Pick<GateFlags, 'maxRuns'> {
   readonly against?: GateFlags['against'] | undefined;
   /** Overrides the scenario's. */
   readonly runs?: number | undefined;
+  readonly timeLimit?: number | undefined;
   /** Used unless the scenario has a seed or a saved plan. */
   readonly seed: string;
   log(line: string): void;
@@ -34,7 +36,7 @@ export interface ScenarioFlags extends Pick<GateFlags, 'maxRuns'> {
 /** A series, or with `before` a paired gate. */
 export interface PlannedScenario
   extends Omit<PlannedGate, 'before'>,
-    Pick<Gate, 'minRuns' | 'stopsAtViolation' | 'followUp' | 'isRepeated' | 'sloBudget'> {
+    Pick<Gate, 'planned' | 'maxSloRuns' | 'sloBudgetMs' | 'skipsConfidence' | 'stopsAtViolation' | 'primary' | 'about'> {
   readonly scenario: Scenario;
   readonly before?: PlannedGate['before'] | undefined;
   readonly parallel: number | undefined;
@@ -43,7 +45,7 @@ export interface PlannedScenario
 /** Rejects with a UserError if the subject or this host does not support the scenario. */
 export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Promise<PlannedScenario> {
   const { options } = scenario;
-  const { against, maxRuns } = flags;
+  const { against, maxRuns, timeLimit } = flags;
   if (against !== undefined && options.attach !== undefined)
     throw new UserError('an attached cluster cannot run another revision', options.attach, 'leave --against out');
   checkSubjectIsNamed(options);
@@ -59,28 +61,37 @@ export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Pr
   const write = (text: string): void => flags.log(text.trimEnd());
   const planned = await (against === undefined
     ? planSeries(side, runs, write)
-    : planGate(side, { against, maxRuns, comparisons: scenario.scenariosInFile }, protocols, write));
+    : planGate(side, { against, maxRuns }, protocols, write));
   const { target, planOf } = planned.after;
   const plan = planOf(1);
   const slos = await slosForPlan([...scenario.sharedSlos, ...scenario.slos], plan, target.subject);
-  const drawn: PlannedScenario = {
+  const [hasTimeLimit, isSimulated] = [timeLimit !== undefined, target.cluster === 'sim'];
+  const { isMeasured = true, primary = DEFAULT_PRIMARY, hasOwnPrimary, needsConfidence = !hasTimeLimit } = scenario;
+  const namedBy = flags.runs === undefined ? (request.runs === undefined ? undefined : 'file') : 'command';
+  const design = { plan, slos, runs, namedBy, isSimulated, hasTimeLimit, isMeasured } as const;
+  const wants = plannedRuns({ ...design, hasBaseline: against !== undefined, skipsConfidence: !needsConfidence }, request.runs);
+  const withinLimit = timeLimit && flags.runs === undefined ? Math.min(MAX_RUNS, Math.ceil(timeLimit / MS_PER_RUN)) : 0;
+  return withRotatedVictims({
     ...planned,
     scenario,
     parallel: request.parallel,
-    isRepeated: repeatsFault(plan) || undefined,
     after: { planOf, target: { ...target, slo: loadedSlos(slos) } },
+    planned: wants,
+    minRuns: against === undefined ? runs : Math.max(...wants.map(({ after }) => after)),
+    maxRuns: maxRuns ?? Math.max(planned.maxRuns, withinLimit),
+    maxSloRuns: flags.runs ?? maxRuns ?? MAX_RUNS,
+    sloBudgetMs: hasTimeLimit ? undefined : (scenario.sloBudgetMs ?? DEFAULT_SLO_BUDGET_MS),
+    skipsConfidence: !needsConfidence,
+    stopsAtViolation: against !== undefined && flags.runs === undefined && !isSimulated,
+    primary,
+    about: hasOwnPrimary ? primary : isMeasured ? metricsAbout(primary, plan, scenario.slos) : [],
     notes: [
       ...unused,
       ...planned.notes,
       ...slos.flatMap(({ remark }) => (remark === undefined ? [] : `note: ${remark}`)),
+      ...(hasTimeLimit && scenario.sloBudgetMs !== undefined ? ['note: --time-limit replaces sloBudget'] : []),
     ],
-  };
-  const counted = flags.runs === undefined && {
-    ...runCountsOf(drawn, request.runs),
-    stopsAtViolation: target.cluster !== 'sim',
-    sloBudget: { ms: scenario.sloBudgetMs ?? DEFAULT_SLO_BUDGET_MS, maxRuns },
-  };
-  return withFollowUps(withRotatedVictims({ ...drawn, ...counted }), drawn);
+  });
 }
 
 /** A project that forgot its subject would pass with the built-in protocols. */

@@ -6,6 +6,7 @@
 import { VARIANT_COUNT } from '../../plan/variants.ts';
 import { victimsOf } from '../../plan/victims.ts';
 import { split } from '../../util/rng.ts';
+import { MAX_MEMBERS } from '../budget/repeated-plans.ts';
 import type { PlannedGate } from '../multi-run/plan-gate.ts';
 
 export type Sides = Pick<PlannedGate, 'after' | 'runs' | 'maxRuns'> & {
@@ -13,8 +14,6 @@ export type Sides = Pick<PlannedGate, 'after' | 'runs' | 'maxRuns'> & {
   readonly minRuns?: number | undefined;
 };
 
-/** Drawing a plan of a larger cluster takes long, and most of its members are alike. */
-export const MAX_MEMBERS = 16;
 const DRAWS_PER_MEMBER = 8;
 /** Fault times are stratified by the run's number. Each prefix of this order is spread over the ten strata. */
 const ORDER = [1, 8, 5, 2, 9, 6, 3, 10, 7, 4];
@@ -29,7 +28,7 @@ export function withRotatedVictims<Planned extends Sides>(planned: Planned): Pla
   const names = first.members.map(({ name }) => name);
   const inOrder = (run: number): number => (minRuns < runs ? (ORDER[run - 1] ?? run) : run);
   const renumbered = (numberOf: (run: number) => number): Planned => {
-    const renumber = (side: Sides['after']) => ({ ...side, planOf: (run: number) => side.planOf(numberOf(run)) });
+    const renumber = (side: Sides['after']) => ({ ...side, planOf: (run: number) => side.planOf(numberOf(run)), drawnPlanOf: side.planOf });
     return { ...planned, before: before && renumber(before), after: renumber(after) };
   };
   // Steps choose their victims during the run.

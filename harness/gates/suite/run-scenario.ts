@@ -1,148 +1,104 @@
-/** Runs one scenario into its directory, as a series or as a paired gate. */
-
+/** Runs one scenario into its directory, and writes its result. */
 import { join } from 'node:path';
 import { repeatCommand } from '../../app/execution/artifacts.ts';
 import type { RunTarget } from '../../app/execution/run-once.ts';
 import { storeSummary } from '../../app/execution/run-summary.ts';
-import { makeDirectories } from '../../host/directories.ts';
+import { makeDirectories, removeFile } from '../../host/directories.ts';
 import { restoredAfter } from '../../library/restored.ts';
 import { InterruptedError, UserError } from '../../model/errors.ts';
+import { exitCodeFor } from '../../model/results/exit-code.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
-import { FILES } from '../../run/store/store.ts';
-import { plural } from '../../util/format.ts';
+import { FILES, writeAtomically } from '../../run/store/store.ts';
+import { UNKNOWN_RUNS } from '../../slo/slo-file.ts';
 import { shellQuote } from '../../util/shell-quote.ts';
-import { runGate } from '../multi-run/gate.ts';
-import { gateDirectories, storeBaseline } from '../multi-run/output-files.ts';
-import { runSeries, type SeriesExperiment, seriesArm } from '../multi-run/repeat-series.ts';
+import { type Gate, runGate } from '../budget/run-gate.ts';
+import { gateDirectories, storeBaseline, writeRunsPage } from '../multi-run/output-files.ts';
+import type { SeriesArm } from '../multi-run/repeat-series.ts';
 import { writeSeriesFiles } from '../multi-run/result-files.ts';
 import type { SeriesSummary } from '../multi-run/series-summary.ts';
-import { createSloRuns } from '../multi-run/slo-runs.ts';
-import { isControlStartFailure } from '../runner/experiment.ts';
-import type { PlannedScenario } from './plan-scenario.ts';
+import { loadedSlos, type PlannedScenario } from './plan-scenario.ts';
 import type { SuiteResult } from './suite.ts';
 
 export interface RunPosition {
   readonly scenario: string;
   readonly run: number;
-  readonly runs: number;
   /** `before` or `after`, in a gate. */
   readonly side?: string | undefined;
 }
 
 export interface ScenarioContext
-  extends Pick<SeriesExperiment, 'host' | 'runMs' | 'signal' | 'parallel' | 'log'>,
+  extends Pick<Gate, 'dir' | 'budget' | 'signal' | 'parallel' | 'allowRegression' | 'log'>,
     Pick<SuiteResult, 'notCompared'> {
-  readonly dir: string;
-  readonly allowRegression?: boolean | undefined;
+  readonly failOnFlaky?: boolean | undefined;
   onRun(verdict: RunVerdict, position: RunPosition): void;
   /** Returns a listener for a run of a series. */
   progressOf?(scenario: string, run: number): RunTarget['onProgress'];
 }
 
-export function runScenario(planned: PlannedScenario, shared: ScenarioContext): Promise<SeriesSummary> {
-  const { before, after, isRepeated } = planned;
-  const isLong = isRepeated && after.target.cluster !== 'sim';
-  const context = { ...shared, runMs: isLong ? after.planOf(1).closing.healAtMs : 0 };
-  return restoredAfter(after.target.subject, () =>
-    before === undefined ? runAlone(planned, context) : runAgainstIfItStarts(before, planned, context),
-  );
-}
+export interface RanScenario extends Awaited<ReturnType<typeof runGate>>, Pick<SuiteResult, 'notCompared'> {}
 
 /** Why there is no comparison if the old build's cluster never starts. */
 export const oldStartText = (error: Error): string =>
   `not compared: the old build does not start: ${(error instanceof UserError ? error.what : error.message).split('\n')[0]}`;
 
-/** An old build that never starts is treated like one that does not build. */
-async function runAgainstIfItStarts(
-  before: NonNullable<PlannedScenario['before']>,
-  planned: PlannedScenario,
-  context: ScenarioContext,
-): Promise<SeriesSummary> {
-  let hasPair = false;
-  const onRun: ScenarioContext['onRun'] = (verdict, position) => {
-    hasPair = true;
-    context.onRun(verdict, position);
-  };
-  try {
-    return await runAgainst(before, planned, { ...context, onRun });
-  } catch (error) {
-    if (hasPair || !isControlStartFailure(error) || context.signal?.aborted) throw error;
-    const notCompared = oldStartText(error);
-    context.log(`warning: ${notCompared}`);
-    // The new build's finished runs are there, and still count.
-    return runAlone(planned, { ...context, notCompared, dir: gateDirectories(context.dir).after });
-  }
+/** Resolves once the runs of all scenarios have ended. */
+export async function runScenario(planned: PlannedScenario, context: ScenarioContext): Promise<RanScenario> {
+  const { name, expect, acceptedLogs, acceptsOldFailures, scenariosInFile } = planned.scenario;
+  let { notCompared } = context;
+  const sides = await restoredAfter(planned.after.target.subject, () =>
+    runGate({
+      ...planned,
+      ...context,
+      ...{ scenario: name, expect, acceptedLogs, acceptsOldFailures, comparisons: scenariosInFile },
+      failsOnFlaky: context.failOnFlaky,
+      progressOf: (run) => context.progressOf?.(name, run),
+      onRun: (verdict, run, arm) => context.onRun(verdict, { scenario: name, run, side: arm.name }),
+      // It is treated like one that does not build.
+      onControlFailure(error) {
+        notCompared = oldStartText(error);
+        context.log(`warning: ${notCompared}`);
+      },
+    }),
+  );
+  return { ...sides, notCompared };
 }
 
-async function runAlone(
-  { scenario, after, sloBudget, ...planned }: PlannedScenario,
-  context: ScenarioContext,
-): Promise<SeriesSummary> {
-  const { name, expect, acceptedLogs } = scenario;
-  const { dir, log } = context;
-  let { runs } = planned;
-  const arm = await seriesArm({ ...after, scenario: name, expect, acceptedLogs, dir, runs });
-  const onRun = (verdict: RunVerdict, run: number): void => context.onRun(verdict, { scenario: name, run, runs });
-  const progressOf = (run: number) => context.progressOf?.(name, run);
-  const sloRuns = createSloRuns(sloBudget, log);
-  const moreRuns = (): number | undefined => {
-    const more = sloRuns(arm.series.interimSummary());
-    if (more !== undefined) log(`an SLO is undecided after ${plural(runs, 'run')}; going on to ${more}`);
-    runs = more ?? runs;
-    return more;
-  };
-  await runSeries({ ...context, arms: [{ ...arm, progressOf }], runs, onRun, moreRuns });
-  const summary = arm.series.summary();
-  if (summary.runs.length === 0) throw new InterruptedError();
-  const { cluster, subject, slo } = after.target;
-  const replay = (runDir: string): string =>
-    repeatCommand(runDir, cluster, subject) + (slo ? ` --slo ${shellQuote(join(runDir, FILES.slo))}` : '');
-  const interruptedOf = summary.runs.length < runs ? runs : undefined;
-  const skipped = context.notCompared && {
-    whyNotCompared: context.notCompared,
-    acceptsRegressions: context.allowRegression,
-  };
-  return writeSeriesFiles({ ...skipped, name, dir, summary, replay, interruptedOf, report: join(dir, FILES.report) });
+/** For a scenario whose shared SLOs are meant for others. A later check of its runs must not ask for them either. */
+export function dropIdleSlos({ series, target, dir, directoryOf }: SeriesArm): void {
+  series.dropIdleSlos();
+  const kept = loadedSlos(target.slo?.slos.filter(({ spec }) => spec === UNKNOWN_RUNS) ?? []);
+  for (const path of series.runs.map((_, index) => join(directoryOf(index + 1), FILES.slo)))
+    kept === undefined ? removeFile(path) : writeAtomically(path, kept.text);
+  storeSummary(dir, series.summary());
 }
 
-async function runAgainst(
-  before: NonNullable<PlannedScenario['before']>,
-  {
-    scenario: { name, expect, acceptedLogs, acceptsOldFailures, scenariosInFile, primary },
-    after,
-    ...design
-  }: PlannedScenario,
-  context: ScenarioContext,
+/** Rejects with an InterruptedError or a UserError if the runs give no result. */
+export async function writeScenario(
+  { scenario: { name }, planned }: PlannedScenario,
+  { before, after, notCompared }: RanScenario,
+  { signal, allowRegression: acceptsRegressions, dir: parent }: ScenarioContext,
 ): Promise<SeriesSummary> {
-  const { runs, minRuns, maxRuns, stopsAtViolation, followUp, isRepeated, sloBudget } = design;
-  let total = minRuns ?? runs;
-  const sides = await runGate({
-    ...context,
-    expect,
-    acceptsOldFailures,
-    runs,
-    minRuns,
-    maxRuns,
-    stopsAtViolation,
-    isRepeated,
-    sloBudget,
-    primary,
-    ...(followUp && { followUp }),
-    comparisons: scenariosInFile,
-    before: { ...before, scenario: name },
-    after: { ...after, scenario: name, acceptedLogs },
-    output: { path: context.dir, discard: () => undefined },
-    onRun: (verdict, run, arm) => context.onRun(verdict, { scenario: name, run, runs: total, side: arm.name }),
-    onMoreRuns(more) {
-      context.log(`undecided after ${plural(total, 'run')} of each build; going on to ${more}`);
-      total = more;
-    },
-  });
-  if (sides === undefined) throw new InterruptedError();
-  const dir = gateDirectories(context.dir).comparison;
+  const summary = after.series.summary();
+  const wanted = Math.max(...planned.map((want) => want.after));
+  const interruptedOf = signal.aborted ? Math.max(wanted, summary.runs.length) : undefined;
+  const dir = before === undefined ? after.dir : gateDirectories(parent).comparison;
   makeDirectories(dir);
-  storeSummary(dir, sides.summary);
-  storeBaseline(dir, sides.baseline);
+  if (signal.aborted && before !== undefined) await writeSeriesFiles({ dir, summary, mode: 'gate', interruptedOf });
+  if (signal.aborted && (before !== undefined || summary.runs.length === 0)) throw new InterruptedError();
+  if (summary.runs.length === 0)
+    throw Object.assign(new Error(`no run ended; ${summary.gate?.shortfall}`), { exitCode: exitCodeFor({ unknown: true }) });
   const report = join(dir, FILES.report);
-  return writeSeriesFiles({ ...sides, name, dir, report, mode: 'gate', acceptsRegressions: context.allowRegression });
+  if (before === undefined) {
+    const { cluster, subject, slo } = after.target;
+    const replay = (runDir: string): string =>
+      repeatCommand(runDir, cluster, subject) + (slo && summary.slos ? ` --slo ${shellQuote(join(runDir, FILES.slo))}` : '');
+    const skipped = notCompared && { whyNotCompared: notCompared, acceptsRegressions };
+    return writeSeriesFiles({ ...skipped, name, dir, summary, replay, interruptedOf, report });
+  }
+  const baseline = before.series.summary();
+  if (baseline.runs.length > 0) await writeRunsPage(before.dir, baseline);
+  await writeRunsPage(after.dir, summary);
+  storeSummary(dir, summary);
+  storeBaseline(dir, baseline);
+  return writeSeriesFiles({ summary, baseline, name, dir, report, mode: 'gate', acceptsRegressions });
 }

@@ -1,7 +1,6 @@
 /** Plans all scenarios, so that a mistake in one shows at once, and then runs them concurrently. */
 
 import { join } from 'node:path';
-import { planForSlos } from '../../app/execution/execute.ts';
 import { generateSeed } from '../../app/options/parse-options.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
@@ -10,20 +9,22 @@ import { exitCodeOfSuite } from '../../model/results/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { StepError } from '../../plan/steps/requested-steps.ts';
 import { UNKNOWN_RUNS } from '../../slo/slo-file.ts';
+import type { Summary } from '../../slo/summary.ts';
 import { mask } from '../../util/mask.ts';
-import { Host } from '../runner/host.ts';
+import { checkTimeLimit } from './check-time-limit.ts';
+import { SharedBudget, type TimeLimit } from '../budget/shared-budget.ts';
 import { inDirectoryOf, resumedSeed } from '../runner/resumable-directory.ts';
 import type { Builds } from './builds.ts';
-import { loadedSlos, type PlannedScenario, planScenario, type ScenarioFlags } from './plan-scenario.ts';
-import { runScenario, type ScenarioContext } from './run-scenario.ts';
+import { type PlannedScenario, planScenario, type ScenarioFlags } from './plan-scenario.ts';
+import { dropIdleSlos, type RanScenario, runScenario, type ScenarioContext, writeScenario } from './run-scenario.ts';
 import type { Outcome, Suite, SuiteResult } from './suite.ts';
 import { type PlannedUpgrade, planUpgrade } from './upgrade/plan-paths.ts';
 import { exitCodeOfUpgrade } from './upgrade/result.ts';
 import { runUpgrade } from './upgrade/run-upgrade.ts';
 
 export interface SuiteOptions
-  extends Pick<ScenarioFlags, 'runs' | 'maxRuns'>,
-    Pick<ScenarioContext, 'parallel' | 'allowRegression' | 'log' | 'onRun' | 'progressOf'> {
+  extends Pick<ScenarioFlags, 'runs' | 'maxRuns' | 'timeLimit'>,
+    Pick<ScenarioContext, 'parallel' | 'allowRegression' | 'failOnFlaky' | 'log' | 'onRun' | 'progressOf'> {
   /** Overrides the file's. */
   readonly seed?: string | undefined;
   readonly out?: string | undefined;
@@ -32,7 +33,7 @@ export interface SuiteOptions
   /** The file has further scenarios. */
   readonly isSelection?: boolean;
   readonly builds?: Builds;
-  /** Changes a scenario's plans before they run. */
+  /** Changes a scenario's plans, or its number of runs, before they run. */
   adjust?(planned: PlannedScenario): PlannedScenario;
   onPlanned?(scenarios: readonly PlannedScenario[]): void;
   /** Returns the scenarios to run after those so far. */
@@ -50,7 +51,9 @@ export const exitCodeOfScenarios = (outcomes: readonly Outcome[]): number =>
 export async function runSuite(suite: Suite, options: SuiteOptions): Promise<SuiteResult> {
   const { out, builds: { revision, against, notCompared, untestedChanges } = {} } = options;
   const seed = options.seed ?? commonSeed(suite) ?? resumedSeed(out) ?? generateSeed();
+  const limit = options.timeLimit === undefined ? undefined : { ms: options.timeLimit, startMs: performance.now() };
   const planned = await planAll(suite, seed, options);
+  if (limit !== undefined) checkTimeLimit(planned, limit.ms, options.parallel);
   options.builds?.throwIfInterrupted?.();
   const setup = {
     kind: options.kind ?? (against === undefined ? 'suite' : 'suite of gates'),
@@ -63,7 +66,7 @@ export async function runSuite(suite: Suite, options: SuiteOptions): Promise<Sui
     const scenarios: Outcome[] = [];
     for (let next = planned; next.length > 0; ) {
       options.onPlanned?.(next.filter((each) => 'runs' in each));
-      scenarios.push(...(await runAll(next, dir, options)));
+      scenarios.push(...(await runAll(next, dir, options, limit)));
       next = await planAll({ ...suite, scenarios: options.moreScenarios?.(scenarios) ?? [] }, seed, options);
     }
     const exitCode = exitCodeOfScenarios(scenarios);
@@ -97,7 +100,8 @@ async function planAll({ scenarios, path: file }: Suite, seed: string, options: 
         against: options.builds?.baselineOf?.(given),
       });
       for (const note of each.notes) log(note);
-      planned.push(options.adjust?.(each) ?? each);
+      const adjusted = options.adjust?.(each);
+      planned.push(adjusted ? { ...adjusted, planned: [{ priority: 'first', before: 0, after: adjusted.runs }] } : each);
     } catch (error) {
       if (error instanceof UserError && !(error instanceof StepError))
         error.message = `${source}: scenario ${name}: ${error.message}`;
@@ -111,41 +115,54 @@ async function planAll({ scenarios, path: file }: Suite, seed: string, options: 
   return planned;
 }
 
-async function runAll(planned: readonly Planned[], out: string, options: SuiteOptions): Promise<Outcome[]> {
+async function runAll(
+  planned: readonly Planned[],
+  out: string,
+  options: SuiteOptions,
+  limit: TimeLimit | undefined,
+): Promise<Outcome[]> {
   const interrupt = trapInterrupt();
   const failure = new AbortController();
-  const { signal = interrupt.signal, notCompared } = options.builds ?? {};
-  const shared = {
+  const { signal: ofBuilds = interrupt.signal, notCompared } = options.builds ?? {};
+  const signal = AbortSignal.any([interrupt.signal, ofBuilds, failure.signal]);
+  const budget = new SharedBudget(planned.map(({ scenario }) => scenario.name), signal, limit);
+  const contextOf = ({ scenario: { name }, parallel }: Planned): ScenarioContext => ({
     ...options,
-    notCompared,
-    host: new Host(),
-    signal: AbortSignal.any([interrupt.signal, signal, failure.signal]),
+    ...{ notCompared, budget, signal, dir: join(out, name), parallel: options.parallel ?? parallel },
+    log: (line) => options.log(`${name}: ${line}`),
+  });
+  const asOutcome = (name: string, error: unknown): Outcome => {
+    if (error instanceof InterruptedError || (error instanceof StartError && interrupt.wasInterrupted()))
+      return { name, error: 'interrupted before it had a result', exitCode: EXIT.interrupted };
+    const exitCode = error instanceof StartError ? EXIT.unavailable : (error as Partial<UserError>).exitCode;
+    if (exitCode === undefined || asDiskFull(error) !== undefined) failure.abort(error);
+    return { name, error: mask(`${(error as Error).message}`), exitCode: exitCode ?? EXIT.internal };
   };
-  const run = async (each: Planned, overrides: Partial<ScenarioContext> = {}): Promise<Outcome> => {
+  const run = async (each: Planned): Promise<Outcome | RanScenario> => {
     const { name } = each.scenario;
-    const log = (line: string): void => options.log(`${name}: ${line}`);
-    const context = { ...shared, log, dir: join(out, name), parallel: options.parallel ?? each.parallel };
     try {
-      if ('runs' in each) return { name, series: await runScenario(each, { ...context, ...overrides }) };
-      const upgrade = await runUpgrade(each, context);
+      if ('runs' in each) return await runScenario(each, contextOf(each));
+      const upgrade = await runUpgrade(each, contextOf(each));
       return { name, upgrade, exitCode: exitCodeOfUpgrade(upgrade) };
     } catch (error) {
-      if (error instanceof InterruptedError || (error instanceof StartError && interrupt.wasInterrupted()))
-        return { name, error: 'interrupted before it had a result', exitCode: EXIT.interrupted };
-      const exitCode = error instanceof StartError ? EXIT.unavailable : (error as Partial<UserError>).exitCode;
-      if (exitCode === undefined || asDiskFull(error) !== undefined) failure.abort(error);
-      return { name, error: mask(`${(error as Error).message}`), exitCode: exitCode ?? EXIT.internal };
+      return asOutcome(name, error);
+    } finally {
+      budget.leave(name);
     }
   };
   try {
-    const outcomes = await Promise.all(planned.map((each) => run(each)));
-    // A shared SLO may be meant for other scenarios. If no scenario has one that is due, they stay unknown.
-    const isDueElsewhere = options.isSelection === true || outcomes.some(hasDueSlo);
-    for (const [index, each] of planned.entries()) {
-      const { slos, sharedSlos } = each.scenario;
-      const isIdle = slos.length === 0 && sharedSlos.length > 0 && hasDueSlo(outcomes[index] as Outcome) === false;
-      if ('runs' in each && isIdle && isDueElsewhere && !shared.signal.aborted)
-        outcomes[index] = await run(withoutSlos(each), { log: () => undefined, onRun: () => undefined });
+    const all = await Promise.all(planned.map(run));
+    failure.signal.throwIfAborted();
+    const areDue = all.map((each) => ('after' in each ? hasDueSlo(each.after.series.interimSummary()) : undefined));
+    const outcomes: Outcome[] = [];
+    for (const [index, ran] of all.entries()) {
+      const each = planned[index] as PlannedScenario;
+      const { name, slos } = each.scenario;
+      // A shared SLO may be meant for other scenarios. If no scenario has one that is due, they stay unknown.
+      const isIdle = slos.length === 0 && areDue[index] === false && (options.isSelection || areDue.includes(true));
+      if ('after' in ran && isIdle && !signal.aborted) dropIdleSlos(ran.after);
+      const write = (sides: RanScenario) => writeScenario(each, sides, contextOf(each));
+      outcomes.push('after' in ran ? await write(ran).then((series) => ({ name, series }), (error) => asOutcome(name, error)) : ran);
     }
     failure.signal.throwIfAborted();
     return outcomes;
@@ -154,19 +171,8 @@ async function runAll(planned: readonly Planned[], out: string, options: SuiteOp
   }
 }
 
-/** Undefined if the scenario has no result, or no SLO on a metric. */
-export function hasDueSlo(outcome: Outcome): boolean | undefined {
-  const all = 'series' in outcome ? outcome.series.runs.summary.slos : undefined;
-  const slos = (all ?? []).filter(({ metric }) => metric !== UNKNOWN_RUNS.name);
+/** Undefined if the runs have no SLO on a metric. */
+export function hasDueSlo({ slos: all = [] }: Pick<Summary, 'slos'>): boolean | undefined {
+  const slos = all.filter(({ metric }) => metric !== UNKNOWN_RUNS.name);
   return slos.length === 0 ? undefined : slos.some(({ runs }) => runs > 0);
-}
-
-/** Keeps the plans, so that the stored runs are only checked again. */
-function withoutSlos(planned: PlannedScenario): PlannedScenario {
-  const { before, after } = planned;
-  const strip = ({ target, planOf }: PlannedScenario['after']): PlannedScenario['after'] => ({
-    target: { ...target, slo: loadedSlos(target.slo?.slos.filter(({ spec }) => spec === UNKNOWN_RUNS) ?? []) },
-    planOf: (run) => planForSlos(planOf(run), after.target.slo),
-  });
-  return { ...planned, before: before && strip(before), after: strip(after) };
 }

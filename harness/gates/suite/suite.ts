@@ -89,6 +89,7 @@ export interface SuiteResult {
   readonly notCompared?: string | undefined;
   /** The tracked files that differ between the revisions, if both sides ran the same build all the same. */
   readonly untestedChanges?: readonly string[] | undefined;
+  readonly timeLimitMs?: number | undefined;
   /** What a command that repeats a scenario needs, apart from its name and seed. */
   readonly flags?: readonly string[] | undefined;
   readonly scenarios: readonly Outcome[];

@@ -34,7 +34,7 @@ export function exitCodeOfVerdicts(verdicts: readonly string[]): number {
 /** Returns a run's exit code. It does not pass if SLOs were requested and none was due. */
 export function exitCode(verdict: 'valid' | 'invalid' | 'unknown', { slos, slosLeftOut }: SloEvaluation): number {
   const statuses = slos.filter(({ isDeferred }) => !isDeferred).map(sloStatus);
-  const isNoneDue = slos.length === 0 && slosLeftOut.length > 0;
+  const isNoneDue = slos.length === 0 && slosLeftOut.some(({ isDeferred }) => !isDeferred);
   return exitCodeFor({
     invalid: verdict === 'invalid',
     failed: statuses.includes('missed'),

@@ -16,7 +16,7 @@ import type { Occurrences } from './occurrences.ts';
 const MAX_RUNS_RATIO = 2.5;
 /** A message that fewer old runs had may be absent by chance, so it explains only a similar text. */
 const MIN_RUNS = 3;
-/** If no more runs follow, only a message of most old runs explains one that nearly all new runs have. */
+/** Only a message of most old runs explains one that nearly all new runs have. */
 const REGULAR = { old: 0.6, added: 0.8 };
 /** Dice's coefficient of the words, from which two texts are similar. */
 const SIMILAR = 0.6;
@@ -107,7 +107,7 @@ function largestMatching(matches: readonly { old: Profile; added: Profile }[]): 
   return partners;
 }
 
-function matchOf(old: Profile, added: Profile, { look }: SelectedRuns) {
+function matchOf(old: Profile, added: Profile, { pairs }: SelectedRuns) {
   const shared = [...old.words].filter((word) => added.words.has(word)).length;
   const similarity = (2 * shared) / Math.max(1, old.words.size + added.words.size);
   // If both builds log each statement and each cause, no text has changed: another operation fails, or fails otherwise.
@@ -122,11 +122,11 @@ function matchOf(old: Profile, added: Profile, { look }: SelectedRuns) {
   const isWithin = (rise: number, limit: number): boolean => (isSimilar ? rise : Math.abs(rise)) <= limit;
   const isGone =
     old.runs.size >= MIN_RUNS &&
-    (look?.next !== undefined || added.fraction < REGULAR.added || old.fraction >= REGULAR.old);
+    (added.fraction < REGULAR.added || old.fraction >= REGULAR.old);
   const occursAlike =
     isWithin(runsRise, Math.log(MAX_RUNS_RATIO)) &&
     isWithin(countRise, Math.max(noise, Math.log(MAX_COUNT_RATIO[isSimilar ? 'similar' : 'other']))) &&
-    (isSimilar || (isGone && !(look !== undefined && isElsewhere(old, added))));
+    (isSimilar || (isGone && !(pairs > 0 && isElsewhere(old, added))));
   if (!occursAlike) return undefined;
   const distance = Math.abs(runsRise) + Math.abs(countRise) + Number(old.kind.frame !== added.kind.frame);
   return { old, added, isSimilar, isExtended, score: similarity - distance / 10 };

@@ -12,14 +12,12 @@ import { formatNumber, percent, plural } from '../../util/format.ts';
 import { meanOf } from '../../util/statistics.ts';
 import type { Slo } from '../slo-file.ts';
 import { meetsThreshold } from '../threshold.ts';
-import { twoPointP } from '../trimmed-t.ts';
-import { areTooMany, borderlineModel, furtherClusters } from './confidence.ts';
+import { binomialTail } from '../binomial.ts';
+import { AMPLE_FACTOR, areTooMany, borderlineModel, furtherClusters, observedDesign, shownFraction } from './confidence.ts';
 import { intraclassCorrelation } from './miss-counts.ts';
 
 /** A shape or a victim keeps missing if it missed so often, in at least half of its recoveries, and significantly. */
 const GROUP = { minMisses: 3, level: 0.001 };
-/** With so many times the clusters that would have sufficed without a miss, the observed fraction decides a miss. */
-const AMPLE_FACTOR = 2;
 const NEAR_THRESHOLD = 0.75;
 
 interface Sample {
@@ -100,11 +98,12 @@ function worstGroups(samples: readonly Sample[], rate: number) {
   return [...groupBy(labelled, ({ label }) => label)]
     .map(([label, each]) => ({ label, size: each.length, misses: missesIn(each.map(({ sample }) => sample)) }))
     .filter(({ size, misses }) => size < samples.length && misses / size >= Math.max(0.5, 1.5 * rate))
-    .map((group) => ({ ...group, p: twoPointP(group.misses, group.size, rate) }))
+    .map((group) => ({ ...group, p: binomialTail(group.misses, group.size, rate) }))
     .sort((a, b) => a.p - b.p);
 }
 
-export function judgeRecoveries(slo: Slo, clusters: readonly JudgedCluster[]): SloResult {
+/** With `skipsConfidence`, the observed fraction decides. Its status can then change while it asks for further clusters. */
+export function judgeRecoveries(slo: Slo, clusters: readonly JudgedCluster[], skipsConfidence = false): SloResult {
   const { recoveries: fraction = 1, value: limit } = slo.threshold;
   const named = { metric: slo.name, threshold: slo.text };
   const all = samplesOf(slo, clusters);
@@ -120,11 +119,18 @@ export function judgeRecoveries(slo: Slo, clusters: readonly JudgedCluster[]): S
   const model = borderlineModel(fraction, observedCorrelation(samples, limit));
   const groups = worstGroups(all, model.rate);
   const failing = groups.find((group) => group.misses >= GROUP.minMisses && group.p <= GROUP.level);
-  const isAmple = sizes.length >= AMPLE_FACTOR * furtherClusters(borderlineModel(fraction), size);
-  const isBelow = (all.length - misses) / all.length < fraction && (isAmple || areTooMany(misses, model, sizesOf(all)));
-  const isMissed = isBelow || failing !== undefined;
-  const more = isMissed ? 0 : Math.max(Math.sign(groups.length), furtherClusters(model, size, sizes, count - met));
-  const status = isMissed ? 'missed' : more === 0 ? 'met' : 'unknown';
+  const isBelow = (all.length - misses) / all.length < fraction;
+  const isClearMiss = failing !== undefined || (isBelow && areTooMany(misses, model, sizesOf(all)));
+  const observed = observedDesign(fraction, sizes, met / count < fraction || groups.length > 0);
+  const isAmple = skipsConfidence
+    ? observed.isEnough
+    : sizes.length >= AMPLE_FACTOR * furtherClusters(borderlineModel(fraction), size);
+  const isMissed = isClearMiss || (isBelow && isAmple);
+  const forConfidence = () => (isMissed ? 0 : Math.max(Math.sign(groups.length), furtherClusters(model, size, sizes, count - met)));
+  const more = isClearMiss ? 0 : skipsConfidence ? observed.further : forConfidence();
+  const isMet = skipsConfidence ? observed.isEnough && met / count >= fraction : more === 0;
+  const status = isMissed ? 'missed' : isMet ? 'met' : 'unknown';
+  const atLeast = shownFraction(byCluster(samples).map((each) => meanOf(each.map(({ isMet }) => Number(isMet)))));
   const worst = failing ?? groups[0];
   const unbounded = isMissed
     ? undefined
@@ -136,10 +142,11 @@ export function judgeRecoveries(slo: Slo, clusters: readonly JudgedCluster[]): S
     unbounded ??
     [
       worst && `missed in ${worst.misses} of ${recoveriesText(worst.size)} ${worst.label}`,
-      more > 0 &&
+      status === 'unknown' &&
         met + misses < count &&
         `${formatNumber(count - met - misses)} stalled or were measured too coarsely for the threshold`,
-      more > 0 &&
+      status === 'unknown' &&
+        more > 0 &&
         `showing ${percent(fraction)} takes at least ${plural(more * size, 'more recovery', 'more recoveries')}, in ${plural(more, 'more run')}`,
     ]
       .filter(Boolean)
@@ -154,6 +161,6 @@ export function judgeRecoveries(slo: Slo, clusters: readonly JudgedCluster[]): S
     status,
     ...(reason !== '' && { reason }),
     count,
-    recoveries: { met, missed: misses, clusters: sizes.length, furtherClusters: more },
+    recoveries: { met, missed: misses, clusters: sizes.length, furtherClusters: more, atLeast, ...(isMet && !skipsConfidence && { hasConfidence: true as const }) },
   };
 }

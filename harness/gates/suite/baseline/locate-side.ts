@@ -3,7 +3,7 @@ import { type LocatedBuild, locateBuild } from '../../../app/subjects/build-iden
 import { subjectOfRequest } from '../../../app/subjects/request-subject.ts';
 import type { Environment } from '../../../host/environment.ts';
 import { resolveOptions } from '../../../library/resolve-options.ts';
-import type { GateSide } from '../../multi-run/gate.ts';
+import type { GateSide } from '../../multi-run/plan-gate.ts';
 import type { Scenario } from '../suite.ts';
 
 export interface LocatedSide extends GateSide {

@@ -2,7 +2,7 @@
 import { UserError, unknownName } from '../../../model/errors.ts';
 import { PLAN_LIMITS } from '../../../model/plans/plan-limits.ts';
 import { parseDuration } from '../../../model/units.ts';
-import { PRIMARY_CHOICES } from '../../../slo/recoveries/compare-recoveries.ts';
+import { PRIMARY_CHOICES } from '../../../slo/decision/primary.ts';
 import { atEntry } from './key-errors.ts';
 import { type Entry, isEmpty, isOff, textOf } from './yaml-tree.ts';
 

@@ -9,7 +9,7 @@ import { stepsTable } from '../../../../reports/sections/steps.ts';
 import { bandwidthTable, latencyTable, mark, sloTable } from '../../../../reports/sections/summary-tables.ts';
 import { setupFacts } from '../../../../reports/summary/setup.ts';
 import { plural } from '../../../util/format.ts';
-import { setupChanges } from '../../multi-run/comparison.ts';
+import { setupChanges } from '../../multi-run/comparison-text.ts';
 import { htmlOtherChanges, htmlRows } from '../../multi-run/comparison-table.ts';
 import { regressionCharts } from '../../multi-run/metric-charts.ts';
 import { pooledText } from '../../multi-run/page.ts';

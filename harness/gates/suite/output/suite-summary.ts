@@ -21,7 +21,7 @@ import { EXIT } from '../../../model/verdict.ts';
 import type { ComparedRow } from '../../../slo/compare.ts';
 import { plural } from '../../../util/format.ts';
 import { shellQuote } from '../../../util/shell-quote.ts';
-import { farWorseText, passText, undecidedText } from '../../multi-run/comparison.ts';
+import { farWorseText, passText, undecidedText } from '../../multi-run/comparison-text.ts';
 import { outcomeOf, type SeriesSummary } from '../../multi-run/series-summary.ts';
 import type { SuiteResult, UpgradeOutcome } from '../suite.ts';
 import type { UpgradeResult } from '../upgrade/result.ts';

@@ -15,7 +15,7 @@ import type { Plan } from '../../../model/plan.ts';
 import { initialSize } from '../../../model/plans/added-members.ts';
 import { PHASES, type Phase } from '../../../model/plans/upgrade-phases.ts';
 import { shellQuote } from '../../../util/shell-quote.ts';
-import type { GateSide } from '../../multi-run/gate.ts';
+import type { GateSide } from '../../multi-run/plan-gate.ts';
 import type { Builds } from '../builds.ts';
 import { checkSubjectIsNamed, type PlannedScenario, type ScenarioFlags } from '../plan-scenario.ts';
 import type { Scenario, UpgradeScenario } from '../suite.ts';

@@ -1,0 +1,72 @@
+/** Applies the rule for recurrence to the violations of a scenario, and to its runs that are unknown. */
+import { type Expectation, expectationLabel } from '../../model/results/expectation.ts';
+import { explainingViolation, harmOfViolation, isMemberFailure, titleOf } from '../../model/results/harm.ts';
+import { hasViolation, type RunVerdict } from '../../model/verdict.ts';
+import type { Priority } from '../../slo/decision/levels.ts';
+import { judgeRecurrence } from '../../slo/decision/recurrence.ts';
+import { applyExpectations, violationsOf } from '../../slo/expectations.ts';
+import type { JudgedFailure, SummarizedRun } from '../../slo/summary.ts';
+
+type Run = Pick<RunVerdict, 'properties' | 'verdict'>;
+export type OpenFailure = JudgedFailure & { readonly priority: Priority | undefined };
+
+/** Violations of one run are one incident if they do the same kind of harm, or if one follows from the other. */
+function incidentsIn({ properties }: Pick<Run, 'properties'>) {
+  return violationsOf({ properties }).map(({ property, form, result }) => {
+    const cause = explainingViolation(result, properties) ?? result;
+    const incident = isMemberFailure(cause) ? 'process' : harmOfViolation(cause);
+    return { violation: { property, form }, label: expectationLabel({ property, form }), incident, title: titleOf(result) };
+  });
+}
+
+/** Returns the labels of the violations that the file does not expect. */
+export const unexpectedIn = (run: Run, expect: readonly Expectation[]): string[] =>
+  incidentsIn(applyExpectations(run, expect)).map(({ label }) => label);
+
+/** The verdicts have no expectation applied. `elsewhere` has the labels that the old build has shown in any scenario. */
+export function judgeViolations(
+  sides: { readonly before: readonly Run[]; readonly after: readonly Run[] },
+  expect: readonly Expectation[],
+  elsewhere: ReadonlySet<string>,
+): OpenFailure[] {
+  // A member that never responds may be the adapter's fault, and hides what the scenario is meant to test.
+  if (sides.after.every(({ properties }) => hasViolation(properties, 'responsiveness')) && sides.before.some(({ properties }) => hasViolation(properties, 'responsiveness'))) return [];
+  const [before, after] = [sides.before.filter(({ verdict }) => verdict !== 'unknown').map(incidentsIn), sides.after.map(incidentsIn)];
+  const unexpected = new Set(sides.after.flatMap((run) => unexpectedIn(run, expect)));
+  return [...unexpected].flatMap((label): OpenFailure | [] => {
+    const has = (run: (typeof after)[number]): boolean => run.some((each) => each.label === label);
+    const [first] = after.flat().filter((each) => each.label === label);
+    if (first === undefined) return [];
+    const forms = [...before, ...after].flatMap((run) => {
+      const incident = run.find((each) => each.label === label)?.incident;
+      return run.flatMap((each) => (each.incident === incident ? each.label : []));
+    });
+    const inAnyForm = before.filter((run) => run.some((each) => forms.includes(each.label))).length;
+    const [old, next] = [before, after].map((runs) => ({ count: runs.filter(has).length, runs: runs.length })) as [
+      JudgedFailure['before'],
+      JudgedFailure['after'],
+    ];
+    const { status, priority } = judgeRecurrence(old, next, inAnyForm > 0 || forms.some((form) => elsewhere.has(form)));
+    return {
+      violation: first.violation,
+      text: first.title,
+      // What the old build did in another scenario only asks for more evidence.
+      status: status === 'known' && inAnyForm === 0 ? 'flaky' : status,
+      priority,
+      before: { ...old, count: status === 'known' ? inAnyForm : old.count },
+      after: next,
+      run: after.findIndex(has) + 1,
+    };
+  });
+}
+
+/** A run that an accepted violation has left unknown is no further failure. */
+export function judgeUnknownRuns(before: readonly SummarizedRun[], after: readonly SummarizedRun[]): OpenFailure[] {
+  const isUnknown = ({ verdict, expected }: SummarizedRun): boolean => verdict === 'unknown' && expected === undefined;
+  const frequencyIn = (runs: readonly SummarizedRun[]) => ({ count: runs.filter(isUnknown).length, runs: runs.length });
+  const index = after.findIndex(isUnknown);
+  if (index < 0) return [];
+  const [old, next] = [frequencyIn(before), frequencyIn(after)];
+  const text = `${after[index]?.why?.name ?? 'a property'} lacked evidence`;
+  return [{ ...judgeRecurrence(old, next), text, before: old, after: next, run: index + 1 }];
+}

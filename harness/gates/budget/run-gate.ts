@@ -1,0 +1,108 @@
+/** Runs one scenario within a budget: the new build alone, or beside the old one. */
+import { randomUUID } from 'node:crypto';
+import { planForSlos } from '../../app/execution/execute.ts';
+import { removeResults } from '../../app/execution/remove-results.ts';
+import type { RunTarget } from '../../app/execution/run-once.ts';
+import { storeSummary } from '../../app/execution/run-summary.ts';
+import type { RunVerdict } from '../../model/verdict.ts';
+import { RUNS } from '../../slo/decision/levels.ts';
+import type { Pairing } from '../../slo/summary.ts';
+import { plural } from '../../util/format.ts';
+import { gateDirectories } from '../multi-run/output-files.ts';
+import { addRun, beginSeries, type SeriesArm, type SeriesRequest, seriesArm, seriesRules } from '../multi-run/repeat-series.ts';
+import type { Arm } from '../runner/arm.ts';
+import { type Plans, RepeatedPlans } from './repeated-plans.ts';
+import { type ScenarioRules, ScenarioTrack } from './scenario-track.ts';
+import type { SharedBudget } from './shared-budget.ts';
+import { StoredTrackRuns, type TrackExperiment } from './stored-track-runs.ts';
+
+export interface GateArm extends Plans {
+  readonly target: RunTarget;
+}
+
+export interface Gate
+  extends Omit<ScenarioRules, 'hasTimeForSlos' | 'expect' | 'isDeterministic'>,
+    Pick<Pairing, 'runs' | 'comparisons' | 'primary' | 'about'>,
+    Pick<SeriesRequest, 'scenario' | 'expect' | 'acceptedLogs'>,
+    Pick<Arm, 'progressOf'>,
+    Pick<TrackExperiment<SeriesArm, unknown>, 'budget' | 'signal' | 'parallel' | 'output' | 'log' | 'onControlFailure'> {
+  readonly dir: string;
+  readonly before?: GateArm | undefined;
+  /** Only this side is held to SLOs. */
+  readonly after: GateArm;
+  readonly skipsConfidence?: boolean | undefined;
+  /** No run starts for an SLO this long after the first one was wanted. */
+  readonly sloBudgetMs?: number | undefined;
+  onRun(verdict: RunVerdict, run: number, arm: SeriesArm): void;
+}
+
+/** Resolves once the runs of all scenarios of the budget have ended, also after an interruption. */
+export async function runGate(gate: Gate): Promise<{ readonly before: SeriesArm | undefined; readonly after: SeriesArm }> {
+  const { dir, budget, runs, maxRuns, planned, comparisons, primary, about, scenario, expect } = gate;
+  const dirs = gateDirectories(dir);
+  const isFew = budget.limit !== undefined && planned.every(({ before }) => before <= 1);
+  const minRuns = isFew ? 1 : budget.limit ? RUNS.toPass : Math.max(RUNS.toPass, ...planned.map(({ before }) => before));
+  const pairing = gate.before && { id: randomUUID(), runs, minRuns, maxRuns, comparisons, primary, about };
+  const repeats = new RepeatedPlans(dir, gate.after);
+  const shared = { runs, scenario, expect, pairing };
+  const old = gate.before;
+  let before =
+    old &&
+    (await seriesArm({
+      ...shared,
+      target: old.target,
+      // SLOs can add probes and reads to a plan, and both sides need the same load.
+      planOf: (run) => planForSlos(repeats.planOf(old, run), gate.after.target.slo),
+      ...{ name: 'before', dir: dirs.before, isControl: true },
+    }));
+  const after = await seriesArm({
+    ...shared,
+    target: gate.after.target,
+    planOf: (run) => repeats.planOf(gate.after, run),
+    acceptedLogs: gate.acceptedLogs,
+    progressOf: gate.progressOf,
+    ...(old ? { name: 'after', dir: dirs.after } : { dir }),
+    gate: { ...(gate.skipsConfidence && { skipsConfidence: true }), ...(repeats.runs.length > 0 && { selected: repeats.runs }) },
+  });
+  const arms = before ? [before, after] : [after];
+  if (before) removeResults(dirs.comparison);
+  beginSeries(arms, gate.output);
+  const isSimulated = after.target.cluster === 'sim';
+  const trackRuns = new StoredTrackRuns({
+    ...gate,
+    ...seriesRules(arms),
+    arms: { before, after },
+    leastMs: isSimulated ? 0 : gate.after.planOf(1).closing.healAtMs,
+    onStart(run, model) {
+      if (model !== undefined) repeats.choose(run, model);
+      if (repeats.runs.length > 0) after.series.record({ selected: repeats.runs });
+    },
+    onResult: (result, arm, run) => gate.onRun(addRun(arm, result), run, arm),
+    ...(gate.onControlFailure && {
+      onControlFailure(error) {
+        before = undefined;
+        track.dropControl();
+        gate.onControlFailure?.(error);
+      },
+    }),
+  });
+  let sloDeadlineMs: number | undefined;
+  const hasTimeForSlos = (): boolean => {
+    sloDeadlineMs ??= performance.now() + (gate.sloBudgetMs ?? Infinity);
+    return performance.now() < sloDeadlineMs;
+  };
+  const stored = await trackRuns.resume(Math.max(maxRuns, gate.maxSloRuns));
+  const rules = { ...gate, planned: [stored, ...planned], expect: expect ?? [], hasTimeForSlos, isDeterministic: isSimulated };
+  const track: ScenarioTrack = new ScenarioTrack({ before: before?.series, after: after.series }, rules, trackRuns, budget.oldFailures);
+  const whyEnded = await budget.join(scenario ?? '', [track]);
+  const { cutOff, isOverdue } = await trackRuns.end();
+  if (gate.signal.aborted) return { before, after };
+  const isSloLate = sloDeadlineMs !== undefined && !hasTimeForSlos() && track.missingRuns() > 0;
+  if (isSloLate && gate.sloBudgetMs) gate.log('an SLO needs more runs than there was time for; raise sloBudget in hearsay.yaml');
+  track.conclude(whyEnded);
+  if (cutOff.before + cutOff.after > 0) after.series.record({ cutOff: cutOff.before + cutOff.after });
+  if (isOverdue)
+    after.series.record({ shortfall: `${plural(cutOff.after, 'run')} took far longer than the others; ${whyEnded}` });
+  for (const arm of before ? [before, after] : [after]) storeSummary(arm.dir, arm.series.summary());
+  return { before, after };
+}

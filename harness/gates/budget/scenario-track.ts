@@ -1,0 +1,205 @@
+/** Decides one scenario from the runs that have finished, and says which further runs would be worth having. */
+import type { Expectation } from '../../model/results/expectation.ts';
+import { VARIANT_COUNT } from '../../plan/variants.ts';
+import { PRIORITIES, RUNS } from '../../slo/decision/levels.ts';
+import type { SloOverRuns } from '../../slo/over-runs.ts';
+import type { JudgedFailure, Summary } from '../../slo/summary.ts';
+import { plural } from '../../util/format.ts';
+import { type ComparedRuns, compareRuns, hasRegression } from '../multi-run/comparison.ts';
+import type { RunSeries } from '../multi-run/run-series.ts';
+import { judgeUnknownRuns, judgeViolations, type OpenFailure, unexpectedIn } from './judge-failures.ts';
+import type { Counts, Track, TrackRuns, Want } from './track.ts';
+
+export interface ScenarioRules {
+  /** What runs whatever the results, the most valuable first. */
+  readonly planned: readonly Want[];
+  /** The most runs of each build for the comparison, and of the new one for SLOs. */
+  readonly maxRuns: number;
+  readonly maxSloRuns: number;
+  /** Whether further runs may still start for an SLO. */
+  hasTimeForSlos(): boolean;
+  readonly expect: readonly Expectation[];
+  readonly acceptsOldFailures?: boolean | undefined;
+  readonly failsOnFlaky?: boolean | undefined;
+  readonly allowRegression?: boolean | undefined;
+  /** The planned runs end at a violation, once a few show whether the old build has it too. */
+  readonly stopsAtViolation?: boolean | undefined;
+  /** The same plan gives the same run. */
+  readonly isDeterministic?: boolean | undefined;
+}
+
+interface Sides {
+  readonly before?: RunSeries | undefined;
+  readonly after: RunSeries;
+}
+
+interface Decision {
+  readonly wants: readonly Want[];
+  readonly hasFailed: boolean;
+  readonly missingRuns: number;
+  readonly failures: readonly OpenFailure[];
+}
+
+/** The pairs that a finding may have under way. */
+const STEP = 4;
+
+export const frequenciesText = ({ before, after }: JudgedFailure): string =>
+  `in ${after.count} of ${plural(after.runs, 'run')}; the old build had it in ${before.count} of ${before.runs}`;
+
+export class ScenarioTrack implements Track {
+  readonly runs: TrackRuns;
+  readonly #rules: ScenarioRules;
+  readonly #oldFailures: Set<string>;
+  /** By failure: the run up to which its plan is repeated before anything else. */
+  readonly #repeatsUntil = new Map<string, number>();
+  #sides: Sides;
+  #decided: { readonly key: string; readonly decision: Decision } | undefined;
+
+  /** `oldFailures` is shared by all scenarios. */
+  constructor(sides: Sides, rules: ScenarioRules, runs: TrackRuns, oldFailures: Set<string>) {
+    [this.#sides, this.#rules, this.runs, this.#oldFailures] = [sides, rules, runs, oldFailures];
+  }
+
+  wants(): readonly Want[] {
+    return this.#decision().wants;
+  }
+
+  hasFailed(): boolean {
+    return this.#decision().hasFailed;
+  }
+
+  missingRuns(): number {
+    return this.#decision().missingRuns;
+  }
+
+  /** Goes on without the old build. */
+  dropControl(): void {
+    this.#sides = { after: this.#sides.after };
+    this.#sides.after.expectOnly(this.#rules.expect);
+  }
+
+  /** Records the result in the new build's series. `whyEnded` says why a scenario that is undecided got no more runs. */
+  conclude(whyEnded: string | undefined): void {
+    const { failures: judged, missingRuns, hasFailed } = this.#decision();
+    const failures = judged.map(({ priority: _, ...failure }) => failure);
+    const isKept = ({ status }: JudgedFailure) => status === 'known' || !this.#rules.failsOnFlaky;
+    this.#accept(failures.filter(isKept));
+    const undecided = failures.find(({ status }) => status === 'undecided');
+    const doubt = undecided && `${undecided.text} ${frequenciesText(undecided)}`;
+    const shortfall = hasFailed || missingRuns === 0 ? undefined : [doubt, whyEnded].filter(Boolean).join('; ');
+    this.#sides.after.record({ ...(failures.length > 0 && { failures }), ...(shortfall && { shortfall }) });
+    if (!failures.every(isKept)) this.#sides.after.record({ toleratesUnknown: undefined });
+  }
+
+  #decision(): Decision {
+    const { before, after } = this.#sides;
+    const counts = { before: before?.runs.length ?? 0, after: after.runs.length };
+    const keyOf = (): string => [before && counts.before, counts.after, counts.after > 0 && this.#decided?.decision.failures.length ? this.#oldFailures.size : 0].join();
+    if (this.#decided?.key !== keyOf()) {
+      this.#decided = { key: '', decision: this.#decide(counts) };
+      this.#decided = { ...this.#decided, key: keyOf() };
+    }
+    return this.#decided.decision;
+  }
+
+  #decide(counts: Counts): Decision {
+    const { planned, allowRegression, stopsAtViolation } = this.#rules;
+    const { before, after } = this.#sides;
+    const failures = this.#judgeFailures();
+    const summary = after.interimSummary();
+    const forBuilds = (wants: readonly Want[]): Want[] => wants.map((want) => (before ? want : { ...want, before: 0 }));
+    const invalid = summary.runs.findIndex(({ verdict }) => verdict === 'invalid') + 1;
+    if (invalid > 0) {
+      const last = stopsAtViolation ? Math.max(invalid, RUNS.toDismiss) : Infinity;
+      const wants = planned.map((want) => ({ ...want, before: Math.min(last, want.before), after: Math.min(last, want.after) }));
+      return { wants: forBuilds(wants), hasFailed: true, missingRuns: 0, failures };
+    }
+    // Runs that are under way anyway may settle what looks open before them.
+    const isDue = (want: Want): boolean => PRIORITIES.indexOf(want.priority) <= PRIORITIES.indexOf('measurement');
+    const isComplete = forBuilds(planned).filter(isDue).every((want) => counts.before >= want.before && counts.after >= want.after);
+    const comparison = before && counts.after > 0 ? compareRuns(before.interimSummary(), summary) : undefined;
+    const slos = summary.slos ?? [];
+    const ofSlos = slos.flatMap((slo) => this.#wantOfSlo(slo, summary, isComplete));
+    const isRegression = comparison !== undefined && hasRegression(comparison);
+    const hasFailed =
+      (isRegression && !allowRegression) || slos.some((slo) => slo.status === 'missed' && !this.#mayRecover(slo, counts));
+    const open = [...ofSlos, ...(isComplete && comparison && !isRegression ? this.#wantOfComparison(comparison, counts) : [])];
+    const wants = [...planned, ...failures.flatMap((failure) => this.#wantOfFailure(failure, counts)), ...(hasFailed ? [] : open)];
+    const pairs = allowRegression || isRegression ? 0 : (comparison?.runsNeeded ?? 0);
+    const missingRuns =
+      Math.max(0, pairs - counts.before) +
+      Math.max(pairs - counts.after, Number(counts.after === 0), ...slos.map((slo) => (slo.status === 'unknown' ? furtherRuns(slo) : 0))) +
+      (failures.some(({ status }) => status === 'undecided') ? 2 * RUNS.recurrences : 0);
+    return { wants: forBuilds(wants), hasFailed, missingRuns, failures };
+  }
+
+  /** Until its runs show otherwise, a violation counts as expected. */
+  #judgeFailures(): OpenFailure[] {
+    const [{ before, after }, { expect, acceptsOldFailures }] = [this.#sides, this.#rules];
+    if (before === undefined || !acceptsOldFailures) return [];
+    for (const label of before.verdicts.flatMap((run) => unexpectedIn(run, expect))) this.#oldFailures.add(label);
+    const violations = judgeViolations({ before: before.verdicts, after: after.verdicts }, expect, this.#oldFailures);
+    this.#accept(violations);
+    const unknown = judgeUnknownRuns(before.runs, after.runs);
+    const isRare = ({ status, after: { count, runs } }: JudgedFailure) => status !== 'regression' && 2 * count < runs;
+    const hasFailures = violations.length + unknown.length > 0;
+    after.record({ toleratesUnknown: (hasFailures && unknown.every(isRare)) || undefined });
+    return [...violations, ...unknown];
+  }
+
+  #accept(failures: readonly JudgedFailure[]): void {
+    const accepted = failures.flatMap((failure) =>
+      failure.violation === undefined || failure.status === 'regression'
+        ? []
+        : { ...failure.violation, reason: `${failure.status === 'known' ? 'a known defect' : failure.status}, ${frequenciesText(failure)} (acceptOldFailures)` },
+    );
+    for (const series of Object.values(this.#sides)) series?.expectOnly([...this.#rules.expect, ...accepted]);
+  }
+
+  #pairs(priority: Want['priority'], runs: number, rest?: Partial<Want>): Want {
+    const capped = Math.min(this.#rules.maxRuns, runs);
+    return { priority, before: capped, after: capped, ...rest };
+  }
+
+  #wantOfFailure({ priority, run, status, violation, text }: OpenFailure, counts: Counts): Want[] {
+    if (priority === undefined) return [];
+    const [model, key] = [{ run, isExact: !this.#rules.isDeterministic }, JSON.stringify(violation ?? text)];
+    const until = this.#repeatsUntil.get(key) ?? this.runs.started.after + RUNS.recurrences - 1;
+    this.#repeatsUntil.set(key, until);
+    const first = status === 'known' ? [] : [this.#pairs('minimum', until, { model })];
+    const later = priority === 'minimum' ? 'finding' : priority;
+    return [...first, this.#pairs(later, Math.min(counts.before, counts.after) + STEP, { model, p: 0 })];
+  }
+
+  #wantOfComparison({ open, runsNeeded = Infinity }: ComparedRuns, counts: Counts): Want[] {
+    if (open === undefined) return [];
+    const pairs = Math.min(counts.before, counts.after);
+    const model = open.run === undefined ? undefined : { run: open.run, isExact: false };
+    const isFinding = open.priority !== 'measurement';
+    const runs = Math.min(isFinding ? 2 * pairs + 1 : runsNeeded, pairs + STEP);
+    return [this.#pairs(open.priority, runs, { model, p: isFinding ? open.p : undefined })];
+  }
+
+  /** A fraction of a few runs or recoveries can still rise. */
+  #mayRecover(slo: SloOverRuns, { after }: Counts): boolean {
+    if (slo.recoveries !== undefined) return slo.recoveries.furtherClusters > 0;
+    return /\bruns\s*$/i.test(slo.threshold) && this.#rules.planned.some((want) => after < want.after);
+  }
+
+  #wantOfSlo(slo: SloOverRuns, { runs }: Summary, isComplete: boolean): Want[] {
+    const { maxSloRuns, planned } = this.#rules;
+    const more = slo.suspectVariant === undefined ? furtherRuns(slo) : VARIANT_COUNT;
+    if (slo.status === 'missed' && slo.recoveries === undefined)
+      return [{ priority: 'measurement', before: 0, after: Math.max(...planned.map(({ after }) => after)) }];
+    if (more === 0 || !isComplete || !this.#rules.hasTimeForSlos()) return [];
+    const run = runs.findIndex(({ recoveries }) => recoveries?.[0]?.variant === (slo.suspectVariant ?? 0)) + 1;
+    // At most as many again, since their misses can make the rest unnecessary.
+    const after = Math.min(maxSloRuns, runs.length + Math.min(runs.length, more));
+    return [{ priority: 'measurement', before: 0, after, model: run > 0 ? { run, isExact: false } : undefined }];
+  }
+}
+
+/** More runs do not help if most recoveries are measured too coarsely. */
+function furtherRuns({ recoveries, count = 0 }: SloOverRuns): number {
+  return recoveries === undefined || 2 * (recoveries.met + recoveries.missed) < count ? 0 : recoveries.furtherClusters;
+}

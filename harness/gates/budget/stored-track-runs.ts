@@ -1,0 +1,160 @@
+/** Executes the jobs of one track with the runner, and reports each build's runs in the order of their numbers. */
+import { existsSync } from 'node:fs';
+import { removeResults } from '../../app/execution/remove-results.ts';
+import { isMemberStartFailure } from '../../model/errors.ts';
+import { SIDES, type Side } from '../../slo/decision/signal.ts';
+import { quantile } from '../../util/statistics.ts';
+import { type Arm, concurrencyOf } from '../runner/arm.ts';
+import { type Experiment, Runner } from '../runner/experiment.ts';
+import type { SharedBudget } from './shared-budget.ts';
+import type { Counts, Job, Model, TrackRuns, Want } from './track.ts';
+
+type StoredArm = Arm & Required<Pick<Arm, 'directoryOf'>>;
+
+export interface TrackExperiment<A extends StoredArm, Result>
+  extends Pick<Experiment<A, Result>, 'measure' | 'isConclusive' | 'onDiscard' | 'parallel' | 'output' | 'log'> {
+  readonly arms: { readonly before?: A | undefined; readonly after: A };
+  readonly budget: SharedBudget;
+  readonly signal: AbortSignal;
+  /** How long a run takes at least. */
+  readonly leastMs: number;
+  /** An old build whose first cluster does not start is left out, and does not end the track. */
+  onControlFailure?(error: Error): void;
+  onStart?(run: number, model: Model | undefined): void;
+  onResult(result: Result, arm: A, run: number): void;
+}
+
+/** A run is expected to take as long as this fraction of the earlier ones did not exceed. */
+const EXPECTED_QUANTILE = 0.8;
+/** A run that the time limit ended after this multiple of the longest other one may have hung. */
+const OVERDUE_FACTOR = 2;
+
+export class StoredTrackRuns<A extends StoredArm, Result> implements TrackRuns {
+  readonly started = { before: 0, after: 0 };
+  /** The runs that were reported, without gaps. */
+  readonly finished = { before: 0, after: 0 };
+  /** The highest number of each side's stored runs. */
+  readonly #stored = { before: 0, after: 0 };
+  readonly #experiment: TrackExperiment<A, Result>;
+  readonly #runner: Runner<A, Result>;
+  readonly #failure = new AbortController();
+  readonly #waiting = { before: new Map<number, Result>(), after: new Map<number, Result>() };
+  readonly #underWay = new Set<{ readonly startMs: number }>();
+  readonly #durationsMs: number[] = [];
+  #longestCutOffMs = 0;
+  #hasControl: boolean;
+
+  constructor(experiment: TrackExperiment<A, Result>) {
+    const { arms, budget, signal } = experiment;
+    this.#experiment = experiment;
+    this.#hasControl = arms.before !== undefined;
+    const all = { ...experiment, arms: SIDES.flatMap((side) => arms[side] ?? []), runs: 1, replacesOtherBuilds: true };
+    const ends = AbortSignal.any([signal, budget.cutOff, this.#failure.signal]);
+    this.#runner = new Runner(all, budget.host, ends, budget.cutOff);
+  }
+
+  /** Finds the runs of an earlier call. They all count, whatever is wanted now. */
+  async resume(maxRuns: number): Promise<Want> {
+    for (const [arm, run] of await this.#runner.readStored(maxRuns)) {
+      const side = this.#sideOf(arm);
+      this.#stored[side] = Math.max(this.#stored[side], run);
+    }
+    return { priority: 'first', before: this.#stored.before, after: Math.max(this.#stored.before, this.#stored.after) };
+  }
+
+  get isBusy(): boolean {
+    return this.#underWay.size > 0;
+  }
+
+  get isClosed(): boolean {
+    return this.#failure.signal.aborted;
+  }
+
+  expectedMs(): number {
+    if (this.#durationsMs.length > 0) return quantile(this.#durationsMs, EXPECTED_QUANTILE);
+    const spentMs = [...this.#underWay].map(({ startMs }) => performance.now() - startMs);
+    return Math.max(this.#experiment.leastMs, this.#longestCutOffMs, ...spentMs);
+  }
+
+  hasRoom({ sides }: Job): boolean {
+    const { budget, parallel, arms } = this.#experiment;
+    const fresh = this.#armsOf(sides).filter((arm) => !this.#runner.isStored(arm, this.started[this.#sideOf(arm)] + 1));
+    return fresh.length === 0 || budget.host.admits(fresh.length, concurrencyOf(arms.after.target, parallel));
+  }
+
+  start({ sides, model }: Job): void {
+    const [run = 0] = sides.map((side) => ++this.started[side]);
+    const [job, arms] = [{ startMs: performance.now() }, this.#armsOf(sides)];
+    if (arms.length === 0) return;
+    const isFresh = arms.some((arm) => !this.#runner.isStored(arm, run));
+    this.#underWay.add(job);
+    void this.#run(arms, run, sides.includes('after') ? model : undefined)
+      .then((ended) => {
+        const ms = performance.now() - job.startMs;
+        if (ended !== 'all') this.#longestCutOffMs = Math.max(this.#longestCutOffMs, sides.includes('after') ? ms : 0);
+        else if (isFresh) this.#durationsMs.splice(this.#durationsMs.filter((each) => each < ms).length, 0, ms);
+      })
+      .catch((error: unknown) => this.#failure.abort(error))
+      .finally(() => {
+        this.#underWay.delete(job);
+        this.#experiment.budget.notify();
+      });
+  }
+
+  async #run(arms: readonly A[], run: number, model: Model | undefined) {
+    if (model !== undefined) this.#experiment.onStart?.(run, model);
+    return this.#runner.runAdmitted(arms, run, {
+      onResult: (result, arm) => {
+        const side = this.#sideOf(arm);
+        this.#waiting[side].set(run, result);
+        while (this.#waiting[side].has(this.finished[side] + 1)) this.#report(side, this.finished[side] + 1);
+      },
+      onError: (error, arm) => {
+        const { onControlFailure } = this.#experiment;
+        const isTolerated = arm.isControl && this.finished.before === 0 && this.#waiting.before.size === 0;
+        if (!(isTolerated && onControlFailure && isMemberStartFailure(error))) throw error;
+        if (this.#hasControl) onControlFailure(error);
+        this.#hasControl = false;
+      },
+    });
+  }
+
+  #report(side: Side, run: number): void {
+    const result = this.#waiting[side].get(run) as Result;
+    this.#waiting[side].delete(run);
+    this.#experiment.onResult(result, this.#experiment.arms[side] as A, ++this.finished[side]);
+  }
+
+  #armsOf(sides: readonly Side[]): A[] {
+    return sides.flatMap((side) => (side === 'before' && !this.#hasControl ? [] : (this.#experiment.arms[side] ?? [])));
+  }
+
+  #sideOf(arm: A): Side {
+    return arm.isControl ? 'before' : 'after';
+  }
+
+  /**
+   * Removes the runs that the time limit ended, lets the later ones take their numbers, and writes the reports. Rejects
+   * with the error that ended the track.
+   */
+  async end(): Promise<{ readonly cutOff: Counts; readonly isOverdue: boolean }> {
+    const { arms, signal, output } = this.#experiment;
+    if (this.isClosed && !this.#runner.hasRuns && !arms.after.target.keepsLogs) output?.discard();
+    this.#failure.signal.throwIfAborted();
+    const cutOff = { before: 0, after: 0 };
+    for (const arm of signal.aborted ? [] : this.#armsOf(SIDES)) {
+      const side = this.#sideOf(arm);
+      const last = Math.max(this.started[side], this.#stored[side]);
+      for (let run = this.finished[side] + 1; run <= last || existsSync(arm.directoryOf(run) ?? ''); run++) {
+        if (this.#waiting[side].has(run)) {
+          this.#runner.renumber(arm, run, this.finished[side] + 1);
+          this.#report(side, run);
+        } else removeResults(arm.directoryOf(run) ?? '');
+      }
+      cutOff[side] = this.started[side] - this.finished[side];
+    }
+    await this.#runner.writeReports();
+    const longestMs = this.#durationsMs.at(-1) ?? Infinity;
+    return { cutOff, isOverdue: cutOff.after > 0 && this.#longestCutOffMs > OVERDUE_FACTOR * longestMs };
+  }
+}

@@ -1,0 +1,128 @@
+/** Decides each signal of one family: whether it regressed, is probably much worse, or is worth more runs. */
+import { meanOf, sumOf } from '../../util/statistics.ts';
+import { type ComparedRow, estimateOf, FAR_MARGINS, possibleHarmOf } from '../compare.ts';
+import { difference } from '../rank-tests.ts';
+import { type RunSample, sampleOf } from '../run-values.ts';
+import { testCount } from './count-test.ts';
+import { LEVELS, type Priority, RUNS } from './levels.ts';
+import { type Shift, testShift } from './shift-test.ts';
+import { SIDES, type Signal } from './signal.ts';
+
+export interface Scope {
+  /** The number of comparisons that share the error levels. */
+  readonly comparisons: number;
+  /** The first so many runs of each side share their seeds. */
+  readonly pairs: number;
+  readonly isPrimary?: boolean;
+}
+
+export interface Judged {
+  readonly signal: Signal;
+  readonly row: ComparedRow;
+  /** Undefined for a count. */
+  readonly shift?: Shift | undefined;
+  /** What further runs are worth, if anything. */
+  readonly priority?: Priority | undefined;
+}
+
+/** A file of few scenarios does not spend the whole level on each. */
+const MIN_COMPARISONS = 3;
+/** What only the new build shows stays a finding while it is in so many of its runs, and gets spare time from so many. */
+const NEW_EVENT_FRACTION = { finding: 0.5, spare: 0.2 };
+
+const sampleOfValues = (values: readonly number[]): RunSample =>
+  sampleOf(
+    values.map((value) => ({ figures: { value: Number(value.toFixed(6)) + 0 } })),
+    'value',
+  );
+
+/** `rise` is the change for the worse, in the metric's unit. */
+function testOf(signal: Signal, pairs: number) {
+  const { figure, shown, test } = signal;
+  if (test === 'count') {
+    const { sides, rise, interval, varies, p, roughP } = testCount(signal);
+    const [a, b] = sides;
+    const row = {
+      ...estimateOf(figure, sampleOfValues(a.rates), sampleOfValues(b.rates), Math.min(1, 2 * p), undefined),
+      ...{ before: a.rate, after: b.rate, interval },
+      ...(!figure.isFrequency && { totals: [a.total, b.total] as const }),
+    };
+    const newFraction = a.rate > 0 ? 0 : b.rates.filter(Boolean).length / b.rates.length;
+    return { row, rise, base: a.rate, varies, p, roughP: Math.min(p, roughP), newFraction };
+  }
+  const shift = testShift(signal, pairs);
+  const [a, b] = shift.values.map((values) => {
+    const [sample, mean] = [sampleOfValues(values), meanOf(values)];
+    return test === 'mean' ? { ...sample, values: values.map(() => mean), median: { low: mean, high: mean } } : sample;
+  }) as [RunSample, RunSample];
+  const p = Math.min(shift.higherP, shift.lowerP);
+  const interval = shift.error === Infinity ? undefined : ([shift.bound(0.975), shift.bound(0.025)] as const);
+  const row = estimateOf(figure, shown?.before ?? a, shown?.after ?? b, Math.min(1, 2 * p), interval);
+  // The medians, which readers see, must agree with the test's own estimate.
+  const [seen, estimated] = [(figure.isBetterWhenHigher ? -1 : 1) * difference(row.before, row.after), shift.bound(0.5)];
+  const agreed = seen * estimated > 0 ? Math.sign(seen) * Math.min(Math.abs(seen), Math.abs(estimated)) : 0;
+  const base = figure.isBetterWhenHigher ? 1 - row.before : row.before;
+  const rise = Number.isFinite(seen) ? agreed : seen;
+  return { row, rise, base: Number.isFinite(base) ? base : 0, varies: shift.varies, p, roughP: p, shift };
+}
+
+/** Signals that one side lacks are left out. */
+export function judgeSignals(signals: readonly Signal[], { comparisons, pairs, isPrimary }: Scope): Judged[] {
+  const runsOf = (signal: Signal): number =>
+    Math.min(...SIDES.map((side) => signal[side].filter(({ length }) => length > 0).length));
+  const tests = signals.flatMap((signal) => (runsOf(signal) === 0 ? [] : { signal, ...testOf(signal, pairs) }));
+  // A signal that does not vary cannot give a false positive, so it takes no part of the level.
+  const weights = sumOf(tests.map(({ signal: { weight = 1 }, varies }) => (varies ? weight : 0)));
+  return tests.map(({ signal, row, rise, base, varies, p, roughP, shift, newFraction = 0 }): Judged => {
+    const { figure, weight = 1, floors = [0, 0] } = signal;
+    const [runs, isCount] = [runsOf(signal), signal.test === 'count'];
+    const share = weight / Math.max(1, weights) / Math.max(MIN_COMPARISONS, comparisons);
+    const margin = Math.max(figure.least, signal.margin * Math.abs(base));
+    const isSignificant = runs >= RUNS.toFail && p <= LEVELS.regression * share && Math.abs(rise) > margin;
+    const isWithinWait = Math.abs(rise) <= floors[rise > 0 ? 0 : 1];
+    if (isSignificant && !isWithinWait) return { signal, shift, row: { ...row, change: rise > 0 ? 'worse' : 'better' } };
+    const possibleHarm = varies ? possibleHarmOf(row, margin) : undefined;
+    if (isSignificant) return { signal, shift, row: { ...row, change: 'unclear', possibleHarm, isWithinWait: true } };
+    if (!varies || row.interval?.every((end) => Math.abs(end) <= margin)) {
+      const isBelowLeast = (figure.least === margin && Math.abs(rise) > signal.margin * Math.abs(base)) || undefined;
+      return { signal, shift, row: { ...row, change: 'same', isBelowLeast } };
+    }
+    const isWorse = rise > margin && !isWithinWait;
+    const isLarge = isWorse && rise > (isCount ? base : FAR_MARGINS * margin);
+    const doubt = Math.max(LEVELS.doubt * share, isCount ? LEVELS.countDoubt : 0);
+    const isFarWorse = (isLarge && runs >= RUNS.toDismiss && p <= doubt) || undefined;
+    const isFinding =
+      isFarWorse ||
+      roughP <= (isPrimary ? LEVELS.suspicion.primary : LEVELS.suspicion.other) * weight ||
+      newFraction >= NEW_EVENT_FRACTION.finding;
+    const isOpen = roughP <= LEVELS.suspicion.large || runs < RUNS.toDismiss || newFraction >= NEW_EVENT_FRACTION.spare;
+    const priority = !isWorse ? undefined : isFinding ? 'finding' : isLarge && isOpen ? 'spare' : undefined;
+    const isSuspected = priority === 'finding' || undefined;
+    const runsNeeded = runsToDecide(runs, shift, Math.log1p(signal.margin));
+    return { signal, shift, priority, row: { ...row, change: 'unclear', possibleHarm, isFarWorse, isSuspected, runsNeeded } };
+  });
+}
+
+/** The standard errors that a change must have to be significant among many, nine times in ten. */
+const DECISIVE_ERRORS = 5;
+
+/** Estimates the runs of each side that would show a change as large as it appears, or as the margin. */
+function runsToDecide(runs: number, shift: Shift | undefined, margin: number): number {
+  const factor = shift && ((DECISIVE_ERRORS * shift.error) / Math.max(Math.abs(shift.rise), margin)) ** 2;
+  return Math.max(RUNS.clusters, Math.ceil(runs * Math.max(2, Number.isFinite(factor) ? (factor ?? 0) : 0)));
+}
+
+/** Returns the rows that a table shows. Of the views of one signal that look worse, that is only the clearest. */
+export function shownOf(judged: readonly Judged[]): Judged[] {
+  const rank = ({ row }: Judged): number => (row.change === 'worse' ? 3 : row.isFarWorse ? 2 : Number(row.isSuspected ?? 0));
+  const rootOf = ({ signal }: Judged): Signal => signal.parent ?? signal;
+  const isClearer = (a: Judged, b: Judged): boolean =>
+    rank(a) > rank(b) ||
+    (rank(a) === rank(b) && b.signal.parent !== undefined && (a.signal.parent === undefined || a.row.p < b.row.p));
+  const notable = judged.filter((each) => rank(each) > 0);
+  return judged.filter(
+    (each) =>
+      !each.signal.isQuiet ||
+      (rank(each) > 0 && !notable.some((other) => rootOf(other) === rootOf(each) && isClearer(other, each))),
+  );
+}
