@@ -42,7 +42,7 @@ export function bandwidthRows(measurements: Measurements, protocols: readonly st
     crossRegionFraction: read(CROSS_REGION.fraction),
   };
   const faultScopes = Object.keys(measurements.metrics)
-    .filter((key) => key.startsWith('during:') && key.endsWith(`/${MEAN}`))
+    .filter((key) => key.startsWith('during:') && key.slice(key.indexOf('/') + 1) === MEAN)
     .map((key) => key.slice(0, -MEAN.length - 1));
   const byPhase = ['idle', 'load', ...faultScopes].map((scope) => row(scope.replace(':', ' '), `${scope}/`, false));
   const rows = [total, ...byProtocol, busiest, crossRegion, row('on the wire', '', true, 'wire_bytes'), ...byPhase];
