@@ -11,7 +11,7 @@ import { regionByMember } from '../model/plans/network.ts';
 import { nonMembersOf } from '../model/plans/non-members.ts';
 import { headerBytes, packetHeaderBytes } from '../model/recorded/packet-headers.ts';
 import { NS_PER_SECOND } from '../util/time-units.ts';
-import type { NamedSteps } from './named-steps.ts';
+import { type NamedSteps, partsWhileMixed } from './named-steps.ts';
 import { PairTraffic, pairIntervalOf } from './pair-traffic.ts';
 import { type Intervals, mergeIntervals } from './timeline/intervals.ts';
 import type { Timeline } from './timeline.ts';
@@ -219,7 +219,7 @@ export class BandwidthLog {
       }
       if (isSteady && time <= this.firstDataOperationAt) scopes.push('idle');
       else if (isSteady && (since + time) / 2 > this.firstDataOperationAt) scopes.push('load');
-      return scopes;
+      return [...scopes, ...partsWhileMixed(scopes, scopes)];
     };
   }
 
@@ -247,6 +247,7 @@ export class BandwidthLog {
     this.#total.clear();
     for (const [channel, amounts] of this.#byChannel) {
       this.#scope(channel).add(member, seconds, amounts);
+      for (const part of partsWhileMixed([channel], scopes)) this.#scope(part).add(member, seconds, amounts);
       amounts.clear();
     }
   }

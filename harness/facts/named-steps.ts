@@ -1,22 +1,32 @@
-/** The time after each step that has a name (`as`), for the scope `after:STEP/`. Times are in ns. */
+/**
+ * The time after each step that has a name (`as`), for the scope `after:STEP/`, and the time in which an upgrade's
+ * versions are mixed. Times are in ns.
+ */
 
 import { entryOf } from '../../impl/primitives/entries.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 
 export const stepScope = (name: string): string => `after:${name}`;
 
+/** Members of both versions are running. */
+export const MIXED = 'during:mixed';
+
+/** Returns the parts of `scopes` that lie within MIXED, if `at` has it. An SLO with a scope applies to its part. */
+export const partsWhileMixed = (scopes: readonly string[], at: readonly string[]): string[] =>
+  at.includes(MIXED) ? scopes.flatMap((scope) => (scope === '' || scope === MIXED ? [] : `${MIXED}/${scope}`)) : [];
+
 /** The time after a name lasts from the end of a step with that name until such a step begins again. */
 export class NamedSteps {
   /** By scope, in order. */
   readonly #periods = new Map<string, { readonly from: number; until: number }[]>();
 
-  began(name: string, time: number): void {
-    const last = this.#periods.get(stepScope(name))?.at(-1);
+  close(scope: string, time: number): void {
+    const last = this.#periods.get(scope)?.at(-1);
     if (last !== undefined) last.until = Math.min(last.until, time);
   }
 
-  ended(name: string, time: number): void {
-    const periods = entryOf(this.#periods, stepScope(name), () => []);
+  open(scope: string, time: number): void {
+    const periods = entryOf(this.#periods, scope, () => []);
     if (periods.at(-1)?.until !== Infinity) periods.push({ from: time, until: Infinity });
   }
 

@@ -1,11 +1,11 @@
 /** The steps that a run began, in order, with their outcomes. Times are in ns. */
 
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
-import type { StepLine } from '../model/history.ts';
+import type { MemberLine, StepLine } from '../model/history.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
 import { nameOf, phaseOf, type SingleStep, singleSteps, stepKey, WARM_UP } from '../model/plans/steps.ts';
 import type { Phase } from '../model/plans/upgrade-phases.ts';
-import { NamedSteps } from './named-steps.ts';
+import { MIXED, NamedSteps, stepScope } from './named-steps.ts';
 
 export interface StepRun {
   readonly step: SingleStep;
@@ -25,6 +25,8 @@ export class StepLog {
   /** The step that ended the others early. */
   stoppedAt: (StepRun & { readonly end: StepLine }) | undefined;
   readonly #byKey: ReadonlyMap<string, SingleStep>;
+  /** The running members of each version. */
+  readonly #running = { old: new Set<string>(), new: new Set<string>() };
 
   constructor({ steps }: Pick<PlanWithoutOps, 'steps'>) {
     this.planned = singleSteps(steps);
@@ -35,7 +37,7 @@ export class StepLog {
     const step = this.#byKey.get(stepKey(line.kind, line));
     if (step === undefined) return;
     const name = nameOf(step);
-    if (name !== undefined && line.event === 'start') this.named.began(name, line.time);
+    if (name !== undefined && line.event === 'start') this.named.close(stepScope(name), line.time);
     if (line.event === 'start')
       return void this.begun.push({ step, from: line.time, phase: phaseOf(step) ?? this.begun.at(-1)?.phase });
     const begun = this.begun.findLast((one) => one.step === step);
@@ -43,7 +45,15 @@ export class StepLog {
     begun.end = line;
     const goesOn = line.event === 'timeout' && step.type === 'wait' && step.onTimeout === 'continue';
     if (line.event !== 'end' && !goesOn) this.stoppedAt ??= { ...begun, end: line };
-    else if (name !== undefined) this.named.ended(name, line.time);
+    else if (name !== undefined) this.named.open(stepScope(name), line.time);
+  }
+
+  member({ member, event, time, version }: MemberLine): void {
+    if (event !== 'up' && event !== 'crash' && event !== 'stop') return;
+    for (const members of Object.values(this.#running)) members.delete(member);
+    if (event === 'up') this.#running[version ?? 'old'].add(member);
+    if (this.#running.old.size > 0 && this.#running.new.size > 0) this.named.open(MIXED, time);
+    else this.named.close(MIXED, time);
   }
 
   get hasChecks(): boolean {
