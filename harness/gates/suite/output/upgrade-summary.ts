@@ -4,6 +4,7 @@ import type { Table } from '../../../../reports/table.ts';
 import { PHASES } from '../../../model/plans/upgrade-phases.ts';
 import { capitalize, formatNumber, plural } from '../../../util/format.ts';
 import type { PhaseResult, UpgradeResult } from '../upgrade/result.ts';
+import { formatBandwidth } from '../upgrade/while-mixed.ts';
 
 const STATUSES = {
   passed: { mark: 'valid', change: 'same' },
@@ -32,6 +33,11 @@ export function reasonOf({ phases }: UpgradeResult): string {
 const foundOf = (counts: PhaseResult['counts']): string =>
   counts?.expected ? `${formatNumber(counts.found)} of ${formatNumber(counts.expected)}` : '-';
 
+const bandwidthOf = ({ bandwidth: { upgrade, control } = {} }: PhaseResult): string[] =>
+  upgrade === undefined || control === undefined
+    ? []
+    : [`bandwidth per member: ${formatBandwidth(upgrade)}, and ${formatBandwidth(control)} in the control`];
+
 export const phaseTable = (scenario: string, { phases }: UpgradeResult): Table => ({
   title: `Phases of ${scenario}`,
   columns: [{ text: 'path' }, { text: 'result' }, 'checkpoints', 'values found', 'in the control'],
@@ -41,15 +47,18 @@ export const phaseTable = (scenario: string, { phases }: UpgradeResult): Table =
       status: result.isFlaky ? 'allowed' : STATUSES[status].mark,
       title: phase,
       cells: [path, status, String(counts?.checkpoints ?? '-'), foundOf(counts), foundOf(result.controlCounts)],
-      details: reason === undefined || hasFailed(result) || (status === 'not tested' && !counts) ? [] : [reason],
+      details: [
+        ...(reason === undefined || hasFailed(result) || (status === 'not tested' && !counts) ? [] : [reason]),
+        ...bandwidthOf(result),
+      ],
     };
   }),
 });
 
 export const phaseFindings = ({ phases }: UpgradeResult): (Finding & { readonly report: string | undefined })[] =>
-  phases.filter(hasFailed).map(({ phase, status, reason = '', evidence = [], reports }) => ({
-    harm: status === 'failed' ? 'data' : 'note',
-    status: status === 'failed' ? 'invalid' : 'allowed',
+  phases.filter(hasFailed).map(({ phase, status, reason = '', evidence = [], reports, isAboutMetric }) => ({
+    harm: status !== 'failed' ? 'note' : isAboutMetric ? 'slo' : 'data',
+    status: status !== 'failed' ? 'allowed' : isAboutMetric ? 'missed' : 'invalid',
     text: capitalize(reason),
     brief: status === 'failed' ? [`the upgrade failed ${PHASES[phase].when}`, reason] : undefined,
     evidence,

@@ -1,95 +1,102 @@
 /**
- * Decides which failures of a path are the release's. The controls run the same plans from the old build to itself.
- *
- * A failure is blamed once three upgrades have it, and no control. If both builds have it in a fraction p of their
- * runs, the first three pairs blame it with a probability of p³(1 - p)³, which is at most 1 in 64.
+ * Counts the upgrades and the controls that have each failure of a path, for the rule on recurrence. The controls run
+ * the same plans from the old build to itself.
  */
 import { groupBy } from '../../../../impl/primitives/entries.ts';
-import type { Failure, PathRun } from './path-run.ts';
+import { PRIORITIES, type Priority, RUNS } from '../../../slo/decision/levels.ts';
+import { judgeRecurrence, type Recurrence } from '../../../slo/decision/recurrence.ts';
+import { type Failure, isAboutMetric, isFatal, type PathRun, type PathRuns } from './failure.ts';
+import { hasMeasured, medianBandwidth, missesOf } from './while-mixed.ts';
 
-export const CONFIRMING_PAIRS = 3;
-export const MAX_PAIRS = 6;
-
-export type PathRuns = Readonly<Record<'upgrade' | 'control', readonly PathRun[]>>;
-
-export interface Judged {
+export interface Judged extends Recurrence {
   /** Its first occurrence. */
   readonly failure: Failure;
   /** The indexes of the upgrades that have it. */
   readonly runs: readonly number[];
-  /** `shared`: a control has it too. `uncontrolled`: no control got that far. `rare`: it did not recur enough. */
-  readonly status: 'blamed' | 'shared' | 'uncontrolled' | 'rare' | 'undecided';
+  /** For each control that got that far, how much it lost in the same place. */
+  readonly controls: readonly number[];
+  /** The controls have this loss too, but a smaller one. */
+  readonly isExcess: boolean;
 }
 
-/** Whether it ends its run. */
-export const isFatal = ({ source, form }: Failure): boolean => source === 'step' || form === 'crash';
-
-export function judge({ upgrade, control }: PathRuns): Judged[] {
+/** A failure that fails the gate has the status `regression`, also if it is only flaky. */
+export function judge(given: PathRuns, failsOnFlaky: boolean): Judged[] {
+  const usual = medianBandwidth(given.control);
+  const withMisses = (run: PathRun): PathRun => ({ ...run, failures: [...run.failures, ...missesOf(run, usual)] });
+  const [upgrade, control] = [given.upgrade.map(withMisses), given.control.map(withMisses)];
   const all = upgrade.flatMap(({ failures }, run) =>
-    failures.map((failure) => {
-      return { failure, run, isFatal: isFatal(failure), isShared: isShared(failure, control) };
+    failures.flatMap((failure) => {
+      const controls = fractionsOf(failure, control);
+      const one = { failure, run, controls, isOld: !failure.phase || controls.some(Boolean), isExcess: false };
+      // A larger loss must exceed that of the controls by more than they differ among themselves.
+      const isExcess = controls.some(Boolean) && failure.fraction > 2 * Math.max(...controls) - Math.min(...controls);
+      return isExcess && failure.phase ? [one, { ...one, isExcess }] : one;
     }),
   );
   // One break may end one run with a crash, and the next a step later with split views.
-  const fatal = all.filter((one) => one.isFatal && !one.isShared && control.some((run) => passes(run, one.failure)));
-  const groups = groupBy(all, ({ failure: { source, phase, form }, isShared }) =>
-    [isShared, form, source === 'property' ? '' : phase].join(),
-  );
-  return [...groups.values()].flatMap((group): Judged | [] => {
-    const [first] = group;
-    if (first === undefined) return [];
+  const fatal = all.filter(({ failure, isOld, controls }) => isFatal(failure) && !isOld && controls.length > 0);
+  const groups = groupBy(all, ({ failure, isOld, isExcess }) => {
+    const phase = failure.source === 'property' ? !failure.phase : failure.phase;
+    return [failure.form, phase, isExcess || (isOld && placeOf(failure))].join();
+  });
+  return [...groups.values()].map((group): Judged => {
+    const [first] = group as [(typeof all)[number]];
+    const { failure, controls, isOld, isExcess } = first;
     const runsOf = (some: typeof group) => [...new Set(some.map(({ run }) => run))];
-    const found = { failure: first.failure, runs: runsOf(group) };
-    if (first.isShared) return { ...found, status: 'shared' };
-    if (upgrade.length < CONFIRMING_PAIRS) return { ...found, status: 'undecided' };
-    const controls = control.filter((run) => passes(run, first.failure)).length;
-    if (controls === 0) return { ...found, status: 'uncontrolled' };
-    const count = runsOf(fatal.includes(first) ? [...group, ...fatal] : group).length;
-    // Three controls say little about a loss that varies.
-    const isSteady = controls >= CONFIRMING_PAIRS && new Set(fractionsOf(first.failure, control)).size === 1;
-    const isLast = upgrade.length >= MAX_PAIRS;
-    if (count >= CONFIRMING_PAIRS && (isSteady || isLast)) return { ...found, status: 'blamed' };
-    return { ...found, status: isLast || (count === 1 && !first.isFatal) ? 'rare' : 'undecided' };
+    const found = { failure, runs: runsOf(group), controls, isExcess };
+    if (failure.phase === undefined) return { ...found, status: 'known', priority: undefined };
+    if (controls.length === 0)
+      return { ...found, status: 'undecided', priority: control.length < RUNS.recurrences ? 'minimum' : undefined };
+    const failed = runsOf(fatal.includes(first) ? [...group, ...fatal] : group);
+    const reached = upgrade.filter((run, index) => failed.includes(index) || passes(run, failure));
+    const before = { count: isExcess ? 0 : controls.filter(Boolean).length, runs: controls.length };
+    const isControlled = before.count === 0 && before.runs >= RUNS.recurrences;
+    // Beside controls that all lose the same, a larger loss is another incident.
+    const isKnown = isOld && !(isControlled && new Set(controls).size === 1);
+    const { status, priority } = judgeRecurrence(before, { count: failed.length, runs: reached.length }, isKnown);
+    const isNoisy = isKnown || failure.mustRecur === true;
+    if (failsOnFlaky && !isNoisy && (isControlled || status === 'flaky'))
+      return { ...found, status: 'regression', priority: isControlled ? undefined : priority };
+    const isByDesign = before.count === before.runs && before.count > 1;
+    const isOutlier = isNoisy && isControlled && status !== 'undecided' && failed.length === 1;
+    return { ...found, status, priority: isByDesign || isOutlier ? undefined : priority };
   });
 }
 
 /**
- * Whether a control got far enough to have the failure. A cluster that does not form again still shows that its members
+ * Whether a run got far enough to have the failure. A cluster that does not form again still shows that its members
  * start, and what they have kept.
  */
-function passes({ stoppedAt, hasReadAtStop, length }: PathRun, { source, form, position }: Failure): boolean {
+function passes(run: PathRun, failure: Failure): boolean {
+  const [{ stoppedAt, hasReadAtStop, length }, { source, form, position }] = [run, failure];
+  if (isAboutMetric(failure)) return hasMeasured(run, form);
   if (source === 'property') return stoppedAt === Infinity && length >= position;
   if (stoppedAt === position) return source === 'crash' || (hasReadAtStop && form.startsWith('lost-'));
   return Math.min(stoppedAt, length) >= position + Number(source !== 'crash');
 }
 
 /** Returns how much each control lost in the same place, unless it did not get there. */
-export const fractionsOf = (failure: Failure, controls: readonly PathRun[]): number[] =>
+const fractionsOf = (failure: Failure, controls: readonly PathRun[]): number[] =>
   controls.flatMap((run) => {
-    const same = run.failures.filter((other) => other.form === failure.form && isSamePlace(failure, other));
+    const same = run.failures.filter((other) => other.form === failure.form && placeOf(other) === placeOf(failure));
     return same.length > 0 || passes(run, failure) ? Math.max(0, ...same.map(({ fraction }) => fraction)) : [];
   });
 
-/** A loss must exceed that of the controls by more than they differ among themselves. */
-function isShared(failure: Failure, controls: readonly PathRun[]): boolean {
-  if (failure.phase === undefined) return true;
-  const fractions = fractionsOf(failure, controls);
-  return fractions.length > 0 && failure.fraction <= 2 * Math.max(...fractions) - Math.min(...fractions);
-}
-
 /** Checkers keep one witness of each form, and a best-effort broadcast can be lost in any step. */
-function isSamePlace({ source, form, phase, position }: Failure, other: Failure): boolean {
-  if (source === 'property' || form === 'undelivered' || form === 'at-shutdown') return true;
-  return source === 'crash' ? phase === other.phase : position === other.position;
+function placeOf({ source, form, phase, position }: Failure): string {
+  if (source === 'property' || form === 'undelivered' || form === 'at-shutdown') return 'anywhere';
+  return `${source === 'crash' ? phase : position}`;
 }
 
-/** Returns the number of pairs to go on to, or undefined if these suffice. An intended break needs no repetition. */
-export function pairsNeeded(runs: PathRuns, isExcused: (failure: Failure) => boolean): number | undefined {
-  const { length } = runs.upgrade;
-  const open = judge(runs).filter(({ failure }) => !isExcused(failure));
-  if (length >= MAX_PAIRS || open.some(({ status }) => status === 'blamed')) return undefined;
-  if (open.some(({ status }) => status === 'undecided'))
-    return length < CONFIRMING_PAIRS ? CONFIRMING_PAIRS : MAX_PAIRS;
+/** Returns how much further pairs are worth, or undefined if these suffice. An excused failure needs no repetition. */
+export function priorityOf(
+  runs: PathRuns,
+  isExcused: (failure: Failure) => boolean,
+  failsOnFlaky: boolean,
+): Priority | undefined {
+  const open = judge(runs, failsOnFlaky).filter(({ failure }) => !isExcused(failure));
+  if (open.some(({ status, priority }) => status === 'regression' && priority === undefined)) return undefined;
   const isUntested = runs.upgrade.every(({ phases }) => phases.size === 0);
-  return isUntested && length < CONFIRMING_PAIRS ? length + 1 : undefined;
+  if (isUntested && runs.upgrade.length < RUNS.toDismiss) return 'minimum';
+  return PRIORITIES.find((wanted) => open.some(({ priority }) => priority === wanted));
 }

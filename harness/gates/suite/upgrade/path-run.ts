@@ -1,55 +1,19 @@
-/** Reduces one run of a path to its failures, in a form that can be compared with those of another run. */
+/** Reduces one run of a path to its failures and measurements. */
 
 import { entryOf } from '../../../../impl/primitives/entries.ts';
 import { fieldsOf } from '../../../facts/data-fields.ts';
 import type { StepRun } from '../../../facts/steps.ts';
 import { isAboutSteps, stepOfWitness } from '../../../facts/violation-step.ts';
 import { describeStep, phaseOf } from '../../../model/plans/steps.ts';
-import type { Phase } from '../../../model/plans/upgrade-phases.ts';
-import type { RunLogs } from '../../../model/recorded/run-logs.ts';
+import { PHASES, type Phase } from '../../../model/plans/upgrade-phases.ts';
 import { evidenceOf, titleOf } from '../../../model/results/harm.ts';
 import type { Witness } from '../../../model/verdict.ts';
+import type { Slo } from '../../../slo/slo-file.ts';
 import type { CheckedRun } from '../../runner/arm.ts';
+import type { Failure, PathRun, PhaseCounts } from './failure.ts';
+import { measureWhileMixed } from './while-mixed.ts';
 
-export interface Failure {
-  /** What found it: a checkpoint, `no-crash`, the checker of another property, or the step that ended the run. */
-  readonly source: 'checkpoint' | 'crash' | 'property' | 'step';
-  readonly form: string;
-  /** Undefined before the first upgrade. */
-  readonly phase: Phase | undefined;
-  /** How many steps came before its own. */
-  readonly position: number;
-  readonly step: string;
-  readonly text: string;
-  /** As in a checkpoint's failure. */
-  readonly fraction: number;
-  readonly evidence: readonly string[];
-}
-
-export interface PathRun {
-  /** In the order of their steps. */
-  readonly failures: readonly Failure[];
-  /** The position of the step that ended the run early, or Infinity. */
-  readonly stoppedAt: number;
-  /** That step was a checkpoint, and got as far as reading the earlier values. */
-  readonly hasReadAtStop: boolean;
-  /** The number of its planned steps, which is also the position of its final checks. */
-  readonly length: number;
-  /** The phases that it began. */
-  readonly phases: ReadonlyMap<Phase, PhaseCounts>;
-  /** The properties that lack evidence. */
-  readonly unknown: readonly string[];
-  readonly logs?: RunLogs | undefined;
-}
-
-export interface PhaseCounts {
-  isComplete: boolean;
-  checkpoints: number;
-  expected: number;
-  found: number;
-}
-
-export function pathRunOf({ verdict, context }: CheckedRun): PathRun {
+export function pathRunOf({ verdict, context }: CheckedRun, slos: readonly Slo[]): PathRun {
   const { begun, stoppedAt: stop, planned } = context.facts.steps;
   const placeOf = (run: StepRun | undefined) => ({
     phase: (run ?? begun.at(-1))?.phase,
@@ -82,7 +46,9 @@ export function pathRunOf({ verdict, context }: CheckedRun): PathRun {
       ? []
       : [{ ...placeOf(stop), source: 'step', form: 'step', text: `${stop.end.reason}`, fraction: 1, evidence: [] }];
   const stoppedAt = stop ? placeOf(stop).position : Infinity;
+  const mixing = begun.find(({ phase }) => phase !== undefined && PHASES[phase].isRolling);
   return {
+    mixed: mixing && measureWhileMixed(verdict, slos, placeOf(mixing)),
     failures: [...ofStop, ...ofCheckpoints, ...ofProperties].sort((a, b) => a.position - b.position),
     stoppedAt,
     hasReadAtStop: (stop?.end.checkpoint?.expected ?? 0) > 0,

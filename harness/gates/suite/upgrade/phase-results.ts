@@ -3,18 +3,20 @@ import { groupBy } from '../../../../impl/primitives/entries.ts';
 import { PHASES, type Phase } from '../../../model/plans/upgrade-phases.ts';
 import { kindKey, LOG_LEVELS, type LogMessage } from '../../../model/recorded/run-logs.ts';
 import { FILES } from '../../../run/store/store.ts';
+import { RUNS } from '../../../slo/decision/levels.ts';
 import { listed, names, plural } from '../../../util/format.ts';
-import { CONFIRMING_PAIRS, fractionsOf, isFatal, type Judged, judge, type PathRuns } from './blame.ts';
-import type { Failure, PathRun } from './path-run.ts';
+import { type Judged, judge } from './blame.ts';
+import { type Failure, isAboutMetric, isFatal, type PathRun, type PathRuns } from './failure.ts';
 import type { PlannedPath } from './plan-paths.ts';
 import { type UpgradePolicy, whySkipped } from './policy.ts';
 import type { PhaseResult, UpgradeResult } from './result.ts';
+import { medianBandwidth, uncheckedNotes } from './while-mixed.ts';
 
 const MAX_QUOTES = 3;
 const MAX_QUOTE_LENGTH = 200;
 const MAX_FURTHER_FAILURES = 2;
 /** The likeliest cause comes first. */
-const SOURCES: readonly Failure['source'][] = ['crash', 'checkpoint', 'step', 'property'];
+const SOURCES: readonly Failure['source'][] = ['crash', 'checkpoint', 'step', 'property', 'slo', 'bandwidth'];
 
 export const CONTROL_FAILS = 'the control fails too';
 
@@ -22,6 +24,10 @@ export const runDirectory = (path: string, arm: keyof PathRuns, run: number): st
 
 export const isIntended = (policy: UpgradePolicy, { phase }: Pick<Failure, 'phase'>): boolean =>
   phase !== undefined && policy.break?.phases.includes(phase) === true;
+
+/** `--allow-regression` accepts more bandwidth, but no missed SLO. */
+export const isExcused = (policy: UpgradePolicy, failure: Failure, allowRegression = false): boolean =>
+  isIntended(policy, failure) || (allowRegression && failure.source === 'bandwidth');
 
 const truncated = (line: string): string =>
   line.length > MAX_QUOTE_LENGTH ? `${line.slice(0, MAX_QUOTE_LENGTH)}…` : line;
@@ -32,22 +38,28 @@ export function resultOfPath(
   { name: path, phases }: Omit<PlannedPath, 'arms'>,
   runs: PathRuns,
   policy: UpgradePolicy,
+  { failsOnFlaky, allowRegression }: { readonly failsOnFlaky: boolean; readonly allowRegression?: boolean | undefined },
 ): UpgradeResult {
-  const judged = judge(runs);
-  const own = withoutEffects(
-    judged.filter(({ status, failure }) => status === 'blamed' || (status !== 'shared' && isIntended(policy, failure))),
+  const all = judge(runs, failsOnFlaky);
+  const accepted = all.filter(({ status, failure }) => status !== 'known' && isExcused({}, failure, allowRegression));
+  const judged = all.filter((one) => !accepted.includes(one));
+  const unshared = judged.filter(({ status }) => status !== 'known');
+  const own = withoutEffects(unshared.filter((one) => one.status === 'regression' || isIntended(policy, one.failure)));
+  const unconfirmed = withoutEffects(unshared).filter(
+    ({ status, failure }) => status === 'flaky' && !failure.mustRecur,
   );
-  const unconfirmed = withoutEffects(judged.filter(({ status }) => status !== 'shared')).filter(
-    ({ status }) => status === 'rare',
-  );
+  const mixedPhase = runs.upgrade.find(({ mixed }) => mixed)?.mixed?.place.phase;
+  const bandwidth = { upgrade: medianBandwidth(runs.upgrade), control: medianBandwidth(runs.control) };
   const factsOf = (phase: Phase, run: number) => {
-    const countsOf = (arm: keyof PathRuns) => {
-      const { checkpoints = 0, expected = 0, found = 0 } = runs[arm][run]?.phases.get(phase) ?? {};
-      return { checkpoints, expected, found };
+    const sideOf = (arm: keyof PathRuns) => {
+      const index = Math.min(run, runs[arm].length - 1);
+      const { checkpoints = 0, expected = 0, found = 0 } = runs[arm][index]?.phases.get(phase) ?? {};
+      const report = `${runDirectory(path, arm, index + 1)}/${FILES.report}`;
+      return { counts: { checkpoints, expected, found }, report };
     };
-    const reportOf = (arm: keyof PathRuns): string => `${runDirectory(path, arm, run + 1)}/${FILES.report}`;
-    const reports = { upgrade: reportOf('upgrade'), control: reportOf('control') };
-    return { path, phase, counts: countsOf('upgrade'), controlCounts: countsOf('control'), reports };
+    const [{ counts, report }, control] = [sideOf('upgrade'), runs.control.length > 0 ? sideOf('control') : undefined];
+    const reports = { upgrade: report, ...(control && { control: control.report }) };
+    return { path, phase, counts, controlCounts: control?.counts, reports, ...(phase === mixedPhase && { bandwidth }) };
   };
   const results = phases.map((phase): PhaseResult => {
     const skipped = whySkipped(policy, phase);
@@ -56,12 +68,13 @@ export function resultOfPath(
       .filter(({ failure }) => failure.phase === phase)
       .sort((a, b) => SOURCES.indexOf(a.failure.source) - SOURCES.indexOf(b.failure.source));
     if (first !== undefined) {
-      const isExcused = isIntended(policy, { phase });
+      const isBreak = isIntended(policy, { phase });
       return {
         ...factsOf(phase, first.runs[0] ?? 0),
-        status: isExcused ? 'excused' : 'failed',
+        status: isBreak ? 'excused' : 'failed',
         reason: told(first.failure),
-        evidence: isExcused
+        ...(isAboutMetric(first.failure) && { isAboutMetric: true }),
+        evidence: isBreak
           ? [`This is the intended break from ${policy.break?.from}: ${policy.break?.reason}`]
           : evidenceOf(first, more, runs),
       };
@@ -73,7 +86,7 @@ export function resultOfPath(
     );
     // A break excuses only the phases that it names, and not those that it keeps from being tested.
     const unexcused = isAfterBreak && !isIntended(policy, { phase }) && { isOpen: true };
-    const doubt = whyInDoubt(judged, phase, runs, isAfterBreak);
+    const doubt = whyInDoubt(unshared, phase, runs, isAfterBreak);
     if (passed >= 0 && doubt === undefined) {
       const rare = unconfirmed.find(({ failure }) => failure.phase === phase);
       const count = `${rare?.runs.length} of ${plural(runs.upgrade.length, 'upgrade')}`;
@@ -88,25 +101,31 @@ export function resultOfPath(
       : CONTROL_FAILS;
     return { ...factsOf(phase, began), status: 'not tested', reason, ...doubt, ...(doubt && unexcused) };
   });
-  return { phases: results, pairs: runs.upgrade.length, notes: notesOf(judged) };
+  const notes = [
+    ...accepted.map(({ failure }) => `accepted by --allow-regression: ${told(failure)}`),
+    ...notesOf(judged, runs.upgrade.length),
+    ...uncheckedNotes(runs),
+  ];
+  return { phases: results, pairs: runs.upgrade.length, notes };
 }
 
-/** Says why a phase without a blamed failure does not pass. */
-function whyInDoubt(judged: readonly Judged[], phase: Phase, { control }: PathRuns, isAfterBreak: boolean) {
-  const open = withoutEffects(judged.filter(({ status }) => status !== 'shared')).filter(
-    ({ status, failure }) => failure.phase === phase && (status === 'uncontrolled' || status === 'undecided'),
+/** Says why a phase without a regression does not pass. */
+function whyInDoubt(unshared: readonly Judged[], phase: Phase, { control }: PathRuns, isAfterBreak: boolean) {
+  const open = withoutEffects(unshared).filter(
+    ({ status, failure }) => failure.phase === phase && status === 'undecided',
   );
+  const undecided = open.find(({ priority }) => priority !== undefined);
+  if (undecided !== undefined) return { reason: `too few runs to decide: ${undecided.failure.text}`, isOpen: true };
   const first = open.find(({ failure }) => isFatal(failure)) ?? open[0];
-  if (first?.status === 'undecided') return { reason: `undecided: ${first.failure.text}` };
   if (first !== undefined) {
     const cause = control.flatMap(({ failures }) => failures).find(isFatal);
     return {
       reason: `${first.failure.text}, but no control got that far${cause ? `: ${cause.text}` : ''}`,
-      isOpen: isFatal(first.failure) && first.runs.length >= CONFIRMING_PAIRS,
+      isOpen: (isFatal(first.failure) || first.failure.source === 'slo') && first.runs.length >= RUNS.toDismiss,
     };
   }
   // A checker keeps one witness, so it cannot show that a violation ended with the excused phase.
-  const lasting = judged.find(({ status, failure }) => status !== 'shared' && failure.source === 'property');
+  const lasting = unshared.find(({ failure }) => failure.source === 'property');
   return isAfterBreak && lasting ? { reason: `perhaps due to the intended break, ${lasting.failure.text}` } : undefined;
 }
 
@@ -120,21 +139,21 @@ const withoutEffects = (all: readonly Judged[]): Judged[] =>
   all.filter(
     ({ failure: { source, position } }) =>
       source !== 'property' ||
-      !all.some(({ failure }) => failure.source !== 'property' && failure.position <= position),
+      !all.some(
+        ({ failure }) => failure.source !== 'property' && !isAboutMetric(failure) && failure.position <= position,
+      ),
   );
 
-function evidenceOf({ failure, runs: failed }: Judged, more: readonly Judged[], runs: PathRuns): string[] {
-  const { length } = runs.upgrade;
-  const fractions = fractionsOf(failure, runs.control);
-  const controls = fractions.some(Boolean)
-    ? '; no control lost as much'
-    : ` and 0 of ${plural(fractions.length, 'control')}`;
+function evidenceOf(first: Judged, more: readonly Judged[], runs: PathRuns): string[] {
+  const { failure, runs: failed, controls: fractions, isExcess } = first;
+  const count = `${fractions.filter(Boolean).length} of ${plural(fractions.length, 'control')}`;
+  const controls = isExcess ? '; no control lost as much' : ` and ${count}`;
   const quotes = newMessages(failed, runs)
     .filter(({ quote: [line = ''] }) => !failure.evidence.some((shown) => shown.includes(line)))
     // The end of a crashed member's log is quoted anyway.
     .slice(0, failure.source === 'crash' ? 1 : MAX_QUOTES);
   return [
-    `Found in ${failure.step}, in ${failed.length} of ${plural(length, 'upgrade')}${controls}.`,
+    `Found ${isAboutMetric(failure) ? 'after' : 'in'} ${failure.step}, in ${failed.length} of ${plural(runs.upgrade.length, 'upgrade')}${controls}.`,
     ...more
       .filter((other) => other.failure.source !== 'step' && other.failure.text !== failure.text)
       .slice(0, MAX_FURTHER_FAILURES)
@@ -153,9 +172,14 @@ function newMessages(failed: readonly number[], { upgrade, control }: PathRuns):
   return [...groupBy(bySeverity, kindKey).values()].sort((a, b) => b.length - a.length).flatMap(([one]) => one ?? []);
 }
 
-function notesOf(judged: readonly Judged[]): string[] {
-  const shared = withoutEffects(judged.filter(({ status }) => status === 'shared')).map(({ failure }) => failure);
+function notesOf(judged: readonly Judged[], upgrades: number): string[] {
+  const known = withoutEffects(judged.filter(({ status }) => status === 'known')).map(({ failure }) => failure);
   // Few systems replay broadcasts.
-  const worst = shared.find(isFatal) ?? shared.find(({ form }) => form !== 'lost-broadcasts');
-  return worst ? [`as with the old build alone: ${told(worst)}`] : [];
+  const worst = known.find(isFatal) ?? known.find((one) => one.form !== 'lost-broadcasts' && !isAboutMetric(one));
+  return [
+    ...[worst ?? [], known.filter(isAboutMetric)].flat().map((one) => `as with the old build alone: ${told(one)}`),
+    ...judged
+      .filter(({ status, failure }) => status === 'flaky' && failure.mustRecur)
+      .map(({ failure, runs }) => `in only ${runs.length} of ${plural(upgrades, 'upgrade')}: ${told(failure)}`),
+  ];
 }

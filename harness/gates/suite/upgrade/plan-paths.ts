@@ -2,6 +2,7 @@
 
 import { dirname, isAbsolute } from 'node:path';
 import { formatCommand } from '../../../app/execution/artifacts.ts';
+import { planForSlos } from '../../../app/execution/execute.ts';
 import { resolvePlacement } from '../../../app/options/plan-from-options.ts';
 import { parseSteps } from '../../../app/options/steps/parse-steps.ts';
 import { repositoryOf } from '../../../app/revisions/git.ts';
@@ -14,13 +15,14 @@ import type { Step } from '../../../library/types.ts';
 import type { Plan } from '../../../model/plan.ts';
 import { initialSize } from '../../../model/plans/added-members.ts';
 import { PHASES, type Phase } from '../../../model/plans/upgrade-phases.ts';
+import { VARIANT_COUNT } from '../../../plan/variants.ts';
 import { shellQuote } from '../../../util/shell-quote.ts';
 import type { GateSide } from '../../multi-run/plan-gate.ts';
 import type { Builds } from '../builds.ts';
-import { checkSubjectIsNamed, type PlannedScenario, type ScenarioFlags } from '../plan-scenario.ts';
+import { checkSubjectIsNamed, loadedSlos, type PlannedScenario, type ScenarioFlags } from '../plan-scenario.ts';
 import type { Scenario, UpgradeScenario } from '../suite.ts';
-import { MAX_PAIRS } from './blame.ts';
 import { phasesOf, type UpgradePolicy, whyBreakIsIdle, whySkipped, withoutPhases } from './policy.ts';
+import { canApplyWhileMixed } from './while-mixed.ts';
 
 type Sides = readonly [old: GateSide, next: GateSide];
 type PathArm = PlannedScenario['after'];
@@ -77,6 +79,7 @@ export async function planUpgrade(
     ...(oldName ? ['--against', oldName] : []),
   ];
   const replay = formatCommand(args.map(shellQuote).join(' '));
+  const slos = loadedSlos(scenario.sharedSlos.filter(canApplyWhileMixed));
   const planned: PlannedPath[] = [];
   for (const [name, steps] of Object.entries(paths)) {
     const arms = await planPath(sides, steps, { ...flags, seed });
@@ -84,7 +87,8 @@ export async function planUpgrade(
     const only = (kept: readonly Phase[]): PlannedPath['arms'] => {
       const cut = ({ target, planOf }: PathArm): PathArm => ({
         target: { ...target, replay },
-        planOf: (run) => withoutPhases(planOf(run), (phase) => phases.includes(phase) && !kept.includes(phase)),
+        planOf: (run) =>
+          withoutPhases(planForSlos(planOf(run), slos), (phase) => phases.includes(phase) && !kept.includes(phase)),
       });
       const [upgrade, control] = [cut(arms.upgrade), cut(arms.control)];
       return phasesOf(upgrade.planOf(1)).length === 0 ? undefined : { upgrade, control };
@@ -135,7 +139,7 @@ export async function planPath([old, next]: Sides, steps: readonly Step[], { see
       seed,
       faultShift: 0,
     };
-    const { first, at } = await planSupportedRuns(subject, { ...request, planning }, MAX_PAIRS);
+    const { first, at } = await planSupportedRuns(subject, { ...request, planning }, VARIANT_COUNT);
     const target = await resolvePlacement(subject, request.backend, first.members.length, (text) =>
       log(text.trimEnd()),
     );

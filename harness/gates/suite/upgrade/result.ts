@@ -22,12 +22,16 @@ const PHASE_RESULT = z.object({
   /** It passed, but had a failure that neither recurred often enough nor occurred in a control. */
   isFlaky: z.boolean().optional(),
   /**
-   * It was not tested, because the upgrades kept ending with a failure that no control got to, or because of
-   * an intended break that does not name it.
+   * It was not tested, because too few runs repeated a failure, because the upgrades kept having one that no control got
+   * to, or because of an intended break that does not name it.
    */
   isOpen: z.boolean().optional(),
+  /** What failed is an SLO or the bandwidth, and no property. */
+  isAboutMetric: z.boolean().optional(),
+  /** In the first rolling phase: the runs' median bytes per member and second, over all the time while mixed. */
+  bandwidth: z.object({ upgrade: z.number().optional(), control: z.number().optional() }).optional(),
   evidence: z.array(z.string()).optional(),
-  reports: z.object({ upgrade: report, control: report }).optional(),
+  reports: z.object({ upgrade: report, control: report.optional() }).optional(),
 });
 
 export const UPGRADE_RESULT = z.object({
@@ -43,7 +47,11 @@ export type UpgradeResult = z.infer<typeof UPGRADE_RESULT>;
 
 /** A pass needs a phase that passed. */
 export function exitCodeOfUpgrade({ phases }: UpgradeResult): number {
-  const has = (wanted: PhaseResult['status']): boolean => phases.some(({ status }) => status === wanted);
-  const lacksEvidence = phases.length > 0 && !has('passed');
-  return exitCodeFor({ invalid: has('failed'), unknown: lacksEvidence || phases.some(({ isOpen }) => isOpen) });
+  const failed = phases.filter(({ status }) => status === 'failed');
+  const lacksEvidence = phases.length > 0 && !phases.some(({ status }) => status === 'passed');
+  return exitCodeFor({
+    invalid: failed.some(({ isAboutMetric }) => !isAboutMetric),
+    failed: failed.length > 0,
+    unknown: lacksEvidence || phases.some(({ isOpen }) => isOpen),
+  });
 }

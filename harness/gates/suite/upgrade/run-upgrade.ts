@@ -13,17 +13,23 @@ import { readLogs } from '../../multi-run/read-logs.ts';
 import { runExperiment } from '../../runner/experiment.ts';
 import { removeCiFiles } from '../../runner/kept-attempts.ts';
 import { oldStartText, type ScenarioContext } from '../run-scenario.ts';
-import { type PathRuns, pairsNeeded } from './blame.ts';
-import { type PathRun, pathRunOf } from './path-run.ts';
-import { CONTROL_FAILS, isIntended, resultOfPath, runDirectory } from './phase-results.ts';
+import { priorityOf } from './blame.ts';
+import type { PathRun, PathRuns } from './failure.ts';
+import { pathRunOf } from './path-run.ts';
+import { CONTROL_FAILS, isExcused, isIntended, resultOfPath, runDirectory } from './phase-results.ts';
 import type { PlannedPath, PlannedUpgrade } from './plan-paths.ts';
 import { phasesOf, withSteps } from './policy.ts';
 import type { PhaseResult, UpgradeResult } from './result.ts';
 
+const MAX_PAIRS = 12;
+
 export async function runUpgrade(planned: PlannedUpgrade, context: ScenarioContext): Promise<UpgradeResult> {
   let hasRun = false;
   const pending = planned.paths.map(async (path) =>
-    resultOfPath(path, await runPath(path, planned, context, () => (hasRun = true)), planned.policy),
+    resultOfPath(path, await runPath(path, planned, context, () => (hasRun = true)), planned.policy, {
+      failsOnFlaky: !planned.scenario.acceptsOldFailures,
+      allowRegression: context.allowRegression,
+    }),
   );
   // No cluster may outlive an error of another path.
   const errors = (await Promise.allSettled(pending)).flatMap((each) => (each.status === 'rejected' ? each.reason : []));
@@ -114,7 +120,10 @@ async function runPath(
     replacesOtherBuilds: true,
     async measure(checked, arm, run): Promise<PathRun> {
       onRun();
-      return { ...pathRunOf(checked), logs: await readLogs(arm.directoryOf(run), checked.plan, checked.verdict) };
+      return {
+        ...pathRunOf(checked, scenario.sharedSlos),
+        logs: await readLogs(arm.directoryOf(run), checked.plan, checked.verdict),
+      };
     },
     // An error ends the path only after the other run of its pair, which shows whether the old build starts.
     onError(error) {
@@ -127,7 +136,12 @@ async function runPath(
     },
     moreRuns() {
       reach = Math.max(...runs.upgrade.map(({ stoppedAt }) => stoppedAt));
-      const needed = pairsNeeded(runs, (failure) => isIntended(policy, failure));
+      const priority = priorityOf(
+        runs,
+        (failure) => isExcused(policy, failure, context.allowRegression),
+        !scenario.acceptsOldFailures,
+      );
+      const needed = priority === undefined || runs.upgrade.length >= MAX_PAIRS ? undefined : runs.upgrade.length + 1;
       log(needed === undefined ? 'done' : `a failure is undecided; going on to ${needed} runs of each`);
       return needed;
     },
