@@ -1,5 +1,5 @@
 /** What changed in the verdicts between two searches of the same plans. */
-import { levelOf } from '../../harness/slo/compare.ts';
+import { ALPHA } from '../../harness/slo/compare.ts';
 import { holm, mannWhitneyP } from '../../harness/slo/rank-tests.ts';
 import { names, plural } from '../../harness/util/format.ts';
 import { type ExploreFile, haveSamePlan } from './explore-file.ts';
@@ -12,6 +12,8 @@ export interface VerdictChange {
 }
 
 const MAX_TRIALS_NAMED = 5;
+/** The tests are one-sided, and `ALPHA` is for both directions. */
+const LEVEL = ALPHA / 2;
 
 const keyOf = ({ channel, property }: FailureGroup): string => (channel === null ? property : `${channel}/${property}`);
 const trialsIn = (groups: readonly FailureGroup[]): Set<number> =>
@@ -55,7 +57,7 @@ function violationChanges(before: ExploreFile, after: ExploreFile): VerdictChang
     const hasMoved =
       fixed.length > 0 &&
       !added.some((trial) => withNewSignature.has(trial)) &&
-      increaseP([fixed.length, before.tally.tried], [added.length, before.tally.tried]) > levelOf({});
+      increaseP([fixed.length, before.tally.tried], [added.length, before.tally.tried]) > LEVEL;
     const changeOf = (change: VerdictChange['change'], what: string, trials: number[]): VerdictChange[] =>
       trials.length === 0 ? [] : [{ change, text: `${key} ${what} in ${trialsText(trials)}` }];
     return [
@@ -105,12 +107,7 @@ function frequencyChanges(before: ExploreFile, after: ExploreFile): VerdictChang
   if (before.generator !== after.generator || before.space.deploys !== after.space.deploys) return [];
   const [a, b] = [before.tally, after.tally];
   const counts = countsOf(before, after).filter(({ of, isCertain }) => isCertain || of(a) !== of(b));
-  const isSignificant = holm(
-    counts,
-    ({ of }) => increaseP([of(a), a.tried], [of(b), b.tried]),
-    counts.length,
-    levelOf({}),
-  );
+  const isSignificant = holm(counts, ({ of }) => increaseP([of(a), a.tried], [of(b), b.tried]), counts.length, LEVEL);
   return counts
     .filter(({ isCertain }, index) => isCertain || isSignificant[index])
     .map(({ what, change, of }) => ({
