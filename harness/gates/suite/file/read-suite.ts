@@ -36,7 +36,7 @@ import {
 export type SectionName = 'capacity' | 'explore';
 
 /** What the file says to one command. */
-export interface Section extends Pick<Suite, 'path' | 'build'> {
+export interface Section extends Pick<Suite, 'path' | 'build'>, Pick<Scenario, 'acceptsOldFailures'> {
   /** The file's subject, overridden by the section's options. Paths are relative to the current directory. */
   readonly options: Options;
   readonly slos: readonly Slo[];
@@ -66,14 +66,22 @@ const NETWORK = ['regions', 'rtt', 'uplink'];
 export function readSection(name: SectionName, given?: string): Section {
   const { text, path } = readSuiteText(given);
   const file = parseFile(text, path);
-  const { options, slos } = file[name];
+  const { options, slos, acceptsOldFailures } = file[name];
   const expect = [...file[name].expect, ...carriedExpectations(file.scenarios, options)];
   const usable = usableOptions(options, PLACES[name], path);
   // Latencies without the scenarios' network would mislead.
   const isProtocol = name === 'capacity' && options.system === undefined;
   const missing = NETWORK.filter((key) => isProtocol && key in file.shared && !(key in options));
   const notes = missing.map((key) => `capacity ignores ${key} at the top of ${path}; repeat it under capacity`);
-  return { path, build: file.build, slos, expect, options: usable.options, notes: [...usable.notes, ...notes] };
+  return {
+    path,
+    build: file.build,
+    slos,
+    expect,
+    acceptsOldFailures,
+    options: usable.options,
+    notes: [...usable.notes, ...notes],
+  };
 }
 
 const find = (entries: readonly Entry[], name: string): Entry | undefined => entries.find(({ key }) => key === name);
