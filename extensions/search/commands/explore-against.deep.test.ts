@@ -97,6 +97,7 @@ it.each([
   ['--against ./missing --protocol memberlist', './missing'],
   ['--against v1.0.0 --system redis', '--cluster sim'],
   ['--min-change 5%', '--against'],
+  ['--fail-on-flaky', '--against'],
   ['--plan plan.json', '--against'],
 ])('refuses %s', async (flags, named) => {
   expect(await callCli('explore', ...flags.split(' '))).toMatchObject({

@@ -36,12 +36,13 @@ const namesIn = (api: Api | undefined): string[] => Object.keys({ ...api?.action
 export interface AgainstFlags {
   readonly minChange: number;
   readonly planFile: string | undefined;
+  readonly failsOnFlaky: boolean;
 }
 
 /** `search.space` is that of the old build. Returns the exit code. */
 export async function exploreAgainst(
   search: Search & ComparisonTask,
-  { minChange, planFile }: AgainstFlags,
+  { minChange, planFile, failsOnFlaky }: AgainstFlags,
   io: CliIo,
 ): Promise<number> {
   const { builds, seed, budgetMs, all, threads, outDir } = search;
@@ -88,11 +89,12 @@ export async function exploreAgainst(
     const resultDir = outDir ?? (hasNews ? createRunDirectory(undefined, seed, new Date()) : undefined);
     const report = {
       hearsay: HEARSAY_VERSION,
-      exitCode: differentialExitCode(result, controller.signal.aborted),
+      exitCode: differentialExitCode(result, { interrupted: controller.signal.aborted, failsOnFlaky }),
       ...comparison,
       identities,
       all,
       minChange,
+      failsOnFlaky,
       falsePositiveRate: FALSE_POSITIVE_RATE,
       elapsedMs: elapsedMs(),
       ...result,

@@ -83,8 +83,10 @@ export function rejectIncompatibleFlags(options: object): void {
     if (given.against !== undefined && given[flag] !== undefined)
       throw new UserError('--against cannot be combined with this flag', flagOf(flag), hint);
   }
-  if (given.minChange !== undefined && given.against === undefined)
-    throw new UserError('--min-change needs --against', undefined, 'add --against BUILD, or leave it out');
+  for (const flag of ['minChange', 'failOnFlaky']) {
+    if (given[flag] !== undefined && given.against === undefined)
+      throw new UserError(`${flagOf(flag)} needs --against`, undefined, 'add --against BUILD, or leave it out');
+  }
   if (given.plan !== undefined && given.against === undefined)
     throw new UserError(
       '--plan needs --against',

@@ -63,7 +63,7 @@ const HELP: CommandHelp = {
     Metrics:
       "With --keep-going and --out, each trial's metrics are stored. hearsay compare finds regressions between two searches with the same --seed.",
     '--against':
-      'Plans are directed at the changed Go code, and run with both builds. Failures that both have are listed and pass. A new failure gives exit code 1, and a worse metric 3, once further schedules confirm it. If no changed line ran, or too few trials did, the exit code is 2.',
+      'Plans are directed at the changed Go code, and run with both builds. Failures that both have are listed and pass. A new failure gives exit code 1, and a worse metric 3, once further schedules confirm it. A new failure that does not recur is flaky, and passes. If no changed line ran, or too few trials did, the exit code is 2.',
     'Exit codes': [
       '0 no violation',
       '1 violation',
@@ -119,6 +119,7 @@ export function addExploreCommand(program: Command, io: CliIo, finish: Finish, k
       fractionFlag('--min-change'),
     )
     .option('--plan <file>', 'compare the builds on this plan only, and list what is worse', textFlag('--plan'))
+    .option('--fail-on-flaky', 'also fail on a new failure that does not recur')
     .optionsGroup('Search and output:')
     .option(
       '--runs <n>',
@@ -151,7 +152,7 @@ export function addExploreCommand(program: Command, io: CliIo, finish: Finish, k
   addSystemSearchFlags(command);
   addFileFlags(command);
   command.action(async (flags) => {
-    const { options, protocols: loaded } = await withFile(command, { options: flags, protocols: known }, io);
+    const { options, protocols: loaded, section } = await withFile(command, { options: flags, protocols: known }, io);
     rejectIncompatibleFlags(options);
     const { system, ...systemFlags }: SystemSearchFlags & { readonly system?: string } = options;
     if (system !== undefined && systemFlags.cluster !== 'sim')
@@ -208,9 +209,10 @@ export function addExploreCommand(program: Command, io: CliIo, finish: Finish, k
     const threads = options.parallel ?? availableParallelism();
     const json = options.json === true;
     const search = { protocols, space, seed, seeds, budgetMs, shard, all, threads, json, outDir };
+    const failsOnFlaky = options.failOnFlaky === true || section?.acceptsOldFailures === false;
     finish(
       await (compared
-        ? exploreAgainst({ ...search, builds: compared }, { minChange, planFile: options.plan }, io)
+        ? exploreAgainst({ ...search, builds: compared }, { minChange, planFile: options.plan, failsOnFlaky }, io)
         : exploreAndShow(search, io)),
     );
   });

@@ -171,6 +171,63 @@ describe('a differential search', () => {
     }
   });
 
+  it('calls a violation that does not recur flaky, after it has repeated its plan on both builds', async () => {
+    for (const failing of [0, 29]) {
+      let hits = 0;
+      const next: Build = (trial) => ({ fails: { a: Number(trial === failing && hits++ === 0) }, noise: 0 });
+      const result = await search(always({ noise: 0 }), next, { seeds: 30 });
+      expect(result).toMatchObject({
+        code: 0,
+        unconfirmed: [{ name: 'a', status: 'flaky', recurrence: { count: 1 }, example: { trial: failing } }],
+      });
+      expect(result.unconfirmed[0]?.recurrence.runs).toBeGreaterThanOrEqual(10);
+      expect(differentialExitCode(result, { failsOnFlaky: true })).toBe(1);
+    }
+  });
+
+  it('calls a violation known once a repetition shows it in the old build, and flaky ones do not add up', async () => {
+    const onceIn = (isHit: (trial: number, run: number) => boolean): Build => {
+      const runs: number[] = [];
+      return (trial) => {
+        runs[trial] = (runs[trial] ?? 0) + 1;
+        return { fails: { a: Number(isHit(trial, runs[trial])) }, noise: 0 };
+      };
+    };
+    const [old, next] = [3, 1].map((at) => onceIn((trial, run) => trial === 5 && run === at)) as [Build, Build];
+    const known = await search(old, next, { seeds: 30 });
+    expect(known).toMatchObject({ unconfirmed: [], shared: [{ name: 'a', old: 1, new: 1 }] });
+    expect(differentialExitCode(known, { failsOnFlaky: true })).toBe(0);
+    const scattered = onceIn((trial, run) => trial % 6 === 0 && run === 1);
+    expect(await search(always({ noise: 0 }), scattered, { seeds: 30 })).toMatchObject({
+      code: 0,
+      unconfirmed: [{ status: 'flaky', new: 5 }],
+    });
+  });
+
+  it.each([
+    [1, { code: 2, names: [], unconfirmed: [{ status: 'undecided' }] }],
+    [4, { code: 1, names: ['a'], unconfirmed: [] }],
+  ])('judges a violation by its recurrence if the search ends after %i of them', async (limit, expected) => {
+    const controller = new AbortController();
+    const next: Build = (trial) => ({ fails: { a: Number(trial === 25) }, noise: 0 });
+    let pairs = 0;
+    const onProgress = (): void => void (++pairs === 25 + limit && controller.abort());
+    const options = { signal: controller.signal, onProgress };
+    expect(await search(always({ noise: 0 }), next, options)).toMatchObject(expected);
+  });
+
+  it.each<[string, Build]>([
+    ['0.2% of all runs', always({ fails: { a: 0.002 }, noise: 0 })],
+    ['3% of all runs', always({ fails: { a: 0.03 }, noise: 0 })],
+    ['10% of all runs', always({ fails: { a: 0.1 }, noise: 0 })],
+    ['30% of the runs of one plan', (trial) => ({ fails: { a: trial === 29 ? 0.3 : 0 }, noise: 0 })],
+  ])('does not fail builds that both have a violation in %s', async (_, build) => {
+    const codes = [];
+    for (let seed = 0; seed < 200; seed++)
+      codes.push((await search(build, (...run) => build(...run), { seeds: 30 }, seed)).code);
+    expect(codes.filter((code) => code !== 0).length).toBeLessThanOrEqual(FALSE_POSITIVE_RATE * codes.length);
+  });
+
   it('never expects a pair to increase the evidence if the builds are alike', () => {
     const grid = Array.from({ length: 101 }, (_, step) => step / 100);
     const means = grid.flatMap((q) =>
@@ -220,7 +277,9 @@ describe('a differential search', () => {
 
   it('spends little on a shared failure, counted in pairs of the full plan', async () => {
     const behaviour = { fails: { known: 0.1 }, noise: 0 };
-    expect((await search(always(behaviour), always(behaviour))).repeatCost).toBeLessThan(60);
+    const searches = [0, 1, 2, 3, 4].map((seed) => search(always(behaviour), always(behaviour), {}, seed));
+    const costs = (await Promise.all(searches)).map(({ repeatCost }) => repeatCost);
+    expect(costs.reduce((sum, cost) => sum + cost) / costs.length).toBeLessThan(60);
   });
 
   it.each<[string, Build, Build, string]>([

@@ -111,6 +111,8 @@ class Search {
   }
 
   result(): DifferentialResult {
+    const recurring = this.#failures.newOnly.filter(({ status }) => status === 'regression');
+    this.#report(recurring.map(({ status: _, recurrence: __, ...finding }) => finding));
     const failures = this.#failures.all.filter(({ name }) => !this.#regressions.has(name));
     const effectsOf = (cause: string) => failures.filter(({ name }) => this.#failures.causeOf(name) === cause);
     const regressions = [...this.#regressions.values()].map((regression) => {
@@ -121,7 +123,7 @@ class Search {
     return {
       counts: { ...this.#counts },
       regressions,
-      unconfirmed: failures.filter((each) => each.old === 0 && !isEffect(each.name)),
+      unconfirmed: this.#failures.newOnly.filter(({ name }) => !this.#regressions.has(name) && !isEffect(name)),
       shared: failures.filter((each) => each.old > 0 && each.new > 0),
       oldOnly: failures.filter((each) => each.new === 0),
       improvements: [...this.#trends.improvements.values()],

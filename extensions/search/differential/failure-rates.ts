@@ -2,7 +2,12 @@
  * Compares how often the builds show each failure, over all pairs. If they are alike, a failure in one run of a pair is
  * as likely on either side, whichever plan was chosen and why. So the plans that showed it can be repeated until the
  * test decides.
+ *
+ * A failure that only the new build has shown is judged by the gate's rule for recurrence. A search meets many failures
+ * and looks after every pair, so while it has time it goes on repeating one until a sequential test agrees.
  */
+import type { Frequency } from '../../../harness/slo/decision/fisher.ts';
+import { judgeRecurrence, type Recurrence } from '../../../harness/slo/decision/recurrence.ts';
 import { type Difference, DifferenceSums, type Differences } from './differences.ts';
 import { alphaSpending, newFailureFactor, sequentialSignP } from './error-rates.ts';
 import { ALL_PLANS, type Example, exampleOf, type Finding, type Pair, type RunFailure } from './pair.ts';
@@ -26,6 +31,13 @@ export type Phase = 'searching' | 'ending' | 'overdue';
 export interface Expectation {
   readonly name: string;
   readonly rate: number;
+}
+
+/** What the rule for recurrence says of a failure that only the new build has shown. */
+export interface NewFailure extends Finding {
+  readonly status: Recurrence['status'];
+  /** How often the new build had it on the plan of its example. */
+  readonly recurrence: Frequency;
 }
 
 interface FailureRecord {
@@ -117,10 +129,11 @@ export class FailureRates {
           ? this.#repeats < this.#pairsByTrial.size * 2 ** (lead - 2)
           : phase === 'ending' && lead >= CLEAR_LEAD;
       for (const [trial, { first, count }] of hits) {
-        const rate = count / (this.#pairsByTrial.get(trial) ?? 1);
-        const priority = rate * lead;
-        if (rate > (hasBudget ? TOO_RARE : FREQUENT) && priority > (best?.priority ?? 0))
-          best = { name, first, priority };
+        const runs = this.#pairsByTrial.get(trial) ?? 1;
+        const priority = (count / runs) * lead;
+        if (priority <= (best?.priority ?? 0)) continue;
+        const isOpen = phase !== 'overdue' && sums.old === 0 && needsRuns(judgeNew({ count, runs }));
+        if (isOpen || count / runs > (hasBudget ? TOO_RARE : FREQUENT)) best = { name, first, priority };
       }
     }
     if (best !== undefined) this.#repeats++;
@@ -135,6 +148,21 @@ export class FailureRates {
   /** Every failure that a build has shown. */
   get all(): Finding[] {
     return [...this.#records].map(([name, record]) => this.#finding(name, record));
+  }
+
+  /** Each is judged on every plan that has shown it, and on all pairs together. The worst result counts. */
+  get newOnly(): NewFailure[] {
+    return [...this.#records].flatMap(([name, record]) => {
+      if (record.sums.old > 0) return [];
+      const onPlan = (trial: number): Frequency => ({
+        count: record.hits.get(trial)?.count ?? 0,
+        runs: this.#pairsByTrial.get(trial) ?? 1,
+      });
+      const frequencies = [...[...record.hits.keys()].map(onPlan), { count: record.sums.new, runs: this.#pairs }];
+      const statuses = frequencies.map((each) => judgeNew(each).status);
+      const status = (['regression', 'undecided'] as const).find((each) => statuses.includes(each)) ?? 'flaky';
+      return { ...this.#finding(name, record), status, recurrence: onPlan(record.example.trial) };
+    });
   }
 
   #recordOf(name: string, { failure, sign }: Difference, pair: Pair): FailureRecord {
@@ -156,6 +184,11 @@ export class FailureRates {
   }
 }
 
+const judgeNew = (after: Frequency): Recurrence => judgeRecurrence({ count: 0, runs: after.runs }, after);
+
+const needsRuns = ({ priority }: Recurrence): boolean => priority !== 'spare';
+
+/** Whether the sequential test agrees, so that no further pair is needed. */
 function isRegression({ sums, levels, evidence = 1 }: FailureRecord): boolean {
   if (sums.old === 0) return evidence * levels.isNew >= 1;
   const p = sequentialSignP(sums.worse, sums.better, RATE_RATIO / (RATE_RATIO + 1));

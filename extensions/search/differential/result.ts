@@ -1,6 +1,7 @@
 /** The result of a differential search, and the evidence that a pass needs. */
 import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
 import { plural } from '../../../harness/util/format.ts';
+import type { NewFailure } from './failure-rates.ts';
 import type { Finding } from './pair.ts';
 
 /** So many trials meet a regression that one plan in seven exposes, with a probability of 95%. */
@@ -36,8 +37,8 @@ export interface Regression extends Finding {
 export interface DifferentialResult {
   readonly counts: PairCounts;
   readonly regressions: readonly Regression[];
-  /** Failures that only the new build showed, but too rarely to rule out chance. */
-  readonly unconfirmed: readonly Finding[];
+  /** Failures that only the new build showed, and that are flaky or undecided. */
+  readonly unconfirmed: readonly NewFailure[];
   readonly shared: readonly Finding[];
   /** Failures that only the old build showed. */
   readonly oldOnly: readonly Finding[];
@@ -56,13 +57,14 @@ export function missingEvidenceIn({ trials, unknown, reached }: PairCounts): str
 }
 
 export function differentialExitCode(
-  { regressions, missingEvidence }: DifferentialResult,
-  interrupted = false,
+  { regressions, unconfirmed = [], missingEvidence }: DifferentialResult,
+  { interrupted = false, failsOnFlaky = false } = {},
 ): number {
+  const has = (wanted: NewFailure['status']): boolean => unconfirmed.some(({ status }) => status === wanted);
   return exitCodeFor({
     interrupted,
-    invalid: regressions.some(({ failure }) => failure !== undefined),
+    invalid: regressions.some(({ failure }) => failure !== undefined) || (failsOnFlaky && has('flaky')),
     failed: regressions.length > 0,
-    unknown: missingEvidence !== undefined,
+    unknown: missingEvidence !== undefined || has('undecided'),
   });
 }

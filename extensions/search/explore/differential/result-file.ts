@@ -18,6 +18,8 @@ import type { ComparisonTask } from './builds.ts';
 import type { ChangedLines } from './changed-lines.ts';
 
 const DIFFERENTIAL_FILE = 'differential.json';
+/** So many further trials show a failure that one schedule in 100 has, with a probability of 95%. */
+const FURTHER_TRIALS = 300;
 
 export interface DifferentialReport extends ComparisonTask, DifferentialResult {
   readonly hearsay: string;
@@ -25,6 +27,7 @@ export interface DifferentialReport extends ComparisonTask, DifferentialResult {
   readonly identities: SearchedBuilds | undefined;
   readonly all: boolean;
   readonly minChange: number;
+  readonly failsOnFlaky: boolean;
   readonly falsePositiveRate: number;
   /** Without the time to build. */
   readonly elapsedMs: number;
@@ -50,12 +53,14 @@ function planFiles({ trial, schedule, plans }: Example): Sides<string> {
 export interface Commands extends Sides<string> {
   /** For a finding that one run does not show: the command that compares the two. */
   readonly both?: string;
+  /** For a flaky or undecided failure: the command that runs its plan with more schedules. */
+  readonly further?: string;
 }
 
 /** Returns undefined if the plans were not saved. */
 export function commandsOf(
-  { example, failure }: Finding,
-  { builds, space, directory, minChange }: DifferentialReport,
+  { name, example, failure }: Finding,
+  { builds, space, directory, minChange, unconfirmed }: DifferentialReport,
 ): Commands | undefined {
   if (directory === undefined) return undefined;
   const commandOf = (side: keyof Sides<unknown>): string => {
@@ -70,7 +75,6 @@ export function commandsOf(
     return formatCommand(words.join(' '), { ...builtinProtocols(), sources: { files } });
   };
   const commands = { old: commandOf('old'), new: commandOf('new') };
-  if (failure !== undefined && failure.isRelative !== true) return commands;
   const words = [
     `explore --plan ${shellQuote(join(directory, planFiles(example)[example.isMixed ? 'new' : 'old']))}`,
     space.system === undefined
@@ -80,7 +84,11 @@ export function commandsOf(
     ...(minChange === DEFAULT_CHANGE ? [] : [`--min-change ${minChange}`]),
   ];
   const both = formatCommand(words.join(' '), { ...builtinProtocols(), sources: { files: builds.new.files } });
-  return { ...commands, both };
+  return {
+    ...commands,
+    ...((failure === undefined || failure.isRelative) && { both }),
+    ...(unconfirmed.some((each) => each.name === name) && { further: `${both} --runs ${FURTHER_TRIALS}` }),
+  };
 }
 
 const findingsOf = ({ regressions, unconfirmed, shared, oldOnly, improvements, onPlan }: DifferentialReport) => ({

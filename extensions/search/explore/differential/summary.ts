@@ -10,6 +10,7 @@ import {
 import { formatDuration, formatInOneUnit, formatNumber, names, plural } from '../../../../harness/util/format.ts';
 import { groupBy } from '../../../../impl/primitives/entries.ts';
 import { joinSections, table } from '../../../../reports/terminal/layout.ts';
+import type { NewFailure } from '../../differential/failure-rates.ts';
 import type { Finding } from '../../differential/pair.ts';
 import type { PairCounts, Regression } from '../../differential/result.ts';
 import { claimsTable } from '../claims-table.ts';
@@ -49,12 +50,13 @@ export function differentialSummary(report: DifferentialReport): string {
     changedLines === undefined ? [] : section(neverRanHeading(changedLines), neverRanTexts(changedLines)),
     expectationLines(tally.expectations),
     ...listedFindings(report).map(([heading, findings]) => section(heading, findings.map(itemOf))),
+    ...report.unconfirmed.map((each) => unconfirmedSection(each, report)),
     ...regressionSections(report),
     [
       ...notesOf(report).flatMap((note) => wrapped('note: ', note)),
       ...(report.directory === undefined ? [] : [`plans and results: ${report.directory}`]),
       ...(regressions.length > 0 && !report.all ? ['stopped at the first regression; --keep-going continues'] : []),
-      resultOf(report).line,
+      resultOf(report, { hasCommand: true }).line,
     ],
   ]);
 }
@@ -66,7 +68,6 @@ export const neverRanHeading = ({ total, ran }: ChangedLines): string =>
 export const listedFindings = (report: DifferentialReport): (readonly [string, readonly Finding[]])[] => [
   ['Failures of both builds', report.shared],
   ['Failures seen only with the old build', report.oldOnly],
-  ['Failures seen only with the new build, but not often enough to rule out chance', report.unconfirmed],
   ['Improvements', report.improvements],
   ['Worse with the new build', report.onPlan ?? []],
 ];
@@ -105,11 +106,28 @@ export function describe({ name, failure, unit, pairs, scope, ...values }: Findi
 const firstLine = (text: string): string => text.split('\n')[0] ?? '';
 const errorText = ({ error = '' }: Finding): string => `the first error: ${firstLine(error)}`;
 
-export const detailsOf = (regression: Regression): string[] => [
+export const detailsOf = (regression: Finding & Pick<Regression, 'effects'>): string[] => [
   ...(regression.failure === undefined ? [] : [firstLine(regression.failure.summary)]),
   ...(regression.error === undefined ? [] : [errorText(regression)]),
   ...(regression.effects === undefined ? [] : [`together with it: ${regression.effects.join('; ')}`]),
 ];
+
+export function describeUnconfirmed({ status, recurrence, ...finding }: NewFailure): string {
+  const onPlan = `${recurrence.count} of ${plural(recurrence.runs, 'run')} of the plan of trial ${finding.example.trial}`;
+  return `${status}: ${describe(finding)}, and ${onPlan}`;
+}
+
+export const isFailing = ({ status }: NewFailure, { failsOnFlaky }: DifferentialReport): boolean =>
+  failsOnFlaky && status === 'flaky';
+
+function unconfirmedSection(failure: NewFailure, report: DifferentialReport): string[] {
+  const commands = commandsOf(failure, report);
+  return [
+    ...wrapped(isFailing(failure, report) ? '✗ ' : '! ', describeUnconfirmed(failure)),
+    ...detailsOf(failure).flatMap((detail) => wrapped('  ', detail)),
+    ...(commands === undefined ? [] : [`  new: ${commands.new}`, `  more runs: ${commands.further}`]),
+  ];
+}
 
 /** Returns one section for the regressions that the same pair shows. */
 function regressionSections(report: DifferentialReport): string[][] {
@@ -132,10 +150,29 @@ function regressionSections(report: DifferentialReport): string[][] {
   });
 }
 
-export function resultOf(report: DifferentialReport): { readonly reason: string; readonly line: string } {
-  const reason = reasonOf(report);
-  const word = report.regressions.length > 0 ? 'failed' : undefined;
+export const hasFailed = (report: DifferentialReport): boolean =>
+  report.regressions.length > 0 || report.unconfirmed.some((each) => isFailing(each, report));
+
+/** With `hasCommand`, a result without a regression says how to go on with its first unconfirmed failure. */
+export function resultOf(
+  report: DifferentialReport,
+  { hasCommand = false } = {},
+): { readonly reason: string; readonly line: string } {
+  const groups = (['undecided', 'flaky'] as const).map((wanted) =>
+    report.unconfirmed.filter(({ status }) => status === wanted),
+  );
+  const [first] = groups.flat();
+  const command = hasCommand && report.regressions.length === 0 && first && commandsOf(first, report)?.further;
+  const parts = [reasonOf(report), ...groups.flatMap(groupText), ...(command ? [`more runs: ${command}`] : [])];
+  const reason = parts.join('; ');
+  const word = hasFailed(report) ? 'failed' : undefined;
   return { reason, line: resultLine(report.exitCode, `${reason}; seed ${report.seed},`, word) };
+}
+
+function groupText([first, ...others]: readonly NewFailure[]): string[] {
+  if (first === undefined) return [];
+  const more = others.length === 0 ? '' : `, and ${others.length} more`;
+  return [`${first.status}: ${first.failure?.property} in trial ${first.example.trial}${more}`];
 }
 
 function reasonOf({ regressions, counts, missingEvidence, changedLines }: DifferentialReport): string {
