@@ -28,6 +28,12 @@ inputs:
   allow-regression:
     description: With `true`, a regression, or a baseline that does not build, is reported but passes. A violated property or a missed SLO still fails.
     default: 'false'
+  time-limit:
+    description: Without `args`, how long the test may take apart from the builds, such as `30m`. It overrides `timeLimit` in hearsay.yaml.
+    default: ''
+  fail-on-flaky:
+    description: Without `args`, `true` also fails on a failure that does not recur.
+    default: 'false'
   sudo:
     description: With `true`, installs iproute2, nftables and iptables with apt-get and runs as root, as network namespaces need.
     default: 'false'
@@ -56,6 +62,8 @@ runs:
         RUNS: ${{ inputs.runs }}
         BASELINE: ${{ inputs.baseline }}
         SUDO: ${{ inputs.sudo }}
+        TIME_LIMIT: ${{ inputs.time-limit }}
+        FAIL_ON_FLAKY: ${{ inputs.fail-on-flaky }}
         MATRIX: ${{ toJSON(matrix) }}
       run: |
         (cd "$GITHUB_ACTION_PATH" && npm ci --include=dev) || exit
@@ -83,6 +91,8 @@ runs:
         RUNS: ${{ inputs.runs }}
         BASELINE: ${{ inputs.baseline }}
         ALLOW_REGRESSION: ${{ inputs.allow-regression }}
+        TIME_LIMIT: ${{ inputs.time-limit }}
+        FAIL_ON_FLAKY: ${{ inputs.fail-on-flaky }}
         SUDO: ${{ inputs.sudo }}
         # Lets the baseline's build run any container. A self-hosted runner may have data to lose.
         HEARSAY_DISPOSABLE: ${{ env.HEARSAY_DISPOSABLE || runner.environment == 'github-hosted' && '1' || '' }}

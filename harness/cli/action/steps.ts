@@ -29,9 +29,7 @@ function setOutput(environment: Environment, name: string, value: string | numbe
 
 export async function prepareStep({ environment }: CliIo): Promise<undefined> {
   if (runsSuite(environment)) suiteArgs(environment);
-  else if (environment.SUITE)
-    throw new UserError('the inputs file and args cannot be combined', environment.SUITE, 'leave one of them out');
-  else splitArgs(environment.ARGS);
+  else checkArgs(environment);
   setOutput(
     environment,
     'directory',
@@ -42,6 +40,14 @@ export async function prepareStep({ environment }: CliIo): Promise<undefined> {
     'key',
     cacheKey(environment, [await baselineCommit(environment), await commitOf('HEAD', await repositoryOf('.'))]),
   );
+}
+
+/** Throws a UserError for an input that only `hearsay test` would read. */
+function checkArgs({ ARGS, SUITE, TIME_LIMIT, FAIL_ON_FLAKY }: Environment): void {
+  const inputs = { file: SUITE, 'time-limit': TIME_LIMIT, 'fail-on-flaky': FAIL_ON_FLAKY === 'true' && FAIL_ON_FLAKY };
+  for (const [name, value] of Object.entries(inputs))
+    if (value) throw new UserError(`the inputs ${name} and args cannot be combined`, value, 'leave one of them out');
+  splitArgs(ARGS);
 }
 
 export async function runStep({ environment, stdout }: CliIo): Promise<number | undefined> {
@@ -110,7 +116,8 @@ export async function gateStep({ environment }: CliIo): Promise<number> {
 const runsSuite = ({ ARGS = '' }: Environment): boolean => ARGS.trim() === '';
 
 /** Returns the flags of `hearsay test`. Throws a UserError. */
-function suiteArgs({ SUITE, BUILD, SLO, RUNS, BASELINE, ALLOW_REGRESSION }: Environment): string[] {
+export function suiteArgs(environment: Environment): string[] {
+  const { SUITE, BUILD, SLO, RUNS, BASELINE, ALLOW_REGRESSION, TIME_LIMIT, FAIL_ON_FLAKY } = environment;
   const file = findFile(SUITE || undefined);
   for (const [name, value] of Object.entries({ build: BUILD, slo: SLO }))
     if (value?.trim()) throw new UserError(`the input ${name} needs the input args`, value, `move it into ${file}`);
@@ -120,6 +127,8 @@ function suiteArgs({ SUITE, BUILD, SLO, RUNS, BASELINE, ALLOW_REGRESSION }: Envi
     ...(RUNS ? ['--runs', RUNS] : []),
     ...(BASELINE ? ['--against', BASELINE] : []),
     ...(BASELINE && ALLOW_REGRESSION === 'true' ? ['--allow-regression'] : []),
+    ...(TIME_LIMIT ? ['--time-limit', TIME_LIMIT] : []),
+    ...(BASELINE && FAIL_ON_FLAKY === 'true' ? ['--fail-on-flaky'] : []),
   ];
 }
 
