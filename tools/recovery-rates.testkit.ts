@@ -1,20 +1,22 @@
-/** Measures how often gates of repeated faults are wrong, on synthetic recoveries. */
+/** Measures how often whole gates are wrong, on recorded and made-up recoveries. */
 import { parseArgs } from 'node:util';
-import { recoveryExperiments } from '../harness/gates/multi-run/recovery-rates.testkit.ts';
-import { meanOf } from '../harness/util/statistics.ts';
+import { gateCases, gateRates } from '../harness/gates/budget/gate-rates.testkit.ts';
 
 const { values } = parseArgs({
   options: {
     gates: { type: 'string', default: '100' },
     seed: { type: 'string', default: '1' },
     only: { type: 'string', default: '' },
+    reasons: { type: 'boolean', default: false },
   },
 });
 
-for (const { title, run } of recoveryExperiments(values.seed).filter((each) => each.title.includes(values.only))) {
-  const all = Array.from({ length: Number(values.gates) }, run);
-  const counts = [0, 2, 3].map((code) => all.filter((each) => each.code === code).length);
+process.stdout.write(`${'case'.padEnd(58)} pass  of them flaky  fail  unknown  false bound  minutes\n`);
+for (const each of gateCases(values.seed).filter(({ title }) => new RegExp(values.only).test(title))) {
+  const { passed, flaky, failed, unknown, falseBounds, minutes, reasons } = await gateRates(each, Number(values.gates));
+  const cells = [passed, flaky, failed, unknown, falseBounds, minutes.toFixed(1)];
+  const line = cells.map((cell, index) => String(cell).padStart([5, 15, 6, 9, 13, 9][index] ?? 0)).join('');
   process.stdout.write(
-    `${title.padEnd(62)} exit 0/2/3: ${counts.join('/')}; ${meanOf(all.map(({ pairs }) => pairs)).toFixed(1)} clusters\n`,
+    `${each.title.padEnd(58)}${line}\n${values.reasons ? reasons.map((text) => `  ${text}\n`).join('') : ''}`,
   );
 }

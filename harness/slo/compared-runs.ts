@@ -22,5 +22,9 @@ export function selectRuns(before: Side, after: Side): SelectedRuns {
   const bySeed = groupBy(after.runs, (run) => run.seed);
   const partners = before.runs.map(({ seed }) => bySeed.get(seed)?.shift());
   const [old, next] = [before.runs.filter((_, index) => partners[index]), partners.filter((run) => run !== undefined)];
-  return { before: [...new Set([...old, ...before.runs])], after: [...new Set([...next, ...after.runs])], pairs: old.length };
+  return {
+    before: [...new Set([...old, ...before.runs])],
+    after: [...new Set([...next, ...after.runs])],
+    pairs: old.length,
+  };
 }

@@ -42,7 +42,12 @@ export function violationsOf({ properties }: CheckedRun) {
   return properties.flatMap((result) =>
     formsIn(result)
       .filter(({ form }) => formsOf(result.name).includes(form))
-      .map(({ form, witness }) => ({ property: namesOf(result, properties)[0], form, witness: witness.summary, result })),
+      .map(({ form, witness }) => ({
+        property: namesOf(result, properties)[0],
+        form,
+        witness: witness.summary,
+        result,
+      })),
   );
 }
 

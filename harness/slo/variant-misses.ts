@@ -3,9 +3,9 @@
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import { type RunVerdict, type SloResult, sloStatus } from '../model/verdict.ts';
 import { plural } from '../util/format.ts';
+import { binomialTail } from './binomial.ts';
 import { sloKey } from './run-totals.ts';
 import type { Slo } from './slo-file.ts';
-import { binomialTail } from './binomial.ts';
 
 /** From this many misses, a variant keeps the SLO from being met. They fail it once they are significant. */
 const MIN_MISSES = 3;

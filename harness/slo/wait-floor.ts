@@ -2,9 +2,9 @@
 import { specOfName } from '../facts/metrics/format-metric.ts';
 import type { CpuWait } from '../model/recorded/overload.ts';
 import { median } from '../util/statistics.ts';
+import type { SelectedRuns } from './compared-runs.ts';
 import { testShift } from './decision/shift-test.ts';
 import { samplesOf } from './decision/signal.ts';
-import type { SelectedRuns } from './compared-runs.ts';
 import type { SummarizedRun } from './summary.ts';
 
 type Runs = readonly Pick<SummarizedRun, 'cpuWait'>[];

@@ -25,6 +25,7 @@ import { latencyRows } from './latency.ts';
 import { backlogFindings } from './load.ts';
 import type { Finding, Note, Result, RunsSummary, SloRow } from './model.ts';
 import { amountsText, notes, outagesText } from './notes.ts';
+import { ownExpectations, recurrenceFindings, recurrencePhrases } from './recurrence.ts';
 import { resourcesText } from './resources.ts';
 import { type Detail, excusedPhrase, fitResult, inBrackets, sloPhrases, withWarning, wordOf } from './result.ts';
 import { sloRowOverRuns, worstBounds } from './slos.ts';
@@ -80,6 +81,7 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
   const findings = findingsOfRuns(summary.runs, runs, slos, [
     ...saturated,
     ...discardFindings(summary),
+    ...recurrenceFindings(summary, runs),
     ...(context.comparison?.findings ?? []),
   ]);
   const peaks = totals && withHighestPeaks(totals);
@@ -152,7 +154,7 @@ function withSloValues(worst: Measurements, totals: RunTotals, slos: readonly Sl
 export const withHighestPeaks = (totals: RunTotals): Measurements => atWorst(totals, (key) => /(^|\/)peak_/.test(key));
 
 function notesOfRuns(
-  { runs, discarded, totals, pairing, expectations = [] }: Summary,
+  { runs, discarded, totals, pairing, expectations = [], gate }: Summary,
   slos: readonly SloRow[],
   findings: readonly Finding[],
 ): Note[] {
@@ -175,7 +177,7 @@ function notesOfRuns(
   const unguaranteed = runs.filter(({ isUnpromised }) => isUnpromised).length;
   const open = runs.every((run) => run.open !== undefined) ? runs[0]?.open : undefined;
   return [
-    ...notes('expected', ...expectations.map((each) => describeExpectation(each))),
+    ...notes('expected', ...ownExpectations({ expectations, gate }).map((each) => describeExpectation(each))),
     ...notes('data-loss', !isLossFound && amountsText(runs), ...anomalies),
     ...notes('outage', outages && `in the worst run: ${outages}`),
     ...notes('clients', totals && downMembersText(totals)),
@@ -192,6 +194,7 @@ function notesOfRuns(
     ),
     ...notes(
       'host',
+      gate?.cutOff !== undefined && `the time limit ended ${plural(gate.cutOff, 'further run')}`,
       contentionText(runs),
       injectorText(runs),
       ...discardedLines({ runs, discarded }),
@@ -238,7 +241,7 @@ function resultOfRuns(
   const unlisted = slos.length === 0 && runsCode === EXIT.slo ? ['an SLO was missed'] : [];
   const excused = runs.reduce((sum, run) => sum + (run.excused ?? 0), 0);
   const unchecked = Math.max(0, ...runs.map((run) => run.unchecked ?? 0));
-  const expected = expectedPhrase(summary.expectations);
+  const expected = [...recurrencePhrases(summary), ...expectedPhrase(ownExpectations(summary))];
   const config = configPhrase(runs.flatMap(({ caveats = [] }) => caveats));
   const discarded = discardedPhrase(countDiscarded(summary, { comparison }));
   const result = fitResult(wordOf(exitCode), exitCode, (detail) => {
@@ -254,6 +257,7 @@ function resultOfRuns(
       ...counted('unknown', detail),
       ...unlisted,
       ...(runsCode === EXIT.unknown ? discardFindings(summary).map(({ text }) => text) : []),
+      ...(runsCode === EXIT.unknown && summary.gate?.shortfall ? [summary.gate.shortfall] : []),
       ...(runsCode === EXIT.ok ? gaps : []),
     ];
     const compared = comparison === undefined ? [] : [detail === 'values' ? comparison.text : comparison.brief(detail)];

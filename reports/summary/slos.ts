@@ -45,13 +45,17 @@ function sloRow(slo: SloResult): SloRow {
 const requiredOf = (threshold: string): string =>
   (RUNS_CLAUSE.exec(threshold)?.[1] ?? 'all').replace(/ of (the|all)$| of$/, '');
 
-function recoveryCounts({ recoveries, count: due = 0, threshold, met: isMet }: SloResult): Partial<SloRow> {
+/** Returns `on 12 clusters; at least 77 %`. Older files have no bound. */
+function shownText({ clusters, atLeast, hasConfidence }: NonNullable<SloResult['recoveries']>): string {
+  const confidence = hasConfidence ? `; ${percent(CONFIDENCE)} confidence if clusters are alike` : '';
+  return `on ${plural(clusters, 'cluster')}${atLeast === undefined ? '' : `; at least ${percent(atLeast)}`}${confidence}`;
+}
+
+function recoveryCounts({ recoveries, count: due = 0, threshold }: SloResult): Partial<SloRow> {
   if (recoveries === undefined) return {};
-  const { met, clusters } = recoveries;
+  const { met } = recoveries;
   return {
-    caveat: isMet
-      ? `shown with ${percent(CONFIDENCE)} confidence by the recoveries of ${plural(clusters, 'cluster')}`
-      : undefined,
+    caveat: shownText(recoveries),
     overRuns: { required: requiredOf(threshold), tally: { due, met, ofRecoveries: true }, each: [] },
   };
 }

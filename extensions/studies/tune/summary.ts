@@ -4,14 +4,9 @@
 
 import { PLAIN_TERMINAL, wrapped } from '../../../harness/app/text/terminal-text.ts';
 import { formatReading } from '../../../harness/facts/metrics/format-metric.ts';
+import { metricRows } from '../../../harness/gates/multi-run/compare-metrics.ts';
 import { amountText, medianText, runsNeededText } from '../../../harness/gates/multi-run/comparison-text.ts';
-import {
-  COMPARED_METRICS,
-  type ComparedRow,
-  compareMetrics,
-  DEFAULT_CHANGE,
-  type MetricChange,
-} from '../../../harness/slo/compare.ts';
+import { COMPARED_METRICS, type ComparedRow, DEFAULT_CHANGE, type MetricChange } from '../../../harness/slo/compare.ts';
 import { sampleOf } from '../../../harness/slo/run-values.ts';
 import { countedRuns, type SummarizedRun } from '../../../harness/slo/summary.ts';
 import { plural } from '../../../harness/util/format.ts';
@@ -126,8 +121,9 @@ function rowsOf(
   candidates: number,
 ): TuneRow[] {
   // For the multiple comparison correction: each candidate is compared once per condition.
-  const scope = { metrics: METRICS_BY_CONDITION[condition], comparisons: candidates * CONDITIONS.length };
-  return compareMetrics(before, after, DEFAULT_CHANGE, scope).rows.map((row) => ({
+  const scope = { margin: DEFAULT_CHANGE, pairs: 0, comparisons: candidates * CONDITIONS.length };
+  const metrics = COMPARED_METRICS.filter(({ name }) => METRICS_BY_CONDITION[condition].includes(name));
+  return metricRows(metrics, { before, after, pairs: 0 }, scope).map((row) => ({
     ...row,
     spread: { before: rangeOf(before, row.figure.name), after: rangeOf(after, row.figure.name) },
   }));

@@ -92,7 +92,10 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
         return printPreviousRelease(flags.previousRelease, await readSuite(flags.file), io);
       }
       checkOneFormat(flags);
-      const idle = (flags.maxRuns && '--max-runs') ?? (flags.allowRegression && '--allow-regression') ?? (flags.failOnFlaky && '--fail-on-flaky');
+      const idle =
+        (flags.maxRuns && '--max-runs') ??
+        (flags.allowRegression && '--allow-regression') ??
+        (flags.failOnFlaky && '--fail-on-flaky');
       if (idle && flags.against === undefined)
         throw new UserError(`${idle} has no effect without --against`, undefined, 'add --against, or leave it out');
       if (flags.list && flags.combine !== undefined)
@@ -114,7 +117,13 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
           ? combineSuite(suite, flags.combine, { ...flags, inputs, isSelection })
           : await withBuilds(suite, { ...flags, log: progress.log }, async (builds) => {
               await checkSlos(all, suite);
-              return runSuite(suite, { ...flags, ...progress, builds, isSelection, timeLimit: flags.timeLimit ?? suite.timeLimitMs });
+              return runSuite(suite, {
+                ...flags,
+                ...progress,
+                builds,
+                isSelection,
+                timeLimit: flags.timeLimit ?? suite.timeLimitMs,
+              });
             });
       const { file, against, runs, maxRuns } = flags;
       const repeated = Object.entries({ file, against, runs, 'max-runs': maxRuns });

@@ -21,7 +21,7 @@ import {
   sloLines,
   stepLines,
 } from '../../../reports/terminal/sections.ts';
-import { recoverySloTables } from '../../gates/suite/output/recovery-slos.ts';
+import { evidenceTables } from '../../gates/suite/output/evidence-tables.ts';
 import { suiteJson, suiteMarkdown } from '../../gates/suite/output/suite-files.ts';
 import {
   findingsOf,
@@ -61,12 +61,18 @@ export function showSuite(suite: SuiteResult, flags: ShowFlags, io: CliIo, shown
       ...rows.map(({ name, upgrade }) =>
         upgrade && isDue(upgrade) ? tableLines(phaseTable(name, upgrade), terminal) : [],
       ),
-      ...recoverySloTables(rows).map((each) => tableLines(each, terminal)),
+      ...evidenceTables(rows).map((each) => tableLines(each, terminal)),
       uncheckedLines(rows, terminal),
       suiteNoteLines(notesOf(summary), terminal),
       ...(terminal.isVerbose ? rows.map((row) => detailLines(row, terminal)) : []),
       ...findingSections(findingsOf(summary), terminal, ({ scenario }, next) =>
-        next?.scenario === scenario ? [] : wrapCommand('    replay  ', scenario.command, terminal),
+        next?.scenario === scenario
+          ? []
+          : wrapCommand(
+              scenario.command.includes(' --time-limit ') ? '    go on   ' : '    replay  ',
+              scenario.command,
+              terminal,
+            ),
       ),
       storedLogLines(failed?.series?.model.findings ?? [], terminal, failed?.name),
       closingLines([{ label: 'report', text: join(shownDir, FILES.report) }], result, terminal),

@@ -24,9 +24,7 @@ export function suiteProgress(io: CliIo): Pick<SuiteOptions, 'log' | 'onPlanned'
         verdict === 'invalid' || verdict === 'unknown' ? name : expected?.length ? `${name} failed as expected` : [],
       );
       const why = findings.length === 0 ? '' : ` (${[...new Set(findings)].join(', ')})`;
-      log(
-        `[${++done}] ${scenario}${side === undefined ? '' : `, ${side}`}, run ${run}: ${verdict.verdict}${why}`,
-      );
+      log(`[${++done}] ${scenario}${side === undefined ? '' : `, ${side}`}, run ${run}: ${verdict.verdict}${why}`);
     },
   };
 }

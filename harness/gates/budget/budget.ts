@@ -40,25 +40,34 @@ const AFTER_FAILURE = PRIORITIES.indexOf('minimum');
 function jobFor({ before, after, model }: Want, { started }: Track['runs']): Job | undefined {
   if (started.before < Math.min(before, started.after)) return { sides: ['before'] };
   if (started.after >= after) return undefined;
-  return { sides: started.before === started.after && started.before < before ? ['before', 'after'] : ['after'], model };
+  return {
+    sides: started.before === started.after && started.before < before ? ['before', 'after'] : ['after'],
+    model,
+  };
 }
 
 function choicesOf(track: Track): Choice[] {
   const { runs } = track;
-  return (runs.isClosed ? [] : track.wants()).flatMap((want, index) => {
-    const job = jobFor(want, runs);
-    const progress = (runs.started.after + Math.min(want.before, runs.started.before)) / (want.after + want.before);
-    // A finding of one scenario must not take all the time from those of the others.
-    const urgency = want.p === undefined ? progress : Math.max(want.p, 1e-4) * (runs.started.before + 1) ** 2;
-    return job ? { track, job, order: [PRIORITIES.indexOf(want.priority), urgency, -runs.expectedMs(), index] } : [];
-  }).sort((a, b) => (a.order[0] ?? 0) - (b.order[0] ?? 0)).slice(0, 1);
+  return (runs.isClosed ? [] : track.wants())
+    .flatMap((want, index) => {
+      const job = jobFor(want, runs);
+      const progress = (runs.started.after + Math.min(want.before, runs.started.before)) / (want.after + want.before);
+      // A finding of one scenario must not take all the time from those of the others.
+      const urgency = want.p === undefined ? progress : Math.max(want.p, 1e-4) * (runs.started.before + 1) ** 2;
+      return job ? { track, job, order: [PRIORITIES.indexOf(want.priority), urgency, -runs.expectedMs(), index] } : [];
+    })
+    .sort((a, b) => (a.order[0] ?? 0) - (b.order[0] ?? 0))
+    .slice(0, 1);
 }
 
 const byOrder = (a: Choice, b: Choice): number =>
   a.order.map((value, index) => value - (b.order[index] ?? 0)).find(Boolean) ?? 0;
 
 /** Resolves once no run is under way, and none is wanted that there is time for. */
-export async function spend(tracks: readonly Track[], { clock, deadline, signal, cutOff }: BudgetOptions): Promise<Spent> {
+export async function spend(
+  tracks: readonly Track[],
+  { clock, deadline, signal, cutOff }: BudgetOptions,
+): Promise<Spent> {
   const startMs = clock.now();
   let [endedBy, isCutOff]: [Spent['endedBy'], boolean] = ['nothing', false];
   for (;;) {
@@ -80,7 +89,8 @@ export async function spend(tracks: readonly Track[], { clock, deadline, signal,
     isCutOff ||= leftMs <= 0;
     await clock.nextEvent();
   }
-  const msOf = (count: (track: Track) => number): number[] => tracks.map((track) => count(track) * track.runs.expectedMs());
+  const msOf = (count: (track: Track) => number): number[] =>
+    tracks.map((track) => count(track) * track.runs.expectedMs());
   const usedMs = sumOf(msOf(({ runs: { started } }) => started.before + started.after));
   const longestMs = Math.max(0, ...msOf((track) => Math.sign(track.missingRuns())));
   const growth = 1 + sumOf(msOf((track) => track.missingRuns())) / Math.max(1, usedMs);

@@ -29,7 +29,8 @@ export interface DesignRequest {
 /** Returns the runs of each build with which a scenario can be compared. */
 function comparedRuns({ plan, slos, runs, namedBy, isSimulated, hasTimeLimit }: DesignRequest, given: number): number {
   // Fewer runs would change what a threshold such as `in 9 of 10 runs` or `over all runs` allows.
-  if (namedBy === 'command' || slos.some(({ threshold: { runs = 0 } }) => runs === 'pooled' || runs > 2 / 3)) return runs;
+  if (namedBy === 'command' || slos.some(({ threshold: { runs = 0 } }) => runs === 'pooled' || runs > 2 / 3))
+    return runs;
   if (repeatsFault(plan)) return Math.max(hasTimeLimit ? RUNS.clusters : RUNS.toPass, given);
   if (isSimulated || namedBy === 'file' || plan.variant !== undefined) return runs;
   // Each member must have been a victim.

@@ -15,7 +15,12 @@ function incidentsIn({ properties }: Pick<Run, 'properties'>) {
   return violationsOf({ properties }).map(({ property, form, result }) => {
     const cause = explainingViolation(result, properties) ?? result;
     const incident = isMemberFailure(cause) ? 'process' : harmOfViolation(cause);
-    return { violation: { property, form }, label: expectationLabel({ property, form }), incident, title: titleOf(result) };
+    return {
+      violation: { property, form },
+      label: expectationLabel({ property, form }),
+      incident,
+      title: titleOf(result),
+    };
   });
 }
 
@@ -30,8 +35,15 @@ export function judgeViolations(
   elsewhere: ReadonlySet<string>,
 ): OpenFailure[] {
   // A member that never responds may be the adapter's fault, and hides what the scenario is meant to test.
-  if (sides.after.every(({ properties }) => hasViolation(properties, 'responsiveness')) && sides.before.some(({ properties }) => hasViolation(properties, 'responsiveness'))) return [];
-  const [before, after] = [sides.before.filter(({ verdict }) => verdict !== 'unknown').map(incidentsIn), sides.after.map(incidentsIn)];
+  if (
+    sides.after.every(({ properties }) => hasViolation(properties, 'responsiveness')) &&
+    sides.before.some(({ properties }) => hasViolation(properties, 'responsiveness'))
+  )
+    return [];
+  const [before, after] = [
+    sides.before.filter(({ verdict }) => verdict !== 'unknown').map(incidentsIn),
+    sides.after.map(incidentsIn),
+  ];
   const unexpected = new Set(sides.after.flatMap((run) => unexpectedIn(run, expect)));
   return [...unexpected].flatMap((label): OpenFailure | [] => {
     const has = (run: (typeof after)[number]): boolean => run.some((each) => each.label === label);

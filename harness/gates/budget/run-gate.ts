@@ -9,11 +9,17 @@ import { RUNS } from '../../slo/decision/levels.ts';
 import type { Pairing } from '../../slo/summary.ts';
 import { plural } from '../../util/format.ts';
 import { gateDirectories } from '../multi-run/output-files.ts';
-import { addRun, beginSeries, type SeriesArm, type SeriesRequest, seriesArm, seriesRules } from '../multi-run/repeat-series.ts';
+import {
+  addRun,
+  beginSeries,
+  type SeriesArm,
+  type SeriesRequest,
+  seriesArm,
+  seriesRules,
+} from '../multi-run/repeat-series.ts';
 import type { Arm } from '../runner/arm.ts';
 import { type Plans, RepeatedPlans } from './repeated-plans.ts';
 import { type ScenarioRules, ScenarioTrack } from './scenario-track.ts';
-import type { SharedBudget } from './shared-budget.ts';
 import { StoredTrackRuns, type TrackExperiment } from './stored-track-runs.ts';
 
 export interface GateArm extends Plans {
@@ -25,7 +31,10 @@ export interface Gate
     Pick<Pairing, 'runs' | 'comparisons' | 'primary' | 'about'>,
     Pick<SeriesRequest, 'scenario' | 'expect' | 'acceptedLogs'>,
     Pick<Arm, 'progressOf'>,
-    Pick<TrackExperiment<SeriesArm, unknown>, 'budget' | 'signal' | 'parallel' | 'output' | 'log' | 'onControlFailure'> {
+    Pick<
+      TrackExperiment<SeriesArm, unknown>,
+      'budget' | 'signal' | 'parallel' | 'output' | 'log' | 'onControlFailure'
+    > {
   readonly dir: string;
   readonly before?: GateArm | undefined;
   /** Only this side is held to SLOs. */
@@ -36,13 +45,31 @@ export interface Gate
   onRun(verdict: RunVerdict, run: number, arm: SeriesArm): void;
 }
 
+export function pairingOf(
+  {
+    runs,
+    maxRuns,
+    planned,
+    comparisons,
+    primary,
+    about,
+  }: Pick<Gate, 'runs' | 'maxRuns' | 'planned' | 'comparisons' | 'primary' | 'about'>,
+  hasTimeLimit: boolean,
+): Pairing {
+  const oldRuns = Math.max(...planned.map(({ before }) => before));
+  // Within a time limit, a scenario that is about no metric needs only a control.
+  const isControlled = hasTimeLimit && planned.some(({ priority }) => priority === 'coverage');
+  const minRuns = isControlled ? 1 : Math.max(RUNS.toPass, hasTimeLimit ? 0 : oldRuns);
+  return { id: randomUUID(), runs, minRuns, maxRuns, comparisons, primary, about };
+}
+
 /** Resolves once the runs of all scenarios of the budget have ended, also after an interruption. */
-export async function runGate(gate: Gate): Promise<{ readonly before: SeriesArm | undefined; readonly after: SeriesArm }> {
-  const { dir, budget, runs, maxRuns, planned, comparisons, primary, about, scenario, expect } = gate;
+export async function runGate(
+  gate: Gate,
+): Promise<{ readonly before: SeriesArm | undefined; readonly after: SeriesArm }> {
+  const { dir, budget, runs, maxRuns, planned, scenario, expect } = gate;
   const dirs = gateDirectories(dir);
-  const isFew = budget.limit !== undefined && planned.every(({ before }) => before <= 1);
-  const minRuns = isFew ? 1 : budget.limit ? RUNS.toPass : Math.max(RUNS.toPass, ...planned.map(({ before }) => before));
-  const pairing = gate.before && { id: randomUUID(), runs, minRuns, maxRuns, comparisons, primary, about };
+  const pairing = gate.before && pairingOf(gate, budget.limit !== undefined);
   const repeats = new RepeatedPlans(dir, gate.after);
   const shared = { runs, scenario, expect, pairing };
   const old = gate.before;
@@ -60,9 +87,12 @@ export async function runGate(gate: Gate): Promise<{ readonly before: SeriesArm 
     target: gate.after.target,
     planOf: (run) => repeats.planOf(gate.after, run),
     acceptedLogs: gate.acceptedLogs,
-    progressOf: gate.progressOf,
+    progressOf: (run) => (old ? undefined : gate.progressOf?.(run)),
     ...(old ? { name: 'after', dir: dirs.after } : { dir }),
-    gate: { ...(gate.skipsConfidence && { skipsConfidence: true }), ...(repeats.runs.length > 0 && { selected: repeats.runs }) },
+    gate: {
+      ...(gate.skipsConfidence && { skipsConfidence: true }),
+      ...(repeats.runs.length > 0 && { selected: repeats.runs }),
+    },
   });
   const arms = before ? [before, after] : [after];
   if (before) removeResults(dirs.comparison);
@@ -92,13 +122,25 @@ export async function runGate(gate: Gate): Promise<{ readonly before: SeriesArm 
     return performance.now() < sloDeadlineMs;
   };
   const stored = await trackRuns.resume(Math.max(maxRuns, gate.maxSloRuns));
-  const rules = { ...gate, planned: [stored, ...planned], expect: expect ?? [], hasTimeForSlos, isDeterministic: isSimulated };
-  const track: ScenarioTrack = new ScenarioTrack({ before: before?.series, after: after.series }, rules, trackRuns, budget.oldFailures);
+  const rules = {
+    ...gate,
+    planned: [stored, ...planned],
+    expect: expect ?? [],
+    hasTimeForSlos,
+    isDeterministic: isSimulated,
+  };
+  const track: ScenarioTrack = new ScenarioTrack(
+    { before: before?.series, after: after.series },
+    rules,
+    trackRuns,
+    budget.oldFailures,
+  );
   const whyEnded = await budget.join(scenario ?? '', [track]);
   const { cutOff, isOverdue } = await trackRuns.end();
   if (gate.signal.aborted) return { before, after };
   const isSloLate = sloDeadlineMs !== undefined && !hasTimeForSlos() && track.missingRuns() > 0;
-  if (isSloLate && gate.sloBudgetMs) gate.log('an SLO needs more runs than there was time for; raise sloBudget in hearsay.yaml');
+  if (isSloLate && gate.sloBudgetMs)
+    gate.log('an SLO needs more runs than there was time for; raise sloBudget in hearsay.yaml');
   track.conclude(whyEnded);
   if (cutOff.before + cutOff.after > 0) after.series.record({ cutOff: cutOff.before + cutOff.after });
   if (isOverdue)

@@ -4,7 +4,6 @@ import { VARIANT_COUNT } from '../../plan/variants.ts';
 import { PRIORITIES, RUNS } from '../../slo/decision/levels.ts';
 import type { SloOverRuns } from '../../slo/over-runs.ts';
 import type { JudgedFailure, Summary } from '../../slo/summary.ts';
-import { plural } from '../../util/format.ts';
 import { type ComparedRuns, compareRuns, hasRegression } from '../multi-run/comparison.ts';
 import type { RunSeries } from '../multi-run/run-series.ts';
 import { judgeUnknownRuns, judgeViolations, type OpenFailure, unexpectedIn } from './judge-failures.ts';
@@ -42,9 +41,6 @@ interface Decision {
 
 /** The pairs that a finding may have under way. */
 const STEP = 4;
-
-export const frequenciesText = ({ before, after }: JudgedFailure): string =>
-  `in ${after.count} of ${plural(after.runs, 'run')}; the old build had it in ${before.count} of ${before.runs}`;
 
 export class ScenarioTrack implements Track {
   readonly runs: TrackRuns;
@@ -85,7 +81,7 @@ export class ScenarioTrack implements Track {
     const isKept = ({ status }: JudgedFailure) => status === 'known' || !this.#rules.failsOnFlaky;
     this.#accept(failures.filter(isKept));
     const undecided = failures.find(({ status }) => status === 'undecided');
-    const doubt = undecided && `${undecided.text} ${frequenciesText(undecided)}`;
+    const doubt = undecided && `too few runs repeated a failure (${undecided.text})`;
     const shortfall = hasFailed || missingRuns === 0 ? undefined : [doubt, whyEnded].filter(Boolean).join('; ');
     this.#sides.after.record({ ...(failures.length > 0 && { failures }), ...(shortfall && { shortfall }) });
     if (!failures.every(isKept)) this.#sides.after.record({ toleratesUnknown: undefined });
@@ -94,7 +90,12 @@ export class ScenarioTrack implements Track {
   #decision(): Decision {
     const { before, after } = this.#sides;
     const counts = { before: before?.runs.length ?? 0, after: after.runs.length };
-    const keyOf = (): string => [before && counts.before, counts.after, counts.after > 0 && this.#decided?.decision.failures.length ? this.#oldFailures.size : 0].join();
+    const keyOf = (): string =>
+      [
+        before && counts.before,
+        counts.after,
+        counts.after > 0 && this.#decided?.decision.failures.length ? this.#oldFailures.size : 0,
+      ].join();
     if (this.#decided?.key !== keyOf()) {
       this.#decided = { key: '', decision: this.#decide(counts) };
       this.#decided = { ...this.#decided, key: keyOf() };
@@ -111,24 +112,42 @@ export class ScenarioTrack implements Track {
     const invalid = summary.runs.findIndex(({ verdict }) => verdict === 'invalid') + 1;
     if (invalid > 0) {
       const last = stopsAtViolation ? Math.max(invalid, RUNS.toDismiss) : Infinity;
-      const wants = planned.map((want) => ({ ...want, before: Math.min(last, want.before), after: Math.min(last, want.after) }));
+      const wants = planned.map((want) => ({
+        ...want,
+        before: Math.min(last, want.before),
+        after: Math.min(last, want.after),
+      }));
       return { wants: forBuilds(wants), hasFailed: true, missingRuns: 0, failures };
     }
     // Runs that are under way anyway may settle what looks open before them.
     const isDue = (want: Want): boolean => PRIORITIES.indexOf(want.priority) <= PRIORITIES.indexOf('measurement');
-    const isComplete = forBuilds(planned).filter(isDue).every((want) => counts.before >= want.before && counts.after >= want.after);
+    const isComplete = forBuilds(planned)
+      .filter(isDue)
+      .every((want) => counts.before >= want.before && counts.after >= want.after);
     const comparison = before && counts.after > 0 ? compareRuns(before.interimSummary(), summary) : undefined;
     const slos = summary.slos ?? [];
     const ofSlos = slos.flatMap((slo) => this.#wantOfSlo(slo, summary, isComplete));
     const isRegression = comparison !== undefined && hasRegression(comparison);
     const hasFailed =
-      (isRegression && !allowRegression) || slos.some((slo) => slo.status === 'missed' && !this.#mayRecover(slo, counts));
-    const open = [...ofSlos, ...(isComplete && comparison && !isRegression ? this.#wantOfComparison(comparison, counts) : [])];
-    const wants = [...planned, ...failures.flatMap((failure) => this.#wantOfFailure(failure, counts)), ...(hasFailed ? [] : open)];
+      (isRegression && !allowRegression) ||
+      slos.some((slo) => slo.status === 'missed' && !this.#mayRecover(slo, counts));
+    const open = [
+      ...ofSlos,
+      ...(isComplete && comparison && !isRegression ? this.#wantOfComparison(comparison, counts) : []),
+    ];
+    const wants = [
+      ...planned,
+      ...failures.flatMap((failure) => this.#wantOfFailure(failure, counts)),
+      ...(hasFailed ? [] : open),
+    ];
     const pairs = allowRegression || isRegression ? 0 : (comparison?.runsNeeded ?? 0);
     const missingRuns =
       Math.max(0, pairs - counts.before) +
-      Math.max(pairs - counts.after, Number(counts.after === 0), ...slos.map((slo) => (slo.status === 'unknown' ? furtherRuns(slo) : 0))) +
+      Math.max(
+        pairs - counts.after,
+        Number(counts.after === 0),
+        ...slos.map((slo) => (slo.status === 'unknown' ? furtherRuns(slo) : 0)),
+      ) +
       (failures.some(({ status }) => status === 'undecided') ? 2 * RUNS.recurrences : 0);
     return { wants: forBuilds(wants), hasFailed, missingRuns, failures };
   }
@@ -151,7 +170,7 @@ export class ScenarioTrack implements Track {
     const accepted = failures.flatMap((failure) =>
       failure.violation === undefined || failure.status === 'regression'
         ? []
-        : { ...failure.violation, reason: `${failure.status === 'known' ? 'a known defect' : failure.status}, ${frequenciesText(failure)} (acceptOldFailures)` },
+        : { ...failure.violation, reason: 'accepted by acceptOldFailures' },
     );
     for (const series of Object.values(this.#sides)) series?.expectOnly([...this.#rules.expect, ...accepted]);
   }

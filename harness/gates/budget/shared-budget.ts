@@ -17,7 +17,9 @@ const MAX_RESERVE = 0.2;
 
 /** Returns a value of `--time-limit` that is at least as long. */
 export const timeLimitText = (ms: number): string =>
-  ms <= 90_000 ? `${10 * Math.ceil(ms / 10_000)}s` : `${ms <= 600_000 ? Math.ceil(ms / 60_000) : 5 * Math.ceil(ms / 300_000)}m`;
+  ms <= 90_000
+    ? `${10 * Math.ceil(ms / 10_000)}s`
+    : `${ms <= 600_000 ? Math.ceil(ms / 60_000) : 5 * Math.ceil(ms / 300_000)}m`;
 
 export class SharedBudget {
   readonly host = new Host();
@@ -35,7 +37,8 @@ export class SharedBudget {
   constructor(scenarios: readonly string[], signal: AbortSignal, limit?: TimeLimit) {
     this.#absent = new Set(scenarios);
     this.limit = limit;
-    const reserveMs = () => RESERVE_MS.all + RESERVE_MS.scenario * scenarios.length + RESERVE_MS.page * this.host.unreported;
+    const reserveMs = () =>
+      RESERVE_MS.all + RESERVE_MS.scenario * scenarios.length + RESERVE_MS.page * this.host.unreported;
     const deadline = limit && (() => limit.startMs + limit.ms - Math.min(MAX_RESERVE * limit.ms, reserveMs()));
     const clock = { now: () => performance.now(), nextEvent: () => this.#nextEvent() };
     this.#spent = new Promise<void>((resolve) => {

@@ -63,7 +63,9 @@ export function compareEvents(after: NewSide, selected: SelectedRuns, counts: re
   const titled = (row: ComparedRow | undefined, doc = ''): ComparedRow[] =>
     row?.change === 'worse' || row?.isFarWorse ? [{ ...row, figure: { ...row.figure, doc } }] : [];
   const rows = [
-    ...(compared?.changes ?? []).flatMap(({ row }, index) => titled(row, logs?.[index]?.title)).slice(0, MAX_LOG_CHANGES),
+    ...(compared?.changes ?? [])
+      .flatMap(({ row }, index) => titled(row, logs?.[index]?.title))
+      .slice(0, MAX_LOG_CHANGES),
     ...leaders.flatMap((each) => titled(each.row, leaderTitle(each))),
     ...outlying.flatMap(({ row }) => titled(row, row.figure.doc)),
   ];
@@ -117,7 +119,8 @@ function compareStoredLogs(after: NewSide, selected: SelectedRuns, scope: Scope)
 
 export const leaderTitle = ({ event, role }: LeaderRise): string => `more ${event} of ${role}`;
 
-export const isEventRow = ({ figure }: ComparedRow): boolean => [LOGS.name, 'leaders', 'outliers'].includes(figure.name);
+export const isEventRow = ({ figure }: ComparedRow): boolean =>
+  [LOGS.name, 'leaders', 'outliers'].includes(figure.name);
 
 export const outlierTitle = ({ figure }: Outlier): string => `outlier of ${figure.doc}`;
 

@@ -2,7 +2,13 @@
 import { specOfName } from '../../facts/metrics/format-metric.ts';
 import type { ComparedRow } from '../../slo/compare.ts';
 import type { SelectedRuns } from '../../slo/compared-runs.ts';
-import { amountSignals, anomalySignals, EXCUSED, frequencySignal, hasAmounts } from '../../slo/decision/failure-signals.ts';
+import {
+  amountSignals,
+  anomalySignals,
+  EXCUSED,
+  frequencySignal,
+  hasAmounts,
+} from '../../slo/decision/failure-signals.ts';
 import { judgeSignals } from '../../slo/decision/judge-signals.ts';
 import { withShapes } from '../../slo/decision/signal.ts';
 import { isComparable } from '../../slo/definitions.ts';

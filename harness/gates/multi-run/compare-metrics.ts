@@ -28,7 +28,8 @@ export function comparableMetrics(before: Side, after: Side, { before: a, after:
     const { name, mayLackBaseline } = figure;
     const isMixed = mixesUsage(name, [...a, ...b]) || (pairs === 0 && mixesParts(name, [a, b]));
     const isDue = has(mayLackBaseline && before.definitions !== undefined ? a : [...a, ...b], name);
-    if (isDue && (isOutdated(before, name) || isOutdated(after, name) || isMixed)) return { figure, reason: OUTDATED, isDue };
+    if (isDue && (isOutdated(before, name) || isOutdated(after, name) || isMixed))
+      return { figure, reason: OUTDATED, isDue };
     const reason = has([...a, ...b], name) && whySampledApart(name, before, after);
     return reason ? { figure, reason, isDue: false } : [];
   });
@@ -84,7 +85,9 @@ export function regressionsDespiteOverload(
   sides: readonly [before: Runs, after: Runs],
   scope: MetricScope & Scope,
 ): ComparedRow[] {
-  const [before = [], after = []] = sides.map((runs) => runs.filter(({ isOverloaded, cpuWait }) => !isOverloaded || cpuWait));
+  const [before = [], after = []] = sides.map((runs) =>
+    runs.filter(({ isOverloaded, cpuWait }) => !isOverloaded || cpuWait),
+  );
   if (![...before, ...after].some(({ isOverloaded }) => isOverloaded)) return [];
   const rows = metricRows(metrics, { before, after, pairs: 0 }, { ...scope, floorsOf: floorsOf([], after) });
   const isFlooded = after.some(({ injectorLimit }) => injectorLimit !== undefined);

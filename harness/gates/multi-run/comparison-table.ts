@@ -19,8 +19,16 @@ import { difference } from '../../slo/rank-tests.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { formatDuration, percent, plural } from '../../util/format.ts';
 import { markdownText } from '../../util/markdown.ts';
-import { type ComparedRuns } from './comparison.ts';
-import { amountText, byPossibleHarm, discardedRunLines, medianText, runsNeededText, setupChanges, skippedLines } from './comparison-text.ts';
+import type { ComparedRuns } from './comparison.ts';
+import {
+  amountText,
+  byPossibleHarm,
+  discardedRunLines,
+  medianText,
+  runsNeededText,
+  setupChanges,
+  skippedLines,
+} from './comparison-text.ts';
 import { logNotes, minorFindings } from './event-findings.ts';
 
 export interface ComparisonTable {
@@ -147,7 +155,11 @@ function notesOf(
 }
 
 const paceLines = (pace: number): string[] =>
-  pace > 1 + DEFAULT_CHANGE ? [`the new build finished its steps ${percent(Number((pace - 1).toFixed(2)))} faster, so a rate must rise by that too`] : [];
+  pace > 1 + DEFAULT_CHANGE
+    ? [
+        `the new build finished its steps ${percent(Number((pace - 1).toFixed(2)))} faster, so a rate must rise by that too`,
+      ]
+    : [];
 
 function machineLines({ recorded: before }: Summary, { recorded: after }: Summary): string[] {
   if (before === undefined && after === undefined) return [];

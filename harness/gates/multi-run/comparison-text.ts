@@ -120,7 +120,9 @@ export const boundText = ({ metric, atMost, atMostMore }: PrimaryResult): string
 /** Says how large a change of the primary metrics is excluded. Of several scenarios, it gives the weakest bound. */
 function exclusionText(results: readonly PrimaryResult[], isBrief: boolean): string | undefined {
   const own = results.filter((each) => each.isOwn && boundText(each)).sort((a, b) => (a.atMost ?? 0) - (b.atMost ?? 0));
-  const weakest = [...new Map(own.map((each) => [each.metric, each])).values()].sort((a, b) => (b.atMost ?? 0) - (a.atMost ?? 0));
+  const weakest = [...new Map(own.map((each) => [each.metric, each])).values()].sort(
+    (a, b) => (b.atMost ?? 0) - (a.atMost ?? 0),
+  );
   const parts = weakest.slice(0, isBrief ? 1 : undefined).map((each) => `${each.title} at most ${boundText(each)}`);
   return parts.length === 0 ? undefined : `${isBrief ? '' : 'typical '}${parts.join(', ')}`;
 }

@@ -18,7 +18,13 @@ import { waitedAlike } from '../../slo/wait-floor.ts';
 import { missedByBaseline } from './baseline-slos.ts';
 import { type ComparedEvents, compareEvents, isEventRow } from './compare-events.ts';
 import { failureSignals, newViolations } from './compare-failures.ts';
-import { comparableMetrics, floorsOf, metricRows, regressionsDespiteOverload, timeAndCostSignals } from './compare-metrics.ts';
+import {
+  comparableMetrics,
+  floorsOf,
+  metricRows,
+  regressionsDespiteOverload,
+  timeAndCostSignals,
+} from './compare-metrics.ts';
 import { describeChange, MAX_CHANGES_SHOWN, skippedLines } from './comparison-text.ts';
 
 /** The finding for which further pairs of runs are worth most. */
@@ -61,14 +67,21 @@ export function compareRuns(
   const selected = selectRuns(before, after);
   const { before: a, after: b, pairs } = selected;
   const pairing = before.pairing?.id === after.pairing?.id ? after.pairing : undefined;
-  const { primary: named = [], about = [], comparisons = 1, minRuns = pairing ? RUNS.toPass : RUNS.toFail } = pairing ?? {};
+  const {
+    primary: named = [],
+    about = [],
+    comparisons = 1,
+    minRuns = pairing ? RUNS.toPass : RUNS.toFail,
+  } = pairing ?? {};
   const floors = waitedAlike(selected) ? undefined : floorsOf(a, b);
   const scope = { margin, pairs, comparisons: sharedBy * comparisons, pace: paceOf(a, b), floorsOf: floors };
   const { metrics, skipped: incomparable } = comparableMetrics(before, after, selected);
   const { signals, views, skipped: unmeasured } = timeAndCostSignals(metrics, selected, scope, named);
   const failures = failureSignals(before, after, selected, margin);
 
-  const own = about.flatMap((metric) => views.get(metric) ?? []).filter(({ test, shape }) => test !== 'count' && !shape);
+  const own = about
+    .flatMap((metric) => views.get(metric) ?? [])
+    .filter(({ test, shape }) => test !== 'count' && !shape);
   const isOther = (signal: Signal): boolean => signal.test !== 'count' && !own.includes(signal);
   const counts = judgeSignals([...failures.signals, ...signals.filter(({ test }) => test === 'count')], scope);
   const shifts = [...judgeSignals(own, { ...scope, isPrimary: true }), ...judgeSignals(signals.filter(isOther), scope)];
@@ -111,7 +124,9 @@ export function compareRuns(
     ...incomparable,
   ];
 
-  const [usableBefore = 0, usableAfter = 0] = [a, b].map((runs) => runs.filter((run) => run.verdict !== 'unknown').length);
+  const [usableBefore = 0, usableAfter = 0] = [a, b].map(
+    (runs) => runs.filter((run) => run.verdict !== 'unknown').length,
+  );
   const tooFew = missingEvidence('noRegression', { before: usableBefore, after: usableAfter, isEnough: isConclusive });
   const doubled = primary.filter((each) => each.isOwn && mayHaveDoubled(each));
   const far = rows.filter(({ isFarWorse }) => isFarWorse);
@@ -120,9 +135,15 @@ export function compareRuns(
     !tooFew && far.length > 0 && `too few runs to decide ${far.map(describeChange).join(', ')}`,
     !tooFew && doubled.length > 0 && `doubling of ${doubled.map(({ title }) => title).join(', ')} not excluded`,
   ].filter(Boolean);
-  const needs = [minRuns, Math.min(a.length, b.length) + 1, ...[...doubled, ...far].map((each) => each.runsNeeded ?? 0)];
+  const needs = [
+    minRuns,
+    Math.min(a.length, b.length) + 1,
+    ...[...doubled, ...far].map((each) => each.runsNeeded ?? 0),
+  ];
   const runsNeeded = lacks.length > 0 ? Math.max(...needs) : undefined;
-  const advice = pairing ? `it takes about ${runsNeeded} runs of each build` : `repeat both sides with --runs ${Math.max(10, ...needs)}`;
+  const advice = pairing
+    ? `it takes about ${runsNeeded} runs of each build`
+    : `repeat both sides with --runs ${Math.max(10, ...needs)}`;
   const oneSided = pairing && oneSidedDiscards(before, after);
   const due = skipped.filter(({ isDue }) => isDue);
   const doubts = [
@@ -135,7 +156,9 @@ export function compareRuns(
   const findings: OpenFinding[] = [
     ...[...shifts, ...counts, ...ofEvents.judged].flatMap((each) => openFinding(each, selected, after)),
     ...(tooFew || doubled.length > 0 ? [{ priority: 'measurement' as const, p: 0 }] : []),
-    ...(hidden.isSuspected || (due.length > 0 && pairs < RUNS.clusters) ? [{ priority: 'finding' as const, p: 0 }] : []),
+    ...(hidden.isSuspected || (due.length > 0 && pairs < RUNS.clusters)
+      ? [{ priority: 'finding' as const, p: 0 }]
+      : []),
   ];
   const [open] = findings.sort((x, y) => PRIORITIES.indexOf(x.priority) - PRIORITIES.indexOf(y.priority) || x.p - y.p);
   return {
@@ -166,7 +189,8 @@ function openFinding({ signal, row, priority }: Judged, selected: SelectedRuns, 
   if (priority === undefined) return [];
   const isOfSomeRuns = signal.shape !== undefined || (signal.test === 'count' && row.before === 0);
   const index = isOfSomeRuns ? signal.after.findLastIndex((run) => run.some(({ value }) => value > 0)) : -1;
-  return { priority, p: row.p, run: runs.findIndex((run) => run === selected.after[index]) + 1 || undefined };
+  const run = selected.after[index];
+  return { priority, p: row.p, run: run && runs.indexOf(run) + 1 };
 }
 
 export const hasRegression = ({ rows }: RunComparison): boolean => rows.some(({ change }) => change === 'worse');

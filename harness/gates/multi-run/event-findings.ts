@@ -6,7 +6,14 @@ import { describeKind } from '../../model/recorded/run-logs.ts';
 import { OUTLIER_FACTOR } from '../../slo/decision/metric-signals.ts';
 import type { RateRise } from '../../slo/logs/compare-logs.ts';
 import { formatNumber, plural } from '../../util/format.ts';
-import { type ComparedEvents, type LeaderRise, leaderTitle, MAX_LOG_CHANGES, type Outlier, outlierTitle } from './compare-events.ts';
+import {
+  type ComparedEvents,
+  type LeaderRise,
+  leaderTitle,
+  MAX_LOG_CHANGES,
+  type Outlier,
+  outlierTitle,
+} from './compare-events.ts';
 
 interface Described {
   readonly title: string;

@@ -1,19 +1,19 @@
 /** Resolves, plans and places both sides of a paired gate. */
 import { checkByzantineClaims } from '../../app/options/byzantine-claims.ts';
+import { generateSeed } from '../../app/options/parse-options.ts';
 import { type PlannedRuns, resolvePlacement } from '../../app/options/plan-from-options.ts';
+import type { RunRequest } from '../../app/options/run-request.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { resolveBaseline } from '../../app/subjects/baseline.ts';
 import { subjectOf } from '../../app/subjects/choose-subject.ts';
+import type { Subject } from '../../app/subjects/subject.ts';
+import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
 import { UserError } from '../../model/errors.ts';
+import { nominalTimes } from '../../model/plan.ts';
 import { checkSameConditions, runConditionsOf } from '../../slo/conditions.ts';
 import { RUNS } from '../../slo/decision/levels.ts';
 import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
 import type { GateArm } from '../budget/run-gate.ts';
-import { generateSeed } from '../../app/options/parse-options.ts';
-import type { RunRequest } from '../../app/options/run-request.ts';
-import type { Subject } from '../../app/subjects/subject.ts';
-import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
-import { nominalTimes } from '../../model/plan.ts';
 
 export interface GateSide {
   readonly subject: Subject;
@@ -39,7 +39,6 @@ async function planSides(before: GateSide, after: GateSide, runs: number): Promi
   const baselineTime = Math.max(...own.map(({ first }) => nominalTimes(first).healAtMs));
   return planBoth({ seed, baselineTime, faultShift: planning.faultShift ?? windowMs });
 }
-
 
 export interface GateFlags {
   /** The values of `--against`, or the old side itself. */
@@ -82,12 +81,9 @@ export async function planGate(
     maxRuns,
     before: { target: baseline, planOf: before.at },
     after: { target, planOf: after.at },
-    notes: [
-      tooFewRunsWarning(maxRuns),
-      unchecked,
-      after.configSummary,
-      ...after.warnings(cluster),
-    ].filter((note) => note !== undefined),
+    notes: [tooFewRunsWarning(maxRuns), unchecked, after.configSummary, ...after.warnings(cluster)].filter(
+      (note) => note !== undefined,
+    ),
   };
 }
 

@@ -10,10 +10,10 @@ import { hasAmounts } from '../../slo/decision/failure-signals.ts';
 import { DEFINITIONS } from '../../slo/definitions.ts';
 import { MAX_RUNS } from '../../slo/run-counts.ts';
 import { parseSummary, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
-import { storedDecision } from './stored-decision.ts';
 import { storedChangeThreshold } from './output-files.ts';
 import { storedContext } from './result-files.ts';
 import type { FinishedRuns } from './series-summary.ts';
+import { storedDecision } from './stored-decision.ts';
 import type { StoredRunsOptions } from './stored-runs.ts';
 import { hasAllHistories, recheckStoredRuns, withLogs } from './stored-runs.ts';
 

@@ -54,8 +54,6 @@ export class RunSeries {
     const [before, after] = [this.#setup.expect ?? [], expect].map((all) => all.map(expectationLabel).join());
     this.#setup = { ...this.#setup, expect };
     if (before !== after) this.#countAgain();
-    const reasonOf = (each: Expectation) => expect.find((one) => expectationLabel(one) === expectationLabel(each))?.reason;
-    this.#tallies.expectations = this.#tallies.expectations.map((each) => ({ ...each, reason: reasonOf(each) ?? each.reason }));
   }
 
   record(gate: Summary['gate']): void {

@@ -10,8 +10,8 @@ import { storedCaveats } from '../../app/text/caveat-lines.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { isEventRow, LOGS } from './compare-events.ts';
 import { type ComparedRuns, compareRuns } from './comparison.ts';
-import { isMetric, medianText } from './comparison-text.ts';
 import { type ComparisonTable, markdownChanges, markdownTable } from './comparison-table.ts';
+import { isMetric, medianText } from './comparison-text.ts';
 import { eventChanges, eventFindings } from './event-findings.ts';
 import { runReportsIn } from './output-files.ts';
 import { comparisonOutcome, type GateContext, resultLineOf, resultOfComparison } from './result-line.ts';
@@ -50,7 +50,12 @@ export function summarizeSeries(runs: FinishedRuns): SeriesSummary {
   const compared =
     baseline === undefined || summary.runs.length === 0
       ? undefined
-      : { comparison: runs.decision ?? compareRuns(baseline, summary, change), before: baseline, after: summary, change };
+      : {
+          comparison: runs.decision ?? compareRuns(baseline, summary, change),
+          before: baseline,
+          after: summary,
+          change,
+        };
   const reports = dir === undefined ? [] : runReportsIn(dir, summary).map((path) => path && join(dir, path));
   const comparison = comparisonOutcome(compared?.comparison, runs);
   const model = summarizeRuns(summary, { reports, interruptedOf, caveat, comparison });

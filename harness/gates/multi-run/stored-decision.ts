@@ -37,5 +37,9 @@ export function storedDecision(dir: string, before: Summary, after: Summary): Co
   const lists = [rows, skipped, primary, events?.runs, events?.leaders, events?.outliers];
   if (format === FORMAT && version === VERSION && lists.every(Array.isArray))
     return inputs === inputsOf(before, after) ? comparison : undefined;
-  throw new UserError('the decision is corrupt, or of another version', path, 'delete this file, or repeat the command');
+  throw new UserError(
+    'the decision is corrupt, or of another version',
+    path,
+    'delete this file, or repeat the command',
+  );
 }

@@ -10,7 +10,6 @@ import { removeResults } from '../../app/execution/remove-results.ts';
 import { type BatchRunOptions, type RunTarget, runOnce } from '../../app/execution/run-once.ts';
 import type { CheckContext } from '../../facts/checker.ts';
 import { removeFile } from '../../host/directories.ts';
-import { FILES, MARKERS } from '../../run/store/store.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { InvariantError, StartError } from '../../model/errors.ts';
@@ -20,6 +19,7 @@ import { describeInjectorLimit } from '../../model/recorded/injector.ts';
 import { lackedCpu, OVERLOADED } from '../../model/recorded/overload.ts';
 import { readMetric } from '../../model/results/measurements.ts';
 import { EXIT } from '../../model/verdict.ts';
+import { FILES, MARKERS } from '../../run/store/store.ts';
 import type { DiscardedRun } from '../../slo/discarded-runs.ts';
 import { names, plural } from '../../util/format.ts';
 import { mask } from '../../util/mask.ts';
@@ -141,7 +141,14 @@ export class Runner<A extends Arm, Result> {
     const { order = (all) => all, onRound = () => undefined } = this.#experiment;
     const deadlineMs = performance.now() + budgetMs;
     await this.readStored(runs);
-    const ended = await runSchedule({ ...this.#schedule(), arms, rounds: order(range(1, runs)), deadlineMs, onRound, onError });
+    const ended = await runSchedule<A, Measured<A, Result>>({
+      ...this.#schedule(),
+      arms,
+      rounds: order(range(1, runs)),
+      deadlineMs,
+      onRound,
+      onError,
+    });
     return ended !== 'all' && this.#isPastLastStart && !this.#signal.aborted ? 'budget' : ended;
   }
 
@@ -329,7 +336,9 @@ export class Runner<A extends Arm, Result> {
         // Only charts take long to render, and a repetition that passes gets none.
         needsReport: ({ exitCode }) =>
           this.#cutOff?.aborted !== true &&
-          (this.#host.running.size === 1 || options.signal.aborted || (!!this.#cutOff && !!options.isRepetition && exitCode === EXIT.ok)),
+          (this.#host.running.size === 1 ||
+            options.signal.aborted ||
+            (!!this.#cutOff && !!options.isRepetition && exitCode === EXIT.ok)),
         onChecked: (checked) => {
           context = checked;
         },

@@ -31,6 +31,9 @@ export class Host {
   admits(runs: number, concurrency: number): boolean {
     const { size } = this.running;
     if (sumOf([...this.remaining.values()]) > size) return false;
-    return size === 0 || (size + runs <= Math.min(this.limit, concurrency, ...this.running.values()) && this.admission.hasRoom());
+    return (
+      size === 0 ||
+      (size + runs <= Math.min(this.limit, concurrency, ...this.running.values()) && this.admission.hasRoom())
+    );
   }
 }

@@ -23,8 +23,13 @@ export function checkTimeLimit(
       atOnce: concurrencyOf(target, parallel ?? each.parallel),
     }));
   });
-  const leastMs = (1 + OVERHEAD) * Math.max(sumOf(runs.map(({ ms, atOnce }) => ms / atOnce)), ...runs.map(({ ms }) => ms));
+  const leastMs =
+    (1 + OVERHEAD) * Math.max(sumOf(runs.map(({ ms, atOnce }) => ms / atOnce)), ...runs.map(({ ms }) => ms));
   if (leastMs <= limitMs) return;
   const what = `one run of each scenario takes at least ${formatDuration(leastMs)}, which is more than the time limit`;
-  throw new UserError(what, formatDuration(limitMs), `allow ${timeLimitText(leastMs)} or more, or name fewer scenarios`);
+  throw new UserError(
+    what,
+    formatDuration(limitMs),
+    `allow ${timeLimitText(leastMs)} or more, or name fewer scenarios`,
+  );
 }

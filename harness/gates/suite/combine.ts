@@ -22,7 +22,8 @@ import { exitCodeOfScenarios, hasDueSlo, type SuiteOptions } from './run-suite.t
 import type { Outcome, Suite, SuiteInputs, SuiteResult } from './suite.ts';
 import { exitCodeOfUpgrade, UPGRADE_RESULT } from './upgrade/result.ts';
 
-type Flags = Pick<SuiteOptions, 'runs' | 'maxRuns' | 'seed' | 'allowRegression' | 'failOnFlaky' | 'timeLimit'> & Pick<SuiteResult, 'against'>;
+type Flags = Pick<SuiteOptions, 'runs' | 'maxRuns' | 'seed' | 'allowRegression' | 'failOnFlaky' | 'timeLimit'> &
+  Pick<SuiteResult, 'against'>;
 
 export async function inputsOf({ path }: Suite, { against, ...flags }: Flags): Promise<SuiteInputs> {
   const repository = await repositoryOf(dirname(path), path);
@@ -112,7 +113,11 @@ function collect(name: string, parts: readonly Part[], inputs: SuiteInputs, out:
 
 /** A test of some scenarios assumes that a shared SLO is due in another. Only all results together can refute that. */
 function withIdleSlos({ scenarios }: Suite, outcomes: readonly Outcome[]): readonly Outcome[] {
-  if (exitCodeOfScenarios(outcomes) !== EXIT.ok || outcomes.some((each) => 'series' in each && hasDueSlo(each.series.runs.summary))) return outcomes;
+  if (
+    exitCodeOfScenarios(outcomes) !== EXIT.ok ||
+    outcomes.some((each) => 'series' in each && hasDueSlo(each.series.runs.summary))
+  )
+    return outcomes;
   return outcomes.map((outcome, index) =>
     'series' in outcome && scenarios[index]?.sharedSlos.some(({ spec }) => spec !== UNKNOWN_RUNS)
       ? unknown(outcome.name, 'no SLO is due in any scenario; add a scenario that measures one, or remove them')

@@ -36,7 +36,10 @@ export interface ScenarioFlags extends Pick<GateFlags, 'maxRuns'> {
 /** A series, or with `before` a paired gate. */
 export interface PlannedScenario
   extends Omit<PlannedGate, 'before'>,
-    Pick<Gate, 'planned' | 'maxSloRuns' | 'sloBudgetMs' | 'skipsConfidence' | 'stopsAtViolation' | 'primary' | 'about'> {
+    Pick<
+      Gate,
+      'planned' | 'maxSloRuns' | 'sloBudgetMs' | 'skipsConfidence' | 'stopsAtViolation' | 'primary' | 'about'
+    > {
   readonly scenario: Scenario;
   readonly before?: PlannedGate['before'] | undefined;
   readonly parallel: number | undefined;
@@ -69,7 +72,10 @@ export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Pr
   const { isMeasured = true, primary = DEFAULT_PRIMARY, hasOwnPrimary, needsConfidence = !hasTimeLimit } = scenario;
   const namedBy = flags.runs === undefined ? (request.runs === undefined ? undefined : 'file') : 'command';
   const design = { plan, slos, runs, namedBy, isSimulated, hasTimeLimit, isMeasured } as const;
-  const wants = plannedRuns({ ...design, hasBaseline: against !== undefined, skipsConfidence: !needsConfidence }, request.runs);
+  const wants = plannedRuns(
+    { ...design, hasBaseline: against !== undefined, skipsConfidence: !needsConfidence },
+    request.runs,
+  );
   const withinLimit = timeLimit && flags.runs === undefined ? Math.min(MAX_RUNS, Math.ceil(timeLimit / MS_PER_RUN)) : 0;
   return withRotatedVictims({
     ...planned,

@@ -28,7 +28,11 @@ export function withRotatedVictims<Planned extends Sides>(planned: Planned): Pla
   const names = first.members.map(({ name }) => name);
   const inOrder = (run: number): number => (minRuns < runs ? (ORDER[run - 1] ?? run) : run);
   const renumbered = (numberOf: (run: number) => number): Planned => {
-    const renumber = (side: Sides['after']) => ({ ...side, planOf: (run: number) => side.planOf(numberOf(run)), drawnPlanOf: side.planOf });
+    const renumber = (side: Sides['after']) => ({
+      ...side,
+      planOf: (run: number) => side.planOf(numberOf(run)),
+      drawnPlanOf: side.planOf,
+    });
     return { ...planned, before: before && renumber(before), after: renumber(after) };
   };
   // Steps choose their victims during the run.

@@ -86,12 +86,15 @@ export async function writeScenario(
   if (signal.aborted && before !== undefined) await writeSeriesFiles({ dir, summary, mode: 'gate', interruptedOf });
   if (signal.aborted && (before !== undefined || summary.runs.length === 0)) throw new InterruptedError();
   if (summary.runs.length === 0)
-    throw Object.assign(new Error(`no run ended; ${summary.gate?.shortfall}`), { exitCode: exitCodeFor({ unknown: true }) });
+    throw Object.assign(new Error(`no run ended; ${summary.gate?.shortfall}`), {
+      exitCode: exitCodeFor({ unknown: true }),
+    });
   const report = join(dir, FILES.report);
   if (before === undefined) {
     const { cluster, subject, slo } = after.target;
     const replay = (runDir: string): string =>
-      repeatCommand(runDir, cluster, subject) + (slo && summary.slos ? ` --slo ${shellQuote(join(runDir, FILES.slo))}` : '');
+      repeatCommand(runDir, cluster, subject) +
+      (slo && summary.slos ? ` --slo ${shellQuote(join(runDir, FILES.slo))}` : '');
     const skipped = notCompared && { whyNotCompared: notCompared, acceptsRegressions };
     return writeSeriesFiles({ ...skipped, name, dir, summary, replay, interruptedOf, report });
   }

@@ -11,10 +11,10 @@ import { StepError } from '../../plan/steps/requested-steps.ts';
 import { UNKNOWN_RUNS } from '../../slo/slo-file.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { mask } from '../../util/mask.ts';
-import { checkTimeLimit } from './check-time-limit.ts';
 import { SharedBudget, type TimeLimit } from '../budget/shared-budget.ts';
 import { inDirectoryOf, resumedSeed } from '../runner/resumable-directory.ts';
 import type { Builds } from './builds.ts';
+import { checkTimeLimit } from './check-time-limit.ts';
 import { type PlannedScenario, planScenario, type ScenarioFlags } from './plan-scenario.ts';
 import { dropIdleSlos, type RanScenario, runScenario, type ScenarioContext, writeScenario } from './run-scenario.ts';
 import type { Outcome, Suite, SuiteResult } from './suite.ts';
@@ -101,7 +101,9 @@ async function planAll({ scenarios, path: file }: Suite, seed: string, options: 
       });
       for (const note of each.notes) log(note);
       const adjusted = options.adjust?.(each);
-      planned.push(adjusted ? { ...adjusted, planned: [{ priority: 'first', before: 0, after: adjusted.runs }] } : each);
+      planned.push(
+        adjusted ? { ...adjusted, planned: [{ priority: 'first', before: 0, after: adjusted.runs }] } : each,
+      );
     } catch (error) {
       if (error instanceof UserError && !(error instanceof StepError))
         error.message = `${source}: scenario ${name}: ${error.message}`;
@@ -125,7 +127,11 @@ async function runAll(
   const failure = new AbortController();
   const { signal: ofBuilds = interrupt.signal, notCompared } = options.builds ?? {};
   const signal = AbortSignal.any([interrupt.signal, ofBuilds, failure.signal]);
-  const budget = new SharedBudget(planned.map(({ scenario }) => scenario.name), signal, limit);
+  const budget = new SharedBudget(
+    planned.map(({ scenario }) => scenario.name),
+    signal,
+    limit,
+  );
   const contextOf = ({ scenario: { name }, parallel }: Planned): ScenarioContext => ({
     ...options,
     ...{ notCompared, budget, signal, dir: join(out, name), parallel: options.parallel ?? parallel },
@@ -162,7 +168,14 @@ async function runAll(
       const isIdle = slos.length === 0 && areDue[index] === false && (options.isSelection || areDue.includes(true));
       if ('after' in ran && isIdle && !signal.aborted) dropIdleSlos(ran.after);
       const write = (sides: RanScenario) => writeScenario(each, sides, contextOf(each));
-      outcomes.push('after' in ran ? await write(ran).then((series) => ({ name, series }), (error) => asOutcome(name, error)) : ran);
+      outcomes.push(
+        'after' in ran
+          ? await write(ran).then(
+              (series) => ({ name, series }),
+              (error) => asOutcome(name, error),
+            )
+          : ran,
+      );
     }
     failure.signal.throwIfAborted();
     return outcomes;

@@ -41,7 +41,11 @@ export function frequencySignal(
 }
 
 /** `whySkipped` says why an amount is not comparable. That alone does not keep a comparison from passing. */
-export function amountSignals(selected: SelectedRuns, margin: number, whySkipped: (name: string) => string | undefined) {
+export function amountSignals(
+  selected: SelectedRuns,
+  margin: number,
+  whySkipped: (name: string) => string | undefined,
+) {
   const [signals, skipped]: [Signal[], SkippedMetric[]] = [[], []];
   for (const [name, { title, property, least = 0 }] of AMOUNT_SPECS) {
     const [a, b] = [sampleOf(selected.before, name), sampleOf(selected.after, name)];
@@ -74,7 +78,9 @@ const hadNothingToRefute = (key: string, { open, figures }: SummarizedRun): bool
 export function anomalySignals(selected: SelectedRuns, margin: number, hasSameProtocols: boolean): Signal[] {
   const { before, after } = selected;
   const areCounted = hasAmounts([...before, ...after]);
-  const keysIn = (runs: Runs, of: (run: SummarizedRun) => readonly string[]): string[] => [...new Set(runs.flatMap(of))];
+  const keysIn = (runs: Runs, of: (run: SummarizedRun) => readonly string[]): string[] => [
+    ...new Set(runs.flatMap(of)),
+  ];
   const excusedIn = areCounted ? keysIn(after, ({ excusedBy = {} }) => Object.keys(excusedBy)) : [];
   const excused = excusedIn.map(uncheckedName).map((property) => {
     const figure = { name: 'excused', doc: `excused violations of ${property}`, least: 0, property };
@@ -101,5 +107,11 @@ export function anomalySignals(selected: SelectedRuns, margin: number, hasSamePr
       (run) => run.checked && !checkedIn(run).includes(key) && !hadNothingToRefute(key, run),
     ),
   );
-  return [...excused, ...expected, ...anomalies, ...(areCounted || anomalies.length > 0 ? [] : [ofOldFiles]), ...unchecked];
+  return [
+    ...excused,
+    ...expected,
+    ...anomalies,
+    ...(areCounted || anomalies.length > 0 ? [] : [ofOldFiles]),
+    ...unchecked,
+  ];
 }

@@ -59,7 +59,10 @@ function testOf(signal: Signal, pairs: number) {
   const interval = shift.error === Infinity ? undefined : ([shift.bound(0.975), shift.bound(0.025)] as const);
   const row = estimateOf(figure, shown?.before ?? a, shown?.after ?? b, Math.min(1, 2 * p), interval);
   // The medians, which readers see, must agree with the test's own estimate.
-  const [seen, estimated] = [(figure.isBetterWhenHigher ? -1 : 1) * difference(row.before, row.after), shift.bound(0.5)];
+  const [seen, estimated] = [
+    (figure.isBetterWhenHigher ? -1 : 1) * difference(row.before, row.after),
+    shift.bound(0.5),
+  ];
   const agreed = seen * estimated > 0 ? Math.sign(seen) * Math.min(Math.abs(seen), Math.abs(estimated)) : 0;
   const base = figure.isBetterWhenHigher ? 1 - row.before : row.before;
   const rise = Number.isFinite(seen) ? agreed : seen;
@@ -80,7 +83,8 @@ export function judgeSignals(signals: readonly Signal[], { comparisons, pairs, i
     const margin = Math.max(figure.least, signal.margin * Math.abs(base));
     const isSignificant = runs >= RUNS.toFail && p <= LEVELS.regression * share && Math.abs(rise) > margin;
     const isWithinWait = Math.abs(rise) <= floors[rise > 0 ? 0 : 1];
-    if (isSignificant && !isWithinWait) return { signal, shift, row: { ...row, change: rise > 0 ? 'worse' : 'better' } };
+    if (isSignificant && !isWithinWait)
+      return { signal, shift, row: { ...row, change: rise > 0 ? 'worse' : 'better' } };
     const possibleHarm = varies ? possibleHarmOf(row, margin) : undefined;
     if (isSignificant) return { signal, shift, row: { ...row, change: 'unclear', possibleHarm, isWithinWait: true } };
     if (!varies || row.interval?.every((end) => Math.abs(end) <= margin)) {
@@ -99,7 +103,12 @@ export function judgeSignals(signals: readonly Signal[], { comparisons, pairs, i
     const priority = !isWorse ? undefined : isFinding ? 'finding' : isLarge && isOpen ? 'spare' : undefined;
     const isSuspected = priority === 'finding' || undefined;
     const runsNeeded = runsToDecide(runs, shift, Math.log1p(signal.margin));
-    return { signal, shift, priority, row: { ...row, change: 'unclear', possibleHarm, isFarWorse, isSuspected, runsNeeded } };
+    return {
+      signal,
+      shift,
+      priority,
+      row: { ...row, change: 'unclear', possibleHarm, isFarWorse, isSuspected, runsNeeded },
+    };
   });
 }
 
@@ -114,7 +123,8 @@ function runsToDecide(runs: number, shift: Shift | undefined, margin: number): n
 
 /** Returns the rows that a table shows. Of the views of one signal that look worse, that is only the clearest. */
 export function shownOf(judged: readonly Judged[]): Judged[] {
-  const rank = ({ row }: Judged): number => (row.change === 'worse' ? 3 : row.isFarWorse ? 2 : Number(row.isSuspected ?? 0));
+  const rank = ({ row }: Judged): number =>
+    row.change === 'worse' ? 3 : row.isFarWorse ? 2 : Number(row.isSuspected ?? 0);
   const rootOf = ({ signal }: Judged): Signal => signal.parent ?? signal;
   const isClearer = (a: Judged, b: Judged): boolean =>
     rank(a) > rank(b) ||

@@ -12,8 +12,8 @@ export interface MetricScope {
   /** The smallest relative change that counts. */
   readonly margin: number;
   /** How many times as fast the new build got through the steps. */
-  readonly pace: number;
-  readonly floorsOf: ((name: string) => Signal['floors']) | undefined;
+  readonly pace?: number;
+  readonly floorsOf?: ((name: string) => Signal['floors']) | undefined;
 }
 
 /** A run with one fault has one shape: its variant. */
@@ -36,10 +36,12 @@ export function metricSignals(metrics: readonly ComparedMetric[], selected: Sele
     const samples = samplesOf(selected, (run) => {
       const reading = readValue(valuesOf(run), name);
       // A fraction of successes is tested by its failures.
-      return reading ? [{ value: isBetterWhenHigher ? 1 - reading.value : rankOf(reading), shape: shapeOfRun(run) }] : [];
+      return reading
+        ? [{ value: isBetterWhenHigher ? 1 - reading.value : rankOf(reading), shape: shapeOfRun(run) }]
+        : [];
     });
     // If the same steps take less time, it is their total cost that must rise by the margin.
-    const margin = (figure.dependsOnPace ? Math.max(1, scope.pace) : 1) * (1 + marginOf(figure, scope.margin)) - 1;
+    const margin = (figure.dependsOnPace ? Math.max(1, scope.pace ?? 1) : 1) * (1 + marginOf(figure, scope.margin)) - 1;
     const bySpeed = ({ median }: typeof shown.before): number => (HOST_SPEED_FACTOR - 1) * median.high;
     const floors =
       figure.dependsOnSpeed && selected.pairs === 0

@@ -76,8 +76,13 @@ export function primaryResult(metric: string, isOwn: boolean, views: readonly Ju
     doubling: isExcluded ? (shift.base < negligible ? 'negligible' : 'excluded') : isLikely ? 'likely' : 'open',
     before: shift.base,
     after: shift.base + shift.bound(0.5),
-    ...(runs >= RUNS.toPass && { atMostMore, ...(shift.base >= negligible && { atMost: 1 + atMostMore / shift.base }) }),
+    ...(runs >= RUNS.toPass && {
+      atMostMore,
+      ...(shift.base >= negligible && { atMost: 1 + atMostMore / shift.base }),
+    }),
     ...(slowRecoveries && { slowRecoveries, slowClusters }),
-    ...(!isExcluded && { runsNeeded: Math.max(RUNS.toPass, runs + 1, Math.ceil(runs * Math.min(MAX_GROWTH, Math.max(...growth) || 2))) }),
+    ...(!isExcluded && {
+      runsNeeded: Math.max(RUNS.toPass, runs + 1, Math.ceil(runs * Math.min(MAX_GROWTH, Math.max(...growth) || 2))),
+    }),
   };
 }

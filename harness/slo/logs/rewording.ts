@@ -120,9 +120,7 @@ function matchOf(old: Profile, added: Profile, { pairs }: SelectedRuns) {
   const noise =
     STANDARD_ERRORS * Math.sqrt(Math.max(old.variance, added.variance) * (1 / old.runs.size + 1 / added.runs.size));
   const isWithin = (rise: number, limit: number): boolean => (isSimilar ? rise : Math.abs(rise)) <= limit;
-  const isGone =
-    old.runs.size >= MIN_RUNS &&
-    (added.fraction < REGULAR.added || old.fraction >= REGULAR.old);
+  const isGone = old.runs.size >= MIN_RUNS && (added.fraction < REGULAR.added || old.fraction >= REGULAR.old);
   const occursAlike =
     isWithin(runsRise, Math.log(MAX_RUNS_RATIO)) &&
     isWithin(countRise, Math.max(noise, Math.log(MAX_COUNT_RATIO[isSimilar ? 'similar' : 'other']))) &&

@@ -52,7 +52,10 @@ export function observedDesign(fraction: number, sizes: readonly number[], isInD
   // A single miss must be allowed.
   const least = Math.max(MIN_CLUSTERS, Math.ceil(sizes.length / sumOf(sizes) / (1 - fraction) - 1e-9));
   const wanted = Math.max(least, fraction > STRICT.fraction ? STRICT.clusters : RUNS.clusters);
-  return { isEnough: sizes.length >= least, further: Math.max(0, (isInDoubt ? AMPLE_FACTOR : 1) * wanted - sizes.length) };
+  return {
+    isEnough: sizes.length >= least,
+    further: Math.max(0, (isInDoubt ? AMPLE_FACTOR : 1) * wanted - sizes.length),
+  };
 }
 
 /**

@@ -10,10 +10,17 @@ import {
 import type { SloResult } from '../../model/verdict.ts';
 import { formatNumber, percent, plural } from '../../util/format.ts';
 import { meanOf } from '../../util/statistics.ts';
+import { binomialTail } from '../binomial.ts';
 import type { Slo } from '../slo-file.ts';
 import { meetsThreshold } from '../threshold.ts';
-import { binomialTail } from '../binomial.ts';
-import { AMPLE_FACTOR, areTooMany, borderlineModel, furtherClusters, observedDesign, shownFraction } from './confidence.ts';
+import {
+  AMPLE_FACTOR,
+  areTooMany,
+  borderlineModel,
+  furtherClusters,
+  observedDesign,
+  shownFraction,
+} from './confidence.ts';
 import { intraclassCorrelation } from './miss-counts.ts';
 
 /** A shape or a victim keeps missing if it missed so often, in at least half of its recoveries, and significantly. */
@@ -126,7 +133,8 @@ export function judgeRecoveries(slo: Slo, clusters: readonly JudgedCluster[], sk
     ? observed.isEnough
     : sizes.length >= AMPLE_FACTOR * furtherClusters(borderlineModel(fraction), size);
   const isMissed = isClearMiss || (isBelow && isAmple);
-  const forConfidence = () => (isMissed ? 0 : Math.max(Math.sign(groups.length), furtherClusters(model, size, sizes, count - met)));
+  const forConfidence = () =>
+    isMissed ? 0 : Math.max(Math.sign(groups.length), furtherClusters(model, size, sizes, count - met));
   const more = isClearMiss ? 0 : skipsConfidence ? observed.further : forConfidence();
   const isMet = skipsConfidence ? observed.isEnough && met / count >= fraction : more === 0;
   const status = isMissed ? 'missed' : isMet ? 'met' : 'unknown';
@@ -161,6 +169,13 @@ export function judgeRecoveries(slo: Slo, clusters: readonly JudgedCluster[], sk
     status,
     ...(reason !== '' && { reason }),
     count,
-    recoveries: { met, missed: misses, clusters: sizes.length, furtherClusters: more, atLeast, ...(isMet && !skipsConfidence && { hasConfidence: true as const }) },
+    recoveries: {
+      met,
+      missed: misses,
+      clusters: sizes.length,
+      furtherClusters: more,
+      atLeast,
+      ...(isMet && !skipsConfidence && { hasConfidence: true as const }),
+    },
   };
 }

@@ -26,7 +26,7 @@ export function sloBudgetOf(entry: Entry | undefined): number | undefined {
 
 /** Throws a UserError. */
 export const parseTimeLimit = (text: string, name: string): number =>
-  parseDuration(text, name, { suggestedUnit: 'm', min: 1000, max: PLAN_LIMITS.timeMs });
+  parseDuration(text, name, { suggestedUnit: 's', min: 1000, max: PLAN_LIMITS.timeMs });
 
 export function timeLimitOf(entry: Entry | undefined): number | undefined {
   if (entry === undefined || isOff(entry.value)) return undefined;

@@ -12,7 +12,7 @@ import { UserError } from '../../../model/errors.ts';
 import { PHASE_NAMES } from '../../../model/plans/upgrade-phases.ts';
 import { definitionOf } from '../../../model/properties/catalogue.ts';
 import { VIOLABLE_PROPERTIES } from '../../../model/results/violation-forms.ts';
-import { PRIMARY_CHOICES } from '../../../slo/recoveries/compare-recoveries.ts';
+import { PRIMARY_CHOICES } from '../../../slo/decision/primary.ts';
 import { anyCase, sloSchema } from '../../../slo/slo-schema.testkit.ts';
 import { ROLLBACKS } from '../upgrade/policy.ts';
 import {

@@ -15,7 +15,7 @@ import { plural } from '../../../util/format.ts';
 import { markdownChanges } from '../../multi-run/comparison-table.ts';
 import { eventsJson } from '../../multi-run/event-findings.ts';
 import type { SuiteResult } from '../suite.ts';
-import { recoverySloTables } from './recovery-slos.ts';
+import { evidenceTables } from './evidence-tables.ts';
 import { suitePage } from './suite-page.ts';
 import {
   findingsOf,
@@ -47,7 +47,7 @@ export async function writeSuiteFiles(suite: SuiteResult): Promise<void> {
 }
 
 export function suiteJson(
-  { seed, revision, against, notCompared, untestedChanges, inputs, exitCode }: SuiteResult,
+  { seed, revision, against, notCompared, untestedChanges, inputs, timeLimitMs, exitCode }: SuiteResult,
   { rows }: SuiteSummary,
 ) {
   const scenarios = rows.map(({ name, word, report, series, upgrade, outcome: { result, changes, caveats } }) => ({
@@ -60,7 +60,9 @@ export function suiteJson(
     changes,
     upgrade,
     ...eventsJson(series?.compared?.comparison.events),
-    primary: series?.compared?.comparison.primary.map(({ metric, doubling }) => ({ metric, doubling })),
+    primary: series?.compared?.comparison.primary.map(({ title: _, ...result }) => result),
+    failures: series?.runs.summary.gate?.failures,
+    cutOffRuns: series?.runs.summary.gate?.cutOff,
     verdicts: series?.model.verdicts,
     discardedRuns: series?.model.discardedRuns || undefined,
     slos: series?.runs.summary.slos ?? [],
@@ -76,6 +78,7 @@ export function suiteJson(
     notCompared,
     untestedChanges,
     inputs,
+    timeLimitMs,
     exitCode,
     scenarios,
   };
@@ -95,7 +98,7 @@ export function suiteMarkdown(summary: SuiteSummary): string {
     table({ title: 'scenario', columns: [{ text: 'result' }, ...heads], rows: lines }),
     rows.some(({ status }) => status === 'allowed') ? `${emojiOf('allowed')} ${WARNING_LEGEND}` : '',
     findingList(findings),
-    ...recoverySloTables(rows).map((each) => table(each)),
+    ...evidenceTables(rows).map((each) => table(each)),
     ...rows.map(({ name, upgrade }) => (upgrade && isDue(upgrade) ? table(phaseTable(name, upgrade)) : '')),
     findings.length + notes.length > MAX_FINDINGS && notes.length > 0
       ? folded(plural(notes.length, 'note'), [list(notes)])

@@ -9,11 +9,12 @@ import { stepsTable } from '../../../../reports/sections/steps.ts';
 import { bandwidthTable, latencyTable, mark, sloTable } from '../../../../reports/sections/summary-tables.ts';
 import { setupFacts } from '../../../../reports/summary/setup.ts';
 import { plural } from '../../../util/format.ts';
-import { setupChanges } from '../../multi-run/comparison-text.ts';
 import { htmlOtherChanges, htmlRows } from '../../multi-run/comparison-table.ts';
+import { setupChanges } from '../../multi-run/comparison-text.ts';
 import { regressionCharts } from '../../multi-run/metric-charts.ts';
 import { pooledText } from '../../multi-run/page.ts';
 import { recoveryCharts } from '../../multi-run/recovery-charts.ts';
+import { evidenceTables } from './evidence-tables.ts';
 import { findingsOf, notesOf, type ScenarioRow, type SuiteSummary, WARNING_LEGEND } from './suite-summary.ts';
 import { isDue, phaseTable } from './upgrade-summary.ts';
 
@@ -35,6 +36,16 @@ export function suitePage(summary: SuiteSummary, draw: ChartRenderer): string {
     [
       htmlTable({ title: 'scenario', columns: [{ text: 'result' }, ...heads], rows: lines }),
       rows.some(({ status }) => status === 'allowed') && html`<p class="note">${mark('allowed')} ${WARNING_LEGEND}</p>`,
+      ...evidenceTables(rows).map(({ title, columns, rows }) =>
+        htmlTable({
+          title,
+          columns: [...columns, { text: '' }],
+          rows: rows.map(({ status = 'unknown', title, cells, details }) => ({
+            title: html`${mark(status)} ${title}`,
+            cells: [...cells, html`${details}`],
+          })),
+        }),
+      ),
       findingsAndNotes(
         findingsOf(summary),
         notesOf(summary),

@@ -5,6 +5,7 @@ import { inOrder } from '../../../../reports/summary/findings.ts';
 import { discardedPhrase } from '../../../../reports/summary/host.ts';
 import type { Finding, Note, Outcome, Result } from '../../../../reports/summary/model.ts';
 import { notes } from '../../../../reports/summary/notes.ts';
+import { ownExpectations } from '../../../../reports/summary/recurrence.ts';
 import {
   type Detail,
   fitResult,
@@ -21,6 +22,8 @@ import { EXIT } from '../../../model/verdict.ts';
 import type { ComparedRow } from '../../../slo/compare.ts';
 import { plural } from '../../../util/format.ts';
 import { shellQuote } from '../../../util/shell-quote.ts';
+import { sumOf } from '../../../util/statistics.ts';
+import { timeLimitText } from '../../budget/shared-budget.ts';
 import { farWorseText, passText, undecidedText } from '../../multi-run/comparison-text.ts';
 import { outcomeOf, type SeriesSummary } from '../../multi-run/series-summary.ts';
 import type { SuiteResult, UpgradeOutcome } from '../suite.ts';
@@ -91,13 +94,24 @@ export function summarizeSuite(suite: SuiteResult): SuiteSummary {
   };
 }
 
+const [GO_ON_FACTOR, USUAL_LIMIT_MS] = [3, 600_000];
+
+const flakyCount = ({ series, upgrade }: Pick<ScenarioRow, 'series' | 'upgrade'>): number =>
+  countOf(series?.runs.summary.gate?.failures ?? [], 'flaky') +
+  (upgrade?.phases.filter(({ isFlaky }) => isFlaky).length ?? 0);
+
 function rowOf(scenario: SuiteResult['scenarios'][number], suite: SuiteResult): Omit<ScenarioRow, 'directory'> {
   const { dir, notCompared, flags = [] } = suite;
   const { name } = scenario;
   const { runs, next } = 'series' in scenario ? scenario.series.model : { runs: [], next: [] };
   // A scenario may have a seed of its own.
   const seed = runs[0]?.seed ?? suite.seed;
-  const args = ['test', name, ...flags, ...(seed === undefined ? [] : ['--seed', seed])];
+  // A flaky failure is decided by more runs of its scenario, and not by a replay.
+  const isFlaky =
+    flakyCount('series' in scenario ? { series: scenario.series } : 'upgrade' in scenario ? scenario : {}) > 0;
+  const longer = isFlaky &&
+    !flags.includes('--runs') && ['--time-limit', timeLimitText(GO_ON_FACTOR * (suite.timeLimitMs ?? USUAL_LIMIT_MS))];
+  const args = ['test', name, ...flags, ...(seed === undefined ? [] : ['--seed', seed]), ...(longer || [])];
   const command = next.find(({ label }) => label === 'replay')?.text ?? formatCommand(args.map(shellQuote).join(' '));
   if ('error' in scenario) {
     const { exitCode, error: reason } = scenario;
@@ -138,7 +152,18 @@ function resultOf(
 ): Result {
   const rows = listed.filter(({ word }) => word !== 'not due');
   const red = rows.filter(({ word }) => word !== 'valid').map(({ name }) => name);
-  const expectations = rows.flatMap(({ series }) => series?.model.expectations ?? []);
+  const expectations = rows.flatMap(({ series }) => ownExpectations(series?.runs.summary));
+  const flaky = rows.filter((row) => flakyCount(row) > 0);
+  const known = countOf(
+    rows.flatMap(({ series }) => series?.runs.summary.gate?.failures ?? []),
+    'known',
+  );
+  const flakyAt = (detail: Detail): string =>
+    plural(sumOf(flaky.map(flakyCount)), 'flaky failure') +
+    inBrackets(
+      flaky.map(({ name }) => name),
+      detail,
+    );
   const gone = expectations.filter(({ occurred, checked }) => occurred === 0 && checked > 0).length;
   const met = countOf(
     rows.flatMap(({ series }) => series?.model.slos ?? []),
@@ -162,8 +187,11 @@ function resultOf(
       red.length === 0
         ? `${all} passed`
         : `${harmAt(detail)}${red.length} of ${all} did not pass${inBrackets(red, detail)}`,
+      red.length === 0 && flaky.length > 0 && flakyAt(detail),
       rows.length < listed.length && `${listed.length - rows.length} not due`,
-      ...(red.length > 0 ? [] : gapsOf(rows.flatMap(({ upgrade }) => upgrade?.phases ?? []))),
+      ...(red.length > 0
+        ? []
+        : gapsOf(rows.flatMap(({ upgrade }) => upgrade?.phases.filter(({ isFlaky }) => !isFlaky) ?? []))),
       red.length === 0 && met > 0 && !(detail === 'counts' && passText(compared)) && `${plural(met, 'SLO')} met`,
       ...(red.length > 0 || detail === 'counts'
         ? []
@@ -173,7 +201,8 @@ function resultOf(
       notCompared === undefined && alone.length > 0 && `${alone.length} not compared${inBrackets(alone, detail)}`,
       untestedChanges && sameBuildPhrase(untestedChanges, detail),
       accepted > 0 && `${plural(accepted, 'regression')} accepted`,
-      ...discardedPhrase(rows.reduce((sum, { series }) => sum + (series?.model.discardedRuns ?? 0), 0)),
+      ...discardedPhrase(sumOf(rows.map(({ series }) => series?.model.discardedRuns ?? 0))),
+      known > 0 && plural(known, 'known defect'),
       ...expectedPhrase(expectations),
       gone > 0 && detail !== 'counts' && `${plural(gone, 'expected failure')} did not occur`,
     ]
@@ -258,7 +287,10 @@ function findingsIn({
   const all = upgrade ? phaseFindings(upgrade) : (series?.model.findings ?? []);
   // A scenario can pass with unknown runs.
   if (result.exitCode === EXIT.ok) return all.filter(({ status }) => status === 'allowed');
-  if (all.some(({ status }) => status !== 'allowed')) return all;
+  const missing = series?.compared?.comparison.missing;
+  const isExplained = ({ status, text }: Finding) =>
+    status !== 'allowed' && text.toLowerCase() !== series?.runs.summary.gate?.shortfall?.toLowerCase();
+  if (all.some(isExplained) || (missing === undefined && all.some(({ status }) => status !== 'allowed'))) return all;
   const isError = word === 'error' || ((series ?? upgrade) === undefined && word === 'invalid');
   const far = series?.compared && farWorseText(series.compared.comparison);
   const brief = isError
@@ -272,7 +304,7 @@ function findingsIn({
     {
       harm,
       status: isError && word === 'invalid' ? word : 'unknown',
-      text: result.reason,
+      text: missing ?? result.reason,
       brief,
       evidence: [],
       effects: [],

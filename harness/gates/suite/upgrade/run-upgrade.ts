@@ -1,16 +1,17 @@
-/** Runs each path of an upgrade beside its control, and repeats the pair while a failure is undecided. */
-
+/** Runs each path of an upgrade beside its control, and repeats the pair while a failure is open. */
 import { join } from 'node:path';
 import { identifyBuild } from '../../../app/subjects/build-identity.ts';
 import { makeDirectories } from '../../../host/directories.ts';
 import { InterruptedError, isMemberStartFailure } from '../../../model/errors.ts';
-import type { Plan } from '../../../model/plan.ts';
-import { singleSteps } from '../../../model/plans/steps.ts';
 import { PHASES } from '../../../model/plans/upgrade-phases.ts';
 import { runLabel, scenarioLabel } from '../../../model/recorded/run-label.ts';
+import { EXIT } from '../../../model/verdict.ts';
+import { RUNS } from '../../../slo/decision/levels.ts';
+import { GATE_DEFAULTS } from '../../../slo/run-counts.ts';
 import { sumOf } from '../../../util/statistics.ts';
+import { StoredTrackRuns } from '../../budget/stored-track-runs.ts';
+import type { Track, Want } from '../../budget/track.ts';
 import { readLogs } from '../../multi-run/read-logs.ts';
-import { runExperiment } from '../../runner/experiment.ts';
 import { removeCiFiles } from '../../runner/kept-attempts.ts';
 import { oldStartText, type ScenarioContext } from '../run-scenario.ts';
 import { priorityOf } from './blame.ts';
@@ -18,28 +19,31 @@ import type { PathRun, PathRuns } from './failure.ts';
 import { pathRunOf } from './path-run.ts';
 import { CONTROL_FAILS, isExcused, isIntended, resultOfPath, runDirectory } from './phase-results.ts';
 import type { PlannedPath, PlannedUpgrade } from './plan-paths.ts';
-import { phasesOf, withSteps } from './policy.ts';
-import type { PhaseResult, UpgradeResult } from './result.ts';
+import { exitCodeOfUpgrade, type PhaseResult, type UpgradeResult } from './result.ts';
 
-const MAX_PAIRS = 12;
+const MAX_PAIRS = GATE_DEFAULTS.budgetFactor * GATE_DEFAULTS.runs;
 
 export async function runUpgrade(planned: PlannedUpgrade, context: ScenarioContext): Promise<UpgradeResult> {
-  let hasRun = false;
-  const pending = planned.paths.map(async (path) =>
-    resultOfPath(path, await runPath(path, planned, context, () => (hasRun = true)), planned.policy, {
-      failsOnFlaky: !planned.scenario.acceptsOldFailures,
-      allowRegression: context.allowRegression,
-    }),
+  const paths = [];
+  for (const path of planned.paths) paths.push(await openPath(path, planned, context));
+  const whyEnded = await context.budget.join(
+    planned.scenario.name,
+    paths.flatMap(({ track }) => track ?? []),
   );
-  // No cluster may outlive an error of another path.
-  const errors = (await Promise.allSettled(pending)).flatMap((each) => (each.status === 'rejected' ? each.reason : []));
+  const errors: Error[] = [];
+  for (const { end } of paths) await end?.().catch((error) => errors.push(error));
   // Every cluster begins with the old build. With `upgradeTo`, that is the one under test.
-  const isAccepted = context.allowRegression && planned.scenario.options.upgradeTo === undefined && !hasRun;
-  if (isAccepted && errors.length > 0 && errors.every(isMemberStartFailure) && !context.signal?.aborted)
+  const isAccepted = context.allowRegression && planned.scenario.options.upgradeTo === undefined;
+  const hasRun = paths.some(({ runs }) => runs.upgrade.length + runs.control.length > 0);
+  if (isAccepted && !hasRun && errors.length > 0 && errors.every(isMemberStartFailure) && !context.signal.aborted)
     return { phases: [], pairs: 0, notes: errors.slice(0, 1).map(oldStartText) };
-  const results = await Promise.all(pending);
+  if (errors.length > 0) throw errors[0];
+  if (context.signal.aborted && paths.length > 0) throw new InterruptedError();
+  const results = paths.map(({ result }) => result());
   const phases = results.flatMap((result) => result.phases);
+  const isCutShort = whyEnded !== undefined && phases.some(({ isOpen }) => isOpen);
   const notes = [
+    ...(isCutShort ? [whyEnded] : []),
     ...planned.notes,
     ...breakNotes(planned, phases),
     ...adapterNotes(planned, phases),
@@ -76,78 +80,74 @@ function adapterNotes({ hasTwoAdapters }: PlannedUpgrade, phases: readonly Phase
   return hasTwoAdapters && failsInControl ? [note] : [];
 }
 
-function upToCheckpoint(plan: Plan, position: number): Plan {
-  const { steps = [] } = plan;
-  const last = singleSteps(steps).find(({ type }, index) => type === 'checkpoint' && index >= position);
-  const cut = last ? withSteps(plan, steps.slice(0, steps.indexOf(last) + 1)) : plan;
-  return phasesOf(cut).length > 0 ? cut : plan;
-}
-
-async function runPath(
-  path: PlannedPath,
-  { scenario, policy }: PlannedUpgrade,
-  context: ScenarioContext,
-  onRun: () => void,
-) {
-  const { name, arms: planned } = path;
+async function openPath(path: PlannedPath, { scenario, policy, paths }: PlannedUpgrade, context: ScenarioContext) {
+  const [{ name, arms: planned }, { allowRegression, budget }] = [path, context];
+  const failsOnFlaky = context.failOnFlaky === true || !scenario.acceptsOldFailures;
   const runs: Record<keyof PathRuns, PathRun[]> = { upgrade: [], control: [] };
-  if (planned === undefined) return runs;
-  /** The furthest position at which an upgrade has ended. A further control need not go beyond that. */
-  let reach = Infinity;
+  const result = (): UpgradeResult => {
+    const { phases, ...rest } = resultOfPath(path, runs, policy, { failsOnFlaky, allowRegression });
+    // Another path's pass says nothing about one that there was no time for.
+    const isMissing = ({ status }: PhaseResult) => runs.upgrade.length === 0 && status === 'not tested';
+    return { ...rest, phases: phases.map((phase) => (isMissing(phase) ? { ...phase, isOpen: true } : phase)) };
+  };
+  if (planned === undefined) return { runs, result };
   const armOf = async (side: keyof PathRuns) => {
     const { target, planOf } = planned[side];
     makeDirectories(join(context.dir, name, side));
     return {
-      side,
-      isControl: side === 'control',
-      target,
-      planOf: (run: number) => (side === 'control' ? upToCheckpoint(planOf(run), reach) : planOf(run)),
+      ...{ side, target, planOf, isControl: side === 'control' },
       build: (await identifyBuild(target.subject, planOf(1))).digest,
       directoryOf: (run: number) => join(context.dir, runDirectory(name, side, run)),
       labelOf: (run: number) => scenarioLabel(scenario.name, runLabel(run, `${name}, ${side}`)),
     };
   };
-  const arms = [await armOf('upgrade'), await armOf('control')];
+  const arms = { after: await armOf('upgrade'), before: await armOf('control') };
   const log = (line: string): void => context.log(`${name}: ${line}`);
-  log(`the upgrade, and a control from the old build to itself, on ${planned.upgrade.target.cluster}`);
-  const ended = await runExperiment({
+  log(`the upgrade, and a control from the old build to itself, on ${arms.after.target.cluster}`);
+  let state = { wants: [] as Want[], exitCode: EXIT.unknown as number };
+  const trackRuns = new StoredTrackRuns<typeof arms.after, PathRun>({
     ...context,
     arms,
     log,
-    runs: 1,
-    // A failure is confirmed by further runs, one after another, so these start first.
-    runMs: Infinity,
-    replacesOtherBuilds: true,
-    async measure(checked, arm, run): Promise<PathRun> {
-      onRun();
-      return {
-        ...pathRunOf(checked, scenario.sharedSlos),
-        logs: await readLogs(arm.directoryOf(run), checked.plan, checked.verdict),
-      };
-    },
-    // An error ends the path only after the other run of its pair, which shows whether the old build starts.
-    onError(error) {
-      throw error;
-    },
-    // Both runs of a pair meet the same load, and a failure counts only if it recurs.
+    leastMs: arms.after.target.cluster === 'sim' ? 0 : arms.after.planOf(1).closing.healAtMs,
+    measure: async (checked, arm, run) => ({
+      ...pathRunOf(checked, scenario.sharedSlos),
+      logs: await readLogs(arm.directoryOf(run), checked.plan, checked.verdict),
+    }),
+    // A failure counts only if it recurs.
     isConclusive: () => true,
-    onRound(results) {
-      for (const { arm, result } of results) runs[arm.side].push(result);
-    },
-    moreRuns() {
-      reach = Math.max(...runs.upgrade.map(({ stoppedAt }) => stoppedAt));
-      const priority = priorityOf(
-        runs,
-        (failure) => isExcused(policy, failure, context.allowRegression),
-        !scenario.acceptsOldFailures,
-      );
-      const needed = priority === undefined || runs.upgrade.length >= MAX_PAIRS ? undefined : runs.upgrade.length + 1;
-      log(needed === undefined ? 'done' : `a failure is undecided; going on to ${needed} runs of each`);
-      return needed;
+    onResult(run, { side }, number) {
+      runs[side].push(run);
+      log(`${side} ${number} has ended`);
+      if (runs.upgrade.length === 0) return;
+      const priority = priorityOf(runs, (failure) => isExcused(policy, failure, allowRegression), failsOnFlaky);
+      // Most failures of a first upgrade are by design, and its control has them too.
+      const pairs = Math.min(runs.upgrade.length, runs.control.length);
+      const count =
+        pairs === 0
+          ? 1
+          : Math.min(MAX_PAIRS, pairs + (priority === 'finding' && pairs === 1 ? 1 : RUNS.recurrences - 1));
+      const wants = priority ? [{ priority, before: count, after: count, p: 0 }] : [];
+      state = { wants, exitCode: exitCodeOfUpgrade(result()) };
     },
   });
-  // A run can be invalid in a scenario that passes.
-  for (const arm of arms) for (const index of runs[arm.side].keys()) removeCiFiles(arm.directoryOf(index + 1));
-  if (ended !== 'all') throw new InterruptedError();
-  return runs;
+  const always: Want[] = [
+    await trackRuns.resume(MAX_PAIRS),
+    { priority: 'first', before: budget.limit ? 0 : 1, after: 1 },
+    { priority: 'minimum', before: 1, after: 1 },
+    { priority: 'coverage', before: 0, after: budget.limit ? Math.ceil(RUNS.coverage / paths.length) : 1 },
+  ];
+  const track: Track = {
+    runs: trackRuns,
+    wants: () => [...always, ...state.wants],
+    hasFailed: () => state.wants.length === 0 && state.exitCode !== EXIT.ok && state.exitCode !== EXIT.unknown,
+    missingRuns: () => (state.exitCode === EXIT.unknown ? 2 * RUNS.recurrences : 0),
+  };
+  const end = async (): Promise<void> => {
+    await trackRuns.end();
+    // A run can be invalid in a scenario that passes.
+    for (const arm of Object.values(arms))
+      for (const index of runs[arm.side].keys()) removeCiFiles(arm.directoryOf(index + 1));
+  };
+  return { runs, result, track, end };
 }

@@ -1,0 +1,50 @@
+/** What a gate found by repeating a failure on both builds, and what its time limit left open. */
+import { expectationLabel } from '../../harness/model/results/expectation.ts';
+import type { JudgedFailure, Summary } from '../../harness/slo/summary.ts';
+import { capitalize, plural } from '../../harness/util/format.ts';
+import type { Finding, RunRow } from './model.ts';
+
+/** Returns the expected failures that the user wrote. */
+export function ownExpectations({ expectations = [], gate }: Pick<Summary, 'expectations' | 'gate'> = {}) {
+  const accepted = (gate?.failures ?? []).flatMap(({ violation }) => (violation ? expectationLabel(violation) : []));
+  return expectations.filter((each) => !accepted.includes(expectationLabel(each)));
+}
+
+const PREFIXES = { regression: 'new', known: 'known defect', flaky: 'flaky', undecided: 'undecided' };
+
+const frequenciesText = ({ before, after }: JudgedFailure): string =>
+  `in ${after.count} of ${plural(after.runs, 'run')}; the old build had it in ${before.count} of ${before.runs}`;
+
+/** A violation that fails the gate is a finding of the runs too, which has its witness. */
+export function recurrenceFindings({ gate, expectations = [] }: Summary, rows: readonly RunRow[]): Finding[] {
+  const { failures = [], shortfall } = gate ?? {};
+  const found = failures.map((failure): Finding => {
+    const label = failure.violation && expectationLabel(failure.violation);
+    const witness = expectations.find((each) => expectationLabel(each) === label)?.witness;
+    const row = rows[failure.run - 1];
+    return {
+      harm: failure.status === 'known' ? 'note' : 'recovery',
+      status: 'allowed',
+      text: `${capitalize(PREFIXES[failure.status])}: ${failure.text} ${frequenciesText(failure)}`,
+      evidence: [...(witness ? [witness] : []), ...(row?.report ? [`| ${row.report}`] : [])],
+      effects: [],
+      runs: row ? [{ ...row, detail: label ?? 'unknown' }] : [],
+    };
+  });
+  if (shortfall === undefined) return found;
+  const brief = [shortfall.replace(/.*; /, ''), shortfall] as const;
+  return [
+    ...found,
+    { harm: 'evidence', status: 'unknown', text: capitalize(shortfall), brief, evidence: [], effects: [], runs: [] },
+  ];
+}
+
+/** Returns the phrases for a result line. */
+export function recurrencePhrases({ gate }: Summary): string[] {
+  const count = (wanted: JudgedFailure['status']) =>
+    gate?.failures?.filter(({ status }) => status === wanted).length ?? 0;
+  return [
+    ...(count('flaky') > 0 ? [plural(count('flaky'), 'flaky failure')] : []),
+    ...(count('known') > 0 ? [plural(count('known'), 'known defect')] : []),
+  ];
+}
