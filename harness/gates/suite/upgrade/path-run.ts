@@ -21,9 +21,11 @@ export function pathRunOf({ verdict, context }: CheckedRun, slos: readonly Slo[]
     step: run ? describeStep(run.step) : 'the final checks',
   });
   const ofCheckpoints = begun.flatMap((run) =>
-    (run.end?.checkpoint?.failures ?? []).map(
-      (failure): Failure => ({ ...failure, ...placeOf(run), source: 'checkpoint', evidence: [] }),
-    ),
+    (run.end?.checkpoint?.failures ?? []).map((failure): Failure => {
+      // A broadcast may be best-effort. If it is not, its loss also violates a property.
+      const mustRecur = failure.form === 'undelivered';
+      return { ...failure, ...placeOf(run), source: 'checkpoint', evidence: [], mustRecur };
+    }),
   );
   const ofProperties = verdict.properties
     .filter((result) => result.verdict === 'invalid' && !isAboutSteps(result))
