@@ -1,9 +1,9 @@
-const quantiles = new Map<string, number>();
+const quantiles = new Map<number, number>();
 
 /** Returns the value that Student's t exceeds with this probability. */
 export function studentT(degrees: number, tail = 0.025): number {
   if (tail > 0.5) return -studentT(degrees, 1 - tail);
-  const key = `${degrees} ${tail.toPrecision(6)}`;
+  const key = degrees + tail;
   let [low, high] = [0, quantiles.get(key) ?? 1e6];
   while (!quantiles.has(key) && high - low > 1e-7) {
     const middle = (low + high) / 2;

@@ -37,6 +37,7 @@ const [START_MS, FAULT_MS, VIOLATION_MS] = [15_000, 2000, 60_000];
 
 export function createServices(seed: string) {
   const random = split(seed, 'gates');
+  const pick = <T>(all: readonly T[]): T => all[random.int(all.length)] as T;
   const noise = (sigma: number): number =>
     Math.exp(sigma * Math.sqrt(-2 * Math.log(1 - random.next())) * Math.cos(2 * Math.PI * random.next()));
   /** Six kinds of warning and error follow 1% to all of the faults, and other metrics have a σ of 0.03 to 0.4. */
@@ -65,10 +66,8 @@ export function createServices(seed: string) {
   }
   /** Draws a recorded cluster, and each recovery from those of its shape there. */
   const serf: Service = (scenario) => {
-    const [bandwidth, all] = random.pick(SERF[scenario] ?? []);
-    const times = all
-      .slice(0, REPETITIONS[scenario])
-      .map(([shape]) => random.pick(all.filter(([other]) => other === shape)));
+    const [bandwidth, all] = pick(SERF[scenario] ?? []);
+    const times = all.slice(0, REPETITIONS[scenario]).map(([shape]) => pick(all.filter(([other]) => other === shape)));
     return runOf(scenario, bandwidth, times);
   };
   /** `start` starts a cluster, and returns a function that draws a time of convergence. */

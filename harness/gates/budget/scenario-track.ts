@@ -35,7 +35,7 @@ interface Sides {
 interface Decision {
   readonly wants: readonly Want[];
   readonly hasFailed: boolean;
-  readonly missingRuns: number;
+  missingRuns(): number;
   readonly failures: readonly OpenFailure[];
 }
 
@@ -65,7 +65,7 @@ export class ScenarioTrack implements Track {
   }
 
   missingRuns(): number {
-    return this.#decision().missingRuns;
+    return this.#decision().missingRuns();
   }
 
   /** Goes on without the old build. */
@@ -82,7 +82,7 @@ export class ScenarioTrack implements Track {
     this.#accept(failures.filter(isKept));
     const undecided = failures.find(({ status }) => status === 'undecided');
     const doubt = undecided && `too few runs repeated a failure (${undecided.text})`;
-    const shortfall = hasFailed || missingRuns === 0 ? undefined : [doubt, whyEnded].filter(Boolean).join('; ');
+    const shortfall = hasFailed || missingRuns() === 0 ? undefined : [doubt, whyEnded].filter(Boolean).join('; ');
     this.#sides.after.record({ ...(failures.length > 0 && { failures }), ...(shortfall && { shortfall }) });
     if (!failures.every(isKept)) this.#sides.after.record({ toleratesUnknown: undefined });
   }
@@ -90,15 +90,11 @@ export class ScenarioTrack implements Track {
   #decision(): Decision {
     const { before, after } = this.#sides;
     const counts = { before: before?.runs.length ?? 0, after: after.runs.length };
-    const keyOf = (): string =>
-      [
-        before && counts.before,
-        counts.after,
-        counts.after > 0 && this.#decided?.decision.failures.length ? this.#oldFailures.size : 0,
-      ].join();
-    if (this.#decided?.key !== keyOf()) {
-      this.#decided = { key: '', decision: this.#decide(counts) };
-      this.#decided = { ...this.#decided, key: keyOf() };
+    const keyOf = (failures = 0): string =>
+      [before && counts.before, counts.after, failures && this.#oldFailures.size].join();
+    if (this.#decided?.key !== keyOf(this.#decided?.decision.failures.length)) {
+      const decision = this.#decide(counts);
+      this.#decided = { key: keyOf(decision.failures.length), decision };
     }
     return this.#decided.decision;
   }
@@ -117,14 +113,15 @@ export class ScenarioTrack implements Track {
         before: Math.min(last, want.before),
         after: Math.min(last, want.after),
       }));
-      return { wants: forBuilds(wants), hasFailed: true, missingRuns: 0, failures };
+      return { wants: forBuilds(wants), hasFailed: true, missingRuns: () => 0, failures };
     }
     // Runs that are under way anyway may settle what looks open before them.
     const isDue = (want: Want): boolean => PRIORITIES.indexOf(want.priority) <= PRIORITIES.indexOf('measurement');
     const isComplete = forBuilds(planned)
       .filter(isDue)
       .every((want) => counts.before >= want.before && counts.after >= want.after);
-    const comparison = before && counts.after > 0 ? compareRuns(before.interimSummary(), summary) : undefined;
+    const compare = () => before && compareRuns(before.interimSummary(), summary);
+    const comparison = isComplete || Math.min(counts.before, counts.after) >= RUNS.toFail ? compare() : undefined;
     const slos = summary.slos ?? [];
     const ofSlos = slos.flatMap((slo) => this.#wantOfSlo(slo, summary, isComplete));
     const isRegression = comparison !== undefined && hasRegression(comparison);
@@ -140,15 +137,16 @@ export class ScenarioTrack implements Track {
       ...failures.flatMap((failure) => this.#wantOfFailure(failure, counts)),
       ...(hasFailed ? [] : open),
     ];
-    const pairs = allowRegression || isRegression ? 0 : (comparison?.runsNeeded ?? 0);
-    const missingRuns =
-      Math.max(0, pairs - counts.before) +
-      Math.max(
-        pairs - counts.after,
-        Number(counts.after === 0),
-        ...slos.map((slo) => (slo.status === 'unknown' ? furtherRuns(slo) : 0)),
-      ) +
-      (failures.some(({ status }) => status === 'undecided') ? 2 * RUNS.recurrences : 0);
+    const missingRuns = (): number => {
+      const pairs = allowRegression || isRegression ? 0 : ((comparison ?? compare())?.runsNeeded ?? 0);
+      const forSlos = slos.map((slo) => (slo.status === 'unknown' ? furtherRuns(slo) : 0));
+      const forFailures = failures.some(({ status }) => status === 'undecided') ? 2 * RUNS.recurrences : 0;
+      return (
+        Math.max(0, pairs - counts.before) +
+        Math.max(pairs - counts.after, Number(counts.after === 0), ...forSlos) +
+        forFailures
+      );
+    };
     return { wants: forBuilds(wants), hasFailed, missingRuns, failures };
   }
 

@@ -127,8 +127,9 @@ export async function simulateGate(
     };
     const rules = { ...planned, expect, acceptsOldFailures, failsOnFlaky, hasTimeForSlos: () => true };
     const track = new ScenarioTrack(sides, rules, runs, oldFailures);
-    const flush = () =>
-      SIDES.forEach((side) => [...ended[side].keys()].sort((a, b) => a - b).forEach((run) => void report(side, run)));
+    const flush = (): void => {
+      for (const side of SIDES) for (const run of [...ended[side].keys()].sort((a, b) => a - b)) report(side, run);
+    };
     return { name, track, sides, flush };
   });
   const deadlineMs = (1 - RESERVE) * (timeLimitMs ?? Infinity);

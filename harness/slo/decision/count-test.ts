@@ -5,8 +5,8 @@ import { type Interval, mannWhitneyP } from '../rank-tests.ts';
 import { studentT, studentTail } from '../student-t.ts';
 import type { Sample, Samples } from './signal.ts';
 
-const itemsOf = (samples: readonly Sample[]): number => sumOf(samples.map(({ of = 1 }) => of));
-const countOf = (samples: readonly Sample[]): number => sumOf(samples.map(({ value }) => value));
+const itemsOf = (samples: readonly Sample[]): number => samples.reduce((sum, { of = 1 }) => sum + of, 0);
+const countOf = (samples: readonly Sample[]): number => samples.reduce((sum, { value }) => sum + value, 0);
 const rateOf = (samples: readonly Sample[]): number => countOf(samples) / Math.max(1, itemsOf(samples));
 
 function varianceOfMean(values: readonly number[]): number {
@@ -15,14 +15,22 @@ function varianceOfMean(values: readonly number[]): number {
 }
 
 function sideOf(runs: Samples['before']) {
-  const [samples, rates] = [runs.flat(), runs.filter(({ length }) => length > 0).map(rateOf)];
+  const [samples, rates]: [Sample[], number[]] = [[], []];
+  for (const run of runs) if (run.length > 0) rates.push(rateOf(run));
+  for (const run of runs) samples.push(...run);
   const total: Total = [countOf(samples), samples[0]?.of && itemsOf(samples)];
-  const variance = Math.max(varianceOfMean(rates), varianceOfMean(samples.map((sample) => rateOf([sample]))));
-  return { rates, total, variance, rate: rateOf(samples), samples: samples.length };
+  const ofSamples = total[0] === 0 ? 0 : varianceOfMean(samples.map(({ value, of = 1 }) => value / Math.max(1, of)));
+  return {
+    rates,
+    total,
+    variance: Math.max(varianceOfMean(rates), ofSamples),
+    rate: rateOf(samples),
+    samples: samples.length,
+  };
 }
 
-/** Both sides need a sample. */
-export function testCount({ before, after }: Samples) {
+/** Both sides need a sample. The exact test is costly, so a change that is not worth it gets the p-value 1. */
+export function testCount({ before, after }: Samples, isWorthTesting = (_rise: number, _base: number) => true) {
   const [a, b] = [sideOf(before), sideOf(after)];
   const [rise, error] = [b.rate - a.rate, Math.sqrt(a.variance + b.variance)];
   const degrees = Math.min(a.rates.length, b.rates.length) - 1;
@@ -36,7 +44,12 @@ export function testCount({ before, after }: Samples) {
     interval,
     varies: new Set([...a.rates, ...b.rates]).size > 1,
     /** One-sided, in the direction of the change. */
-    p: rise === 0 ? 1 : rise > 0 ? mannWhitneyP(a.rates, b.rates) : mannWhitneyP(b.rates, a.rates),
+    p:
+      rise === 0 || !isWorthTesting(rise, a.rate)
+        ? 1
+        : rise > 0
+          ? mannWhitneyP(a.rates, b.rates)
+          : mannWhitneyP(b.rates, a.rates),
     /** A few clusters give no exact test a low p-value, so a suspicion may rest on their recoveries. */
     roughP: rise <= 0 || a.samples + b.samples < 3 ? 1 : studentTail(rise / error, a.samples + b.samples - 2),
   };

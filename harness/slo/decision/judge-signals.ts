@@ -1,8 +1,8 @@
 /** Decides each signal of one family: whether it regressed, is probably much worse, or is worth more runs. */
-import { meanOf, sumOf } from '../../util/statistics.ts';
+import { meanOf, median, sumOf } from '../../util/statistics.ts';
 import { type ComparedRow, estimateOf, FAR_MARGINS, possibleHarmOf } from '../compare.ts';
 import { difference } from '../rank-tests.ts';
-import { type RunSample, sampleOf } from '../run-values.ts';
+import type { RunSample } from '../run-values.ts';
 import { testCount } from './count-test.ts';
 import { LEVELS, type Priority, RUNS } from './levels.ts';
 import { type Shift, testShift } from './shift-test.ts';
@@ -30,17 +30,30 @@ const MIN_COMPARISONS = 3;
 /** What only the new build shows stays a finding while it is in so many of its runs, and gets spare time from so many. */
 const NEW_EVENT_FRACTION = { finding: 0.5, spare: 0.2 };
 
-const sampleOfValues = (values: readonly number[]): RunSample =>
-  sampleOf(
-    values.map((value) => ({ figures: { value: Number(value.toFixed(6)) + 0 } })),
-    'value',
-  );
+function sampleOfValues(all: readonly number[]): RunSample {
+  const values = all.map((value) => Math.round(1e6 * value) / 1e6 + 0);
+  const exactly = (value: number) => ({ low: value, high: value });
+  const [min, max] = [exactly(Math.min(...values)), exactly(Math.max(...values))];
+  return {
+    values,
+    median: exactly(median(values)),
+    min,
+    max,
+    never: 0,
+    notDue: 0,
+    notDueReason: undefined,
+    unmeasured: 0,
+  };
+}
 
 /** `rise` is the change for the worse, in the metric's unit. */
 function testOf(signal: Signal, pairs: number) {
   const { figure, shown, test } = signal;
   if (test === 'count') {
-    const { sides, rise, interval, varies, p, roughP } = testCount(signal);
+    const { sides, rise, interval, varies, p, roughP } = testCount(
+      signal,
+      (rise, base) => !signal.isQuiet || rise > Math.max(figure.least, signal.margin * base),
+    );
     const [a, b] = sides;
     const row = {
       ...estimateOf(figure, sampleOfValues(a.rates), sampleOfValues(b.rates), Math.min(1, 2 * p), undefined),

@@ -58,7 +58,8 @@ const MAX_GROWTH = 4;
 export function primaryResult(metric: string, isOwn: boolean, views: readonly Judged[]): PrimaryResult {
   const named = { metric, title: TITLES[metric] ?? specOfName(metric)?.title ?? metric, isOwn };
   const [typical, mean] = ['typical', 'mean'].map((test) => views.find(({ signal }) => signal.test === test));
-  if (typical?.shift === undefined || mean?.shift === undefined) return { ...named, doubling: 'untested' };
+  if (typical?.shift === undefined || mean?.shift === undefined || typical.signal.isPartial)
+    return { ...named, doubling: 'untested' };
   const { row, shift } = typical;
   const runs = Math.min(...shift.values.map(({ length }) => length));
   const negligible = 2 * row.figure.least;

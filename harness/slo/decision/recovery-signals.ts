@@ -43,6 +43,7 @@ export function typicalSignal(metric: RecoveryMetric, selected: SelectedRuns, sc
     figure: { name: metric, doc, least: LEAST_RECOVERY_MS, isOfRecoveries: true },
     test: 'typical',
     ...mapSamples(all, (run) => run.filter(({ shape }) => shapes.includes(shape))),
+    isPartial: 2 * all.before.flat().filter(({ shape }) => shapes.includes(shape)).length < all.before.flat().length,
     margin: scope.margin,
     floors: scope.floorsOf?.(metric),
   };

@@ -35,6 +35,8 @@ export interface Signal extends Samples {
   /** Another view of the same values, whose regression says enough. */
   readonly parent?: Signal | undefined;
   readonly shape?: string | undefined;
+  /** Most of the faults end before the event, and are left out. */
+  readonly isPartial?: boolean | undefined;
   /** Its part of the error level, relative to that of other signals. Defaults to 1. */
   readonly weight?: number | undefined;
 }
