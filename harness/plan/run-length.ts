@@ -1,5 +1,6 @@
 /** The length of a run that has no `--time`, and the `--time` that would be long enough. */
-import type { AnyDeclaration, Setting } from '../../impl/protocol.ts';
+import { type AnyDeclaration, type Data, type Setting, settingsOf } from '../../impl/protocol.ts';
+import { faultFreeConditions } from '../model/claims/conditions.ts';
 import { UserError } from '../model/errors.ts';
 import type { PlanCatalog } from './check-plan.ts';
 import { type ShortWindow, shortWindows } from './check-windows.ts';
@@ -14,21 +15,48 @@ const GROWTH = 1.15;
 
 const roundUp = (ms: number, stepMs = ms > 180_000 ? 60_000 : 5000): number => Math.ceil(ms / stepMs) * stepMs;
 
-/** Scales the length that suits a subject's usual profile to the other one, by the median ratio of its timeouts. */
-export function timeInProfile(
-  usualMs: number,
-  profile: Profile,
-  protocols: readonly AnyDeclaration[],
-  startMs = 0,
-): number {
+/** Returns by how much the quick profile shortens a typical timeout, or 1. */
+function timeoutRatio(protocols: readonly AnyDeclaration[]): number {
   const ratios = protocols
     .flatMap(({ settings }) => Object.values<Setting<unknown>>(settings))
     .flatMap((setting) => (setting.unit === 'ms' ? Number(setting.default) / Number(setting.quick) : []))
     .filter((ratio) => ratio > 1)
     .sort((a, b) => a - b);
-  const median = ratios[Math.floor(ratios.length / 2)];
-  if (median === undefined) return usualMs;
-  const factor = Math.min(MAX_FACTOR, median);
+  return ratios[Math.floor(ratios.length / 2)] ?? 1;
+}
+
+/** Returns the longest bound without faults, or 0 if it depends on more than settings and size. */
+function longestBoundMs(protocol: AnyDeclaration, profile: Profile, members: number): number {
+  const settings = settingsOf<Record<string, Data>>(protocol.settings, profile);
+  try {
+    const { detectionMs = 0, convergenceMs = 0 } = protocol.bounds(settings, faultFreeConditions(members));
+    return Math.max(detectionMs, convergenceMs);
+  } catch {
+    // If it also fails with the plan's conditions, planning reports that.
+    return 0;
+  }
+}
+
+/** Returns by how much the quick profile shortens the bounds, through settings of any unit, or 1. */
+function boundRatio(protocols: readonly AnyDeclaration[], members: number): number {
+  const longestIn = (profile: Profile) => Math.max(...protocols.map((one) => longestBoundMs(one, profile, members)));
+  const [real, quick] = [longestIn('default'), longestIn('quick')];
+  return quick > 0 && real > quick ? real / quick : 1;
+}
+
+/**
+ * Scales the length that suits a subject's usual profile to the other one. Bounds may shrink less than the timeouts,
+ * since they allow for the worst case.
+ */
+export function timeInProfile(
+  usualMs: number,
+  profile: Profile,
+  protocols: readonly AnyDeclaration[],
+  members: number,
+  startMs = 0,
+): number {
+  const factor = Math.min(MAX_FACTOR, Math.max(timeoutRatio(protocols), boundRatio(protocols, members)));
+  if (factor === 1) return usualMs;
   if (profile === 'default') return roundUp(usualMs * factor);
   return Math.min(usualMs, roundUp(Math.max(MIN_TIME_MS + startMs, usualMs / factor)));
 }

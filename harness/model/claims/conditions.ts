@@ -66,6 +66,22 @@ export function conditionsOf(plan: Plan, cluster: string): Conditions {
   };
 }
 
+/** Returns the conditions of a real cluster without faults or load, for use before there is a plan. */
+export const faultFreeConditions = (n: number): Conditions => ({
+  n,
+  roster: Array.from({ length: n }, (_, index) => `n${index + 1}`),
+  byzantine: [],
+  livesLost: [],
+  effects: [],
+  kinds: [],
+  timerDrift: 0,
+  wallErrorMs: 0,
+  linkLatencyMs: LOOPBACK_LATENCY_MS,
+  schedulingMs: SCHEDULING_MS,
+  nameBytes: textBytes(`n${n}`),
+  load: new Map(),
+});
+
 /** Returns the conditions for part of a run. `plan` contains only the faults that are active in that part. */
 export function conditionsWithin(overall: Conditions, plan: PlanWithoutOps): Conditions {
   return { ...overall, ...faultConditions(plan) };
