@@ -19,6 +19,7 @@ test('the written file passes with other seeds, and results stay out of git', { 
       .map(({ name }) => name),
   ).toEqual(['steady', 'partition', 'crash']);
   expect(readSuite().scenarios.at(-1)).toMatchObject({ name: 'upgrade', slos: [], expect: [] });
+  expect(readSuite().timeLimitMs).toBe(600_000);
   expect(readSection('capacity').options).toHaveProperty('members');
   const quiet = { log: () => undefined, onRun: () => undefined };
   expect(await runSuite(readSuite(), { seed: '2', ...quiet })).toMatchObject({ exitCode: 0 });
@@ -38,7 +39,11 @@ test('an existing file is measured and left alone, and its failure is proposed f
   const [, page = ''] =
     /Failures that the runs met\n {2}split: .*?\(convergence\).*?report {2}(\S+)/s.exec(stdout) ?? [];
   expect(read(page)).toContain('INVALID');
-  const [scenario] = readSuite(/cp (\S+)/.exec(stdout)?.[1]).scenarios;
+  const {
+    scenarios: [scenario],
+    timeLimitMs,
+  } = readSuite(/cp (\S+)/.exec(stdout)?.[1]);
+  expect(timeLimitMs).toBe(600_000);
   expect(scenario?.expect).toContainEqual(
     expect.objectContaining({ property: 'convergence', reason: expect.stringMatching(/^REVIEW/) }),
   );
@@ -90,8 +95,17 @@ test('a project in a subdirectory is built first, and gets a workflow at the roo
     '--no-measure',
   );
   expect(result).toMatchObject({ code: 0 });
-  expect(parse(read('hearsay.yaml'))).toMatchObject({ protocol: './built.mjs', build: 'cp source.mjs built.mjs' });
-  const { defaults, steps } = parse(read('../../.github/workflows/hearsay-apps-a.yml')).jobs.scenario;
+  expect(parse(read('hearsay.yaml'))).toMatchObject({
+    timeLimit: '10m',
+    protocol: './built.mjs',
+    build: 'cp source.mjs built.mjs',
+  });
+  const {
+    defaults,
+    steps,
+    'timeout-minutes': minutes,
+  } = parse(read('../../.github/workflows/hearsay-apps-a.yml')).jobs.scenario;
+  expect(minutes).toBe(60);
   expect(defaults.run['working-directory']).toBe('apps/a');
   expect(steps).toContainEqual({ run: 'npm ci', 'working-directory': '.' });
 });

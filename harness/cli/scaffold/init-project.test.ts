@@ -51,6 +51,19 @@ test('an init with other flags, or after one that finished, starts anew', async 
   }
 });
 
+test.each([
+  ['', 'timeLimit: 10m'],
+  ['timeLimit: 2h\n', 'timeLimit: 2h'],
+  ['sloBudget: 20m\n', undefined],
+])('with %j, init makes all its runs, and proposes %s', async (budget, proposed) => {
+  enterProject({ 'hearsay.yaml': budget + SUITE });
+  expect(await init('--runs 3 --seed 1')).toBe(0);
+  const text = readFileSync(join(directories()[0] ?? '', 'proposed.yaml'), 'utf8');
+  expect(text).toContain('in 3 runs');
+  expect(/^timeLimit.*/m.exec(text)?.[0]).toBe(proposed);
+  expect(readFileSync('hearsay.yaml', 'utf8')).toBe(budget + SUITE);
+});
+
 test('names the Compose file of a directory that has nothing else', async () => {
   enterProject({ 'compose.yaml': 'services: { app: { image: app } }' });
   await expect(chooseInitSubject({ cluster: 'netns' }, undefined)).rejects.toThrow(/compose\.yaml.*--image/);

@@ -79,10 +79,10 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
     const workloads = options.workload === undefined ? checkedWorkloads(subject) : String(options.workload).split(',');
     const textWith = (scenarios: StandardScenarios) =>
       newSuiteText({ options, build, scenarios, workloads, packageDir: packageDir() });
-    const workflow = await workflowFor(subject, options, build);
     if (measure === undefined) io.stdout.write(leftOutText(unmeasured));
     const measured =
       measure && (await measureDraft({ path: SUITE_FILE, standard, textWith }, { ...measure, builds }, io));
+    const workflow = await workflowFor(subject, options, build, measured?.limitMs);
     const hasWorkflow = existsSync(workflow.path);
     writeNewFiles(
       [

@@ -6,10 +6,11 @@ import { unfinishedDirectory } from '../../gates/runner/resumable-directory.ts';
 import { parseSuite } from '../../gates/suite/file/read-suite.ts';
 import { writeSuiteFiles } from '../../gates/suite/output/suite-files.ts';
 import { type Alternatives, firstOf, type StandardScenarios } from '../../gates/suite/proposal/alternatives.ts';
+import { DEFAULT_LIMIT_MS, type Fit } from '../../gates/suite/proposal/fit.ts';
 import { measureSuite } from '../../gates/suite/proposal/measure.ts';
 import { type Proposal, REVIEW } from '../../gates/suite/proposal/propose.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
-import { withoutUnmetSlos, withProposals } from '../../gates/suite/proposal/suite-text.ts';
+import { limitText, withoutUnmetSlos, withProposals, withTimeLimit } from '../../gates/suite/proposal/suite-text.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
 import type { SuiteResult } from '../../gates/suite/suite.ts';
 import { digestOf } from '../../model/canonical-json.ts';
@@ -17,6 +18,7 @@ import { UserError } from '../../model/errors.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { expectationLabel } from '../../model/results/expectation.ts';
 import { FILES } from '../../run/store/store.ts';
+import { plural } from '../../util/format.ts';
 import { shellQuote } from '../../util/shell-quote.ts';
 import type { CliIo } from '../common/io.ts';
 import { suiteProgress } from '../common/suite-progress.ts';
@@ -44,7 +46,7 @@ export async function measureDraft(
 ) {
   const draft = textWith(firstOf(standard));
   const suite = parseSuite(draft, path);
-  io.stderr.write('measuring; a real system takes five to ten minutes on two idle cores, and less with --runs 3\n');
+  io.stderr.write('measuring; a real system takes about five minutes on two idle cores, and less with --runs 3\n');
   // Only the same file with the same flags goes on. Runs of another build are replaced.
   const kind = `init ${digestOf([draft, options.runs ?? null, options.seed ?? null])}`;
   const out = unfinishedDirectory(kind);
@@ -54,6 +56,7 @@ export async function measureDraft(
     proposals: all,
     shared,
     chosen,
+    fit,
   } = await measureSuite(standard, (each) => parseSuite(textWith(each), path), {
     ...options,
     ...suiteProgress(io),
@@ -79,15 +82,28 @@ export async function measureDraft(
   const added = new Map([...proposals].filter(isStandard));
   const kept = textWith({ ...chosen, ...leftOut });
   const proposed = withProposals(kept, parseSuite(kept, path), proposals, shared);
-  const text = withoutUnmetSlos(proposed, parseSuite(proposed, path), added);
+  const unlimited = withoutUnmetSlos(proposed, parseSuite(proposed, path), added);
+  // A file cannot have both kinds of budget.
+  const hasSloBudget = suite.scenarios.some(({ sloBudgetMs }) => sloBudgetMs !== undefined);
+  const text = hasSloBudget || fit.limitMs === suite.timeLimitMs ? unlimited : withTimeLimit(unlimited, fit.limitMs);
   await writeSuiteFiles(result);
   const copy = join(result.dir, 'proposed.yaml');
   io.stdout.write(
-    `\n${discoveriesText(result)}${proposalsText(new Map([['all scenarios', { slos: shared, expect: [], notes: [] }], ...proposals]))}${leftOutText(leftOut)}report: ${join(result.dir, FILES.report)}\n`,
+    `\n${discoveriesText(result)}${proposalsText(new Map([['all scenarios', { slos: shared, expect: [], notes: [] }], ...proposals]))}${leftOutText(leftOut)}${hasSloBudget ? '' : fitText(fit, suite.timeLimitMs)}report: ${join(result.dir, FILES.report)}\n`,
   );
   writeNewFiles([{ path: copy, text }], io);
   const isReady = [...proposals.values()].every(({ problem }) => problem === undefined);
-  return { text, copy, kept, added, exitCode: exitCodeFor({ unknown: !isReady }) };
+  return { text, limitMs: fit.limitMs, copy, kept, added, exitCode: exitCodeFor({ unknown: !isReady }) };
+}
+
+const minutes = (ms: number): string => plural(Math.ceil(ms / 60_000), 'minute');
+
+function fitText({ limitMs, expectedMs, requiredMs, longestRunMs }: Fit, wantedMs = DEFAULT_LIMIT_MS): string {
+  const why =
+    limitMs > wantedMs
+      ? `${limitText(wantedMs)} is too short on this machine: the runs that a pass needs take about ${minutes(requiredMs)}, and the longest ${minutes(longestRunMs)}`
+      : `a test with --against takes about ${minutes(Math.min(limitMs, expectedMs))} on this machine`;
+  return paragraphs(`timeLimit: ${limitText(limitMs)}; ${why}`);
 }
 
 /** Returns a short command that shows whether the subject works. */

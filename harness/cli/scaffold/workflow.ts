@@ -7,6 +7,7 @@ import { installedPrefix, portablePath } from '../../app/execution/self-command.
 import { DISPOSABLE_VARIABLE } from '../../app/revisions/containers/refusal.ts';
 import { isAdapter } from '../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
+import { DEFAULT_LIMIT_MS } from '../../gates/suite/proposal/fit.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { shellQuote } from '../../util/shell-quote.ts';
 import { SUDO_WITH_VARIABLES } from '../common/sudo.ts';
@@ -84,7 +85,15 @@ async function setUpSteps({ only }: Subject, options: Options, build: string | u
   return { steps, installSteps, gaps };
 }
 
-export async function workflowFor(subject: Subject, options: Options, build: string | undefined): Promise<Workflow> {
+/** For what the time limit leaves out: the installation, and both builds. */
+const SET_UP_MINUTES = 50;
+
+export async function workflowFor(
+  subject: Subject,
+  options: Options,
+  build: string | undefined,
+  limitMs = DEFAULT_LIMIT_MS,
+): Promise<Workflow> {
   const cluster =
     options.cluster === undefined || options.cluster === 'auto' ? subject.defaults.cluster : options.cluster;
   const { steps, installSteps, gaps } = await setUpSteps(subject, options, build, cluster);
@@ -176,7 +185,7 @@ jobs:
 
   scenario:
     needs: plan
-    ${runner(90)}
+    ${runner(Math.ceil(limitMs / 60_000) + SET_UP_MINUTES)}
     strategy:
       fail-fast: false
       matrix:

@@ -3,27 +3,37 @@
 import { addTo } from '../../../../impl/primitives/entries.ts';
 import { InterruptedError } from '../../../model/errors.ts';
 import type { Plan } from '../../../model/plan.ts';
-import { repeatsFault } from '../../../model/plans/steps.ts';
+import { checksIn, repeatsFault } from '../../../model/plans/steps.ts';
 import { EXIT, type RunVerdict } from '../../../model/verdict.ts';
 import { withDefaultReadBack } from '../../../plan/read-back.ts';
 import { VARIANT_COUNT } from '../../../plan/variants.ts';
+import { concurrencyOf } from '../../runner/arm.ts';
 import type { PlannedScenario } from '../plan-scenario.ts';
 import { runSuite, type SuiteOptions } from '../run-suite.ts';
 import type { Outcome, Scenario, Suite, SuiteResult } from '../suite.ts';
 import { type Alternative, type Alternatives, firstOf, rejectionOf, type StandardScenarios } from './alternatives.ts';
+import { clustersAtOnce, timesOf, upgradeCosts, wallMsOf } from './costs.ts';
+import { type Cost, type Fit, fitToLimit, type SloPercent } from './fit.ts';
 import { boundsOf } from './pace.ts';
 import { type MeasuredScenario, type Proposal, propose, proposeShared, unmetSlos } from './propose.ts';
+import { MIN_RECOVERIES } from './propose-recoveries.ts';
 import { kindOfScenario, type ProposedSlo } from './propose-slos.ts';
+import { countsOf, withCount } from './standard-steps.ts';
 
 /** A host carries far fewer clusters of containers at once. */
 export const MEASURED_RUNS = { processes: 10, containers: 5 } as const;
+
+/** For an SLO on recoveries, however few a cluster has. */
+const MAX_CLUSTERS = 5;
 
 export interface Measured {
   readonly result: SuiteResult;
   readonly proposals: ReadonlyMap<string, Proposal>;
   /** The thresholds for all scenarios. */
   readonly shared: readonly ProposedSlo[];
+  /** With the repetitions of `fit`. */
   readonly chosen: StandardScenarios;
+  readonly fit: Fit;
 }
 
 /** A scenario of the user's, or one alternative of a standard scenario. */
@@ -52,7 +62,7 @@ export async function measureSuite(
   const chosen = { ...firstOf(standard) };
   const suite = suiteWith(chosen);
   const [sides, runs] = [new Map<string, PlannedScenario['after']>(), new Map<string, RunVerdict[]>()];
-  const errors = new Map<string, string>();
+  const [errors, wallsMs] = [new Map<string, string>(), new Map<string, number[]>()];
   let attempts = suite.scenarios
     .filter(({ upgrade }) => upgrade === undefined)
     .map((scenario): Attempt => {
@@ -89,7 +99,11 @@ export async function measureSuite(
       .map((each) => ({ ...each.scenario, name: labelOf(each), slos: [], sharedSlos: [] }));
 
   const result = await runSuite(
-    { ...suite, scenarios: pending(attempts.filter(({ alternatives }) => !alternatives[0]?.runsLast)) },
+    {
+      ...suite,
+      timeLimitMs: undefined,
+      scenarios: pending(attempts.filter(({ alternatives }) => !alternatives[0]?.runsLast)),
+    },
     {
       ...options,
       runs: count,
@@ -105,6 +119,7 @@ export async function measureSuite(
       },
       onRun(verdict, position) {
         addTo(runs, position.scenario, verdict);
+        for (const ms of wallMsOf(verdict)) addTo(wallsMs, position.scenario, ms);
         options.onRun(verdict, position);
       },
       moreScenarios(outcomes) {
@@ -117,11 +132,38 @@ export async function measureSuite(
       },
     },
   );
+  const proposalOf = (attempt: Attempt, sloPercent?: SloPercent): Proposal => {
+    const { runs, plan } = measuredOf(attempt);
+    return propose(runs, plan, { getsSlos: getsSlos(attempt), bounds: boundsOf(sideOf(attempt)), sloPercent });
+  };
+  const costs = attempts.map((attempt): Cost => {
+    const [own, { name, slos }] = [measuredOf(attempt), attempt.scenario];
+    const { usual, counts } = repetitionsOf(attempt, own.plan);
+    const hasSlos = slos.length + proposalOf(attempt).slos.length > 0;
+    return {
+      name,
+      usual,
+      counts,
+      kind: hasSlos ? (repeatsFault(own.plan) ? 'recoveries' : 'runs') : 'other',
+      hasStrictSlo: kindOfScenario(own.plan) === 'partition',
+      ...timesOf(own.runs, wallsMs.get(labelOf(attempt)) ?? [], usual),
+      atOnce: clustersAtOnce(own, concurrencyOf(sideOf(attempt).target, options.parallel)),
+    };
+  });
+  const fit = fitToLimit(
+    [...costs, ...suite.scenarios.flatMap((each) => upgradeCosts(each, costs))],
+    suite.timeLimitMs,
+  );
+  for (const [name, count] of fit.repetitions) {
+    const own = chosen[name];
+    if (typeof own === 'object' && own.steps !== undefined)
+      chosen[name] = { ...own, steps: withCount(own.steps, count) };
+  }
   const proposals = new Map<string, Proposal>();
   for (const attempt of attempts) {
     const { name, sharedSlos } = attempt.scenario;
     const own = measuredOf(attempt);
-    const proposal = propose(own.runs, own.plan, { getsSlos: getsSlos(attempt), bounds: boundsOf(sideOf(attempt)) });
+    const proposal = proposalOf(attempt, fit.sloPercent);
     proposals.set(name, {
       ...proposal,
       problem: errors.get(labelOf(attempt)) ?? proposal.problem,
@@ -129,7 +171,14 @@ export async function measureSuite(
       unmet: unmetSlos(sharedSlos, own, proposal),
     });
   }
-  return { result, proposals, shared: proposeShared(attempts.map(measuredOf)), chosen };
+  return { result, proposals, shared: proposeShared(attempts.map(measuredOf)), chosen, fit };
+}
+
+/** A scenario of the user's keeps its repetitions. */
+function repetitionsOf({ scenario, alternatives: [first] }: Attempt, plan: Plan): Pick<Cost, 'usual' | 'counts'> {
+  if (first !== undefined) return countsOf(scenario.name, first.options.steps);
+  const usual = Math.max(1, checksIn(plan));
+  return { usual, counts: [usual] };
 }
 
 /** A cluster that repeats its fault is worth several runs, and a scenario without SLOs must only show that it works. */
@@ -138,7 +187,10 @@ function runsOf(attempt: Attempt, plan: Plan, count: number): number {
   if (plan.variant !== undefined) return Math.max(count, VARIANT_COUNT);
   if (plan.steps === undefined && attempt.rejections.length > 0) return count;
   if (!getsSlos(attempt)) return Math.ceil(count / 5);
-  return repeatsFault(plan) ? Math.max(2, Math.ceil(count / 3)) : count;
+  if (!repeatsFault(plan)) return count;
+  // One cluster is spare, since a run that is overloaded or unknown does not count.
+  const forRecoveries = Math.min(MAX_CLUSTERS, Math.ceil(MIN_RECOVERIES / Math.max(1, checksIn(plan))) + 1);
+  return Math.max(2, Math.ceil(count / 3), forRecoveries);
 }
 
 /** Ends a run at the first fault that the subject does not detect, instead of waiting in vain in each repetition. */

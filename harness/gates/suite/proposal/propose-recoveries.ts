@@ -2,18 +2,20 @@
 import type { Bounds } from '../../../../impl/protocol.ts';
 import type { Measurements } from '../../../model/results/measurements.ts';
 import type { RecoveryMetric } from '../../../model/results/recoveries.ts';
+import type { SloPercent } from './fit.ts';
 import { MIN_RECOVERY_MS, type OmittedSlo, type ProposedSlo, rangeOf, roundUp, timeText } from './propose-slos.ts';
 
 /** Fewer say too little about the slowest tenth. */
-const MIN_RECOVERIES = 20;
-/** Above the slowest recovery, because a single miss doubles the clusters that a test needs. */
+export const MIN_RECOVERIES = 20;
+/** Above the slowest recovery, because a gate sees several times as many recoveries as were measured. */
 const HEADROOM = 2;
 
-/** Convergence after a partition gets the higher percentage, which takes more clusters to show. */
+/** Convergence after a partition gets `percent`, of which 95 takes more clusters. */
 export function proposeRecoveries(
   fault: 'partition' | 'crash',
   runs: readonly Measurements[],
   { convergenceMs, detectionMs }: Bounds,
+  percent: SloPercent = 95,
 ): (ProposedSlo | OmittedSlo)[] {
   if (fault === 'crash')
     return [
@@ -22,7 +24,7 @@ export function proposeRecoveries(
     ];
   // A subject that does not converge may still have to serve again.
   const hasConvergence = timesOf('convergence_ms', runs).length > 0;
-  return proposeOne(hasConvergence ? 'convergence_ms' : 'recovery_ms', 95, runs, convergenceMs);
+  return proposeOne(hasConvergence ? 'convergence_ms' : 'recovery_ms', percent, runs, convergenceMs);
 }
 
 const timesOf = (name: RecoveryMetric, runs: readonly Measurements[]) =>

@@ -11,6 +11,7 @@ import { expectableViolationsOf, verdictExpecting } from '../../../slo/expectati
 import { MultiRunEvaluator, type SloOverRuns } from '../../../slo/over-runs.ts';
 import { parseSlo, type Slo, UNKNOWN_RUNS } from '../../../slo/slo-file.ts';
 import { plural } from '../../../util/format.ts';
+import type { SloPercent } from './fit.ts';
 import { proposeZeros } from './propose-amounts.ts';
 import { proposeRecoveries } from './propose-recoveries.ts';
 import { CANDIDATES, kindOfScenario, MIN_RUNS, type OmittedSlo, type ProposedSlo, proposeSlo } from './propose-slos.ts';
@@ -49,11 +50,12 @@ interface Wanted {
   readonly getsSlos?: boolean;
   /** No threshold exceeds these. */
   readonly bounds?: Bounds;
+  readonly sloPercent?: SloPercent | undefined;
 }
 
 /** `plan` is that of any of the runs. */
 export function propose(measured: readonly RunVerdict[], plan: Plan, wanted: Wanted = {}): Proposal {
-  const { getsSlos = true, bounds = {} } = wanted;
+  const { getsSlos = true } = wanted;
   const expect = expectationsFor(measured);
   const runs = measured.map((run) => verdictExpecting(run, expect));
   const counted = runs.filter((run) => run.isOverloaded !== true);
@@ -66,7 +68,7 @@ export function propose(measured: readonly RunVerdict[], plan: Plan, wanted: Wan
 
   const slos: ProposedSlo[] = [];
   const notes = counted.length < runs.length ? [`${overloaded}, which are left out`] : [];
-  for (const slo of getsSlos ? thresholdsFor(valid, plan, bounds) : []) {
+  for (const slo of getsSlos ? thresholdsFor(valid, plan, wanted) : []) {
     if ('reason' in slo) notes.push(`no SLO on ${slo.name}: ${slo.reason}`);
     else slos.push(slo);
   }
@@ -76,10 +78,11 @@ export function propose(measured: readonly RunVerdict[], plan: Plan, wanted: Wan
   return { slos, expect, notes, problem: invalid ?? (isUnknownRare ? undefined : unknown) };
 }
 
-function thresholdsFor(valid: readonly RunVerdict[], plan: Plan, bounds: Bounds): (ProposedSlo | OmittedSlo)[] {
+function thresholdsFor(valid: readonly RunVerdict[], plan: Plan, wanted: Wanted): (ProposedSlo | OmittedSlo)[] {
+  const { bounds = {}, sloPercent } = wanted;
   const kind = kindOfScenario(plan);
   if (kind === undefined) return [];
-  if (kind !== 'steady' && repeatsFault(plan)) return proposeRecoveries(kind, valid, bounds);
+  if (kind !== 'steady' && repeatsFault(plan)) return proposeRecoveries(kind, valid, bounds, sloPercent);
   const isSimulated = valid.every(({ cluster }) => cluster === 'sim');
   return CANDIDATES[kind]
     .flatMap((each) => proposeSlo(each, valid, isSimulated, bounds) ?? [])

@@ -5,6 +5,31 @@ import type { Pace } from './pace.ts';
 /** Enough for several rounds of an election. */
 const FAILOVER_PERIODS = 20;
 
+/** The repetitions among which a time limit chooses, beside those below. The fewest have each shape and three checks. */
+const COUNTS: Readonly<Record<string, readonly number[]>> = {
+  partition: [10, 15],
+  bridge: [4, 5],
+  'brief-isolation': [6, 8, 12],
+  connections: [6],
+  crash: [3, 9, 12],
+  'clock-skew': [3, 8, 12],
+  'rolling-restart': [2, 6, 8, 12],
+  'join-leave': [4],
+};
+
+const isRepeat = (step: Step): step is Step & { readonly repeat: number } =>
+  typeof step === 'object' && 'repeat' in step;
+
+/** Returns the repetitions that a standard scenario has, and those that it may have. */
+export function countsOf(name: string, steps: readonly Step[] = []): { usual: number; counts: number[] } {
+  const usual = steps.find(isRepeat)?.repeat ?? 1;
+  const others = steps.some(isRepeat) ? (COUNTS[name.replace(/^repeated-/, '')] ?? []) : [];
+  return { usual, counts: [usual, ...others].sort((a, b) => a - b) };
+}
+
+export const withCount = (steps: readonly Step[], repeat: number): Step[] =>
+  steps.map((step) => (isRepeat(step) ? { ...step, repeat } : step));
+
 const time = (ms: number): string => (ms > 0 && ms < 1000 ? `${Math.ceil(ms)}ms` : `${Math.round(ms / 100) / 10}s`);
 const range = (unitMs: number, from: number, to: number): string => `${time(from * unitMs)}..${time(to * unitMs)}`;
 
@@ -31,7 +56,7 @@ export function partitions(pace: Pace): Step[] {
     // An isolated member can take longer to give up on all others than they take to give up on it.
     [{ partition: 'one' }, noticed(pace), { sleep: range(pace.periodMs, 1, 3) }],
   );
-  return [repeated(15, pace.longestPeriodMs, shapes, 'heal')];
+  return [repeated(5, pace.longestPeriodMs, shapes, 'heal')];
 }
 
 /** Followers may send nothing to each other, so the link that is cut is one of the leader's. */
@@ -40,17 +65,18 @@ export function bridges({ periodMs, role }: Pace): Step[] {
   // Only the warnings that the old build logs at all are compared by rate, so one isolation shows them. It has no
   // `check`, since one recovery in each cluster would take many clusters to compare.
   const isolation = { partition: 'one', for: time(periodMs) };
-  return [repeated(5, periodMs / 2, { partition, for: time(5 * periodMs) }), isolation];
+  return [repeated(3, periodMs / 2, { partition, for: time(5 * periodMs) }), isolation];
 }
 
 export const isolations = ({ role, shortestTimeoutMs }: Pace): Step[] => [
-  repeated(12, shortestTimeoutMs, { partition: role, for: range(shortestTimeoutMs, 0.6, 1.2) }),
+  repeated(4, shortestTimeoutMs, { partition: role, for: range(shortestTimeoutMs, 0.6, 1.2) }),
 ];
 
+/** The long fault comes twice, since members that connect only at times may miss one. */
 export function brokenConnections({ periodMs }: Pace): Step[] {
   const brief = (tcpFault: string): Step => ({ tcpFault, for: time(periodMs / 2) });
   return [
-    repeated(6, periodMs / 2, inTurn({ tcpFault: true, for: time(4 * periodMs) }, brief('reset,3'), brief('flap'))),
+    repeated(4, periodMs / 2, inTurn({ tcpFault: true, for: time(4 * periodMs) }, brief('reset,3'), brief('flap'))),
   ];
 }
 
@@ -66,7 +92,7 @@ export function crashes(pace: Pace, awaitsFailover = false): Step[] {
     // Peers back off from a member that stays down.
     [{ kill: 'one' }, noticed(pace), { sleep: range(periodMs, 1, 3) }],
   );
-  return [repeated(12, periodMs, kinds, 'heal')];
+  return [repeated(6, periodMs, kinds, 'heal')];
 }
 
 export const hostFailures = (pace: Pace): Step[] => [
@@ -88,18 +114,18 @@ export function secondFaults(pace: Pace): Step[] {
 
 export function clockSkews({ periodMs }: Pace): Step[] {
   const skews = ['+500ms', '-500ms'].map((clockSkew) => ({ clockSkew, at: 'one', for: range(periodMs, 0.2, 1) }));
-  return [repeated(12, periodMs / 4, inTurn(...skews))];
+  return [repeated(4, periodMs / 4, inTurn(...skews))];
 }
 
 /** The holder of a role has more to do when it stops. Only the rollout goes on as soon as a member is ready. */
 export function restarts({ periodMs, role }: Pace, hasNewAddresses: boolean): Step[] {
   const stop = (kind: keyof FaultStep): Step => ({ [kind]: role ?? 'one', for: range(periodMs, 0.1, 0.5) });
   const each = hasNewAddresses ? inTurn(stop('restart'), stop('replace')) : stop('restart');
-  return [repeated(role === undefined ? 6 : 12, periodMs / 2, each), { rollout: 'same-address' }, 'check'];
+  return [repeated(4, periodMs / 2, each), { rollout: 'same-address' }, 'check'];
 }
 
 const leaves = ({ periodMs }: Pace): Step =>
-  repeated(4, periodMs / 2, { leave: 'guest', for: range(periodMs, 0.1, 1) });
+  repeated(3, periodMs / 2, { leave: 'guest', for: range(periodMs, 0.1, 1) });
 
 export const rejoins = (pace: Pace): Step[] => [{ pick: `one except ${pace.firstMember}`, as: 'guest' }, leaves(pace)];
 

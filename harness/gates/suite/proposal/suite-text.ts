@@ -5,6 +5,7 @@ import { wrapped } from '../../../app/text/terminal-text.ts';
 import { thresholdsByName } from '../../../slo/slo-file.ts';
 import type { Scenario, Suite } from '../suite.ts';
 import { type StandardScenarios, supportedOf } from './alternatives.ts';
+import { DEFAULT_LIMIT_MS } from './fit.ts';
 import { layOut } from './lay-out.ts';
 import { type Proposal, REVIEW } from './propose.ts';
 import { ZERO_COMMENT } from './propose-amounts.ts';
@@ -25,6 +26,10 @@ export const FORMAT = { lineWidth: 0, flowCollectionPadding: false } as const;
 /** Tells the comments that the next measurement replaces from the user's. */
 const NOTE = ' init: ';
 
+const LIMIT_COMMENT = 'A test ends within this time, not counting the builds.';
+
+export const limitText = (ms: number): string => (ms % 60_000 === 0 ? `${ms / 60_000}m` : `${ms / 1000}s`);
+
 const oneLine = (text: string): string => text.replace(/[\s\p{Cc}]+/gu, ' ');
 
 export interface NewSuite {
@@ -43,6 +48,7 @@ export function newSuiteText({ options, build, scenarios, workloads = [], packag
     {
       build,
       ...options,
+      timeLimit: limitText(DEFAULT_LIMIT_MS),
       acceptOldFailures: options.system !== undefined || undefined,
       scenarios: supportedOf(scenarios),
       capacity:
@@ -58,9 +64,8 @@ export function newSuiteText({ options, build, scenarios, workloads = [], packag
       options.profile === 'quick'
         ? ['Timeouts are shortened. For the real ones, write production and measure again.']
         : [],
-    acceptOldFailures: [
-      'With --against, a violation that the old build sometimes has too counts as expected. SLOs still apply.',
-    ],
+    timeLimit: [LIMIT_COMMENT],
+    acceptOldFailures: ['With --against, a failure is repeated on both builds, and a known or flaky one passes.'],
     scenarios: [
       `Run them: ${installedPrefix()} test`,
       `Measure them again, and get new thresholds: ${installedPrefix()} init`,
@@ -80,6 +85,19 @@ export function newSuiteText({ options, build, scenarios, workloads = [], packag
     key.spaceBefore = isMap(value);
   }
   layOut(document);
+  return document.toString(FORMAT);
+}
+
+/** A new key stands before the scenarios. */
+export function withTimeLimit(text: string, ms: number): string {
+  const document = parseDocument(text.replace(/\r\n?/g, '\n'), { merge: true });
+  const root = document.contents as YAMLMap<Scalar<string>>;
+  if (root.has('timeLimit')) document.set('timeLimit', limitText(ms));
+  else {
+    const key = Object.assign(new Scalar('timeLimit'), { commentBefore: ` ${LIMIT_COMMENT}` });
+    const place = root.items.findIndex((item) => item.key.value === 'scenarios');
+    root.items.splice(place, 0, new Pair(key, new Scalar(limitText(ms))));
+  }
   return document.toString(FORMAT);
 }
 
