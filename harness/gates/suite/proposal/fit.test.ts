@@ -33,6 +33,21 @@ test.each([
   expect([limitMs / MINUTE, sloPercent, counts]).toEqual(fit);
 });
 
+test('cheap repetitions are added although the whole schedule exceeds three quarters of the limit', () => {
+  const quick: Cost = {
+    name: 'quick',
+    kind: 'other',
+    fixedMs: 100_000,
+    repetitionMs: 1400,
+    usual: 4,
+    counts: [4, 8, 12],
+    atOnce: 14,
+  };
+  const { expectedMs, repetitions } = fitToLimit([...costsOf(18), quick]);
+  expect(expectedMs).toBeGreaterThan(7.5 * MINUTE);
+  expect(repetitions.get('quick')).toBe(8);
+});
+
 test('the estimate counts the runs of both builds, and one finding', () => {
   const cost: Cost = {
     name: 'a',

@@ -88,11 +88,12 @@ export function fitToLimit(costs: readonly Cost[], wantedMs = DEFAULT_LIMIT_MS):
     const next = cost.counts.find((each) => each > count);
     if (next === undefined || runMs(cost, next) > FRACTION.run * limitMs) return [];
     const [more, ms] = [new Map([...counts, [cost, next]]), next * cost.repetitionMs];
-    const isWanted = next <= cost.usual || ms <= CHEAP_MS;
-    // The recoveries that SLOs count are worth more than further runs of the other scenarios.
-    const isWhole = cost.kind !== 'recoveries' || next > cost.usual;
-    const isAffordable = scheduleMs(more, sloPercent, isWhole) <= FRACTION[isWanted ? 'usual' : 'spare'] * limitMs;
-    return isAffordable ? [{ more, rank: next <= cost.usual ? 0 : 1, ms }] : [];
+    const isUsual = next <= cost.usual;
+    // These are worth more than the further runs of the scenarios without SLOs.
+    const comesFirst = ms <= CHEAP_MS || (isUsual && cost.kind === 'recoveries');
+    const fraction = isUsual || comesFirst ? FRACTION.usual : FRACTION.spare;
+    const isAffordable = scheduleMs(more, sloPercent, !comesFirst) <= fraction * limitMs;
+    return isAffordable ? [{ more, rank: isUsual ? 0 : 1, ms }] : [];
   };
   for (;;) {
     const [best] = [...counts].flatMap(raised).sort((a, b) => a.rank - b.rank || a.ms - b.ms);
