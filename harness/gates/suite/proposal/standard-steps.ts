@@ -17,7 +17,7 @@ const COUNTS: Readonly<Record<string, readonly number[]>> = {
   'join-leave': [4],
 };
 
-const isRepeat = (step: Step): step is Step & { readonly repeat: number } =>
+const isRepeat = (step: Step): step is Extract<Step, { readonly steps: unknown }> =>
   typeof step === 'object' && 'repeat' in step;
 
 /** Returns the repetitions that a standard scenario has, and those that it may have. */
