@@ -21,7 +21,7 @@ my $config = attribute(1, pack 'CCn', 1, 0, 2) . attribute(2, pack 'NC', 28, 2) 
 syswrite $kernel, pack('LSSLLCCn', 20 + length $config, 3 << 8 | 2, 5, 0, 0, 0, 0, $queue) . $config or die "netlink: $!\n";
 my ($messages, $reply) = ('', '');
 do {
-  $messages .= $reply; # A packet may precede the acknowledgement.
+  $messages .= $reply . "\0" x (-length($reply) & 3); # A packet may precede the acknowledgement.
   sysread $kernel, $reply, 4096 or die "netlink: $!\n";
 } until unpack('x4 S', $reply) == 2;
 $! = -unpack 'x16 l', $reply;
@@ -54,7 +54,11 @@ while (1) {
   next if $ready < 1;
   exit if vec $readable, fileno $program, 1;
   my $count = 0;
-  $count++ while $count < 512 && sysread $kernel, $messages, 512, length $messages;
+  while ($count < 512 && sysread $kernel, $messages, 512, my $start = length $messages) {
+    # The kernel does not pad a message that ends with a short packet, such as a last fragment of one byte.
+    $messages .= "\0" x (($start - length $messages) & 3);
+    $count++;
+  }
   substr $messages, 0, syswrite($program, $messages), '';
   # Waking up costs more than a packet does, so the next packets of a burst are left to gather.
   select undef, undef, undef, $GATHER_S if $TIMEOUT_S - $left < $GATHER_S && $count < 512;

@@ -13,6 +13,7 @@ import { programPath } from '../../host/program-path.ts';
 import type { InjectorReport } from '../../model/recorded/injector.ts';
 
 const FLOOD = `socket $s, 2, 2, 0; send $s, 'x', 0, pack 'S n C4 x8', 2, 9, split /\\./, $ARGV[0] for 1 .. $ARGV[1]`;
+const FRAGMENTED = `socket $s, 2, 2, 0; send $s, 'x' x 1473, 0, pack 'S n C4 x8', 2, 9, split /\\./, $ARGV[0]`;
 
 for (const mode of ['root', 'rootless'] as const)
   describe.skipIf(await netnsSkipReason(mode))(`the packet queue, ${mode}`, () => {
@@ -62,6 +63,14 @@ for (const mode of ['root', 'rootless'] as const)
       expect(Math.min(...arrived.map(({ tookMs }) => tookMs))).toBeGreaterThan(29.9);
       const reported = await delayBy(0);
       expect([total(reported, 'packets'), total(reported, 'dropped')]).toEqual([200, 0]);
+    });
+
+    it('goes on after a last fragment of one byte, whose message the kernel does not pad', async () => {
+      await delayBy(1);
+      await one.shell.run(['perl', '-e', FRAGMENTED, two.address], '');
+      await one.send(two, 5);
+      expect(await arrivals(5)).toHaveLength(5);
+      expect(total(await delayBy(0), 'packets')).toBe(7);
     });
 
     it('counts the wait before a packet was read as lateness, but not as work', async () => {
