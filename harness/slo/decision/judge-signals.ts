@@ -93,8 +93,9 @@ export function judgeSignals(signals: readonly Signal[], { comparisons, pairs, i
     const { figure, weight = 1, floors = [0, 0] } = signal;
     const [runs, isCount] = [runsOf(signal), signal.test === 'count'];
     const share = weight / Math.max(1, weights) / Math.max(MIN_COMPARISONS, comparisons);
+    const family = isCount ? 'counts' : isPrimary ? 'primary' : 'metrics';
     const margin = Math.max(figure.least, signal.margin * Math.abs(base));
-    const isSignificant = runs >= RUNS.toFail && p <= LEVELS.regression * share && Math.abs(rise) > margin;
+    const isSignificant = runs >= RUNS.toFail && p <= LEVELS.regression[family] * share && Math.abs(rise) > margin;
     const isWithinWait = Math.abs(rise) <= floors[rise > 0 ? 0 : 1];
     if (isSignificant && !isWithinWait)
       return { signal, shift, row: { ...row, change: rise > 0 ? 'worse' : 'better' } };
@@ -106,7 +107,7 @@ export function judgeSignals(signals: readonly Signal[], { comparisons, pairs, i
     }
     const isWorse = rise > margin && !isWithinWait;
     const isLarge = isWorse && rise > (isCount ? base : FAR_MARGINS * margin);
-    const doubt = Math.max(LEVELS.doubt * share, isCount ? LEVELS.countDoubt : 0);
+    const doubt = Math.max(LEVELS.doubt[family] * share, newFraction > 0.5 ? LEVELS.newEventDoubt : 0);
     const isFarWorse = (isLarge && runs >= RUNS.toDismiss && p <= doubt) || undefined;
     const isFinding =
       isFarWorse ||

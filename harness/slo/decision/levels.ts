@@ -2,12 +2,12 @@
 
 /** One-sided. */
 export const LEVELS = {
-  /** For each family: primary metrics, other metrics, counts, and logs. Its signals in all scenarios share it. */
-  regression: 0.015,
-  /** The same, for a change that is probably much worse. It keeps a gate from passing. */
-  doubt: 0.04,
-  /** Counts are discrete, and few of them can reach this at all, so it is not shared. */
-  countDoubt: 0.002,
+  /** The signals of one family in all scenarios share its level. Logs and leaders are families of counts. */
+  regression: { primary: 0.01, metrics: 0.003, counts: 0.01 },
+  /** Likewise, for a change that is probably much worse. It keeps a gate from passing. */
+  doubt: { primary: 0.05, metrics: 0.005, counts: 0.015 },
+  /** The same for an event that the old build never had. Few of them can reach it at all, so it is not shared. */
+  newEventDoubt: 0.002,
   /** A signal that is worse at this level gets more runs. */
   suspicion: { primary: 0.05, other: 0.005, large: 0.05 },
   /** The chance that the bound on one change is too low. A gate has several, and looks at them after each run. */
