@@ -17,7 +17,7 @@ const comparisons = Number(values.comparisons);
 const REPORT_EVERY = 10;
 
 function linesOf(rate: GateRate): string[] {
-  const { name, errors, firstLooks, medians } = rate;
+  const { name, errors, unprolonged, medians } = rate;
   const sizes = Object.keys(medians).map(
     (metric) =>
       `; ${metric} ${sizeOf(rate, metric)
@@ -25,7 +25,7 @@ function linesOf(rate: GateRate): string[] {
         .join(' → ')}`,
   );
   return [
-    `  ${name}: ${errors.paired.length} paired and ${errors.stored.length} stored wrong; ${firstLooks} ended at the first look${sizes.join('')}`,
+    `  ${name}: ${errors.paired.length} paired and ${errors.stored.length} stored wrong; ${unprolonged} ended with the planned runs${sizes.join('')}`,
     ...Object.entries(errors).flatMap(([design, lines]) => lines.map((line) => `    ${design}: ${line}`)),
   ];
 }

@@ -7,8 +7,8 @@ import { parseArgs } from 'node:util';
 import {
   type Event,
   eventRates,
-  PAIRING,
   type RepeatedService,
+  SCENARIOS,
 } from '../harness/gates/multi-run/event-rates.testkit.ts';
 import * as rates from '../harness/gates/multi-run/log-rates.testkit.ts';
 import { readCurrentSummary } from '../harness/gates/multi-run/read-summary.ts';
@@ -59,10 +59,10 @@ const CHANGES_OF_RATE: Record<string, Event[]> = {
 function printRepeated(service: RepeatedService): void {
   process.stdout.write(`${service.kinds} kinds, σ = ${service.sigma} between clusters\n`);
   for (const [title, changes] of Object.entries(CHANGES_OF_RATE)) {
-    const scenarios = changes.length === 0 ? gates * PAIRING.comparisons : gates;
+    const scenarios = changes.length === 0 ? gates * SCENARIOS : gates;
     const { failed, prolonged, meanPairs } = eventRates(service, changes, scenarios, `${values.seed} ${title}`);
     process.stdout.write(
-      `  ${title}: ${failed} of ${scenarios} scenarios failed, ${prolonged} prolonged; ${meanPairs.toFixed(1)} pairs\n`,
+      `  ${title}: ${failed} of ${scenarios} scenarios did not pass, ${prolonged} prolonged; ${meanPairs.toFixed(1)} pairs\n`,
     );
   }
 }

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PropertyResult, RunVerdict } from '../model/verdict.ts';
-import { decideCounts, testAnomalies } from './anomalies.ts';
+import { anomalySignals } from './decision/failure-signals.ts';
+import { judgeSignals } from './decision/judge-signals.ts';
 import { applyExpectations, expectationResults, verdictExpecting, violationsOf } from './expectations.ts';
 
 const KNOWN = { property: 'lost-writes', form: 'during-fault', reason: 'replication is asynchronous' };
@@ -87,7 +88,8 @@ it.each([
       const count = counts[run % counts.length] ?? 0;
       return { seed: `${run}`, verdict: 'valid', figures: {}, expected: count === 0 ? undefined : { ghosts: count } };
     });
-  const rows = decideCounts(testAnomalies({ before: runsWith(before), after: runsWith(after) }, true), 0.005, 0.1);
+  const signals = anomalySignals({ before: runsWith(before), after: runsWith(after), pairs: 0 }, 0.1, true);
+  const rows = judgeSignals(signals, { comparisons: 1, pairs: 0 }).map(({ row }) => row);
   expect(rows.some(({ change }) => change === 'worse')).toBe(isRegression);
 });
 

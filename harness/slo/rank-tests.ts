@@ -58,17 +58,6 @@ export function normalCdf(z: number): number {
   return z < 0 ? above : 1 - above;
 }
 
-/** Returns the z-score that a standard normal value exceeds with this probability, which must be at most 0.5. */
-export function upperTailZ(probability: number): number {
-  let [low, high] = [0, 8];
-  while (high - low > 1e-3) {
-    const middle = (low + high) / 2;
-    if (1 - normalCdf(middle) > probability) low = middle;
-    else high = middle;
-  }
-  return high;
-}
-
 /**
  * Holm's correction: returns which rows have a significant p-value among `testCount` tests, at the family-wise error
  * rate `alpha`.
@@ -105,38 +94,6 @@ export function medianInterval(values: readonly number[]): Interval | undefined 
 
 /** Returns `to - from`, where two events that never completed do not differ. */
 export const difference = (from: number, to: number): number => (from === to ? 0 : to - from);
-
-/**
- * Returns the 95% confidence interval of the shift from `a` to `b` (Hodges-Lehmann). Undefined if there are too few
- * values for one.
- */
-export function shiftInterval(a: readonly number[], b: readonly number[]): Interval | undefined {
-  const differences = ascending(a.flatMap((from) => b.map((to) => difference(from, to))));
-  return trimmedRange(differences, criticalU(a.length, b.length));
-}
-
-/** Returns the largest Mann-Whitney U that is significant on one side of an interval, or -1 if none is. */
-function criticalU(m: number, n: number): number {
-  if (m + n > MAX_EXACT_RUNS) {
-    const stdDev = Math.sqrt((m * n * (m + n + 1)) / 12);
-    return Math.max(-1, Math.floor((m * n) / 2 - upperTailZ(INTERVAL_TAIL) * stdDev - 0.5));
-  }
-  // The probabilities of U are the coefficients of the product of (1 - q^(n+i)) / (1 - q^i) for i = 1..m, normalized.
-  const chance = new Float64Array(Math.floor((m * n) / 2) + 1);
-  chance[0] = 1;
-  for (let i = 1; i <= m; i++) {
-    for (let u = chance.length - 1; u >= 0; u--)
-      chance[u] = ((chance[u] ?? 0) - (chance[u - n - i] ?? 0)) * (i / (n + i));
-    for (let u = i; u < chance.length; u++) chance[u] = (chance[u] ?? 0) + (chance[u - i] ?? 0);
-  }
-  let sum = 0;
-  return (
-    chance.findIndex((probability) => {
-      sum += probability;
-      return sum > INTERVAL_TAIL;
-    }) - 1
-  );
-}
 
 const ascending = (values: readonly number[]): Float64Array => Float64Array.from(values).sort();
 

@@ -2,15 +2,18 @@ import { expect, it } from 'vitest';
 import { studentT, studentTail } from './student-t.ts';
 
 it.each([
-  [5, 2.570582],
-  [6, 2.446912],
-  [10, 2.228139],
-  [20, 2.085963],
-  [60, 2.000298],
-])('the 97.5th percentile at %i degrees of freedom approaches the tabulated %d from below', (degrees, t) => {
-  // The first omitted term of the series is 1.59 / degrees^4.
-  expect(Math.abs(studentT(degrees) + 1.59 / degrees ** 4 - t)).toBeLessThan(1 / degrees ** 5 + 1e-6);
-  expect(studentTail(t, degrees)).toBeCloseTo(0.025, 6);
+  [1, 0.025, 12.706],
+  [2, 0.01, 6.965],
+  [3, 0.005, 5.841],
+  [5, 0.95, -2.015],
+  [7, 0.001, 4.785],
+  [10, 0.025, 2.228],
+  [20, 0.0005, 3.85],
+  [60, 0.02, 2.099],
+])('at %i degrees of freedom, a tail of %d begins at the tabulated %d', (degrees, tail, t) => {
+  // The second call reads the cache.
+  for (const found of [studentT(degrees, tail), studentT(degrees, tail)]) expect(found).toBeCloseTo(t, 3);
+  expect(studentTail(t, degrees) / tail).toBeCloseTo(1, 2);
 });
 
 it.each([1, 2, 7])('the tail at %i degrees of freedom falls from 1 to 0', (degrees) => {

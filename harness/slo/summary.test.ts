@@ -129,10 +129,8 @@ it.each<object>([
 it('pairs the runs of one gate by seed, even overloaded ones, and otherwise leaves those out', () => {
   const [a, b, c, d] = [run('a'), run('b', { isOverloaded: true }), run('c'), run('d')] as const;
   const side = (id: string, ...runs: SummarizedRun[]) => ({ runs, pairing: { id, runs: 2, maxRuns: 6 } });
-  const { look, ...paired } = selectRuns(side('p', a, b, c), side('p', d, b, a));
-  expect(paired).toEqual({ before: [a, b], after: [a, b] });
-  expect(look).toEqual({ runs: 2, next: 4, alphaFraction: expect.closeTo(0.453, 3) });
-  expect(selectRuns(side('p', a, b), side('q', b, c))).toEqual({ before: [a], after: [c] });
+  expect(selectRuns(side('p', a, c, b), side('p', d, b, a))).toEqual({ before: [a, b, c], after: [a, b, d], pairs: 2 });
+  expect(selectRuns(side('p', a, b), side('q', b, c))).toEqual({ before: [a], after: [c], pairs: 0 });
 });
 
 const witnessOf = (summary: string) => ({ summary, lines: [] });

@@ -17,5 +17,6 @@ it.each([
 
 it('pairs waited alike unless one side always waited longer', () => {
   const [low, high] = [waiting(0.01), waiting(0.3)];
-  expect([waitedAlike(low, low), waitedAlike(low, high), waitedAlike(high, low)]).toEqual([true, false, false]);
+  const alike = (before: typeof low, after: typeof low, pairs = 10) => waitedAlike({ before, after, pairs });
+  expect([alike(low, low), alike(low, high), alike(high, low), alike(low, low, 0)]).toEqual([true, false, false, false]);
 });

@@ -128,8 +128,8 @@ export interface GateRate {
   readonly name: string;
   /** The last lines of the wrong results: of paired gates, and of their first runs compared as stored directories. */
   readonly errors: { readonly paired: string[]; readonly stored: string[] };
-  /** The paired gates that ended at their first look. */
-  firstLooks: number;
+  /** The paired gates that ended with the planned runs. */
+  unprolonged: number;
   /** By metric: the medians of both sides in each comparison. */
   readonly medians: Record<string, (readonly [before: number, after: number])[]>;
 }
@@ -161,7 +161,7 @@ export function gateRates(subject: GateSubject, seed: string): () => readonly Ga
   const rates = regressionsOf(subject, pilot).map((regression): GateRate & Regression => ({
     ...regression,
     errors: { paired: [], stored: [] },
-    firstLooks: 0,
+    unprolonged: 0,
     medians: Object.fromEntries(regression.shownBy.map((metric) => [metric, []])),
   }));
   let count = 0;
@@ -176,7 +176,7 @@ export function gateRates(subject: GateSubject, seed: string): () => readonly Ga
       const [before, after] = sidesOf(pairs.slice(0, RUNS));
       rate.errors.paired.push(...errorsOf(rate, comparison, sidesOf(pairs)[1].runs));
       rate.errors.stored.push(...errorsOf(rate, compareRuns(before, after), after.runs));
-      if (pairs.length === RUNS) rate.firstLooks++;
+      if (pairs.length === RUNS) rate.unprolonged++;
       for (const [metric, medians] of Object.entries(rate.medians))
         medians.push([medianOf(before.runs, metric), medianOf(after.runs, metric)]);
     }

@@ -36,7 +36,7 @@ describe('logs', () => {
     ],
     ['a removed error', LOST, ''],
     ['a new warning', '', 'WARN slow disk'],
-  ] as const)('pass at the first look with %s', ([, old, now]) => {
+  ] as const)('pass with the planned runs with %s', ([, old, now]) => {
     expect(gateOf(() => [logging(old), logging(now)], 6)).toMatchObject({ code: 0, pairs: { length: 6 } });
   });
 
@@ -96,7 +96,7 @@ describe('logs', () => {
 
   it('take more runs after a lone panic, and name it', () => {
     const pairOf = (i: number): Pair => [logging(i === 1 && LOST), logging(i === 3 && 'panic: no leader')];
-    expect(compareRuns(...sidesOf(tenOf(pairOf), 10)).suspectPairs).toEqual([3]);
+    expect(compareRuns(...sidesOf(tenOf(pairOf), 10)).open?.run).toBe(4);
     const { code, pairs, comparison } = gateOf(pairOf, 6);
     expect([code, pairs.length, conclusion(comparison)]).toEqual([0, 14, 'undecided: new panic "panic no leader"']);
   });
@@ -178,7 +178,7 @@ describe('outliers', () => {
   });
 });
 
-describe('an early look', () => {
+describe('a gate of six planned pairs', () => {
   const timed = (ms: number) => ({ figures: { 'detection_ms.p50': ms } });
   const lost = (keys: number) => ({ figures: { lost_keys: keys }, amounts: { lost_keys: [keys, 80] as const } });
 

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
+import type { PropertyName } from '../../model/properties/catalogue.ts';
 import type { Amounts } from '../../model/results/measurements.ts';
 import type { SummarizedRun } from '../../slo/summary.ts';
+import { newViolations } from './compare-failures.ts';
 import { compareRuns, exitCodeOf } from './comparison.ts';
 import { conclusion } from './comparison-text.ts';
 import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
@@ -24,7 +26,7 @@ it.each([
   ],
   ['as many keys', (i: number) => 20 + (i % 5), (i: number) => 24 - (i % 5), 0],
   ['fewer keys', () => 20, () => 2, 0],
-])('losing %s ends a gate at the first look', (_, before, after, code) => {
+])('losing %s is decided by the planned runs', (_, before, after, code) => {
   const pairOf = (i: number): Pair => [losing(before(i)), losing(after(i))];
   expect(pairedGate(pairOf)).toMatchObject({ code, pairs: { length: 10 } });
   expect(exitCodeOf(compareRuns(...tenOf(pairOf)))).toBe(code);
@@ -89,4 +91,24 @@ it('blames no build for what a larger sample of keys reveals', () => {
   const comparison = compareRuns(before, { ...after, sampling });
   expect(comparison.skipped.map(({ figure }) => figure.name)).toEqual(['lost_keys', 'write_outage_ms']);
   expect([exitCodeOf(comparison), exitCodeOf(compareRuns(before, after))]).toEqual([0, 3]);
+});
+
+const violating = (...names: PropertyName[]) => ({ verdict: 'invalid', broken: names.map((name) => ({ name, reason: '' })) });
+
+it.each<[Pair[0], boolean]>([
+  [{}, true],
+  [violating('assertions'), true],
+  [violating('detection'), false],
+  [{ verdict: 'invalid' }, false],
+])('one violation after a baseline with %j is new: %s', (baseline, isNew) => {
+  const [before, after] = tenOf((i) => (i === 0 ? [baseline, violating('detection')] : [{}, {}]));
+  const row = { figure: { doc: 'detection violated' }, before: 0, after: 0.1, change: 'worse' };
+  expect(newViolations(before.runs, after.runs)).toMatchObject(isNew ? [row] : []);
+});
+
+it('each new violation of a run is a regression', () => {
+  const [before, after] = sidesOf([[{}, violating('accuracy', 'ghosts')]]);
+  expect(newViolations(before.runs, after.runs)).toMatchObject(
+    ['accuracy', 'ghosts'].map((name) => ({ figure: { doc: `${name} violated` }, after: 1, change: 'worse' })),
+  );
 });

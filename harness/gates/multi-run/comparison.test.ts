@@ -66,7 +66,7 @@ describe('a paired gate', () => {
   it('takes more runs for an anomaly that may be new, and does not pass before it has them', () => {
     const pairOf = (i: number): Pair => [{}, { harm: i % 3 === 0 ? ['writes were lost'] : [] }];
     const sidesAt = (pairs: number) => sidesOf(pairsOf(pairOf, pairs), 10);
-    expect([6, 10, 12, 30].map((pairs) => compareRuns(...sidesAt(pairs)).nextLook)).toEqual([10, 20, 20, undefined]);
+    expect([6, 10, 12, 30].map((pairs) => compareRuns(...sidesAt(pairs)).open !== undefined)).toEqual([true, true, true, false]);
     expect([6, 10, 12, 30].map((pairs) => exitCodeOf(compareRuns(...sidesAt(pairs))))).toEqual([2, 2, 2, 3]);
   });
 });

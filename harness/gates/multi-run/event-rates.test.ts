@@ -1,28 +1,13 @@
 import { expect, it } from 'vitest';
 import { randomWord } from '../../facts/logs/logs.testkit.ts';
 import { split } from '../../util/rng.ts';
-import { compareRuns, exitCodeOf } from './comparison.ts';
 import { conclusion } from './comparison-text.ts';
 import { eventsJson } from './event-findings.ts';
-import { clusterOf, type Event, PAIRING } from './event-rates.testkit.ts';
-import { type Pair, sidesOf } from './paired-gate.testkit.ts';
+import { type Event, repeatedGate } from './event-rates.testkit.ts';
 
 function gateOf(eventsOf: (pair: number) => Event[], acceptedLogs = {}) {
-  const [random, pairs] = [split('rates'), [] as Pair[]];
-  for (let look: number = PAIRING.minRuns; ; ) {
-    const runOn = (side: 1 | 2) => clusterOf(eventsOf(pairs.length), side, 0, random);
-    while (pairs.length < look) pairs.push([runOn(1), runOn(2)]);
-    const [before, after] = sidesOf(pairs);
-    const comparison = compareRuns({ ...before, pairing: PAIRING }, { ...after, pairing: PAIRING, acceptedLogs });
-    if (comparison.nextLook === undefined)
-      return {
-        code: exitCodeOf(comparison),
-        pairs: look,
-        line: conclusion(comparison),
-        ...eventsJson(comparison.events),
-      };
-    look = comparison.nextLook;
-  }
+  const { code, pairs, comparison } = repeatedGate(eventsOf, 0, split('rates'), acceptedLogs);
+  return { code, pairs: pairs.length, line: conclusion(comparison), ...eventsJson(comparison.events) };
 }
 
 const SPREAD: Event = ['warning', [0, 1, 1], [1, 1, 1]];

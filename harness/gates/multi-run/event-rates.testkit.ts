@@ -1,23 +1,15 @@
 /** Test support: the error rates of the comparison of logs and leaders, in gates of repeated scenarios. */
 import { logsOf, randomWord } from '../../facts/logs/logs.testkit.ts';
 import type { LogLevel } from '../../model/recorded/run-logs.ts';
-import { lookAt } from '../../slo/looks.ts';
+import { RUNS } from '../../slo/decision/levels.ts';
 import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
 import type { SummarizedRun } from '../../slo/summary.ts';
 import { split } from '../../util/rng.ts';
-import { REPEATED_PAIRS } from '../suite/run-counts.ts';
-import { compareEvents } from './compare-events.ts';
+import { pairedGate } from './paired-gate.testkit.ts';
 
 type Random = ReturnType<typeof split>;
 
-export const PAIRING = {
-  id: 'gate',
-  minRuns: REPEATED_PAIRS.toPass,
-  runs: REPEATED_PAIRS.toFail,
-  maxRuns: GATE_DEFAULTS.budgetFactor * GATE_DEFAULTS.runs,
-  comparisons: 10,
-  isRepeated: true,
-};
+export const SCENARIOS = 10;
 const QUIET = logsOf({ n1: 'INFO up' });
 const SHAPES = ['partition bridge', 'partition halves', 'partition one-way'];
 const RECOVERIES = Array.from({ length: 12 }, (_, index) => index);
@@ -33,7 +25,7 @@ export interface RepeatedService {
   readonly sigma: number;
 }
 
-export function clusterOf(events: readonly Event[], side: 1 | 2, sigma: number, random: Random): SummarizedRun {
+function clusterOf(events: readonly Event[], side: 1 | 2, sigma: number, random: Random): SummarizedRun {
   const drawn = events.map(({ 0: type, [side]: chances }) => {
     const odds = Math.exp(sigma * Math.sqrt(-2 * Math.log(1 - random.next())) * Math.cos(2 * Math.PI * random.next()));
     const occurs = (chance = 0): boolean => random.next() < (odds * chance) / (odds * chance + 1 - chance);
@@ -53,6 +45,12 @@ export function clusterOf(events: readonly Event[], side: 1 | 2, sigma: number, 
   return { seed: '', verdict: 'valid', figures: {}, recoveries, logs: { ...QUIET, messages } };
 }
 
+/** The gate of one of a file's scenarios. */
+export function repeatedGate(eventsOf: (pair: number) => readonly Event[], sigma: number, random: Random, acceptedLogs = {}) {
+  const pairOf = (pair: number) => [clusterOf(eventsOf(pair), 1, sigma, random), clusterOf(eventsOf(pair), 2, sigma, random)] as const;
+  return pairedGate(pairOf, GATE_DEFAULTS.runs, SCENARIOS, RUNS.toPass, { acceptedLogs });
+}
+
 function scenarioOf({ kinds, sigma }: RepeatedService, changes: readonly Event[], random: Random) {
   const unchanged = (type: Event[0], chance: number): Event => [type, [chance], [chance]];
   const events = [
@@ -60,25 +58,17 @@ function scenarioOf({ kinds, sigma }: RepeatedService, changes: readonly Event[]
     ...Array.from({ length: kinds }, (_, kind) => unchanged(kind % 2 ? 'error' : 'warning', 0.001 ** random.next())),
     ...changes,
   ];
-  const [before, after]: [SummarizedRun[], SummarizedRun[]] = [[], []];
-  for (let look = lookAt(PAIRING, 1); ; look = lookAt(PAIRING, look.next)) {
-    while (after.length < look.runs) {
-      before.push(clusterOf(events, 1, sigma, random));
-      after.push(clusterOf(events, 2, sigma, random));
-    }
-    const { rows, suspectPairs } = compareEvents({ runs: after }, { before, after, look }, [], PAIRING.comparisons);
-    if (rows.length > 0 || suspectPairs.length === 0 || look.next === undefined)
-      return { isFailed: rows.length > 0, pairs: look.runs };
-  }
+  const { code, pairs } = repeatedGate(() => events, sigma, random);
+  return { isFailed: code !== 0, pairs: pairs.length };
 }
 
-/** Returns how many of the scenarios failed, and how many went on after the first look. */
+/** Returns how many of the scenarios did not pass, and how many took more than the planned pairs. */
 export function eventRates(service: RepeatedService, changes: readonly Event[], scenarios: number, seed = '') {
   const random = split(seed);
   const results = Array.from({ length: scenarios }, () => scenarioOf(service, changes, random));
   return {
     failed: results.filter(({ isFailed }) => isFailed).length,
-    prolonged: results.filter(({ pairs }) => pairs > PAIRING.minRuns).length,
+    prolonged: results.filter(({ pairs }) => pairs > RUNS.toPass).length,
     meanPairs: results.reduce((sum, { pairs }) => sum + pairs, 0) / scenarios,
   };
 }

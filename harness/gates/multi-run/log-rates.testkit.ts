@@ -72,7 +72,7 @@ export const slower =
     return { ...run, figures: { ...run.figures, [name]: factor * (run.figures?.[name] ?? 0) } };
   };
 
-/** Each gate runs `scenarios` of a file's nine. With a `minRuns` of 0, it never stops early. */
+/** Each gate runs `scenarios` of a file's nine. It plans `minRuns` pairs, or ten if that is 0. */
 export function logRates(service: Service, change: Change, { seed = '', gates = 1, scenarios = 1, minRuns = 6 }) {
   const random = split(seed);
   const rates = { passed: 0, failedByEvents: 0, meanPairs: 0 };
@@ -82,7 +82,7 @@ export function logRates(service: Service, change: Change, { seed = '', gates = 
       return pairedGate(() => [next(), change(next(), random)], 10, SCENARIOS, minRuns || undefined);
     });
     rates.passed += Number(results.every(({ code }) => code === 0));
-    rates.failedByEvents += Number(results.some(({ comparison }) => comparison.rows.some(isEventRow)));
+    rates.failedByEvents += Number(results.some(({ comparison }) => comparison.rows.some((row) => isEventRow(row) && row.change === 'worse')));
     for (const { pairs } of results) rates.meanPairs += pairs.length / (gates * scenarios);
   }
   return rates;

@@ -56,12 +56,12 @@ function ratesOf(experiment: Experiment) {
     };
     return [runOf('before', 1), runOf('after', factor)];
   };
-  const rates = { passed: 0, regressed: 0, firstLook: 0 };
+  const rates = { passed: 0, regressed: 0, unprolonged: 0 };
   for (let gate = 0; gate < GATES; gate++) {
     const { code, pairs } = pairedGate(pairOf, runs);
     if (code === 0) rates.passed += 1 / GATES;
     if (code === 3) rates.regressed += 1 / GATES;
-    if (pairs.length === runs) rates.firstLook += 1 / GATES;
+    if (pairs.length === runs) rates.unprolonged += 1 / GATES;
   }
   return rates;
 }
@@ -75,10 +75,10 @@ it.each(
     { shape },
     { shape, isNoiseShared: true },
   ]),
-)('passes identical builds, mostly at the first look: %j', (experiment) => {
-  const { passed, firstLook } = ratesOf(experiment);
+)('passes identical builds, mostly with the planned runs: %j', (experiment) => {
+  const { passed, unprolonged } = ratesOf(experiment);
   expect(passed).toBeGreaterThan(atLeast(experiment.shape === 'skewed' ? 0.975 : 0.99));
-  expect(firstLook).toBeGreaterThan(atLeast(0.77));
+  expect(unprolonged).toBeGreaterThan(atLeast(0.77));
 });
 
 // Heavy tails often leave a doubling open, and then point to one by chance. docs/evidence.md has that rate.
@@ -99,10 +99,10 @@ it.each<[Partial<Experiment>, number]>([
   [{ outlier: 'after' }, 0.95],
   [{ runs: 8, outlier: 'before' }, 0.95],
   [{ runs: 7, outlier: 'before' }, 0],
-])('detects a factor of 1.5: %j', (experiment, atFirstLook) => {
-  const { regressed, firstLook } = ratesOf({ shape: 'skewed', factor: 1.5, ...experiment });
+])('detects a factor of 1.5: %j', (experiment, withPlanned) => {
+  const { regressed, unprolonged } = ratesOf({ shape: 'skewed', factor: 1.5, ...experiment });
   expect(regressed).toBeGreaterThan(atLeast(0.99));
-  expect(firstLook).toBeGreaterThanOrEqual(atLeast(atFirstLook));
+  expect(unprolonged).toBeGreaterThanOrEqual(atLeast(withPlanned));
 });
 
 it('allows for the CPU wait only if one side of the pairs waited longer', () => {

@@ -62,7 +62,7 @@ it('fails a build that misses a few deliveries in every run, where the old one m
 it.for([15, 60])('takes more runs if two of ten miss %i deliveries, where the old build hardly missed any', (count) => {
   const missing = counting('missed_deliveries', 1000);
   const pairs = tenOf((i) => [missing(Number(i > 7)), missing(i < 2 ? count : 0)]);
-  expect(compareRuns(...sidesOf(pairs, 10, 9)).nextLook).toBe(20);
+  expect(compareRuns(...sidesOf(pairs, 10, 9)).open).toBeDefined();
 });
 
 it('does not count a pair twice if a failure always hits one of its two runs', () => {
@@ -70,7 +70,7 @@ it('does not count a pair twice if a failure always hits one of its two runs', (
   const pairs = tenOf((i) => [losing(i === 0 ? 82 : 0), losing(i === 0 ? 0 : 82)]);
   // Nine or ten heads of ten have a probability of 11 in 1,024.
   expect(compareRuns(...sidesOf(pairs, 10))).toMatchObject({
-    nextLook: 20,
+    open: { priority: 'finding' },
     rows: [{ p: expect.closeTo(22 / 1024, 6) }],
   });
 });

@@ -1,20 +1,48 @@
 import { expect, test } from 'vitest';
+import type { Recovery } from '../../model/results/recoveries.ts';
 import type { SloOverRuns } from '../../slo/over-runs.ts';
+import { split } from '../../util/rng.ts';
 import { missedByBaseline } from './baseline-slos.ts';
 import { compareRuns, exitCodeOf } from './comparison.ts';
 import { amountText, conclusion } from './comparison-text.ts';
-import { exclusionText } from './exclusions.ts';
 import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
-import { createSimulation } from './recovery-rates.testkit.ts';
-import { createSloRuns } from './slo-runs.ts';
 
-const DESIGN = { clusters: 6, repetitions: 15 };
+const SHAPES = 5;
+/** Starts a cluster, and returns a function that draws the convergence time after a shape, in ms. */
+type Service = () => (shape: number) => number;
+
+function createSimulation(seed: string) {
+  const random = split(seed, 'recoveries');
+  const noise = (sigma: number): number =>
+    Math.exp(sigma * Math.sqrt(-2 * Math.log(1 - random.next())) * Math.cos(2 * Math.PI * random.next()));
+  /** `sigma` is the spread of the logarithm within a cluster, and `tau` that between clusters. */
+  const logNormal =
+    (sigma: number, tau: number, factorOf = (_shape: number) => 1): Service =>
+    () => {
+      const own = 1000 * noise(tau);
+      return (shape) => own * factorOf(shape) * noise(sigma);
+    };
+  const rarelySlow = (rate: number): Service => () => () => (random.next() < rate ? 4000 : 300) * noise(0.1);
+  const runOf = (service: Service, repetitions: number) => {
+    const draw = service();
+    const recoveries = Array.from({ length: repetitions }, (_, turn): Recovery => {
+      const [ms, detectedMs] = [draw(turn % SHAPES), 1500 * noise(0.15)];
+      const times = { convergence_ms: [ms, ms], detection_ms: [detectedMs, detectedMs] } as const;
+      return { atMs: turn, shape: `shape ${turn % SHAPES}`, victims: [], times };
+    });
+    return { figures: { bytes_per_member_second: 5000 * noise(0.08) }, recoveries };
+  };
+  const gate = (old: Service, next: Service, repetitions = 15) =>
+    pairedGate(() => [runOf(old, repetitions), runOf(next, repetitions)], 10, 10, 6);
+  return { random, noise, logNormal, rarelySlow, gate };
+}
+
 const NAME = 'convergence_ms.max';
 const taking = (ms: number) => ({ figures: { [NAME]: ms } });
 
 test('a pass says what it excludes, and leaves out the other undecided metrics', () => {
   const { gate, logNormal } = createSimulation('pass');
-  const { comparison, code } = gate(logNormal(0.3, 0.1), logNormal(0.3, 0.1), DESIGN);
+  const { comparison, code } = gate(logNormal(0.3, 0.1), logNormal(0.3, 0.1));
   expect([code, conclusion(comparison)]).toEqual([0, 'no doubling of convergence, detection, bandwidth']);
   expect(comparison.rows.some(({ possibleHarm }) => possibleHarm)).toBe(true);
 });
@@ -24,10 +52,9 @@ test('a regression names its shape, or the tail', () => {
   const inOneShape = gate(
     logNormal(0.2, 0.3),
     logNormal(0.2, 0.3, (shape) => (shape === 2 ? 2 : 1)),
-    DESIGN,
   );
   expect(conclusion(inOneShape.comparison)).toMatch(/regression.*convergence after shape 2 \+/);
-  const inTail = gate(rarelySlow(0), rarelySlow(1 / 8), { ...DESIGN, repetitions: 40 });
+  const inTail = gate(rarelySlow(0), rarelySlow(1 / 8), 40);
   expect(conclusion(inTail.comparison)).toMatch(/convergence over 8 times the median \d+ of \d+ \(was 0 of/);
 });
 
@@ -37,14 +64,13 @@ test('a shape is not blamed because the others became faster', () => {
     gate(
       logNormal(0.2, 0.1),
       logNormal(0.2, 0.1, (shape) => (shape === 2 ? 1 : 0.4)),
-      DESIGN,
     ).code,
   ).toBe(0);
 });
 
 test('many recoveries do not exclude a doubling if the clusters differ by far more', () => {
   const { gate, logNormal } = createSimulation('clusters');
-  const { comparison, code } = gate(logNormal(0.05, 4), logNormal(0.05, 4), DESIGN);
+  const { comparison, code } = gate(logNormal(0.05, 4), logNormal(0.05, 4));
   expect([code, comparison.missing]).toEqual([2, expect.stringContaining('doubling of convergence not excluded')]);
 });
 
@@ -67,7 +93,7 @@ test('a gate that was stored without primary metrics keeps its pass', () => {
   );
   const [before, after] = sidesOf(pairs, 10);
   const pairing = { id: 'gate', runs: 10, maxRuns: 30 };
-  expect(compareRuns(before, after).nextLook).toBe(20);
+  expect(compareRuns(before, after).open?.priority).toBe('measurement');
   expect(exitCodeOf(compareRuns({ ...before, pairing }, { ...after, pairing }))).toBe(0);
 });
 
@@ -103,29 +129,4 @@ test('a missed SLO says whether the old build missed it too', () => {
     {},
     { 'lost_keys <= 0': 'the old build missed the threshold too, in 1 of 2 runs' },
   ]);
-});
-
-test('further runs at most double the runs, and end with the budget', () => {
-  let nowMs = 5000;
-  const lines: string[] = [];
-  const sloRuns = createSloRuns(
-    { ms: 1000 },
-    (line) => lines.push(line),
-    () => nowMs,
-  );
-  const recoveries = { met: 3, missed: 0, clusters: 3, furtherClusters: 62 };
-  const summary = {
-    ...sidesOf(Array(3).fill([{}, {}]))[1],
-    slos: [{ ...SLO, status: 'unknown' as const, recoveries }],
-  };
-  expect(sloRuns(summary)).toBe(6);
-  nowMs += 1000;
-  expect([sloRuns(summary), lines]).toEqual([undefined, [expect.stringContaining('raise sloBudget')]]);
-});
-
-test('a metric that could not be tested is not named as excluded', () => {
-  const result = (metric: string, doubling: 'excluded' | 'untested') => ({ metric, title: metric, doubling });
-  const both = (metric: string) => [result(metric, 'excluded'), result(metric, 'untested')];
-  expect(exclusionText([...both('convergence_ms'), ...both('detection_ms')])).toBe('no doubling of detection_ms');
-  expect(exclusionText([result('detection_ms', 'untested')])).toBeUndefined();
 });

@@ -6,11 +6,8 @@ import { runSchedule } from './schedule.ts';
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance', 'setTimeout', 'clearTimeout', 'setImmediate'] }));
 afterEach(() => void vi.useRealTimers());
 
-/**
- * Runs one schedule for each limit. Returns the most runs that each saw at once, and how many were under way when it
- * settled.
- */
-async function share(limits: readonly number[], failing?: number, started?: number[]) {
+/** Runs one schedule for each limit. Returns the most runs that each saw at once, and how each ended. */
+async function share(limits: readonly number[], failing?: number) {
   const host = new Host();
   const peaks = limits.map(() => 0);
   const running: number[] = [];
@@ -19,7 +16,6 @@ async function share(limits: readonly number[], failing?: number, started?: numb
       host,
       arms: [arm],
       rounds: [1, 2, 3],
-      runMs: started ? arm : 0,
       deadlineMs: Number.POSITIVE_INFINITY,
       signal: new AbortController().signal,
       concurrencyOf: () => limit,
@@ -28,7 +24,6 @@ async function share(limits: readonly number[], failing?: number, started?: numb
       async run() {
         if (arm === failing) throw new Error('failed');
         running.push(arm);
-        started?.push(arm);
         for (const each of running) peaks[each] = Math.max(peaks[each] ?? 0, running.length);
         await new Promise((resolve) => setTimeout(resolve, 1000 * (arm + 1)));
         running.splice(running.indexOf(arm), 1);
@@ -37,14 +32,13 @@ async function share(limits: readonly number[], failing?: number, started?: numb
       onRound: () => undefined,
       log: () => undefined,
     });
-    const ended = host.afterAll(schedule).catch((error: Error) => error.message);
-    return ended.then((reason) => `${reason} ${running.length}`);
+    return schedule.catch((error: Error) => error.message);
   });
   return { peaks, ended: await advanceUntilSettled(Promise.all(settled)) };
 }
 
-it('applies one limit to all experiments, and ends them together', async () => {
-  expect(await share([4, 4])).toEqual({ peaks: [4, 4], ended: ['all 0', 'all 0'] });
+it('applies one limit to all experiments', async () => {
+  expect(await share([4, 4])).toEqual({ peaks: [4, 4], ended: ['all', 'all'] });
 });
 
 it('keeps every other run away from one that must be alone', async () => {
@@ -53,11 +47,16 @@ it('keeps every other run away from one that must be alone', async () => {
 });
 
 it('lets the others finish if one fails', async () => {
-  expect((await share([4, 4], 0)).ended).toEqual(['failed 0', 'all 0']);
+  expect((await share([4, 4], 0)).ended).toEqual(['failed', 'all']);
 });
 
-it('starts the longest of the waiting runs first', async () => {
-  const started: number[] = [];
-  await share([1, 1, 1], undefined, started);
-  expect(started).toEqual([0, 2, 2, 2, 1, 1, 1, 0, 0]);
+it('admits runs within every limit, and none while a repetition waits', () => {
+  const host = new Host();
+  vi.spyOn(host.admission, 'hasRoom').mockReturnValue(true);
+  expect(host.admits(2, 1)).toBe(true);
+  host.running.set({}, 3);
+  host.remaining.set(host, 1);
+  expect([host.admits(2, 9), host.admits(3, 9), host.admits(2, 2)]).toEqual([true, false, false]);
+  host.remaining.set(host, 2);
+  expect(host.admits(1, 9)).toBe(false);
 });

@@ -68,16 +68,6 @@ it('overlaps rounds, and starts the two runs of a pair together', async () => {
   expect((await schedule({ arms, runs: 3, parallel: 5 })).starts).toBe('a1@0 b1@0 b2@0 a2@0 a3@1 b3@1');
 });
 
-it('starts no round once the result is decided, and finishes those that have begun', async () => {
-  let finished = 0;
-  const count: Outcome = () => {
-    finished++;
-    return {};
-  };
-  const result = await schedule({ arms, runs: 9, isDecided: () => finished >= 3 }, count);
-  expect(result).toMatchObject({ reported: 'a1 b1 a2 b2', ended: 'all' });
-});
-
 it('runs one pair at a time on a host without room', async () => {
   expect((await schedule({ arms, parallel: 8, hasRoom: () => false })).starts).toBe('a1@0 b1@0 b2@1 a2@1');
 });

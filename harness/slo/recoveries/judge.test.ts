@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import type { Recovery } from '../../model/results/recoveries.ts';
-import { permutationP } from '../permutation.ts';
 import { parseSlo } from '../slo-file.ts';
 import { judgeRecoveries } from './judge.ts';
 import { ChanceOfAtMost, intraclassCorrelation } from './miss-counts.ts';
@@ -104,14 +103,6 @@ test('the counts agree with distributions that have a closed form', () => {
       [5, 7],
     ]),
   ).toBeCloseTo(14 / 18, 10);
-});
-
-test('the permutation test agrees with an enumeration', () => {
-  const counts = [0, 2, 0, 1, 5, 0, 3, 1, 4];
-  const draws = Array.from({ length: 2 ** 9 }, (_, bits) => counts.filter((_, index) => (bits >> index) & 1));
-  const totals = draws.filter(({ length }) => length === 5).map((draw) => draw.reduce((a, b) => a + b));
-  const expected = totals.filter((total) => total >= 13).length / totals.length;
-  expect(permutationP(counts.slice(0, 4), counts.slice(4))).toBeCloseTo(expected, 10);
 });
 
 test('one miss in a shape that is sometimes too brief is not taken for all of its recoveries', () => {
