@@ -1,4 +1,5 @@
 /** The signals that no time shows: more failures of any kind, and a property that is checked less often. */
+import { isDeepStrictEqual } from 'node:util';
 import { AMOUNT_SPECS } from '../../facts/metrics/declarations/amounts.ts';
 import { definitionOf, PROPERTY_NAMES, uncheckedName } from '../../model/properties/catalogue.ts';
 import { type ComparedMetric, FAR_MARGINS, gapIn, type SkippedMetric, type Total } from '../compare.ts';
@@ -6,7 +7,7 @@ import type { SelectedRuns } from '../compared-runs.ts';
 import { sampleOf } from '../run-values.ts';
 import type { SummarizedRun } from '../summary.ts';
 import { shapeOfRun } from './metric-signals.ts';
-import { type Signal, samplesOf } from './signal.ts';
+import { SIDES, type Signal, samplesOf } from './signal.ts';
 
 type Runs = readonly SummarizedRun[];
 
@@ -98,6 +99,7 @@ export function anomalySignals(selected: SelectedRuns, margin: number, hasSamePr
     .filter(({ property = '' }) => !excusedIn.includes(property))
     .map((figure) => frequencySignal(figure, selected, ({ harm = [] }) => harm.includes(figure.doc)));
   const ofOldFiles = frequencySignal({ name: 'anomaly', doc: EXCUSED }, selected, (run) => (run.excused ?? 0) > 0);
+  const isListed = anomalies.some((each) => SIDES.every((side) => isDeepStrictEqual(each[side], ofOldFiles[side])));
   const checkedIn = ({ checked = [] }: SummarizedRun): readonly string[] =>
     hasSameProtocols ? checked : checked.map((key) => key.slice(key.lastIndexOf('/') + 1));
   const unchecked = keysIn(before, checkedIn).map((key) =>
@@ -111,7 +113,7 @@ export function anomalySignals(selected: SelectedRuns, margin: number, hasSamePr
     ...excused,
     ...expected,
     ...anomalies,
-    ...(areCounted || anomalies.length > 0 ? [] : [ofOldFiles]),
+    ...(areCounted || isListed ? [] : [ofOldFiles]),
     ...unchecked,
   ];
 }
