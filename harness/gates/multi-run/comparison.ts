@@ -7,6 +7,7 @@ import { type SelectedRuns, selectRuns } from '../../slo/compared-runs.ts';
 import { isDataRow } from '../../slo/decision/failure-signals.ts';
 import { type Judged, judgeSignals, shownOf } from '../../slo/decision/judge-signals.ts';
 import { PRIORITIES, type Priority, RUNS } from '../../slo/decision/levels.ts';
+import { outlierSignal } from '../../slo/decision/metric-signals.ts';
 import { mayHaveDoubled, type PrimaryResult, primaryResult } from '../../slo/decision/primary.ts';
 import type { Signal } from '../../slo/decision/signal.ts';
 import { type OneSidedDiscards, oneSidedDiscards } from '../../slo/discarded-runs.ts';
@@ -83,7 +84,9 @@ export function compareRuns(
     .flatMap((metric) => views.get(metric) ?? [])
     .filter(({ test, shape }) => test !== 'count' && !shape);
   const isOther = (signal: Signal): boolean => signal.test !== 'count' && !own.includes(signal);
-  const counts = judgeSignals([...failures.signals, ...signals.filter(({ test }) => test === 'count')], scope);
+  // Ranks overlook a few runs that lose everything.
+  const losses = failures.signals.filter((signal) => isDataRow(signal) && !signal.shape).map(outlierSignal);
+  const counts = judgeSignals([...failures.signals, ...losses, ...signals.filter(({ test }) => test === 'count')], scope);
   const shifts = [...judgeSignals(own, { ...scope, isPrimary: true }), ...judgeSignals(signals.filter(isOther), scope)];
   const bySignal = new Map([...shifts, ...counts].map((each) => [each.signal, each]));
   const judgedOf = (some: readonly Signal[] = []): Judged[] => some.flatMap((signal) => bySignal.get(signal) ?? []);
