@@ -101,6 +101,12 @@ describe('logs', () => {
     expect([code, pairs.length, conclusion(comparison)]).toEqual([0, 14, 'undecided: new panic "panic no leader"']);
   });
 
+  it('fail with an error that looks like a rewording while an old one is absent by chance', () => {
+    const pairOf = (i: number): Pair => [logging(i % 2 === 0 && LOST), logging((i % 3 ? CHECKSUM : '') + (i > 6 && i % 2 ? LOST : ''))];
+    expect(compareRuns(...sidesOf(tenOf(pairOf).slice(0, 6), 6)).events.logs).toMatchObject([{ status: 'reworded' }]);
+    expect(gateOf(pairOf, 6).code).toBe(3);
+  });
+
   it('are said to be left out if one side lacks them, or has those of another version', () => {
     for (const old of [{}, { logs: { ...logsOf({}), version: 0 } }]) {
       const { code, comparison } = gateOf(() => [old, logging(CHECKSUM)]);

@@ -83,7 +83,8 @@ export function compareEvents(after: NewSide, selected: SelectedRuns, counts: re
     isScenario: after.expectations !== undefined,
   };
   const skipped: SkippedMetric[] = reason === undefined ? [] : [{ figure: LOGS, reason, isDue: false }];
-  return { events, rows, skipped, judged: [...judged, ...(compared?.judged ?? [])] };
+  const isSuspected = compared?.mayHideError;
+  return { events, rows, skipped, isSuspected, judged: [...judged, ...(compared?.judged ?? [])] };
 }
 
 function outlierOf({ signal: { parent, after }, row }: Judged): Outlier | [] {

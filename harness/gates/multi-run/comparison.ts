@@ -86,7 +86,10 @@ export function compareRuns(
   const isOther = (signal: Signal): boolean => signal.test !== 'count' && !own.includes(signal);
   // Ranks overlook a few runs that lose everything.
   const losses = failures.signals.filter((signal) => isDataRow(signal) && !signal.shape).map(outlierSignal);
-  const counts = judgeSignals([...failures.signals, ...losses, ...signals.filter(({ test }) => test === 'count')], scope);
+  const counts = judgeSignals(
+    [...failures.signals, ...losses, ...signals.filter(({ test }) => test === 'count')],
+    scope,
+  );
   const shifts = [...judgeSignals(own, { ...scope, isPrimary: true }), ...judgeSignals(signals.filter(isOther), scope)];
   const bySignal = new Map([...shifts, ...counts].map((each) => [each.signal, each]));
   const judgedOf = (some: readonly Signal[] = []): Judged[] => some.flatMap((signal) => bySignal.get(signal) ?? []);
@@ -159,7 +162,7 @@ export function compareRuns(
   const findings: OpenFinding[] = [
     ...[...shifts, ...counts, ...ofEvents.judged].flatMap((each) => openFinding(each, selected, after)),
     ...(tooFew || doubled.length > 0 ? [{ priority: 'measurement' as const, p: 0 }] : []),
-    ...(hidden.isSuspected || (due.length > 0 && pairs < RUNS.clusters)
+    ...(hidden.isSuspected || ofEvents.isSuspected || (due.length > 0 && pairs < RUNS.clusters)
       ? [{ priority: 'finding' as const, p: 0 }]
       : []),
   ];

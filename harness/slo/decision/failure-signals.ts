@@ -109,11 +109,5 @@ export function anomalySignals(selected: SelectedRuns, margin: number, hasSamePr
       (run) => run.checked && !checkedIn(run).includes(key) && !hadNothingToRefute(key, run),
     ),
   );
-  return [
-    ...excused,
-    ...expected,
-    ...anomalies,
-    ...(areCounted || isListed ? [] : [ofOldFiles]),
-    ...unchecked,
-  ];
+  return [...excused, ...expected, ...anomalies, ...(areCounted || isListed ? [] : [ofOldFiles]), ...unchecked];
 }

@@ -79,7 +79,8 @@ const MIN_TIME_MS = 100;
 export function outlierSignal(parent: Signal): Signal {
   const { name, doc, least } = parent.figure;
   const usual = median([...parent.before, ...parent.after].flat().map(({ value }) => value));
-  const limit = OUTLIER_FACTOR * Math.max(usual, isTime(name) ? MIN_TIME_MS : 0, (parent.test !== 'count' && least) || 1);
+  const limit =
+    OUTLIER_FACTOR * Math.max(usual, isTime(name) ? MIN_TIME_MS : 0, (parent.test !== 'count' && least) || 1);
   const isOutlier = ({ value }: Sample): Sample => ({ value: Number(value > limit && value < Infinity) });
   return {
     figure: { name: 'outliers', doc: `outlier of ${doc}`, least: 0, isFrequency: true },

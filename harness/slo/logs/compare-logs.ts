@@ -56,6 +56,8 @@ export interface LogChange extends LogKind {
 const RISE_FACTOR = 5;
 /** An error in more runs than this stands out even if it may be a rewording. */
 const RARE_RUNS = 2;
+/** Five of six old runs against none. */
+const GONE_P = 0.01;
 
 type Assessment = Pick<LogChange, 'status' | 'isNotable'> & Partial<LogChange>;
 
@@ -100,7 +102,11 @@ export function compareLogs(selected: SelectedRuns, scope: Scope, accepted: Acce
       LOG_LEVELS.indexOf(a.level) - LOG_LEVELS.indexOf(b.level) ||
       b.after.length - a.after.length,
   );
-  return { changes, judged };
+  // If an old error is only absent by chance, more runs bring it back, and what seemed its rewording is new.
+  const mayHideError = [...rewordings.values()].some(
+    ({ old, isSimilar }) => !isSimilar && old.level !== 'warning' && runsP(0, old.before.size, selected) > GONE_P,
+  );
+  return { changes, judged, mayHideError };
 }
 
 /** One chance event logs a burst of lines, so these count the runs and the recoveries in which a kind occurs. */
