@@ -91,18 +91,18 @@ it('names a compared metric with its statistic', () => {
   });
 });
 
-  // The smallest p-values of 4, 5, 6 and 7 runs per side are 1/70, 1/252, 1/924 and 1/3432.
-  it.each([
-    [0, 4],
-    [1, 4],
-    [2, 5],
-    [6, 5],
-    [7, 6],
-    [23, 6],
-    [24, 7],
-  ])('a family of %i tests needs %i runs per side', (tests, count) => {
-    expect(minRuns(tests)).toBe(count);
-  });
+// The smallest p-values of 4, 5, 6 and 7 runs per side are 1/70, 1/252, 1/924 and 1/3432.
+it.each([
+  [0, 4],
+  [1, 4],
+  [2, 5],
+  [6, 5],
+  [7, 6],
+  [23, 6],
+  [24, 7],
+])('a family of %i tests needs %i runs per side', (tests, count) => {
+  expect(minRuns(tests)).toBe(count);
+});
 
 it.each<[boolean, [number, number] | undefined, number[] | undefined]>([
   [false, [2, 7], [2, 7]],

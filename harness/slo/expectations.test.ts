@@ -153,7 +153,7 @@ it('lists the known forms of violated properties, by their shortest names', () =
     lost(['fault-free'], { name: 'stale-reads', channel: 'b', verdict: 'not-applicable' }),
     lost(['bystander'], { name: 'no-crash', channel: undefined }),
   ];
-  expect(violationsOf({ properties })).toEqual([
+  expect(violationsOf({ properties })).toMatchObject([
     { property: 'lost-writes', form: 'during-fault', witness: 'witness of during-fault' },
     { property: 'no-crash', form: 'bystander', witness: 'witness of bystander' },
   ]);

@@ -18,5 +18,10 @@ it.each([
 it('pairs waited alike unless one side always waited longer', () => {
   const [low, high] = [waiting(0.01), waiting(0.3)];
   const alike = (before: typeof low, after: typeof low, pairs = 10) => waitedAlike({ before, after, pairs });
-  expect([alike(low, low), alike(low, high), alike(high, low), alike(low, low, 0)]).toEqual([true, false, false, false]);
+  expect([alike(low, low), alike(low, high), alike(high, low), alike(low, low, 0)]).toEqual([
+    true,
+    false,
+    false,
+    false,
+  ]);
 });

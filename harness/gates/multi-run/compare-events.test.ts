@@ -87,22 +87,31 @@ describe('logs', () => {
   it('fail with an error in 8 of 10 runs, among any number of scenarios and other errors', () => {
     const noise = (i: number) =>
       Array.from({ length: 50 }, (_, kind) => ((kind + i) % 5 < 2 ? `ERROR ${randomWord(kind)}\n` : '')).join('');
-    const pairs = tenOf((i) => [logging(noise(i)), logging(noise(i) + (i < 8 ? CHECKSUM : ''))]);
-    for (const sides of [sidesOf(pairs, 10, 50), sidesOf(pairs)])
-      expect(conclusion(compareRuns(...sides))).toBe(
-        '1 regression: new error "bad checksum in block" in 8 of 10 runs (was 0 of 10)',
-      );
+    const pairOf = (i: number): Pair => [logging(noise(i)), logging(noise(i) + (i % 10 < 8 ? CHECKSUM : ''))];
+    expect(conclusion(pairedGate(pairOf, 10, 50).comparison)).toMatch(
+      /^1 regression: new error "bad checksum in block" in \d+ of \d+ runs \(was 0 of/,
+    );
+    for (const sides of [sidesOf(tenOf(pairOf), 10, 50), sidesOf(tenOf(pairOf))]) {
+      const comparison = compareRuns(...sides);
+      expect(exitCodeOf(comparison)).not.toBe(0);
+      expect(conclusion(comparison)).toContain('new error "bad checksum in block" in 8 of 10 runs (was 0 of 10)');
+    }
   });
 
-  it('take more runs after a lone panic, and name it', () => {
-    const pairOf = (i: number): Pair => [logging(i === 1 && LOST), logging(i === 3 && 'panic: no leader')];
-    expect(compareRuns(...sidesOf(tenOf(pairOf), 10)).open?.run).toBe(4);
-    const { code, pairs, comparison } = gateOf(pairOf, 6);
-    expect([code, pairs.length, conclusion(comparison)]).toEqual([0, 14, 'undecided: new panic "panic no leader"']);
+  it('name a lone panic, and repeat the plan of one that recurs', () => {
+    const panicsIn =
+      (...runs: number[]) =>
+      (i: number): Pair => [logging(i === 1 && LOST), logging(runs.includes(i) && 'panic: no leader')];
+    const { code, comparison } = gateOf(panicsIn(3), 6);
+    expect([code, conclusion(comparison)]).toEqual([0, 'undecided: new panic "panic no leader"']);
+    expect(compareRuns(...sidesOf(tenOf(panicsIn(0, 3)), 10)).open?.run).toBe(4);
   });
 
   it('fail with an error that looks like a rewording while an old one is absent by chance', () => {
-    const pairOf = (i: number): Pair => [logging(i % 2 === 0 && LOST), logging((i % 3 ? CHECKSUM : '') + (i > 6 && i % 2 ? LOST : ''))];
+    const pairOf = (i: number): Pair => [
+      logging(i % 2 === 0 && LOST),
+      logging((i % 3 ? CHECKSUM : '') + (i > 6 && i % 2 ? LOST : '')),
+    ];
     expect(compareRuns(...sidesOf(tenOf(pairOf).slice(0, 6), 6)).events.logs).toMatchObject([{ status: 'reworded' }]);
     expect(gateOf(pairOf, 6).code).toBe(3);
   });
@@ -167,9 +176,9 @@ it('quotes errors and warnings as text in every format', () => {
 describe('outliers', () => {
   const peak = (bytes: number) => ({ figures: { peak_bytes_per_second: bytes } });
 
-  it('lead to more runs, and are named', () => {
-    const { code, pairs, comparison } = gateOf((i) => [peak(1000), peak(i === 3 ? 300_000 : 1000)], 6);
-    expect([code, pairs.length]).toEqual([0, 14]);
+  it('are named', () => {
+    const { code, comparison } = gateOf((i) => [peak(1000), peak(i === 3 ? 300_000 : 1000)], 6);
+    expect(code).toBe(0);
     expect(conclusion(comparison)).toMatch(/^undecided: outlier of .*peak/);
     expect(eventFindings(comparison.events)[0]?.evidence[0]).toMatch(/^300 kB in run 4, seed 3/);
   });
@@ -190,9 +199,9 @@ describe('a gate of six planned pairs', () => {
 
   it.for<[string, number, number, (index: number) => Pair]>([
     ['equal times', 6, 0, (i) => [timed(1000), timed(990 + 4 * i)]],
-    ['a doubled time', 10, 3, (i) => [timed(1000), timed(2000 + i)]],
-    ['one lost key', 10, 0, (i) => [lost(0), lost(Number(i === 0))]],
-    ['an unknown run', 10, 0, (i) => [{ verdict: i === 0 ? 'unknown' : 'valid' }, {}]],
+    ['a doubled time', 6, 3, (i) => [timed(1000), timed(2000 + i)]],
+    ['a lost key in two runs', 14, 0, (i) => [lost(0), lost(Number(i < 2))]],
+    ['an unknown run', 6, 0, (i) => [{ verdict: i === 0 ? 'unknown' : 'valid' }, {}]],
   ])('with %s leads to %i pairs and exit code %i', ([, length, code, pairOf]) => {
     expect(gateOf(pairOf, 6)).toMatchObject({ code, pairs: { length } });
   });

@@ -24,7 +24,12 @@ function formatsOf(a: readonly number[], b: readonly number[]): string[] {
 it.each([
   ['steady runs', STEADY, STEADY, ['1 s ±10 %']],
   ['one slow run', STEADY, [...STEADY.slice(0, 6), 19_740], ['1 s (noisy)']],
-  ['runs that never completed', STEADY, [...STEADY.slice(0, 5), NEVER, NEVER], ['1 s (noisy)', 'at least -']],
+  [
+    'runs that never completed',
+    STEADY,
+    [...STEADY.slice(0, 5), NEVER, NEVER],
+    ['1 s (noisy)', '2 after ranked last, never completed'],
+  ],
   ['a side that never completed', STEADY, STEADY.map(() => NEVER), ['never completes']],
   ['a baseline that never completed', STEADY.map(() => NEVER), STEADY, ['now completes']],
 ])('shows %s in plain words, and explains only the marks that it uses', (_, before, after, cells) => {

@@ -46,9 +46,9 @@ describe('a paired gate', () => {
     expect(exitCodeOf(compareRuns(before, { ...after, pairing: { id: 'other', runs: 10, maxRuns: 30 } }))).toBe(0);
   });
 
-  it('leaves out and counts a pair with a missing value', () => {
+  it('leaves out and counts a run with a missing value', () => {
     const { comparison } = pairedGate((i) => (i === 0 ? [taking(1), {}] : slower(i)));
-    expect(comparison.rows).toMatchObject([{ change: 'worse', sides: [{ n: 9 }, { n: 9, unmeasured: 1 }] }]);
+    expect(comparison.rows).toMatchObject([{ change: 'worse', sides: [{ n: 10 }, { n: 9, unmeasured: 1 }] }]);
   });
 
   it('ranks an event that never completed last', () => {
@@ -63,11 +63,16 @@ describe('a paired gate', () => {
     expect([1000, 1500].map((ms) => pairedGate((i) => [busy(1005), busy(ms + i)]).code)).toEqual([0, 3]);
   });
 
-  it('takes more runs for an anomaly that may be new, and does not pass before it has them', () => {
+  it('takes more runs for an anomaly that may be new, until they show it', () => {
     const pairOf = (i: number): Pair => [{}, { harm: i % 3 === 0 ? ['writes were lost'] : [] }];
     const sidesAt = (pairs: number) => sidesOf(pairsOf(pairOf, pairs), 10);
-    expect([6, 10, 12, 30].map((pairs) => compareRuns(...sidesAt(pairs)).open !== undefined)).toEqual([true, true, true, false]);
-    expect([6, 10, 12, 30].map((pairs) => exitCodeOf(compareRuns(...sidesAt(pairs))))).toEqual([2, 2, 2, 3]);
+    expect([6, 10, 12, 30].map((pairs) => compareRuns(...sidesAt(pairs)).open !== undefined)).toEqual([
+      true,
+      true,
+      true,
+      false,
+    ]);
+    expect(pairedGate(pairOf).code).toBe(3);
   });
 });
 
@@ -114,8 +119,10 @@ it('newly excused violations are a regression', () => {
 });
 
 it('a property that is no longer checked is a regression, unless it rarely was', () => {
-  const codeIf = (runs: number, after: object) =>
-    storedCode((i) => [{ checked: i < runs ? ['redis/failover'] : [] }, after]);
-  expect([2, 5, 10].map((runs) => codeIf(runs, { checked: [] }))).toEqual([0, 2, 3]);
-  expect(codeIf(10, {})).toBe(0);
+  const checkedIn =
+    (runs: number) =>
+    (i: number): Pair => [{ checked: i % 10 < runs ? ['redis/failover'] : [] }, { checked: [] }];
+  expect([2, 7, 10].map((runs) => storedCode(checkedIn(runs)))).toEqual([0, 3, 3]);
+  expect(pairedGate(checkedIn(5)).code).toBe(3);
+  expect(storedCode(() => [{ checked: ['redis/failover'] }, {}])).toBe(0);
 });

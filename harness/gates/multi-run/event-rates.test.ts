@@ -13,11 +13,11 @@ function gateOf(eventsOf: (pair: number) => Event[], acceptedLogs = {}) {
 const SPREAD: Event = ['warning', [0, 1, 1], [1, 1, 1]];
 
 it('fails if a known warning spreads to another shape, unless it is accepted', () => {
-  const rate = { shape: 'partition bridge', before: [0, 48], after: [48, 48] };
+  const rate = { before: [64, 96], after: [96, 96] };
   expect(gateOf(() => [SPREAD])).toMatchObject({
     code: 3,
     logs: [{ rate }],
-    line: expect.stringContaining('48 of 48'),
+    line: expect.stringContaining('96 of 96'),
   });
   expect(gateOf(() => [SPREAD], { [randomWord(0)]: 'intended' })).toMatchObject({ code: 0, pairs: 4 });
 });
@@ -37,12 +37,15 @@ it('fails if the leader changes more often, and not if less', () => {
 });
 
 it.for([
-  ['error', 1, false],
-  ['error', 3, true],
-  ['panic', 1, true],
-] as const)('in a noisy log, a new %s in %i clusters takes more pairs: %s', ([level, clusters, isProlonged]) => {
-  const once = (occurs: boolean) => [Number(occurs), ...Array(11).fill(0)];
-  const noise = (pair: number) => [0, 1, 2].map((own): Event => ['error', once(pair === own), once(pair === own)]);
-  const { code, pairs } = gateOf((pair) => [...noise(pair), [level, [0], once(pair < clusters)]]);
-  expect([code, pairs > 4]).toEqual([0, isProlonged]);
-});
+  ['error', 1],
+  ['error', 3],
+  ['panic', 1],
+] as const)(
+  'in a noisy log, a new %s in %i of four clusters takes more pairs, and passes unless it recurs',
+  ([level, clusters]) => {
+    const once = (occurs: boolean) => [Number(occurs), ...Array(11).fill(0)];
+    const noise = (pair: number) => [0, 1, 2].map((own): Event => ['error', once(pair === own), once(pair === own)]);
+    const { code, pairs } = gateOf((pair) => [...noise(pair), [level, [0], once(pair < clusters)]]);
+    expect([code, pairs > 4]).toEqual([0, true]);
+  },
+);

@@ -46,8 +46,14 @@ function clusterOf(events: readonly Event[], side: 1 | 2, sigma: number, random:
 }
 
 /** The gate of one of a file's scenarios. */
-export function repeatedGate(eventsOf: (pair: number) => readonly Event[], sigma: number, random: Random, acceptedLogs = {}) {
-  const pairOf = (pair: number) => [clusterOf(eventsOf(pair), 1, sigma, random), clusterOf(eventsOf(pair), 2, sigma, random)] as const;
+export function repeatedGate(
+  eventsOf: (pair: number) => readonly Event[],
+  sigma: number,
+  random: Random,
+  acceptedLogs = {},
+) {
+  const pairOf = (pair: number) =>
+    [clusterOf(eventsOf(pair), 1, sigma, random), clusterOf(eventsOf(pair), 2, sigma, random)] as const;
   return pairedGate(pairOf, GATE_DEFAULTS.runs, SCENARIOS, RUNS.toPass, { acceptedLogs });
 }
 

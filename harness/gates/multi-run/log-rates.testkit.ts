@@ -82,7 +82,9 @@ export function logRates(service: Service, change: Change, { seed = '', gates = 
       return pairedGate(() => [next(), change(next(), random)], 10, SCENARIOS, minRuns || undefined);
     });
     rates.passed += Number(results.every(({ code }) => code === 0));
-    rates.failedByEvents += Number(results.some(({ comparison }) => comparison.rows.some((row) => isEventRow(row) && row.change === 'worse')));
+    rates.failedByEvents += Number(
+      results.some(({ comparison }) => comparison.rows.some((row) => isEventRow(row) && row.change === 'worse')),
+    );
     for (const { pairs } of results) rates.meanPairs += pairs.length / (gates * scenarios);
   }
   return rates;

@@ -38,8 +38,7 @@ export function pairedGate(
     const [before, after] = sidesOf(pairs, runs, comparisons, minRuns);
     return [before, { ...after, ...ofNewBuild }] as const;
   };
-  const seriesOf = (side: 0 | 1) =>
-    ({ runs: pairs, interimSummary: () => summaries()[side] }) as unknown as RunSeries;
+  const seriesOf = (side: 0 | 1) => ({ runs: pairs, interimSummary: () => summaries()[side] }) as unknown as RunSeries;
   const rules = {
     planned: [{ priority: 'first', before: minRuns, after: minRuns }] as const,
     maxRuns: GATE_DEFAULTS.budgetFactor * runs,

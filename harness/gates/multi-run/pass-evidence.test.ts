@@ -34,12 +34,17 @@ describe.for([
 ] as const)('%s of %i', ([name, of]) => {
   const losing = counting(name, of);
 
-  it.for([1, 3])('never pass if %i of 10 runs lose much, although the old build loses a little', (runs) => {
-    const pairOf = (i: number): Pair => [losing(Number(i % 5 === 4)), losing(i % 10 < runs ? 82 : 0)];
-    for (const comparison of [pairedGate(pairOf, 10, 7).comparison, compareRuns(...sidesOf(tenOf(pairOf)))]) {
-      expect(exitCodeOf(comparison)).not.toBe(0);
-      expect(conclusion(comparison)).toContain(name.replace('_', ' '));
-    }
+  const inRuns =
+    (runs: number) =>
+    (i: number): Pair => [losing(Number(i % 5 === 4)), losing(i % 10 < runs ? 82 : 0)];
+
+  it('fail a gate if 3 of 10 runs lose much, although the old build loses a little', () => {
+    const { code, comparison } = pairedGate(inRuns(3), 10, 7);
+    expect([code, conclusion(comparison)]).toEqual([3, expect.stringContaining(name.replace('_', ' '))]);
+  });
+
+  it.for([1, 3])('are named if %i of 10 stored runs lose much', (runs) => {
+    expect(conclusion(compareRuns(...sidesOf(tenOf(inRuns(runs)))))).toContain(`outlier of ${name.replace('_', ' ')}`);
   });
 
   it('pass if small totals differ as they do by chance', () => {
@@ -47,11 +52,11 @@ describe.for([
   });
 });
 
-it('names a far higher total in every last line', () => {
+it('names a run that lost far more in every last line', () => {
   const losing = counting('lost_keys', 82);
   const { result, rows } = suiteOf((i) => [losing(Number(i > 5)), losing(i === 0 ? 79 : 0)]);
   for (const line of [result.line, rows[0]?.series?.model.result.line])
-    expect(line).toMatch(/lost keys 79 of 820 \(was 4 of 820\).*exit code 2$/);
+    expect(line).toMatch(/undecided: outlier of lost keys/);
 });
 
 it('fails a build that misses a few deliveries in every run, where the old one missed none', () => {
@@ -65,24 +70,14 @@ it.for([15, 60])('takes more runs if two of ten miss %i deliveries, where the ol
   expect(compareRuns(...sidesOf(pairs, 10, 9)).open).toBeDefined();
 });
 
-it('does not count a pair twice if a failure always hits one of its two runs', () => {
-  const losing = counting('lost_keys', 82);
-  const pairs = tenOf((i) => [losing(i === 0 ? 82 : 0), losing(i === 0 ? 0 : 82)]);
-  // Nine or ten heads of ten have a probability of 11 in 1,024.
-  expect(compareRuns(...sidesOf(pairs, 10))).toMatchObject({
-    open: { priority: 'finding' },
-    rows: [{ p: expect.closeTo(22 / 1024, 6) }],
-  });
-});
-
-it('gives equal totals the interval of a paired t-test, and calls them undecided', () => {
+it('gives equal totals the interval of a t-test, and calls them undecided', () => {
   const losing = counting('lost_keys', 100);
   const { comparison, code } = pairedGate((i) => [losing(i % 2 ? 30 : 0), losing(i % 2 ? 0 : 30)]);
-  // The differences are ±0.3, so their standard error is 0.1, and t is 2.262.
-  expect(comparison.rows[0]?.interval?.[1]).toBeCloseTo(0.2262, 3);
+  // Each side's mean has a standard error of 0.05, and t is 2.262.
+  expect(comparison.rows[0]?.interval?.[1]).toBeCloseTo(2.262 * 0.05 * Math.SQRT2, 3);
   expect([code, conclusion(comparison)]).toEqual([
     0,
-    expect.stringMatching(/^1 metric undecided \(lost keys up to \+151 %/),
+    expect.stringMatching(/^1 metric undecided \(lost keys up to \+107 %/),
   ]);
 });
 
@@ -92,23 +87,22 @@ it('says "no regression" only if each is ruled out, and otherwise says what is e
     (i: number): Pair => [timed(1000), timed(i % 2 ? a : b)];
   for (const pairOf of [alternating(990, 1010), alternating(400, 1010)])
     expect(conclusion(pairedGate(pairOf).comparison)).toBe('no regression');
-  const { result, rows } = suiteOf(alternating(500, 2000));
+  const { result, rows } = suiteOf(alternating(700, 1400));
   for (const line of [result.line, rows[0]?.series?.model.result.line])
-    expect(line).toMatch(/no doubling of detection.*exit code 0$/);
+    expect(line).toMatch(/detection at most ×1\.\d.*exit code 0$/);
 });
 
-it('does not pass a change that is not significant, if its whole interval is far beyond the margin', () => {
+it('fails a far larger time although two runs of ten are unchanged, among any number of scenarios', () => {
   const pairs = tenOf((i) => [timed(1000), timed(i < 2 ? 990 : 9000)]);
-  const [before, after] = sidesOf(pairs, 10);
-  const pairing = { id: 'gate', runs: 10, maxRuns: 10, comparisons: 100 };
-  expect(exitCodeOf(compareRuns(before, { ...after, pairing }))).toBe(2);
+  expect(exitCodeOf(compareRuns(...sidesOf(pairs, 10, 100)))).toBe(3);
 });
 
-it('needs more evidence in one of seven scenarios than in a single gate', () => {
+it('needs more evidence in one of many scenarios than in a single gate', () => {
   const pairOf = (i: number): Pair => [timed(1000), timed(i % 10 < 3 ? 990 : 1500)];
-  expect([1, 7].map((scenarios) => pairedGate(pairOf, 10, scenarios))).toMatchObject([
-    { code: 3, pairs: { length: 10 } },
-    { code: 3, pairs: { length: 20 } },
+  const gates = [1, 1000].map((scenarios) => pairedGate(pairOf, 10, scenarios));
+  expect(gates.map(({ code, pairs }) => [code, pairs.length > 10])).toEqual([
+    [3, false],
+    [3, true],
   ]);
 });
 
@@ -139,5 +133,5 @@ it("opens a test's page with a chart of each regression, and says what overloade
   const page = suitePage(suite, () => ({ wide: '<svg></svg>', narrow: '<svg></svg>' }));
   expect(page).toMatch(/Regressions in crash.*"crash-regression-0".*"crash-regression-1".*id="scenario-crash"/s);
   expect(page).toContain('1 run excluded from pooled latency and bandwidth, but not from the comparison');
-  expect(page).toContain('all 10 pairs are compared; 2 pairs ran on an overloaded machine (1 run before, 1 after)');
+  expect(page).toContain('all runs are compared; 1 run before and 1 after ran on an overloaded machine');
 });

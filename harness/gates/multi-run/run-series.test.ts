@@ -14,7 +14,14 @@ it('shows the further runs of a variant only in the SLOs for which they count', 
   const kill = { id: 'k', type: 'kill', targets: ['n1'], restart: 'with-state', atMs: 0, untilMs: 900 } as const;
   const plan = { ...testPlan([], [kill]), variant: { number: 1 } };
   const pairing = { id: 'a', runs: 3, maxRuns: 9 };
-  const series = new RunSeries({ plan, cluster: 'sim', version: undefined, slos, pairing });
+  const series = new RunSeries({
+    plan,
+    cluster: 'sim',
+    version: undefined,
+    slos,
+    pairing,
+    gate: { selected: [4, 5, 6, 7] },
+  });
   for (const ms of [10, 2000, 2000, 10, 10, 10, 9000]) {
     const measured = sampled('detection_ms', [ms]);
     const run: Partial<RunVerdict> = { ...measured, ...prepareSlos(slos, plan)(measured), properties: [] };

@@ -5,7 +5,7 @@ import { victimsOf } from '../../plan/victims.ts';
 import type { SummarizedRun } from '../../slo/summary.ts';
 import { RepeatedPlans } from '../budget/repeated-plans.ts';
 import { compareRuns } from '../multi-run/comparison.ts';
-import { type Pair, sidesOf } from '../multi-run/paired-gate.testkit.ts';
+import { type Pair, pairedGate, sidesOf } from '../multi-run/paired-gate.testkit.ts';
 import { parseSuite } from './file/read-suite.ts';
 import { type PlannedScenario, planScenario, type ScenarioFlags } from './plan-scenario.ts';
 import type { Scenario } from './suite.ts';
@@ -23,7 +23,8 @@ const plansOf = (side: PlannedScenario['before'], first: number, last: number): 
 const kindOf = (plan: Plan): string => `${plan.variant?.number} ${victimsOf(plan)}`;
 const loadOf = ({ seed, faults, operations, variant }: Plan) => ({ seed, faults, operations, variant });
 
-const plannedOf = async (fields: string, flags?: Partial<ScenarioFlags>) => (await gateOf(fields, flags)).planned.at(-1);
+const plannedOf = async (fields: string, flags?: Partial<ScenarioFlags>) =>
+  (await gateOf(fields, flags)).planned.at(-1);
 
 /** A run in which five variants take turns. */
 const runOf = (index: number, change: Partial<SummarizedRun> | false): Pair[0] => ({
@@ -35,10 +36,13 @@ const runOf = (index: number, change: Partial<SummarizedRun> | false): Pair[0] =
 
 /** Returns the run whose plan a gate repeats after ten pairs, if the runs with these indexes differ. */
 function modelOf(change: Partial<SummarizedRun>, old: readonly number[], next: readonly number[]): number | undefined {
-  const pairs = Array.from({ length: 10 }, (_, i): Pair => [runOf(i, old.includes(i) && change), runOf(i, next.includes(i) && change)]);
+  const pairs = Array.from(
+    { length: 10 },
+    (_, i): Pair => [runOf(i, old.includes(i) && change), runOf(i, next.includes(i) && change)],
+  );
   return compareRuns(...sidesOf(pairs, 10)).open?.run;
 }
-const SLOW = { figures: { 'convergence_ms.max': 9000, lost_keys: 0 } };
+const SLOW = { figures: { 'convergence_ms.max': 2500, lost_keys: 0 } };
 
 test('a plain test meets every variant and every victim', async () => {
   const { after, runs } = await gateOf(VARIED, { against: undefined });
@@ -57,12 +61,10 @@ test.each<Partial<SummarizedRun>>([SLOW, { amounts: { lost_keys: [9, 80] } }, { 
   (change) => expect([modelOf(change, [], [3, 8]), modelOf(change, [3, 8], [3, 8])]).toEqual([9, undefined]),
 );
 
-test('slow runs of different variants, or of both builds, leave the runs taking turns', () => {
-  expect([modelOf(SLOW, [], [3, 7]), modelOf(SLOW, [3], [3, 8])]).toEqual([undefined, undefined]);
-});
-
-test('a variant is repeated although another one is as bad in the old build', () => {
-  expect([modelOf(SLOW, [1, 6], [1, 6, 3, 8]), modelOf({ expected: { ghosts: 1 } }, [1], [3, 8])]).toEqual([9, 9]);
+test('a worse variant is pursued although another one is as bad in the old build', () => {
+  expect(modelOf({ expected: { ghosts: 1 } }, [1], [3, 8])).toBe(9);
+  const pairOf = (i: number): Pair => [runOf(i, i % 5 === 1 && SLOW), runOf(i, [1, 3].includes(i % 5) && SLOW)];
+  expect(pairedGate(pairOf).code).toBe(3);
 });
 
 test('a variant is repeated on both sides, with its victims and new seeds', async () => {
@@ -70,7 +72,9 @@ test('a variant is repeated on both sides, with its victims and new seeds', asyn
   const { before, after } = await gateOf(VARIED);
   const repeated = new RepeatedPlans('.', after);
   for (let run = 11; run <= 20; run++) repeated.choose(run, { run: 7, isExact: false });
-  const [old = [], plans = []] = [before, after].map((side) => side && plansOf({ ...side, planOf: (run) => repeated.planOf(side, run) }, 1, 20));
+  const [old = [], plans = []] = [before, after].map(
+    (side) => side && plansOf({ ...side, planOf: (run) => repeated.planOf(side, run) }, 1, 20),
+  );
   expect(new Set(plans.slice(10).map(kindOf))).toEqual(new Set([kindOf(after.planOf(7))]));
   expect(new Set(plans.map(({ seed }) => seed)).size).toBe(20);
   expect(old.map(loadOf)).toEqual(plans.map(loadOf));

@@ -4,7 +4,8 @@ import { testCount } from './count-test.ts';
 type Counts = readonly (number | undefined)[];
 
 const sideOf = (counts: Counts, of?: number) => counts.map((value) => (value === undefined ? [] : [{ value, of }]));
-const testOf = (before: Counts, after: Counts, of?: number) => testCount({ before: sideOf(before, of), after: sideOf(after, of) });
+const testOf = (before: Counts, after: Counts, of?: number) =>
+  testCount({ before: sideOf(before, of), after: sideOf(after, of) });
 
 it('a count without a denominator is a mean over the runs that can show it', () => {
   expect(testOf([2, 7, undefined], [1])).toMatchObject({
@@ -38,6 +39,8 @@ it('the recoveries of one cluster count as one run', () => {
 it('the interval is that of a t-test with the degrees of the smaller side, within the possible rates', () => {
   // The variances of the means are 4/3 and 16/3, and t(0.975, 2) = 4.3027.
   const width = 4.3027 * Math.sqrt(20 / 3);
-  expect(testOf([22, 24, 26], [28, 32, 36]).interval).toEqual([8 - width, 8 + width].map((end) => expect.closeTo(end, 3)));
+  expect(testOf([22, 24, 26], [28, 32, 36]).interval).toEqual(
+    [8 - width, 8 + width].map((end) => expect.closeTo(end, 3)),
+  );
   expect(testOf([0, 1], [1, 4], 4).interval).toEqual([-0.125, 0.875]);
 });

@@ -10,7 +10,9 @@ const runs = (count: number, fields: Fields = {}): SummarizedRun[] =>
   Array.from({ length: count }, (_, index) => ({ seed: `${index}`, verdict: 'valid', figures: {}, ...fields }));
 
 const varyingRows = (signals: readonly Signal[]) =>
-  judgeSignals(signals, { comparisons: 1, pairs: 0 }).flatMap(({ signal, row }) => (testCount(signal).varies ? row : []));
+  judgeSignals(signals, { comparisons: 1, pairs: 0 }).flatMap(({ signal, row }) =>
+    testCount(signal).varies ? row : [],
+  );
 const anomaliesOf = (before: SummarizedRun[], after: SummarizedRun[], hasSameProtocols = true) =>
   varyingRows(anomalySignals({ before, after, pairs: 0 }, 0.1, hasSameProtocols));
 const amountsOf = (before: SummarizedRun[], after: SummarizedRun[], whySkipped?: string) =>
@@ -39,7 +41,10 @@ it('compares an amount as failures per item, unless there is a reason to skip it
   const losing = (lost: number) => runs(3, { figures: { lost_keys: lost }, amounts: { lost_keys: [lost, 10] } });
   const totals = [15, 3].map((lost) => [lost, 30]);
   expect(varyingRows(amountsOf(losing(5), losing(1)).signals)).toMatchObject([{ before: 0.5, after: 0.1, totals }]);
-  expect(amountsOf(losing(5), losing(1), 'why')).toMatchObject({ signals: [], skipped: [{ reason: 'why', isDue: false }] });
+  expect(amountsOf(losing(5), losing(1), 'why')).toMatchObject({
+    signals: [],
+    skipped: [{ reason: 'why', isDue: false }],
+  });
 });
 
 const LOSS: Fields = { figures: { lost_keys: 2 }, amounts: { lost_keys: [2, 8] } };
@@ -63,7 +68,8 @@ it('lost keys are about data, and failed stops are not', () => {
   ]);
 });
 
-const figuresOf = (before: SummarizedRun[], after: SummarizedRun[]) => anomaliesOf(before, after).map(({ figure }) => figure);
+const figuresOf = (before: SummarizedRun[], after: SummarizedRun[]) =>
+  anomaliesOf(before, after).map(({ figure }) => figure);
 const LOST = 'acknowledged writes were lost';
 
 it('an anomaly names its property, and is left out if its excused violations are counted', () => {

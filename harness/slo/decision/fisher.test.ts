@@ -12,7 +12,10 @@ it.each([
   [4, 6],
 ])('agrees with an enumeration of %i old and %i new runs', (old, next) => {
   const ones = (bits: number): number => bits.toString(2).replaceAll('0', '').length;
-  const outcomes = Array.from({ length: 2 ** (old + next) }, (_, bits) => [ones(bits % 2 ** old), ones(bits >> old)] as const);
+  const outcomes = Array.from(
+    { length: 2 ** (old + next) },
+    (_, bits) => [ones(bits % 2 ** old), ones(bits >> old)] as const,
+  );
   for (let a = 0; a <= old; a++)
     for (let b = 0; b <= next; b++) {
       const alike = outcomes.filter(([x, y]) => x + y === a + b);

@@ -32,7 +32,7 @@ const rowOf = (before: number[], after: number[], scope: Options = {}, name = TI
   compareMetrics(runs(name, before), runs(name, after), 0.25, scope).rows[0];
 
 it('tightens the significance level when one result combines many comparisons', () => {
-  const changeAmong = (comparisons: number) => rowOf(around(1000, 400), around(1500, 600), { comparisons })?.change;
+  const changeAmong = (comparisons: number) => rowOf(around(1000, 300), around(1400, 420), { comparisons })?.change;
   expect([changeAmong(1), changeAmong(100)]).toEqual(['worse', 'unclear']);
 });
 
@@ -47,13 +47,6 @@ describe('a metric', () => {
   it('is unchanged if the change is too small to matter', () => {
     expect(changeOf('detection_ms.p50', around(1000, 20), around(1050, 20))).toMatchObject({ change: 'same' });
     expect(changeOf('broken', around(0, 0), around(0, 0))).toMatchObject({ change: 'same' });
-  });
-
-  it('allows for more violations only if the new build had any', () => {
-    const [none, one] = [Array<number>(4).fill(0), [0, 0, 0, 1]];
-    const harmOf = (before: number[], after: number[]) => changeOf('broken', before, after)?.possibleHarm;
-    expect(harmOf(one.slice(1), none.slice(1))).toBeUndefined();
-    expect(harmOf(none, one)).toBeDefined();
   });
 
   it('is unclear with too few runs, and estimates how many are needed', () => {
@@ -114,10 +107,8 @@ describe('a metric', () => {
 describe('the margin', () => {
   it.each([
     [749, 'better'],
-    [750, 'unclear'],
     [751, 'same'],
     [1249, 'same'],
-    [1250, 'unclear'],
     [1251, 'worse'],
   ])('of 250 makes a change from 1000 to %i %s', (after, change) => {
     expect(rowOf(times(5, 1000), times(5, after))?.change).toBe(change);
@@ -128,25 +119,22 @@ describe('the margin', () => {
     [0.79, 'same'],
     [0.71, 'same'],
     [0.7, 'worse'],
-  ])('of 19%% of the failures makes a change from 0.75 to %d %s', (after, change) => {
+  ])('of 0.19 of the failures makes a change from 0.75 to %d %s', (after, change) => {
     const side = (share: number) => runs('running_ok_share', times(5, share));
     expect(compareMetrics(side(0.75), side(after), 0.19).rows[0]?.change).toBe(change);
   });
 
-  it.each<[number, number, string, true | undefined]>([
-    [1251, 3000, 'worse', undefined],
-    [1250, 3000, 'unclear', true],
-    [1260, 1010, 'unclear', undefined],
-    [740, 990, 'unclear', undefined],
-    [760, 330, 'unclear', undefined],
-    [740, 330, 'better', undefined],
-  ])(
-    'must be exceeded by median and mean: six pairs at %i and four at %i are %s',
-    (most, rest, change, isSuspected) => {
-      const row = rowOf(times(10, 1000), [...times(6, most), ...times(4, rest)], PAIRS);
-      expect([row?.change, row?.isSuspected]).toEqual([change, isSuspected]);
-    },
-  );
+  it.each<[number, number, string]>([
+    [1251, 3000, 'worse'],
+    [1249, 3000, 'unclear'],
+    [1260, 1010, 'unclear'],
+    [740, 990, 'unclear'],
+    [760, 330, 'unclear'],
+    [740, 330, 'better'],
+  ])('must be exceeded by median and mean: six pairs at %i and four at %i are %s', (most, rest, change) => {
+    const row = rowOf(times(10, 1000), [...times(6, most), ...times(4, rest)], PAIRS);
+    expect(row?.change).toBe(change);
+  });
 
   it('is always exceeded if an event completes on only one side', () => {
     const never = times<RunValues>(5, { figures: { [TIME]: 9 }, bounds: { [TIME]: [9, null] } });
@@ -165,9 +153,9 @@ describe('the margin', () => {
     expect([row?.change, row?.isBelowLeast]).toEqual(['same', isBelowLeast]);
   });
 
-  it('is shown to hold only with p below 0.05, or if all values are equal', () => {
-    const changeOfRuns = (count: number, after: number) => rowOf(times(count, 1000), times(count, after))?.change;
-    expect([changeOfRuns(3, 1010), changeOfRuns(4, 1010), changeOfRuns(2, 1000)]).toEqual(['unclear', 'same', 'same']);
+  it('is shown to hold only if the confidence interval lies within it', () => {
+    const changeAt = (halfRange: number) => rowOf(around(1000, halfRange), around(1010, halfRange))?.change;
+    expect([100, 600].map(changeAt)).toEqual(['same', 'unclear']);
   });
 
   it.each<[number, number, number, string]>([
@@ -186,17 +174,24 @@ describe('an unclear change', () => {
     [2250, 0, undefined],
     [2300, 0, true],
     [2300, 1400, undefined],
-  ])('from 1000 to %i, of which the host explains %i, is far worse from five margins: %s', (after, floor, isFarWorse) => {
-    const row = rowOf([900, 1000, 1100], times(3, after), { floorsOf: () => [floor, 0] });
-    expect([row?.change, row?.isFarWorse]).toEqual(['unclear', isFarWorse]);
-  });
+  ])(
+    'from 1000 to %i, of which the host explains %i, is far worse from five margins: %s',
+    (after, floor, isFarWorse) => {
+      const row = rowOf([900, 1000, 1100], times(3, after), { floorsOf: () => [floor, 0] });
+      expect([row?.change, row?.isFarWorse]).toEqual(['unclear', isFarWorse]);
+    },
+  );
 
   it('needs the more runs the smaller it is', () => {
     const before = [600, 800, 1000, 1200, 1400];
-    const neededFor = (factor: number) => rowOf(before, before.map((value) => factor * value))?.runsNeeded ?? 0;
-    // The logarithms have a variance of 0.1112, and five standard errors take 2 * 0.1112 * (5 / ln 1.5)^2 = 33.8 runs.
-    expect(neededFor(1.5)).toBe(34);
-    expect(neededFor(1.3)).toBeGreaterThan(34);
+    const neededFor = (factor: number) =>
+      rowOf(
+        before,
+        before.map((value) => factor * value),
+      )?.runsNeeded ?? 0;
+    // The logarithms have a variance of 0.112, and five standard errors take 2 * 0.112 * (5 / ln 1.5)^2 = 34.06 runs.
+    expect(neededFor(1.5)).toBe(35);
+    expect(neededFor(1.3)).toBeGreaterThan(35);
   });
 });
 

@@ -14,9 +14,17 @@ it("is Student's test of two samples below seven runs", () => {
   // Both variances are 1, so t = 3 / sqrt(2 / 3) = 3.674. t(0.975, 4) = 2.7764.
   const shift = shiftOf([1, 2, 3], [4, 5, 6]);
   const error = Math.sqrt(2 / 3);
-  expect(shift).toMatchObject({ rise: near(3), error: near(error), degrees: 4, higherP: near(0.01066, 4), lowerP: near(0.98934, 4) });
+  expect(shift).toMatchObject({
+    rise: near(3),
+    error: near(error),
+    degrees: 4,
+    higherP: near(0.01066, 4),
+    lowerP: near(0.98934, 4),
+  });
   const ratioAt = (level: number): number => 1 + shift.bound(level) / (shift.base + 1);
-  expect([0.975, 0.5, 0.025].map(ratioAt).map(Math.log)).toEqual([-1, 0, 1].map((sign) => near(3 + sign * 2.7764 * error)));
+  expect([0.975, 0.5, 0.025].map(ratioAt).map(Math.log)).toEqual(
+    [-1, 0, 1].map((sign) => near(3 + sign * 2.7764 * error)),
+  );
 });
 
 it("is Yuen's test from seven runs, which trims by value", () => {
@@ -27,14 +35,31 @@ it("is Yuen's test from seven runs, which trims by value", () => {
 
 it('uses the pairs only where they remove most of the variance', () => {
   // The differences are 0.1, 0.2 and 0.3.
-  expect(shiftOf([1, 2, 3], [1.1, 2.2, 3.3], 3)).toMatchObject({ rise: near(0.2), error: near(0.1 / Math.sqrt(3)), degrees: 2 });
+  expect(shiftOf([1, 2, 3], [1.1, 2.2, 3.3], 3)).toMatchObject({
+    rise: near(0.2),
+    error: near(0.1 / Math.sqrt(3)),
+    degrees: 2,
+  });
   expect(shiftOf([1, 2, 3], [3.3, 2.2, 1.1], 3).degrees).toBe(4);
 });
 
 it('takes one value from each cluster: its geometric mean, or its mean', () => {
-  const sides = { figure, before: samplesOf([[0, 99], [9, 9]]), after: samplesOf([[9, 9], [9, 9]]) };
+  const sides = {
+    figure,
+    before: samplesOf([
+      [0, 99],
+      [9, 9],
+    ]),
+    after: samplesOf([
+      [9, 9],
+      [9, 9],
+    ]),
+  };
   expect(testShift({ ...sides, test: 'typical' }, 0)).toMatchObject({ base: near(9), rise: near(0), degrees: 2 });
-  expect(testShift({ ...sides, test: 'mean' }, 0)).toMatchObject({ base: near(29.25), rise: near(Math.log(10 / 30.25)) });
+  expect(testShift({ ...sides, test: 'mean' }, 0)).toMatchObject({
+    base: near(29.25),
+    rise: near(Math.log(10 / 30.25)),
+  });
 });
 
 it('knows nothing from one run of each build, and finds no evidence in equal values', () => {
@@ -51,7 +76,9 @@ it.each([4, 8, 14])('about keeps its level on log-normal values of %i runs', (ru
   const random = split('shift', String(runs));
   const normal = (): number => Math.sqrt(-2 * Math.log(1 - random.next())) * Math.cos(2 * Math.PI * random.next());
   const side = () => Array.from({ length: runs }, () => 7 + normal());
-  const wrong = Array.from({ length: 2000 }, () => shiftOf(side(), side(), runs)).filter(({ higherP }) => higherP <= 0.05);
+  const wrong = Array.from({ length: 2000 }, () => shiftOf(side(), side(), runs)).filter(
+    ({ higherP }) => higherP <= 0.05,
+  );
   // Three standard deviations of the count are 29.
   expect(Math.abs(wrong.length - 100)).toBeLessThan(30);
 });
