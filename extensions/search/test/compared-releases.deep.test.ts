@@ -7,8 +7,9 @@
 import { expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import { createOpenSim } from '../../../harness/clusters/sim/sim.ts';
+import { compareRuns } from '../../../harness/gates/multi-run/comparison.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';
-import { compareMetrics } from '../../../harness/slo/compare.ts';
+import { DEFINITIONS } from '../../../harness/slo/definitions.ts';
 import { comparePairs, type SearchMetrics, TRIAL_METRIC_NAMES } from '../../../harness/slo/paired.ts';
 import { summarize } from '../../../harness/slo/summary.ts';
 import { mutantProtocol } from '../../../harness/test/e2e/mutant-protocol.testkit.ts';
@@ -45,12 +46,17 @@ function metricsOf(protocol: string, side: string, runs: number, swapped = proto
   });
 }
 
+type Runs = ReturnType<typeof metricsOf>;
+
+const compare = (before: Runs, after: Runs) =>
+  compareRuns({ runs: before, definitions: DEFINITIONS }, { runs: after, definitions: DEFINITIONS }, MIN_EFFECT);
+
 it('rarely reports a regression between identical builds', () => {
   const comparisons = seedCount(4);
   let falsePositives = 0;
   for (let i = 0; i < comparisons; i++) {
     const [before, after] = ['before', 'after'].map((side) => metricsOf('swim', `${side} ${i}`, 10));
-    const { rows } = compareMetrics(before ?? [], after ?? [], MIN_EFFECT);
+    const { rows } = compare(before ?? [], after ?? []);
     expect(rows.length).toBeGreaterThan(8);
     if (rows.some(({ change }) => change === 'worse')) falsePositives++;
   }
@@ -60,13 +66,13 @@ it('rarely reports a regression between identical builds', () => {
 });
 
 /** Metrics of the unmodified version, by protocol. */
-const baselines = new Map<string, ReturnType<typeof metricsOf>>();
+const baselines = new Map<string, Runs>();
 
 it.each(SLOW_MUTANTS.filter(({ of }) => of === 'swim'))('detects $name by comparing runs', async ({ name, of }) => {
   const before = baselines.get(of) ?? metricsOf(of, 'before', RUNS);
   baselines.set(of, before);
   const swapped = withSwaps(protocols, { [of]: await mutantProtocol(name) });
-  const { rows } = compareMetrics(before, metricsOf(of, 'after', RUNS, swapped), MIN_EFFECT);
+  const { rows } = compare(before, metricsOf(of, 'after', RUNS, swapped));
   const regressions = rows.filter(({ change }) => change === 'worse');
   console.log(
     `${name}: ${regressions.map(({ figure: metric, before, after }) => `${metric.name} ${before} -> ${after}`).join(', ')}`,

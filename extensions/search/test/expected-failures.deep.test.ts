@@ -9,7 +9,7 @@ import { afterAll, expect, it } from 'vitest';
 import { callCli, callCliWithEnv } from '../../../harness/cli/call-cli.testkit.ts';
 import { readSuite } from '../../../harness/gates/suite/file/read-suite.ts';
 import { planScenario } from '../../../harness/gates/suite/plan-scenario.ts';
-import { runScenario } from '../../../harness/gates/suite/run-scenario.ts';
+import { runAlone } from '../../../harness/gates/suite/run-scenario.testkit.ts';
 import type { Scenario } from '../../../harness/gates/suite/suite.ts';
 import { violationsOf } from '../../../harness/slo/expectations.ts';
 import { mutantScript } from '../../../harness/test/e2e/mutant-protocol.testkit.ts';
@@ -42,7 +42,7 @@ async function test(name: string, set: object, scenario?: object, baseline?: str
   const [deploy] = readSuite(project(name, set, scenario)).scenarios;
   const gate = baseline && { runs: 10, against: [baseline] };
   const planned = await planScenario(deploy as Scenario, { seed: '1', runs: 2, log, ...gate });
-  const series = await runScenario(planned, { dir, log, onRun: log });
+  const series = await runAlone(planned, dir);
   const { exitCode } = series.model.result;
   return { exitCode, series, dir, read: (file: string) => readFileSync(join(dir, file), 'utf8') };
 }

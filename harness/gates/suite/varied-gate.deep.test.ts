@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
 import type { Plan } from '../../model/plan.ts';
-import { Host } from '../runner/host.ts';
 import { parseSuite } from './file/read-suite.ts';
 import { type PlannedScenario, planScenario } from './plan-scenario.ts';
-import { runScenario } from './run-scenario.ts';
+import { runAlone } from './run-scenario.testkit.ts';
 import type { Scenario } from './suite.ts';
 
 const log = () => undefined;
@@ -14,7 +13,7 @@ async function gate(fields: string, against: string, adjust: (planned: PlannedSc
   const text = `cluster: sim\npartition: true\nscenarios: { only: { ${fields} } }\n`;
   const scenario = parseSuite(text, 'hearsay.yaml').scenarios[0] as Scenario;
   const planned = adjust(await planScenario(scenario, { seed: '1', against: [against], log }));
-  const { model, compared } = await runScenario(planned, { dir: 'out', host: new Host(), log, onRun: log });
+  const { model, compared } = await runAlone(planned, 'out');
   const worse = compared?.comparison.rows.filter(({ change }) => change === 'worse').map(({ figure }) => figure.name);
   return { exitCode: model.result.exitCode, pairs: model.runs.length, worse };
 }
@@ -37,7 +36,7 @@ test('a regression in one variant of five fails the gate', async () => {
 });
 
 test('a gate that stops at a violation is invalid, and not interrupted', { tags: ['slow'] }, async () => {
-  const stopping = (planned: PlannedScenario) => ({ ...planned, minRuns: 6, stopsAtViolation: true });
+  const stopping = (planned: PlannedScenario) => ({ ...planned, stopsAtViolation: true });
   const result = await gate('protocol: textbook/swim, members: 4', 'textbook/swim.probeIntervalMs=201', stopping);
   expect(result).toMatchObject({ exitCode: 1, pairs: 3 });
 });

@@ -3,10 +3,9 @@ import { readFileSync } from 'node:fs';
 import { execa } from 'execa';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
-import { Host } from '../../gates/runner/host.ts';
 import { parseSuite } from '../../gates/suite/file/read-suite.ts';
 import { planScenario } from '../../gates/suite/plan-scenario.ts';
-import { runScenario } from '../../gates/suite/run-scenario.ts';
+import { runAlone } from '../../gates/suite/run-scenario.testkit.ts';
 import type { Scenario } from '../../gates/suite/suite.ts';
 import { programPath } from '../../host/program-path.ts';
 
@@ -82,7 +81,7 @@ test.each([
   async (fields, oneWayMs, exitCode, text) => {
     const scenario = parseSuite(enter(fields, oneWayMs), 'hearsay.yaml').scenarios[0] as Scenario;
     const planned = await planScenario(scenario, { seed: '1', against: ['./old.mjs'], log });
-    const { model } = await runScenario(planned, { dir: 'out', host: new Host(), log, onRun: log });
+    const { model } = await runAlone(planned, 'out');
     expect(model.result).toMatchObject({ exitCode, reason: expect.stringContaining(text) });
   },
 );
