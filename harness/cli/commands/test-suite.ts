@@ -125,15 +125,17 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
                 timeLimit: flags.timeLimit ?? suite.timeLimitMs,
               });
             });
-      const { file, against, runs, maxRuns } = flags;
-      const repeated = Object.entries({ file, against, runs, 'max-runs': maxRuns });
+      const { file, against, runs, maxRuns, timeLimit, failOnFlaky } = flags;
       const result = {
         ...ran,
         ...(against === undefined &&
           flags.combine === undefined && { notCompared: await uncomparedRelease(suite.path) }),
         inputs,
         timeLimitMs: flags.timeLimit ?? suite.timeLimitMs,
-        flags: repeated.flatMap(([flag, value]) => (value ? [`--${flag}`, `${value}`] : [])),
+        flags: {
+          ...{ file, against, runs, 'max-runs': maxRuns, 'fail-on-flaky': failOnFlaky },
+          'time-limit': timeLimit && `${timeLimit / 1000}s`,
+        },
       };
       await writeSuiteFiles(result);
       if (result.exitCode === EXIT.interrupted && flags.combine === undefined)

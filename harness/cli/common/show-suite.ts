@@ -25,6 +25,7 @@ import { evidenceTables } from '../../gates/suite/output/evidence-tables.ts';
 import { suiteJson, suiteMarkdown } from '../../gates/suite/output/suite-files.ts';
 import {
   findingsOf,
+  flakyCount,
   notesOf,
   type ScenarioRow,
   summarizeSuite,
@@ -68,11 +69,7 @@ export function showSuite(suite: SuiteResult, flags: ShowFlags, io: CliIo, shown
       ...findingSections(findingsOf(summary), terminal, ({ scenario }, next) =>
         next?.scenario === scenario
           ? []
-          : wrapCommand(
-              scenario.command.includes(' --time-limit ') ? '    go on   ' : '    replay  ',
-              scenario.command,
-              terminal,
-            ),
+          : wrapCommand(flakyCount(scenario) > 0 ? '    go on   ' : '    replay  ', scenario.command, terminal),
       ),
       storedLogLines(failed?.series?.model.findings ?? [], terminal, failed?.name),
       closingLines([{ label: 'report', text: join(shownDir, FILES.report) }], result, terminal),

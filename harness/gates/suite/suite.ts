@@ -91,7 +91,7 @@ export interface SuiteResult {
   readonly untestedChanges?: readonly string[] | undefined;
   readonly timeLimitMs?: number | undefined;
   /** What a command that repeats a scenario needs, apart from its name and seed. */
-  readonly flags?: readonly string[] | undefined;
+  readonly flags?: Readonly<Record<string, string | number | boolean | undefined>> | undefined;
   readonly scenarios: readonly Outcome[];
   readonly exitCode: number;
 }

@@ -20,6 +20,7 @@ import { expectedPhrase } from '../../../model/results/expectation.ts';
 import { configPhrase } from '../../../model/systems/omitted-keys.ts';
 import { EXIT } from '../../../model/verdict.ts';
 import type { ComparedRow } from '../../../slo/compare.ts';
+import { MAX_RUNS } from '../../../slo/run-counts.ts';
 import { plural } from '../../../util/format.ts';
 import { shellQuote } from '../../../util/shell-quote.ts';
 import { sumOf } from '../../../util/statistics.ts';
@@ -96,22 +97,30 @@ export function summarizeSuite(suite: SuiteResult): SuiteSummary {
 
 const [GO_ON_FACTOR, USUAL_LIMIT_MS] = [3, 600_000];
 
-const flakyCount = ({ series, upgrade }: Pick<ScenarioRow, 'series' | 'upgrade'>): number =>
+export const flakyCount = ({ series, upgrade }: Pick<ScenarioRow, 'series' | 'upgrade'>): number =>
   countOf(series?.runs.summary.gate?.failures ?? [], 'flaky') +
   (upgrade?.phases.filter(({ isFlaky }) => isFlaky).length ?? 0);
 
+/** A flaky failure is decided by more runs of its scenario. More time alone gives none if the first few are clean. */
+const longerFlags = (runs: number, { timeLimitMs = USUAL_LIMIT_MS }: SuiteResult) => ({
+  runs: Math.min(MAX_RUNS, GO_ON_FACTOR * runs),
+  'max-runs': undefined,
+  'time-limit': timeLimitText(GO_ON_FACTOR * timeLimitMs),
+});
+
 function rowOf(scenario: SuiteResult['scenarios'][number], suite: SuiteResult): Omit<ScenarioRow, 'directory'> {
-  const { dir, notCompared, flags = [] } = suite;
+  const { dir, notCompared, flags } = suite;
   const { name } = scenario;
   const { runs, next } = 'series' in scenario ? scenario.series.model : { runs: [], next: [] };
   // A scenario may have a seed of its own.
   const seed = runs[0]?.seed ?? suite.seed;
-  // A flaky failure is decided by more runs of its scenario, and not by a replay.
   const isFlaky =
     flakyCount('series' in scenario ? { series: scenario.series } : 'upgrade' in scenario ? scenario : {}) > 0;
-  const longer = isFlaky &&
-    !flags.includes('--runs') && ['--time-limit', timeLimitText(GO_ON_FACTOR * (suite.timeLimitMs ?? USUAL_LIMIT_MS))];
-  const args = ['test', name, ...flags, ...(seed === undefined ? [] : ['--seed', seed]), ...(longer || [])];
+  const given = Object.entries({ ...flags, seed, ...(isFlaky && longerFlags(runs.length, suite)) });
+  const args = [
+    ...['test', name],
+    ...given.flatMap(([flag, value]) => (!value ? [] : value === true ? `--${flag}` : [`--${flag}`, `${value}`])),
+  ];
   const command = next.find(({ label }) => label === 'replay')?.text ?? formatCommand(args.map(shellQuote).join(' '));
   if ('error' in scenario) {
     const { exitCode, error: reason } = scenario;
