@@ -6,6 +6,7 @@ import type { RunTarget } from '../../app/execution/run-once.ts';
 import { storeSummary } from '../../app/execution/run-summary.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { RUNS } from '../../slo/decision/levels.ts';
+import { verdictExpecting } from '../../slo/expectations.ts';
 import type { Pairing } from '../../slo/summary.ts';
 import { plural } from '../../util/format.ts';
 import { gateDirectories } from '../multi-run/output-files.ts';
@@ -18,6 +19,7 @@ import {
   seriesRules,
 } from '../multi-run/repeat-series.ts';
 import type { Arm } from '../runner/arm.ts';
+import { unexpectedIn } from './judge-failures.ts';
 import { type Plans, RepeatedPlans } from './repeated-plans.ts';
 import { type ScenarioRules, ScenarioTrack } from './scenario-track.ts';
 import { StoredTrackRuns, type TrackExperiment } from './stored-track-runs.ts';
@@ -107,7 +109,12 @@ export async function runGate(
       if (model !== undefined) repeats.choose(run, model);
       if (repeats.runs.length > 0) after.series.record({ selected: repeats.runs });
     },
-    onResult: (result, arm, run) => gate.onRun(addRun(arm, result), run, arm),
+    onResult(result, arm, run) {
+      const counted = addRun(arm, result);
+      // A violation that is accepted for the time being must not be shown as one that the file expects.
+      const isViolated = unexpectedIn(result.verdict, expect ?? []).length > 0;
+      gate.onRun(isViolated ? verdictExpecting(result.verdict, expect) : counted, run, arm);
+    },
     ...(gate.onControlFailure && {
       onControlFailure(error) {
         before = undefined;
