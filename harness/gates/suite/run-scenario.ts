@@ -86,7 +86,7 @@ export async function writeScenario(
   if (signal.aborted && before !== undefined) await writeSeriesFiles({ dir, summary, mode: 'gate', interruptedOf });
   if (signal.aborted && (before !== undefined || summary.runs.length === 0)) throw new InterruptedError();
   if (summary.runs.length === 0)
-    throw Object.assign(new Error(`no run ended; ${summary.gate?.shortfall}`), {
+    throw Object.assign(new Error(`no run ended in time, so ${summary.gate?.shortfall?.split('; ').at(-1)}`), {
       exitCode: exitCodeFor({ unknown: true }),
     });
   const report = join(dir, FILES.report);
