@@ -52,7 +52,7 @@ export function plannedRuns(request: DesignRequest, given = 0): Want[] {
   const covered = Math.max(RUNS.coverage, given, plan.variant === undefined ? 0 : VARIANT_COUNT);
   const [first, least] = [{ priority: 'first', before: 0, after: 1 } as const, Math.min(RUNS.toPass, pairs)];
   if (namedBy !== 'command' && !isMeasured)
-    return [first, { priority: 'minimum', before: 1, after: 1 }, { priority: 'coverage', before: 0, after: covered }];
+    return [first, { priority: 'first', before: 1, after: 1 }, { priority: 'coverage', before: 0, after: covered }];
   return [
     first,
     { priority: 'minimum', before: least, after: least },

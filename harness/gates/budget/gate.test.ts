@@ -5,19 +5,30 @@ import { type MadeUpRun, planFile, type Service, simulateGate } from './simulate
 
 const STEPS = 'steps: [{ repeat: 5, steps: [{ partition: one, for: 1s }, check] }]';
 const fileOf = (top: string) =>
-  planFile(`${top}\nscenarios:\n  main: { ${STEPS}, slo: { convergence_ms: "< 2s in 95% of recoveries" } }\n  other: { ${STEPS} }\n`);
-const [limited, unlimited] = [await fileOf('timeLimit: 10m\nacceptOldFailures: true'), await fileOf('acceptOldFailures: true')];
+  planFile(
+    `${top}\nscenarios:\n  main: { ${STEPS}, slo: { convergence_ms: "< 2s in 95% of recoveries" } }\n  other: { ${STEPS} }\n`,
+  );
+const [limited, unlimited] = [
+  await fileOf('timeLimit: 10m\nacceptOldFailures: true'),
+  await fileOf('acceptOldFailures: true'),
+];
 
 /** The times differ a little between clusters, and not between builds. */
 function runOf(plan: number, factor = 1, rest: Partial<MadeUpRun> = {}): MadeUpRun {
   const ms = factor * (500 + 7 * (plan % 5));
   const times = { convergence_ms: [ms, ms] as const };
-  return { ms: 20_000, recoveries: [0, 1, 2, 3, 4].map((atMs) => ({ atMs, shape: 'one', victims: [], times })), ...rest };
+  return {
+    ms: 20_000,
+    recoveries: [0, 1, 2, 3, 4].map((atMs) => ({ atMs, shape: 'one', victims: [], times })),
+    ...rest,
+  };
 }
 const steady: Service = (_, __, plan) => runOf(plan);
 
 /** `violated` gets the number of the run within its scenario and side. */
-function failing(violated: (side: string, run: number, plan: number, scenario: string) => readonly string[] | false): Service {
+function failing(
+  violated: (side: string, run: number, plan: number, scenario: string) => readonly string[] | false,
+): Service {
   const counts = new Map<string, number>();
   return (scenario, side, plan) => {
     const run = (counts.get(scenario + side) ?? 0) + 1;
@@ -35,16 +46,36 @@ const failuresOf = ({ results }: Gate) => results.flatMap(({ summary }) => summa
 describe('a time limit', () => {
   it('is spent in the order of value, and a clear result ends the gate early', async () => {
     const order: string[] = [];
-    const gate = await simulateGate(limited, (scenario, side, plan) => (order.push(`${scenario} ${side}`) && runOf(plan, 1, { ms: 1000 })) as MadeUpRun, { slots: 1 });
+    const gate = await simulateGate(
+      limited,
+      (scenario, side, plan) => (order.push(`${scenario} ${side}`) && runOf(plan, 1, { ms: 1000 })) as MadeUpRun,
+      { slots: 1 },
+    );
     expect(order.slice(0, 2)).toEqual(['main after', 'other after']);
     expect(order.indexOf('other before')).toBeLessThan(10);
     expect(order.slice(-3)).toEqual(Array(3).fill('other after'));
-    expect([gate.exitCode, gate.endedBy, countsOf(gate)]).toEqual([0, 'nothing', [[8, 14], [1, 4]]]);
+    expect([gate.exitCode, gate.endedBy, countsOf(gate)]).toEqual([
+      0,
+      'nothing',
+      [
+        [8, 14],
+        [1, 4],
+      ],
+    ]);
   });
 
   it('gives a pass its bounds', async () => {
     const [{ comparison, summary }] = (await simulateGate(limited, steady)).results as [Gate['results'][number]];
-    expect(comparison?.primary).toMatchObject([{ doubling: 'excluded', atMost: expect.closeTo(1.02, 1), slowClusters: [[0, 8], [0, 14]] }]);
+    expect(comparison?.primary).toMatchObject([
+      {
+        doubling: 'excluded',
+        atMost: expect.closeTo(1.02, 1),
+        slowClusters: [
+          [0, 8],
+          [0, 14],
+        ],
+      },
+    ]);
     expect(summary.slos).toMatchObject([{ status: 'met', count: 70, recoveries: { clusters: 14, atLeast: 0.8 } }]);
   });
 
@@ -56,7 +87,11 @@ describe('a time limit', () => {
   });
 
   it('is not spent on a gate that has failed', async () => {
-    const gate = await simulateGate(limited, inOther((side) => side === 'after' && CONVERGENCE), { slots: 2 });
+    const gate = await simulateGate(
+      limited,
+      inOther((side) => side === 'after' && CONVERGENCE),
+      { slots: 2 },
+    );
     expect([gate.exitCode, gate.endedBy]).toEqual([1, 'failure']);
     expect(countsOf(gate)[0]?.[1]).toBeLessThan(8);
   });
@@ -71,7 +106,9 @@ describe('a time limit', () => {
     ['main', 3],
     ['other', 3],
   ])('finds a threefold time in %s', async (where, exitCode) => {
-    const gate = await simulateGate(limited, (scenario, side, plan) => runOf(plan, scenario === where && side === 'after' ? 3 : 1));
+    const gate = await simulateGate(limited, (scenario, side, plan) =>
+      runOf(plan, scenario === where && side === 'after' ? 3 : 1),
+    );
     expect(gate.exitCode).toBe(exitCode);
   });
 });
@@ -84,25 +121,41 @@ describe.each([
 
   it('is flaky if it does not recur, and then fails only on request', async () => {
     const gate = await simulateGate(file, once());
-    expect([gate.exitCode, failuresOf(gate)]).toMatchObject([0, [{ status: 'flaky', run: 1, after: { count: 1 }, before: { count: 0 } }]]);
+    expect([gate.exitCode, failuresOf(gate)]).toMatchObject([
+      0,
+      [{ status: 'flaky', run: 1, after: { count: 1 }, before: { count: 0 } }],
+    ]);
     expect((await simulateGate(file, once(), { failsOnFlaky: true })).exitCode).toBe(1);
   });
 
   it('fails if its plan has it again', async () => {
-    const gate = await simulateGate(file, inOther((side, _, plan) => side === 'after' && plan === 3 && CONVERGENCE));
+    const gate = await simulateGate(
+      file,
+      inOther((side, _, plan) => side === 'after' && plan === 3 && CONVERGENCE),
+    );
     expect([gate.exitCode, failuresOf(gate)]).toMatchObject([1, [{ status: 'regression', run: 3 }]]);
   });
 
   it('is a known defect if the old build has it, in any form', async () => {
-    const service = inOther((side, run) => run % 2 === 1 && (side === 'after' ? ['convergence', 'refutation'] : run === 1 ? CONVERGENCE : ['convergence', 'refutation']));
+    const service = inOther(
+      (side, run) =>
+        run % 2 === 1 &&
+        (side === 'after' ? ['convergence', 'refutation'] : run === 1 ? CONVERGENCE : ['convergence', 'refutation']),
+    );
     const gate = await simulateGate(file, service, { failsOnFlaky: true });
     expect([gate.exitCode, failuresOf(gate)]).toMatchObject([0, [{ status: 'known' }, { status: 'known' }]]);
   });
 
   it.each([
     ['by one occurrence in the old build', inOther((side, run) => (side === 'after' || run === 1) && CONVERGENCE)],
-    ['by a known defect of the same runs', inOther((side) => (side === 'after' ? ['convergence', 'refutation'] : CONVERGENCE))],
-    ['by a defect of another scenario', failing((side, _, __, scenario) => (side === 'after' || scenario === 'main') && CONVERGENCE)],
+    [
+      'by a known defect of the same runs',
+      inOther((side) => (side === 'after' ? ['convergence', 'refutation'] : CONVERGENCE)),
+    ],
+    [
+      'by a defect of another scenario',
+      failing((side, _, __, scenario) => (side === 'after' || scenario === 'main') && CONVERGENCE),
+    ],
   ])('in every new run is not excused %s', async (_, service) => {
     expect((await simulateGate(file, service)).exitCode).toBe(1);
   });
@@ -111,7 +164,8 @@ describe.each([
 it('fails on one violation without acceptOldFailures, or without an old build', async () => {
   const once = () => inOther((side, run) => side === 'after' && run === 2 && CONVERGENCE);
   const alone = await planFile(`timeLimit: 10m\nacceptOldFailures: true\nscenarios:\n  other: { ${STEPS} }`, false);
-  for (const file of [await fileOf('timeLimit: 10m'), alone]) expect((await simulateGate(file, once())).exitCode).toBe(1);
+  for (const file of [await fileOf('timeLimit: 10m'), alone])
+    expect((await simulateGate(file, once())).exitCode).toBe(1);
 });
 
 it('leaves a violation undecided if no time is left to repeat it', async () => {

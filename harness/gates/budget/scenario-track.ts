@@ -1,7 +1,8 @@
 /** Decides one scenario from the runs that have finished, and says which further runs would be worth having. */
-import type { Expectation } from '../../model/results/expectation.ts';
+import { type Expectation, expectationLabel } from '../../model/results/expectation.ts';
 import { VARIANT_COUNT } from '../../plan/variants.ts';
 import { PRIORITIES, RUNS } from '../../slo/decision/levels.ts';
+import { toleratesUnknownRuns } from '../../slo/outcome.ts';
 import type { SloOverRuns } from '../../slo/over-runs.ts';
 import type { JudgedFailure, Summary } from '../../slo/summary.ts';
 import { type ComparedRuns, compareRuns, hasRegression } from '../multi-run/comparison.ts';
@@ -41,13 +42,15 @@ interface Decision {
 
 /** The pairs that a finding may have under way. */
 const STEP = 4;
+/** The first runs of each build with a failing plan. */
+const REPEATS = { before: 2, after: 6 };
 
 export class ScenarioTrack implements Track {
   readonly runs: TrackRuns;
   readonly #rules: ScenarioRules;
   readonly #oldFailures: Set<string>;
-  /** By failure: the run up to which its plan is repeated before anything else. */
-  readonly #repeatsUntil = new Map<string, number>();
+  /** By failure: the run after which its plan is repeated. */
+  readonly #repeatsFrom = new Map<string, number>();
   #sides: Sides;
   #decided: { readonly key: string; readonly decision: Decision } | undefined;
 
@@ -132,15 +135,19 @@ export class ScenarioTrack implements Track {
       ...ofSlos,
       ...(isComplete && comparison && !isRegression ? this.#wantOfComparison(comparison, counts) : []),
     ];
-    const wants = [
+    const unknown = summary.runs.filter(({ verdict }) => verdict === 'unknown').length;
+    const lacksValidRuns = failures.length > 0 && unknown > 0 && !toleratesUnknownRuns(summary);
+    const wants: Want[] = [
       ...planned,
+      ...(lacksValidRuns ? [{ ...this.#pairs('measurement', 2 * unknown + 1), before: 0 }] : []),
       ...failures.flatMap((failure) => this.#wantOfFailure(failure, counts)),
       ...(hasFailed ? [] : open),
     ];
     const missingRuns = (): number => {
       const pairs = allowRegression || isRegression ? 0 : ((comparison ?? compare())?.runsNeeded ?? 0);
       const forSlos = slos.map((slo) => (slo.status === 'unknown' ? furtherRuns(slo) : 0));
-      const forFailures = failures.some(({ status }) => status === 'undecided') ? 2 * RUNS.recurrences : 0;
+      const forFailures =
+        lacksValidRuns || failures.some(({ status }) => status === 'undecided') ? 2 * RUNS.recurrences : 0;
       return (
         Math.max(0, pairs - counts.before) +
         Math.max(pairs - counts.after, Number(counts.after === 0), ...forSlos) +
@@ -158,9 +165,10 @@ export class ScenarioTrack implements Track {
     const violations = judgeViolations({ before: before.verdicts, after: after.verdicts }, expect, this.#oldFailures);
     this.#accept(violations);
     const unknown = judgeUnknownRuns(before.runs, after.runs);
-    const isRare = ({ status, after: { count, runs } }: JudgedFailure) => status !== 'regression' && 2 * count < runs;
+    const isTolerated = ({ status, after: { count, runs } }: JudgedFailure): boolean =>
+      status === 'known' || (status === 'flaky' && 2 * count < runs);
     const hasFailures = violations.length + unknown.length > 0;
-    after.record({ toleratesUnknown: (hasFailures && unknown.every(isRare)) || undefined });
+    after.record({ toleratesUnknown: (hasFailures && unknown.every(isTolerated)) || undefined });
     return [...violations, ...unknown];
   }
 
@@ -178,14 +186,19 @@ export class ScenarioTrack implements Track {
     return { priority, before: capped, after: capped, ...rest };
   }
 
-  #wantOfFailure({ priority, run, status, violation, text }: OpenFailure, counts: Counts): Want[] {
-    if (priority === undefined) return [];
-    const [model, key] = [{ run, isExact: !this.#rules.isDeterministic }, JSON.stringify(violation ?? text)];
-    const until = this.#repeatsUntil.get(key) ?? this.runs.started.after + RUNS.recurrences - 1;
-    this.#repeatsUntil.set(key, until);
-    const first = status === 'known' ? [] : [this.#pairs('minimum', until, { model })];
-    const later = priority === 'minimum' ? 'finding' : priority;
-    return [...first, this.#pairs(later, Math.min(counts.before, counts.after) + STEP, { model, p: 0 })];
+  #wantOfFailure({ priority, run, status, violation, after }: OpenFailure, counts: Counts): Want[] {
+    // A single unknown run is only replaced.
+    if (priority === undefined || (violation === undefined && after.count === 1)) return [];
+    const more = Math.min(counts.before, counts.after) + STEP;
+    if (violation === undefined || status === 'known') return [this.#pairs('finding', more - 2, { p: 0 })];
+    const [model, key] = [{ run, isExact: !this.#rules.isDeterministic }, expectationLabel(violation)];
+    const from = this.#repeatsFrom.get(key) ?? this.runs.started.after;
+    this.#repeatsFrom.set(key, from);
+    // The old build needs as many runs only if the failure recurs.
+    const first = { ...this.#pairs('minimum', from + REPEATS.after, { model }), before: run + REPEATS.before };
+    if (after.count === 1 || priority === 'spare')
+      return [first, this.#pairs(priority === 'spare' ? priority : 'finding', more, { model, p: 0 })];
+    return [first, this.#pairs('minimum', counts.after + REPEATS.after, { model })];
   }
 
   #wantOfComparison({ open, runsNeeded = Infinity }: ComparedRuns, counts: Counts): Want[] {

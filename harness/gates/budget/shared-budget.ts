@@ -1,5 +1,4 @@
 /** The host and the time that the scenarios of one command share. */
-import { formatDuration } from '../../util/format.ts';
 import { Host } from '../runner/host.ts';
 import { type Spent, spend } from './budget.ts';
 import type { Track } from './track.ts';
@@ -59,7 +58,7 @@ export class SharedBudget {
     if (endedBy !== 'time' || this.limit === undefined)
       return endedBy === 'failure' ? 'the test ended early, because it had failed' : undefined;
     const needed = timeLimitText(Math.max(1.25 * this.limit.ms, neededMs / (1 - MAX_RESERVE)));
-    return `${formatDuration(this.limit.ms)} did not decide it; try --time-limit ${needed}`;
+    return `the time limit ended first; try --time-limit ${needed}`;
   }
 
   leave(scenario: string): void {

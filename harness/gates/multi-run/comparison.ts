@@ -143,7 +143,7 @@ export function compareRuns(
   ].filter(Boolean);
   const needs = [
     minRuns,
-    Math.min(a.length, b.length) + 1,
+    (usableBefore * usableAfter === 0 ? 2 : 1) * Math.min(a.length, b.length) + 1,
     ...[...doubled, ...far].map((each) => each.runsNeeded ?? 0),
   ];
   const runsNeeded = lacks.length > 0 ? Math.max(...needs) : undefined;

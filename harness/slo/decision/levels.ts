@@ -10,10 +10,8 @@ export const LEVELS = {
   newEventDoubt: 0.002,
   /** A signal that is worse at this level gets more runs. */
   suspicion: { primary: 0.05, other: 0.005, large: 0.05 },
-  /** The chance that the bound on one change is too low. A gate has several, and looks at them after each run. */
-  bound: 0.005,
-  /** The same for the mean, which only has to exclude a doubling. */
-  meanBound: 0.02,
+  /** The chance that the bound on a change is too low. A gate looks at it after each run. */
+  bound: 0.02,
   /** A failure that the old build has too has become more frequent. */
   knownFailure: 0.002,
   /** The chance that the bound on an SLO's fraction is too high. */

@@ -65,7 +65,7 @@ export function primaryResult(metric: string, isOwn: boolean, views: readonly Ju
   const negligible = 2 * row.figure.least;
   const bounds = [
     { shift, more: shift.bound(LEVELS.bound) },
-    { shift: mean.shift, more: mean.shift.bound(LEVELS.meanBound) },
+    { shift: mean.shift, more: mean.shift.bound(LEVELS.bound) },
   ].map(({ shift, more }) => ({ more, estimate: shift.bound(0.5), limit: Math.max(shift.base, negligible) }));
   const isExcluded = runs >= RUNS.toPass && bounds.every(({ more, limit }) => more < limit);
   const growth = bounds.map(({ more, estimate, limit }) => ((more - estimate) / Math.max(0, limit - estimate)) ** 2);

@@ -21,7 +21,7 @@ export function judgeRecurrence(before: Frequency, after: Frequency, isOld = bef
   const [p, fraction] = [fisherP(before, after), after.count / after.runs];
   const isNew = !isOld && after.count >= RUNS.recurrences && fraction >= MIN_FRACTION && p <= CONTROLLED_P;
   if (isNew || p <= LEVELS.knownFailure) return { status: 'regression', priority: undefined };
-  const isUndecided = before.count === 0 && fraction > 0.5;
+  const isUndecided = before.count === 0 && fraction > 0.5 && (!isOld || after.count >= RUNS.toDismiss);
   const status = isUndecided ? 'undecided' : isOld ? 'known' : 'flaky';
   // One occurrence in the old build may be all that it has in a hundred runs.
   const isOpen = isUndecided || after.count >= 2 * before.count || (before.count < 2 && fraction > 0.5);

@@ -133,8 +133,8 @@ async function openPath(path: PlannedPath, { scenario, policy, paths }: PlannedU
   });
   const always: Want[] = [
     await trackRuns.resume(MAX_PAIRS),
-    { priority: 'first', before: budget.limit ? 0 : 1, after: 1 },
-    { priority: 'minimum', before: 1, after: 1 },
+    ...(budget.limit ? [{ priority: 'first' as const, before: 0, after: 1 }] : []),
+    { priority: 'first', before: 1, after: 1 },
     { priority: 'coverage', before: 0, after: budget.limit ? Math.ceil(RUNS.coverage / paths.length) : 1 },
   ];
   const track: Track = {
