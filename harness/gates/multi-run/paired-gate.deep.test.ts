@@ -78,18 +78,23 @@ it.each(
 )('passes identical builds, mostly with the planned runs: %j', (experiment) => {
   const { passed, unprolonged } = ratesOf(experiment);
   expect(passed).toBeGreaterThan(atLeast(experiment.shape === 'skewed' ? 0.975 : 0.99));
-  expect(unprolonged).toBeGreaterThan(atLeast(0.77));
+  expect(unprolonged).toBeGreaterThan(atLeast(experiment.shape === 'heavy-tailed' ? 0.5 : 0.7));
 });
 
-// Heavy tails often leave a doubling open, and then point to one by chance. docs/evidence.md has that rate.
+// A pass must exclude a doubling of each of three such metrics, and 30 pairs are often too few for that.
 it.each([
-  ['skewed', 0.975],
+  ['skewed', 0.5],
   ['bimodal', 0.99],
-  ['tied', 0.99],
-  ['heavy-tailed', 0.968],
-] as const)('passes identical builds whose primary metrics are %s', (shape, rate) => {
-  expect(ratesOf({ shape, isPrimaryNoisy: true }).passed).toBeGreaterThan(atLeast(rate));
-});
+  ['tied', 0.35],
+  ['heavy-tailed', 0.5],
+] as const)(
+  'passes identical builds whose primary metrics are %s in %d of the gates, or else is unknown',
+  (shape, rate) => {
+    const { passed, regressed } = ratesOf({ shape, isPrimaryNoisy: true });
+    expect(passed).toBeGreaterThan(atLeast(rate));
+    expect(1 - regressed).toBeGreaterThan(atLeast(0.99));
+  },
+);
 
 it.each<[Partial<Experiment>, number]>([
   [{ runs: 7 }, 0.95],

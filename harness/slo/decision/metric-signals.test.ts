@@ -18,7 +18,6 @@ function compareMetrics(before: readonly RunValues[], after: readonly RunValues[
 const TIME = 'detection_ms.p50';
 const NOT_DUE: RunValues = { figures: {}, notDue: { detection_ms: 'no crash' } };
 const UNMEASURED: RunValues = { figures: {} };
-const PAIRS = { pairs: 10 };
 
 const runs = (name: string, values: readonly number[]) => values.map((value) => ({ figures: { [name]: value } }));
 const times = <T>(count: number, each: T): T[] => Array.from({ length: count }, () => each);
@@ -32,8 +31,8 @@ const rowOf = (before: number[], after: number[], scope: Options = {}, name = TI
   compareMetrics(runs(name, before), runs(name, after), 0.25, scope).rows[0];
 
 it('tightens the significance level when one result combines many comparisons', () => {
-  const changeAmong = (comparisons: number) => rowOf(around(1000, 300), around(1400, 420), { comparisons })?.change;
-  expect([changeAmong(1), changeAmong(100)]).toEqual(['worse', 'unclear']);
+  const changeAmong = (comparisons: number) => rowOf(around(1000, 300), around(1500, 450), { comparisons })?.change;
+  expect([changeAmong(1), changeAmong(1000)]).toEqual(['worse', 'unclear']);
 });
 
 describe('a metric', () => {
@@ -131,8 +130,8 @@ describe('the margin', () => {
     [740, 990, 'unclear'],
     [760, 330, 'unclear'],
     [740, 330, 'better'],
-  ])('must be exceeded by median and mean: six pairs at %i and four at %i are %s', (most, rest, change) => {
-    const row = rowOf(times(10, 1000), [...times(6, most), ...times(4, rest)], PAIRS);
+  ])('must be exceeded by median and mean: 12 pairs at %i and 8 at %i are %s', (most, rest, change) => {
+    const row = rowOf(times(20, 1000), [...times(12, most), ...times(8, rest)], { pairs: 20 });
     expect(row?.change).toBe(change);
   });
 
