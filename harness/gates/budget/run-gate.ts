@@ -144,7 +144,12 @@ export async function runGate(
   );
   const whyEnded = await budget.join(scenario ?? '', [track]);
   const { cutOff, isOverdue } = await trackRuns.end();
-  if (gate.signal.aborted) return { before, after };
+  if (gate.signal.aborted) {
+    // The stored summary must not pass a violation off as expected because it was still being repeated.
+    track.conclude(undefined);
+    if (after.series.runs.length > 0) storeSummary(after.dir, after.series.interimSummary());
+    return { before, after };
+  }
   const isSloLate = sloDeadlineMs !== undefined && !hasTimeForSlos() && track.missingRuns() > 0;
   if (isSloLate && gate.sloBudgetMs)
     gate.log('an SLO needs more runs than there was time for; raise sloBudget in hearsay.yaml');
