@@ -79,7 +79,8 @@ test('the recoveries of a saved plan are compared, as in a scenario', async () =
   const flags = ['--plan', join(out, 'cut/run-1/plan.json'), '--cluster', 'sim', '--runs', '2', '--max-runs', '2'];
   const { stderr } = await callCli('nemesis', ...flags, '--against', 'probeIntervalMs=100', '--out', `${out}-gate`);
   expect(existsSync(`${out}-gate`), stderr).toBe(true);
-  expect(summaryIn(join(`${out}-gate`, 'after')).pairing.isRepeated).toBe(true);
+  const { rows } = JSON.parse(readFileSync(join(`${out}-gate`, 'comparison/decision.json'), 'utf8')).comparison;
+  expect(rows).toContainEqual(expect.objectContaining({ figure: expect.objectContaining({ isOfRecoveries: true }) }));
 });
 
 test('a killed gate loses no finished run, and reuses none of a side whose build changed', {

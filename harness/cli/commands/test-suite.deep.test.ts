@@ -32,7 +32,7 @@ const historyHash = (run: string): string => JSON.parse(readFileSync(join(run, '
 test("a scenario's first run has the history of nemesis with the same options", async () => {
   const { code, out, stderr } = await runTest(BOTH, 'crash');
   expect([code, existsSync(join(out, 'steady'))]).toEqual([0, false]);
-  expect(stderr).toContain('[2/2] crash, run 2: valid');
+  expect(stderr).toContain('[2] crash, run 2: valid');
   const flags = '--protocol swim --cluster sim --members 4 --runs 2 --kill one --seed 1'.split(' ');
   await callCli('nemesis', ...flags, '--out', join(out, 'nemesis'));
   expect(historyHash(join(out, 'crash/run-1'))).toBe(historyHash(join(out, 'nemesis/run-1')));
@@ -73,7 +73,7 @@ test('a gate takes enough runs to show a regression', async () => {
   await callCli('check', join(out, 'crash/comparison'), '--write');
   expect(linkedRuns()).toEqual([]);
   // Only one of the file's scenarios ran.
-  expect(readFileSync(join(out, 'summary.md'), 'utf8')).toContain('shared by 2 scenarios');
+  expect(JSON.parse(readFileSync(join(out, 'crash/comparison/summary.json'), 'utf8')).pairing.comparisons).toBe(2);
   expect(stderr).toContain('crash: 10 runs of each build');
   expect(code).toBe(3);
   expect((await runTest(...slower, '--allow-regression')).code).toBe(0);

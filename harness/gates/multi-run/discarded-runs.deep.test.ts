@@ -81,7 +81,9 @@ it('a comparison finds runs that only one side discarded, and a cluster that is 
   const side = (count: number, fields = {}): Summary => ({
     ...rest,
     pairing: { id: 'a', runs: 8, maxRuns: 8 },
-    runs: Array(8).fill({ ...runs[0], ...fields }),
+    runs: Array(8)
+      .fill(runs[0])
+      .map((run) => ({ ...run, ...fields })),
     discarded: Array(count).fill(discarded[0]),
   });
   const compare = (baseline: Summary, summary: Summary) => {

@@ -9,11 +9,18 @@ import { callCli, callCliWithCharts } from '../../cli/call-cli.testkit.ts';
 import { headlineOf } from '../../cli/wording.testkit.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { DEFINITIONS } from '../../slo/definitions.ts';
-import { runsPage } from './page.ts';
+import type { Summary } from '../../slo/summary.ts';
+import { compareRuns } from './comparison.ts';
+import { type RunsPage, runsPage } from './page.ts';
 import { pairedGate, sidesOf } from './paired-gate.testkit.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-runs-page-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
+
+const compared = (baseline: Summary, summary: Summary): RunsPage => ({
+  ...{ baseline, summary, reports: [], events: undefined },
+  decision: compareRuns(baseline, summary),
+});
 
 const read = (...path: string[]): string => readFileSync(join(root, ...path), 'utf8');
 const rowsOf = (dir: string): string[][] =>
@@ -114,13 +121,10 @@ test('fails on a regression whatever improved, opens with its two distributions,
   });
   const charts: Chart[] = [];
   const page = (ms: number, bytes: number, firstRun?: object) =>
-    runsPage(
-      { summary: side(ms, bytes, firstRun), baseline: side(8000, 5000), reports: [], events: undefined },
-      (chart) => {
-        charts.push(chart);
-        return { wide: '', narrow: '' };
-      },
-    );
+    runsPage(compared(side(8000, 5000), side(ms, bytes, firstRun)), (chart) => {
+      charts.push(chart);
+      return { wide: '', narrow: '' };
+    });
   const statusOf = (text: string) => /class="word">([^<]*)/.exec(text)?.[1];
   expect([page(400, 5000), page(8000, 9000), page(400, 9000), page(8000, 5000)].map(statusOf)).toMatchInlineSnapshot(`
     [
@@ -171,7 +175,7 @@ test('charts the pairs of an overloaded host, and an anomaly', () => {
   const { pairs } = pairedGate((i) => [run(1000 + i, []), run(2000 + i, ['writes were lost'])]);
   const [before, after] = sidesOf(pairs, 10);
   const head = { format: 'hearsay-summary', version: 1, hearsay: '1', ran: 'x' } as const;
-  const input = { summary: { ...head, ...after }, baseline: { ...head, ...before }, reports: [], events: undefined };
+  const input = compared({ ...head, ...before }, { ...head, ...after });
   const page = runsPage(input, () => ({ wide: '<svg></svg>', narrow: '<svg></svg>' }));
   expect(page.match(/id="regression-\d"/g)).toHaveLength(2);
   expect(page).not.toContain('NaN');

@@ -61,13 +61,14 @@ const ALL = Array.from({ length: 14 }, (_, index) => index + 1);
 test.each<[string, number[], number[], { exitCode: number; pairs?: number }]>([
   ['that both builds have rarely', [7], [2], { exitCode: 0 }],
   ['that the old build shows only in further runs', [11], [2], { exitCode: 0 }],
-  ['that only one new run has', [], [2], { exitCode: 1, pairs: 14 }],
-  ['that all new runs have', [], ALL, { exitCode: 1, pairs: 6 }],
+  ['that only one new run has', [], [2], { exitCode: 0, pairs: 14 }],
+  ['that all new runs have', [], ALL, { exitCode: 1, pairs: 4 }],
   ['that may have become more frequent', [2], [2, 4, 6, 8], { exitCode: 0, pairs: 14 }],
-  ['that became frequent', [2], ALL, { exitCode: 3 }],
-  ['that both builds always have', ALL, ALL, { exitCode: 1, pairs: 6 }],
+  ['that became frequent', [2], ALL, { exitCode: 1 }],
+  ['that both builds always have', ALL, ALL, { exitCode: 0, pairs: 10 }],
 ])('acceptOldFailures with a violation %s', { tags: ['slow'] }, async (_, oldRuns, newRuns, result) => {
-  const fields = 'protocol: textbook/swim, members: 4, acceptOldFailures: true';
+  // Too few runs have a partition to bound the time of convergence.
+  const fields = 'protocol: textbook/swim, members: 4, acceptOldFailures: true, primary: false';
   expect(await gate(fields, 'textbook/swim.probeIntervalMs=201', withBugIn(oldRuns, newRuns))).toMatchObject(result);
 });
 
