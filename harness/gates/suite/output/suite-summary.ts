@@ -112,8 +112,9 @@ function rowOf(scenario: SuiteResult['scenarios'][number], suite: SuiteResult): 
   const { dir, notCompared, flags } = suite;
   const { name } = scenario;
   const { runs, next } = 'series' in scenario ? scenario.series.model : { runs: [], next: [] };
-  // A scenario may have a seed of its own.
-  const seed = runs[0]?.seed ?? suite.seed;
+  // A scenario may have a seed of its own, and a later run takes the place of a first one that was cut off.
+  const isLater = 'series' in scenario && scenario.series.runs.summary.gate?.cutOff !== undefined;
+  const seed = isLater && runs[0]?.seed.startsWith(`${suite.seed}-`) ? suite.seed : (runs[0]?.seed ?? suite.seed);
   const isFlaky =
     flakyCount('series' in scenario ? { series: scenario.series } : 'upgrade' in scenario ? scenario : {}) > 0;
   const given = Object.entries({ ...flags, seed, ...(isFlaky && longerFlags(runs.length, suite)) });
