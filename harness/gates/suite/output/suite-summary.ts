@@ -117,7 +117,11 @@ function rowOf(scenario: SuiteResult['scenarios'][number], suite: SuiteResult): 
   const seed = isLater && runs[0]?.seed.startsWith(`${suite.seed}-`) ? suite.seed : (runs[0]?.seed ?? suite.seed);
   const isFlaky =
     flakyCount('series' in scenario ? { series: scenario.series } : 'upgrade' in scenario ? scenario : {}) > 0;
-  const given = Object.entries({ ...flags, seed, ...(isFlaky && longerFlags(runs.length, suite)) });
+  const given = Object.entries<string | number | boolean | undefined>({
+    ...flags,
+    seed,
+    ...(isFlaky && longerFlags(runs.length, suite)),
+  });
   const args = [
     ...['test', name],
     ...given.flatMap(([flag, value]) => (!value ? [] : value === true ? `--${flag}` : [`--${flag}`, `${value}`])),
