@@ -5,7 +5,8 @@
 
 import { ANALYZER_DEPENDENCIES } from '../../../harness/app/registry.testkit.ts';
 import { createOpenSim } from '../../../harness/clusters/sim/sim.ts';
-import { type ComparedRuns, compareRuns, exitCodeOf } from '../../../harness/gates/multi-run/comparison.ts';
+import { compareRuns, exitCodeOf } from '../../../harness/gates/multi-run/comparison.ts';
+import type { ComparedRuns } from '../../../harness/gates/multi-run/comparison-result.ts';
 import { conclusion } from '../../../harness/gates/multi-run/comparison-text.ts';
 import { pairedGate, sidesOf } from '../../../harness/gates/multi-run/paired-gate.testkit.ts';
 import { combineVerdicts, EXIT } from '../../../harness/model/verdict.ts';

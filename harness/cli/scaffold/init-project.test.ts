@@ -16,7 +16,7 @@ async function init(flags: string, isInterrupted = false) {
   onTestFinished(() => void Object.assign(chartLoader, { load: loadVega }));
   const others = process.listeners('SIGINT');
   const write = (text: string): void => {
-    if (!isInterrupted || !text.startsWith('[1/')) return;
+    if (!isInterrupted || !text.startsWith('[1]')) return;
     // The signal is debounced, and simulated runs would finish meanwhile.
     vi.useFakeTimers({ toFake: ['setTimeout'] });
     for (const listener of process.listeners('SIGINT')) if (!others.includes(listener)) listener('SIGINT');

@@ -5,7 +5,8 @@ import { PRIORITIES, RUNS } from '../../slo/decision/levels.ts';
 import { toleratesUnknownRuns } from '../../slo/outcome.ts';
 import type { SloOverRuns } from '../../slo/over-runs.ts';
 import type { JudgedFailure, Summary } from '../../slo/summary.ts';
-import { type ComparedRuns, compareRuns, hasRegression } from '../multi-run/comparison.ts';
+import { compareRuns, hasRegression } from '../multi-run/comparison.ts';
+import type { ComparedRuns } from '../multi-run/comparison-result.ts';
 import type { RunSeries } from '../multi-run/run-series.ts';
 import { judgeUnknownRuns, judgeViolations, type OpenFailure, unexpectedIn } from './judge-failures.ts';
 import type { Counts, Track, TrackRuns, Want } from './track.ts';
@@ -16,6 +17,8 @@ export interface ScenarioRules {
   /** The most runs of each build for the comparison, and of the new one for SLOs. */
   readonly maxRuns: number;
   readonly maxSloRuns: number;
+  /** The same for a weak suspicion or a flaky failure. Defaults to `maxRuns`. */
+  readonly maxSpareRuns?: number | undefined;
   /** Whether further runs may still start for an SLO. */
   hasTimeForSlos(): boolean;
   readonly expect: readonly Expectation[];
@@ -182,7 +185,8 @@ export class ScenarioTrack implements Track {
   }
 
   #pairs(priority: Want['priority'], runs: number, rest?: Partial<Want>): Want {
-    const capped = Math.min(this.#rules.maxRuns, runs);
+    const { maxRuns, maxSpareRuns = maxRuns } = this.#rules;
+    const capped = Math.min(maxRuns, priority === 'spare' ? maxSpareRuns : maxRuns, runs);
     return { priority, before: capped, after: capped, ...rest };
   }
 

@@ -62,7 +62,7 @@ function verdictOf(
     const found = violated.includes(name)
       ? { verdict: 'invalid', violations: 1, forms, witness }
       : { verdict: 'valid', violations: 0 };
-    return { name, channel: 'swim', reason: '', ...found } as PropertyResult;
+    return { name, channel: 'swim', reason: '', judged: 1, ...found } as PropertyResult;
   });
   const run = { seed: String(seed), metrics, recoveries, properties, amounts: {} };
   return {
@@ -70,7 +70,7 @@ function verdictOf(
     ...evaluate(run),
     verdict: violated.length > 0 ? 'invalid' : 'valid',
     exitCode: Math.sign(violated.length),
-  } as RunVerdict;
+  } as Partial<RunVerdict> as RunVerdict;
 }
 
 /** What the limit keeps for stopping the clusters and writing the results. */

@@ -19,7 +19,7 @@ import { difference } from '../../slo/rank-tests.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { formatDuration, percent, plural } from '../../util/format.ts';
 import { markdownText } from '../../util/markdown.ts';
-import type { ComparedRuns } from './comparison.ts';
+import type { ComparedRuns } from './comparison-result.ts';
 import {
   amountText,
   byPossibleHarm,

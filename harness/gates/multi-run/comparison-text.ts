@@ -10,7 +10,7 @@ import { type Summary, uncountedLines } from '../../slo/summary.ts';
 import { formatChange, formatNumber, names, plural } from '../../util/format.ts';
 import { LOGS } from './compare-events.ts';
 import { OUTDATED } from './compare-failures.ts';
-import type { ComparedRuns } from './comparison.ts';
+import type { ComparedRuns } from './comparison-result.ts';
 import { undecidedEvent } from './event-findings.ts';
 
 export const MAX_CHANGES_SHOWN = 5;

@@ -6,18 +6,18 @@ import { type ComparedRow, DEFAULT_CHANGE, type RunComparison } from '../../slo/
 import { type SelectedRuns, selectRuns } from '../../slo/compared-runs.ts';
 import { isDataRow } from '../../slo/decision/failure-signals.ts';
 import { type Judged, judgeSignals, shownOf } from '../../slo/decision/judge-signals.ts';
-import { PRIORITIES, type Priority, RUNS } from '../../slo/decision/levels.ts';
+import { PRIORITIES, RUNS } from '../../slo/decision/levels.ts';
 import { outlierSignal } from '../../slo/decision/metric-signals.ts';
-import { mayHaveDoubled, type PrimaryResult, primaryResult } from '../../slo/decision/primary.ts';
+import { mayHaveDoubled, primaryResult } from '../../slo/decision/primary.ts';
 import type { Signal } from '../../slo/decision/signal.ts';
-import { type OneSidedDiscards, oneSidedDiscards } from '../../slo/discarded-runs.ts';
+import { oneSidedDiscards } from '../../slo/discarded-runs.ts';
 import { asPlanned, blockedRunDoubts, hiddenRegressions } from '../../slo/hidden-regressions.ts';
 import { changesByInjector, injectorDoubts } from '../../slo/injector-limit.ts';
 import { paceOf } from '../../slo/pace.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { waitedAlike } from '../../slo/wait-floor.ts';
 import { missedByBaseline } from './baseline-slos.ts';
-import { type ComparedEvents, compareEvents, isEventRow } from './compare-events.ts';
+import { compareEvents, isEventRow } from './compare-events.ts';
 import { failureSignals, newViolations } from './compare-failures.ts';
 import {
   comparableMetrics,
@@ -26,32 +26,8 @@ import {
   regressionsDespiteOverload,
   timeAndCostSignals,
 } from './compare-metrics.ts';
+import type { ComparedRuns, OpenFinding } from './comparison-result.ts';
 import { describeChange, MAX_CHANGES_SHOWN, skippedLines } from './comparison-text.ts';
-
-/** The finding for which further pairs of runs are worth most. */
-export interface OpenFinding {
-  readonly priority: Priority;
-  readonly p: number;
-  /** The number of a new run that showed it, unless any plan would. */
-  readonly run?: number | undefined;
-}
-
-export interface ComparedRuns extends RunComparison {
-  /** The evidence still needed to conclude that there is no regression. Undefined if there is enough. */
-  readonly missing: string | undefined;
-  /** An estimate of the runs of each side that would give that evidence, if runs can. */
-  readonly runsNeeded?: number | undefined;
-  readonly open?: OpenFinding | undefined;
-  readonly events: ComparedEvents;
-  readonly primary: readonly PrimaryResult[];
-  /** By the name of a missed SLO: says that the old build missed it too. */
-  readonly missedBefore: Readonly<Record<string, string>>;
-  readonly oneSided?: OneSidedDiscards | undefined;
-  /** How many runs of the baseline were discarded. */
-  readonly discardedBefore?: number | undefined;
-  /** The members overloaded the host in most runs of both sides. */
-  readonly isTooLarge?: boolean;
-}
 
 export type ComparedSummary = Pick<
   Summary,

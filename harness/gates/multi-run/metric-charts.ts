@@ -11,7 +11,7 @@ import { type RunSample, sampleOf } from '../../slo/run-values.ts';
 import { countedRuns, type Summary } from '../../slo/summary.ts';
 import { capitalize, formatChange, plural } from '../../util/format.ts';
 import { barChart, distributionChart, type HistogramSeries } from './chart.ts';
-import type { ComparedRuns } from './comparison.ts';
+import type { ComparedRuns } from './comparison-result.ts';
 import { describeChange, isMetric, isRelative, medianText } from './comparison-text.ts';
 import { shownMetricsOf } from './metrics.ts';
 

@@ -21,7 +21,8 @@ import { type RunsContext, summarizeRuns } from '../../../reports/summary/runs.t
 import { setupFacts } from '../../../reports/summary/setup.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { listed, plural } from '../../util/format.ts';
-import { type ComparedRuns, hasRegression } from './comparison.ts';
+import { hasRegression } from './comparison.ts';
+import type { ComparedRuns } from './comparison-result.ts';
 import { comparisonSection } from './comparison-table.ts';
 import { setupChanges } from './comparison-text.ts';
 import { allMetricsTable, metricsSection, regressionCharts } from './metric-charts.ts';

@@ -38,14 +38,20 @@ describe.for([
     (runs: number) =>
     (i: number): Pair => [losing(Number(i % 5 === 4)), losing(i % 10 < runs ? 82 : 0)];
 
-  it('never pass a gate if 3 of 10 runs lose much, although the old build loses a little', () => {
-    const { code, comparison } = pairedGate(inRuns(3), 10, 7);
+  it.for([1, 2, 3])('never pass a gate if %i of 10 runs lose much, although the old build loses a little', (runs) => {
+    const { code, comparison } = pairedGate(inRuns(runs), 10, 7);
     expect(code).not.toBe(0);
     expect(conclusion(comparison)).toContain(name.replace('_', ' '));
   });
 
-  it.for([1, 3])('are named if %i of 10 stored runs lose much', (runs) => {
-    expect(conclusion(compareRuns(...sidesOf(tenOf(inRuns(runs)))))).toContain(`outlier of ${name.replace('_', ' ')}`);
+  it.for([1, 3])('never pass if %i of 10 stored runs lose much', (runs) => {
+    const comparison = compareRuns(...sidesOf(tenOf(inRuns(runs))));
+    expect(exitCodeOf(comparison)).toBe(2);
+    expect(conclusion(comparison)).toContain(`outlier of ${name.replace('_', ' ')}`);
+  });
+
+  it('pass if the old build loses as much in another run', () => {
+    expect(pairedGate((i) => [losing(i % 10 === 7 ? 82 : 0), losing(i % 10 === 0 ? 82 : 0)]).code).toBe(0);
   });
 
   it('pass if small totals differ as they do by chance', () => {

@@ -10,7 +10,8 @@ import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { plural } from '../../util/format.ts';
 import { isEventRow } from './compare-events.ts';
-import { type ComparedRuns, exitCodeOf } from './comparison.ts';
+import { exitCodeOf } from './comparison.ts';
+import type { ComparedRuns } from './comparison-result.ts';
 import { conclusion, describeChange, farWorseText, medianText, NO_REGRESSION, passTextOf } from './comparison-text.ts';
 import { eventFindings } from './event-findings.ts';
 

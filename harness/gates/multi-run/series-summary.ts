@@ -9,7 +9,8 @@ import { type RunsContext, summarizeRuns } from '../../../reports/summary/runs.t
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { isEventRow, LOGS } from './compare-events.ts';
-import { type ComparedRuns, compareRuns } from './comparison.ts';
+import { compareRuns } from './comparison.ts';
+import type { ComparedRuns } from './comparison-result.ts';
 import { type ComparisonTable, markdownChanges, markdownTable } from './comparison-table.ts';
 import { isMetric, medianText } from './comparison-text.ts';
 import { eventChanges, eventFindings } from './event-findings.ts';

@@ -7,7 +7,7 @@ import { UserError } from '../../model/errors.ts';
 import { MARKERS, writeAtomically } from '../../run/store/store.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { attempt } from '../../util/attempt.ts';
-import type { ComparedRuns } from './comparison.ts';
+import type { ComparedRuns } from './comparison-result.ts';
 
 const [FORMAT, VERSION] = ['hearsay-decision', 1];
 

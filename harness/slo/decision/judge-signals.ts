@@ -27,11 +27,14 @@ export interface Judged {
 
 /** A file of few scenarios does not spend the whole level on each. */
 const MIN_COMPARISONS = 3;
-/** What only the new build shows stays a finding while it is in so many of its runs, and gets spare time from so many. */
+/** What only the new build shows is a finding in so many of its runs. In fewer, that takes a second occurrence. */
 const NEW_EVENT_FRACTION = { finding: 0.5, spare: 0.2 };
 
+/** Removes the residue of floating-point arithmetic. */
+const rounded = (value: number): number => Math.round(1e6 * value) / 1e6 + 0;
+
 function sampleOfValues(all: readonly number[]): RunSample {
-  const values = all.map((value) => Math.round(1e6 * value) / 1e6 + 0);
+  const values = all.map(rounded);
   const exactly = (value: number) => ({ low: value, high: value });
   const [min, max] = [exactly(Math.min(...values)), exactly(Math.max(...values))];
   return {
@@ -69,8 +72,11 @@ function testOf(signal: Signal, pairs: number) {
     return test === 'mean' ? { ...sample, values: values.map(() => mean), median: { low: mean, high: mean } } : sample;
   }) as [RunSample, RunSample];
   const p = Math.min(shift.higherP, shift.lowerP);
-  const interval = shift.error === Infinity ? undefined : ([shift.bound(0.975), shift.bound(0.025)] as const);
+  const interval =
+    shift.error === Infinity ? undefined : ([rounded(shift.bound(0.975)), rounded(shift.bound(0.025))] as const);
   const row = estimateOf(figure, shown?.before ?? a, shown?.after ?? b, Math.min(1, 2 * p), interval);
+  // The interval of a side is that of its median.
+  const sideOf = (side: 0 | 1) => ({ ...row.sides[side], ...(test === 'mean' && { interval: undefined }) });
   // The medians, which readers see, must agree with the test's own estimate.
   const [seen, estimated] = [
     (figure.isBetterWhenHigher ? -1 : 1) * difference(row.before, row.after),
@@ -79,7 +85,16 @@ function testOf(signal: Signal, pairs: number) {
   const agreed = seen * estimated > 0 ? Math.sign(seen) * Math.min(Math.abs(seen), Math.abs(estimated)) : 0;
   const base = figure.isBetterWhenHigher ? 1 - row.before : row.before;
   const rise = Number.isFinite(seen) ? agreed : seen;
-  return { row, rise, base: Number.isFinite(base) ? base : 0, varies: shift.varies, p, roughP: p, shift };
+  const sides = [sideOf(0), sideOf(1)] as const;
+  return {
+    row: { ...row, sides },
+    rise,
+    base: Number.isFinite(base) ? base : 0,
+    varies: shift.varies,
+    p,
+    roughP: p,
+    shift,
+  };
 }
 
 /** Signals that one side lacks are left out. */
@@ -108,12 +123,16 @@ export function judgeSignals(signals: readonly Signal[], { comparisons, pairs, i
     const isWorse = rise > margin && !isWithinWait;
     const isLarge = isWorse && rise > (isCount ? base : FAR_MARGINS * margin);
     const doubt = Math.max(LEVELS.doubt[family] * share, newFraction > 0.5 ? LEVELS.newEventDoubt : 0);
-    const isFarWorse = (isLarge && runs >= RUNS.toDismiss && p <= doubt) || undefined;
+    const isFarWorse =
+      (isLarge && runs >= RUNS.toDismiss && p <= doubt) || (signal.isSevere && newFraction > 0) || undefined;
+    // Of the many counts by shape, some always look new. Their total speaks for them.
+    const isByShape = isCount && signal.shape !== undefined;
+    const isNew = !isByShape && newFraction >= NEW_EVENT_FRACTION.spare;
     const isFinding =
       isFarWorse ||
       roughP <= (isPrimary ? LEVELS.suspicion.primary : LEVELS.suspicion.other) * weight ||
-      newFraction >= NEW_EVENT_FRACTION.finding;
-    const isOpen = roughP <= LEVELS.suspicion.large || runs < RUNS.toDismiss || newFraction >= NEW_EVENT_FRACTION.spare;
+      (isNew && (newFraction >= NEW_EVENT_FRACTION.finding || Math.round(newFraction * runs) > 1));
+    const isOpen = isNew || runs < RUNS.toDismiss || (!isByShape && roughP <= LEVELS.suspicion.large);
     const priority = !isWorse ? undefined : isFinding ? 'finding' : isLarge && isOpen ? 'spare' : undefined;
     const isSuspected = priority === 'finding' || undefined;
     const runsNeeded = runsToDecide(runs, shift, Math.log1p(signal.margin));

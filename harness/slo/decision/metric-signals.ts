@@ -75,7 +75,7 @@ export const OUTLIER_FACTOR = 10;
 /** One retransmission, or a short wait for a CPU, multiplies a time below this. */
 const MIN_TIME_MS = 100;
 
-/** Counts the runs that are far beyond the median of both builds. A typical value ignores them. */
+/** Counts the runs far beyond the median of both builds, which typical values and ranks ignore. A count is of lost data. */
 export function outlierSignal(parent: Signal): Signal {
   const { name, doc, least } = parent.figure;
   const usual = median([...parent.before, ...parent.after].flat().map(({ value }) => value));
@@ -88,6 +88,7 @@ export function outlierSignal(parent: Signal): Signal {
     ...mapSamples(parent, (run) => run.map(isOutlier)),
     margin: 1,
     isQuiet: true,
+    isSevere: parent.test === 'count',
     parent,
   };
 }

@@ -51,7 +51,7 @@ export function typicalSignal(metric: RecoveryMetric, selected: SelectedRuns, sc
 
 /** A typical value hardly moves if a few events become much slower. */
 export function meanSignal(parent: Signal): Signal {
-  const doc = `mean ${parent.figure.doc.replace(/^typical /, '')}`;
+  const doc = `mean ${parent.figure.doc.replace(/^typical | p50$/, '')}`;
   const figure = { ...parent.figure, doc, isOfRecoveries: true as const };
   return { ...parent, figure, test: 'mean', shown: undefined, isQuiet: true, parent };
 }

@@ -37,6 +37,8 @@ export interface Signal extends Samples {
   readonly shape?: string | undefined;
   /** Most of the faults end before the event, and are left out. */
   readonly isPartial?: boolean | undefined;
+  /** One occurrence that the old build never had keeps a gate from passing. */
+  readonly isSevere?: boolean | undefined;
   /** Its part of the error level, relative to that of other signals. Defaults to 1. */
   readonly weight?: number | undefined;
 }

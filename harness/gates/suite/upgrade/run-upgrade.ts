@@ -1,10 +1,12 @@
 /** Runs each path of an upgrade beside its control, and repeats the pair while a failure is open. */
+
 import { join } from 'node:path';
 import { identifyBuild } from '../../../app/subjects/build-identity.ts';
 import { makeDirectories } from '../../../host/directories.ts';
 import { InterruptedError, isMemberStartFailure } from '../../../model/errors.ts';
 import { PHASES } from '../../../model/plans/upgrade-phases.ts';
 import { runLabel, scenarioLabel } from '../../../model/recorded/run-label.ts';
+import { exitCodeFor } from '../../../model/results/exit-code.ts';
 import { EXIT } from '../../../model/verdict.ts';
 import { RUNS } from '../../../slo/decision/levels.ts';
 import { GATE_DEFAULTS } from '../../../slo/run-counts.ts';
@@ -104,7 +106,7 @@ async function openPath(path: PlannedPath, { scenario, policy, paths }: PlannedU
   const arms = { after: await armOf('upgrade'), before: await armOf('control') };
   const log = (line: string): void => context.log(`${name}: ${line}`);
   log(`the upgrade, and a control from the old build to itself, on ${arms.after.target.cluster}`);
-  let state = { wants: [] as Want[], exitCode: EXIT.unknown as number };
+  let state = { wants: [] as Want[], exitCode: exitCodeFor({ unknown: true }) };
   const trackRuns = new StoredTrackRuns<typeof arms.after, PathRun>({
     ...context,
     arms,
