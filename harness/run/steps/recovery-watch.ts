@@ -59,6 +59,8 @@ export class RecoveryWatch {
   /** All keys were equal once the views were right, and no operation of the load could change them any more. */
   #isConfirmed = false;
   #unsent: readonly PlannedOperation[];
+  /** For each kind that was sent. A member that was still leaving then returns later. */
+  readonly #askOthers: (() => void)[] = [];
   /** When the other parts were first decided. The members must also serve then. */
   #decidedAt: number | undefined;
 
@@ -161,7 +163,8 @@ export class RecoveryWatch {
     const due = this.#unsent.filter((kind) => !mustWait(kind));
     this.#unsent = this.#unsent.filter((kind) => !due.includes(kind));
     const isOver = (): boolean => this.isOver || this.#decidedAt !== undefined;
-    for (const kind of due) requests.send(kind, this.#start, isOver, () => this.#isConfirmed);
+    for (const ask of this.#askOthers) ask();
+    for (const kind of due) this.#askOthers.push(requests.send(kind, this.#start, isOver, () => this.#isConfirmed));
   }
 
   #findPending(): Pending | undefined {
@@ -233,7 +236,7 @@ export class RecoveryWatch {
     this.#decidedAt ??= run.now();
     const since = Math.max(this.#start, this.#decidedAt - FRESH_NS);
     if (isFirst && log.service.hasBaseline)
-      for (const kind of requests.kinds) requests.send(kind, since, () => this.isOver);
+      for (const kind of requests.kinds) this.#askOthers.push(requests.send(kind, since, () => this.isOver));
     return this.#findUnserved(since);
   }
 }

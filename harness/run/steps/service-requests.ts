@@ -62,8 +62,9 @@ export class ServiceRequests {
   /**
    * Sends this kind through each member that has not served it since then (ns), until enough have or `isOver`. A member
    * may serve only the keys that it owns, so once `mayOverwrite`, every second attempt has a key of the workload.
+   * Returns a function that does the same for the members that have started meanwhile.
    */
-  send(kind: PlannedOperation, since: number, isOver: () => boolean, mayOverwrite = (): boolean => true): void {
+  send(kind: PlannedOperation, since: number, isOver: () => boolean, mayOverwrite = (): boolean => true): () => void {
     const [run, log, startedAt] = [this.#run, this.#log, this.#run.now()];
     const windowSoFar = () => log.serviceWindow(log.schedule.windowSoFar(since, run.now()));
     const attempt = (member: string, count: number): void => {
@@ -77,7 +78,15 @@ export class ServiceRequests {
         if (!isServed) run.after(leftMs, () => attempt(member, count + 1));
       });
     };
-    for (const member of windowSoFar().members) attempt(member, 1);
+    const asked = new Set<string>();
+    const askOthers = (): void => {
+      for (const member of windowSoFar().members.filter((name) => !asked.has(name))) {
+        asked.add(member);
+        attempt(member, 1);
+      }
+    };
+    askOthers();
+    return askOthers;
   }
 
   /** Finds out which members serve what, before the first fault. */

@@ -41,6 +41,13 @@ describe.skipIf(await whySystemCannotRun('node', 'install Node.js'))('a check', 
     expect(upperBound(verdict, 'data_convergence_ms')).toBeGreaterThan(2400);
   });
 
+  it('asks a member that was still leaving when the check began', async () => {
+    const leaving: Step[] = [{ leave: 'n3', for: '100ms' }, 'check'];
+    const lifecycle = { leaveSignal: 'SIGINT' };
+    const { properties } = await runParts('leave', [1000], { steps: leaving, workload: ['membership'] }, { lifecycle });
+    expect(properties.find(({ name }) => name === 'steps')).toMatchObject({ verdict: 'valid' });
+  });
+
   it('fails if only the requests of echo fail', async () => {
     const slo = 'recovery_ms.max: "< 2s"';
     const verdict = await runParts('service', [-1], { steps, workload: ['membership', 'echo'], slo });

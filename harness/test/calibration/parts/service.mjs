@@ -75,3 +75,5 @@ createServer(async (request, response) => response.end(JSON.stringify(operate(aw
   8080,
   HOST,
 );
+
+if (PART === 'leave') process.on('SIGINT', () => setTimeout(() => process.exit(), delays[0]));
