@@ -52,8 +52,10 @@ function choicesOf(track: Track): Choice[] {
     .flatMap((want, index) => {
       const job = jobFor(want, runs);
       const progress = (runs.started.after + Math.min(want.before, runs.started.before)) / (want.after + want.before);
+      // Near the end only short runs still fit, so the long measurements come first.
+      const planned = want.priority === 'measurement' ? -runs.expectedMs() : progress;
       // A finding of one scenario must not take all the time from those of the others.
-      const urgency = want.p === undefined ? progress : Math.max(want.p, 1e-4) * (runs.started.before + 1) ** 2;
+      const urgency = want.p === undefined ? planned : Math.max(want.p, 1e-4) * (runs.started.before + 1) ** 2;
       return job ? { track, job, order: [PRIORITIES.indexOf(want.priority), urgency, -runs.expectedMs(), index] } : [];
     })
     .sort((a, b) => (a.order[0] ?? 0) - (b.order[0] ?? 0))

@@ -211,7 +211,7 @@ export class ScenarioTrack implements Track {
     const model = open.run === undefined ? undefined : { run: open.run, isExact: false };
     const isFinding = open.priority !== 'measurement';
     const runs = Math.min(isFinding ? 2 * pairs + 1 : runsNeeded, pairs + STEP);
-    return [this.#pairs(open.priority, runs, { model, p: isFinding ? open.p : undefined })];
+    return [this.#pairs(open.priority, runs, { model, p: open.p })];
   }
 
   /** A fraction of a few runs or recoveries can still rise. */
@@ -229,7 +229,7 @@ export class ScenarioTrack implements Track {
     const run = runs.findIndex(({ recoveries }) => recoveries?.[0]?.variant === (slo.suspectVariant ?? 0)) + 1;
     // At most as many again, since their misses can make the rest unnecessary.
     const after = Math.min(maxSloRuns, runs.length + Math.min(runs.length, more));
-    return [{ priority: 'measurement', before: 0, after, model: run > 0 ? { run, isExact: false } : undefined }];
+    return [{ priority: 'measurement', before: 0, after, p: 0, model: run > 0 ? { run, isExact: false } : undefined }];
   }
 }
 
