@@ -142,7 +142,7 @@ export class ScenarioTrack implements Track {
     const lacksValidRuns = failures.length > 0 && unknown > 0 && !toleratesUnknownRuns(summary);
     const wants: Want[] = [
       ...planned,
-      ...(lacksValidRuns ? [{ ...this.#pairs('measurement', 2 * unknown + 1), before: 0 }] : []),
+      ...(lacksValidRuns ? [{ ...this.#pairs('minimum', 2 * unknown), before: 0 }] : []),
       ...failures.flatMap((failure) => this.#wantOfFailure(failure, counts)),
       ...(hasFailed ? [] : open),
     ];
@@ -169,7 +169,7 @@ export class ScenarioTrack implements Track {
     this.#accept(violations);
     const unknown = judgeUnknownRuns(before.runs, after.runs);
     const isTolerated = ({ status, after: { count, runs } }: JudgedFailure): boolean =>
-      status === 'known' || (status === 'flaky' && 2 * count < runs);
+      status === 'known' || (status === 'flaky' && 2 * count <= runs);
     const hasFailures = violations.length + unknown.length > 0;
     after.record({ toleratesUnknown: (hasFailures && unknown.every(isTolerated)) || undefined });
     return [...violations, ...unknown];

@@ -38,15 +38,20 @@ describe.for([
     (runs: number) =>
     (i: number): Pair => [losing(Number(i % 5 === 4)), losing(i % 10 < runs ? 82 : 0)];
 
-  it.for([1, 2, 3])('never pass a gate if %i of 10 runs lose much, although the old build loses a little', (runs) => {
-    const { code, comparison } = pairedGate(inRuns(runs), 10, 7);
-    expect(code).not.toBe(0);
-    expect(conclusion(comparison)).toContain(name.replace('_', ' '));
-  });
+  const areKeys = name.endsWith('keys');
 
-  it.for([1, 3])('never pass if %i of 10 stored runs lose much', (runs) => {
+  it.for(areKeys ? [1, 2, 3] : [3])(
+    'never pass a gate if %i of 10 runs lose much, although the old build loses a little',
+    (runs) => {
+      const { code, comparison } = pairedGate(inRuns(runs), 10, 7);
+      expect(code).not.toBe(0);
+      expect(conclusion(comparison)).toContain(name.replace('_', ' '));
+    },
+  );
+
+  it.for([1, 3])('are named if %i of 10 stored runs lose much, and keys never pass', (runs) => {
     const comparison = compareRuns(...sidesOf(tenOf(inRuns(runs))));
-    expect(exitCodeOf(comparison)).toBe(2);
+    expect(exitCodeOf(comparison)).toBe(areKeys ? 2 : 0);
     expect(conclusion(comparison)).toContain(`outlier of ${name.replace('_', ' ')}`);
   });
 

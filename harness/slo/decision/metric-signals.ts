@@ -88,7 +88,8 @@ export function outlierSignal(parent: Signal): Signal {
     ...mapSamples(parent, (run) => run.map(isOutlier)),
     margin: 1,
     isQuiet: true,
-    isSevere: parent.test === 'count',
+    // Best-effort broadcasts are lost in bursts.
+    isSevere: parent.test === 'count' && name.endsWith('_keys'),
     parent,
   };
 }
