@@ -151,7 +151,7 @@ const DECISIVE_ERRORS = 5;
 /** Estimates the runs of each side that would show a change as large as it appears, or as the margin. */
 function runsToDecide(runs: number, shift: Shift | undefined, margin: number): number {
   const factor = shift && ((DECISIVE_ERRORS * shift.error) / Math.max(Math.abs(shift.rise), margin)) ** 2;
-  return Math.max(RUNS.clusters, Math.ceil(runs * Math.max(2, Number.isFinite(factor) ? (factor ?? 0) : 0)));
+  return Math.max(RUNS.toFail, Math.ceil(runs * Math.max(2, Number.isFinite(factor) ? (factor ?? 0) : 0)));
 }
 
 /** Returns the rows that a table shows. Of the views of one signal that look worse, that is only the clearest. */
