@@ -10,14 +10,14 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 const FLAGS = ['--cluster', 'sim', '--protocol', 'anti-entropy', '--nodes', '3', '--time', '2s', '--seed', 'a'];
 
-test('each run reports why it does not pass, and has distinct JUnit test case names', async () => {
+test('a series is unknown if no SLO was due in any run, each of which says so and has distinct JUnit test case names', async () => {
   const slo = join(root, 'slo.yaml');
   writeFileSync(slo, 'push_probability.max: "< 0.5"\n');
   const out = join(root, 'runs');
   const { code, stderr } = await callCli('nemesis', ...FLAGS, '--runs', '2', '--slo', slo, '--out', out);
   expect(code).toBe(2);
   expect(stderr.split('\n').find((line) => line.includes('a-2'))).toMatchInlineSnapshot(
-    `"run 2 of 2: unknown: no SLO was due (push_probability.max); seed a-2, exit code 2"`,
+    `"run 2 of 2: valid: 6 properties hold, 2 not checked, no SLO was due; seed a-2, exit code 0"`,
   );
   const casesOf = (run: string): string[] =>
     readFileSync(join(out, run, 'junit.xml'), 'utf8').match(/<testcase [^>]*? name="[^"]*"/g) ?? [];

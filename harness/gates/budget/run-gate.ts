@@ -134,7 +134,7 @@ export async function runGate(
     planned: [stored, ...planned],
     expect: expect ?? [],
     hasTimeForSlos,
-    maxSpareRuns: budget.limit === undefined ? runs : undefined,
+    maxSpareRuns: budget.limit === undefined ? 2 * runs : undefined,
     isDeterministic: isSimulated,
   };
   const track: ScenarioTrack = new ScenarioTrack(

@@ -43,7 +43,7 @@ export function pairedGate(
     planned: [{ priority: 'first', before: minRuns, after: minRuns }] as const,
     maxRuns: GATE_DEFAULTS.budgetFactor * runs,
     maxSloRuns: 0,
-    maxSpareRuns: runs,
+    maxSpareRuns: 2 * runs,
     hasTimeForSlos: () => false,
     expect: [],
   };
