@@ -39,3 +39,13 @@ it('unknown runs are tolerated only if unknown_runs is met', () => {
   );
   expect(tolerated).toEqual([true, false]);
 });
+
+it('passes a scenario without SLOs whose unknown run the gate tolerates', () => {
+  const runs = [
+    { verdict: 'valid', exitCode: EXIT.ok },
+    { verdict: 'unknown', exitCode: EXIT.unknown },
+  ] as unknown as Parameters<typeof exitCodeOfRuns>[0]['runs'];
+  expect(exitCodeOfRuns({ runs, gate: { toleratesUnknown: true } })).toBe(EXIT.ok);
+  expect(exitCodeOfRuns({ runs })).toBe(EXIT.unknown);
+  expect(exitCodeOfRuns({ runs: runs.slice(1), gate: { toleratesUnknown: true } })).toBe(EXIT.unknown);
+});
