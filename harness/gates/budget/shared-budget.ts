@@ -1,5 +1,6 @@
 /** The host and the time that the scenarios of one command share. */
 import { Host } from '../runner/host.ts';
+import { Wakeup } from '../runner/wakeup.ts';
 import { type Spent, spend } from './budget.ts';
 import type { Track } from './track.ts';
 
@@ -9,7 +10,6 @@ export interface TimeLimit {
   readonly startMs: number;
 }
 
-const POLL_MS = 100;
 /** What stays for stopping the clusters and writing the results: in all, for each scenario, and for each page with charts. */
 const RESERVE_MS = { all: 6000, scenario: 1500, page: 1000 };
 const MAX_RESERVE = 0.2;
@@ -22,6 +22,7 @@ export const timeLimitText = (ms: number): string =>
 
 export class SharedBudget {
   readonly host = new Host();
+  readonly wakeup = new Wakeup();
   readonly limit: TimeLimit | undefined;
   /** What the old build has shown in any scenario. */
   readonly oldFailures = new Set<string>();
@@ -30,7 +31,6 @@ export class SharedBudget {
   readonly #absent: Set<string>;
   readonly #spent: Promise<Spent>;
   #begin = (): void => undefined;
-  #wake = (): void => undefined;
 
   /** No run starts until each of the scenarios has joined or left. */
   constructor(scenarios: readonly string[], signal: AbortSignal, limit?: TimeLimit) {
@@ -39,7 +39,7 @@ export class SharedBudget {
     const reserveMs = () =>
       RESERVE_MS.all + RESERVE_MS.scenario * scenarios.length + RESERVE_MS.page * this.host.unreported;
     const deadline = limit && (() => limit.startMs + limit.ms - Math.min(MAX_RESERVE * limit.ms, reserveMs()));
-    const clock = { now: () => performance.now(), nextEvent: () => this.#nextEvent() };
+    const clock = { now: () => performance.now(), nextEvent: () => this.wakeup.next() };
     this.#spent = new Promise<void>((resolve) => {
       this.#begin = resolve;
     }).then(() => spend(this.#tracks, { clock, deadline, signal, cutOff: () => this.#cutOff.abort() }));
@@ -64,20 +64,5 @@ export class SharedBudget {
   leave(scenario: string): void {
     this.#absent.delete(scenario);
     if (this.#absent.size === 0) this.#begin();
-  }
-
-  /** To be called when a run has ended. */
-  notify(): void {
-    this.#wake();
-  }
-
-  #nextEvent(): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, POLL_MS);
-      this.#wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
   }
 }

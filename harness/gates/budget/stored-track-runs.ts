@@ -97,7 +97,7 @@ export class StoredTrackRuns<A extends StoredArm, Result> implements TrackRuns {
       .catch((error: unknown) => this.#failure.abort(error))
       .finally(() => {
         this.#underWay.delete(job);
-        this.#experiment.budget.notify();
+        this.#experiment.budget.wakeup.notify();
       });
   }
 

@@ -3,6 +3,7 @@ import { asDiskFull } from '../../model/disk-full.ts';
 import { isStartFailure } from '../../model/errors.ts';
 import { OVERLOADED } from '../../model/recorded/overload.ts';
 import type { Host } from './host.ts';
+import { Wakeup } from './wakeup.ts';
 
 /** An overloaded run is kept after this many retries. */
 const MAX_RETRIES = 6;
@@ -13,7 +14,6 @@ const MAX_RETRIES = 6;
 const MAX_FUTILE_RETRIES = 3;
 /** Up to this many arms start together, so that they meet the same noise. */
 const MAX_SIDE_BY_SIDE = 3;
-const POLL_MS = 100;
 /** How much a run without overload raises the concurrency. A long one is more evidence, and ends less often. */
 const INCREASE = { min: 0.5, max: 2, msPerRun: 25_000 };
 /** What an overloaded run multiplies the concurrency by. One that is kept has wasted no time. */
@@ -98,7 +98,7 @@ class Scheduler<Arm, Result extends Attempt> {
   #futileRetries = 0;
   #longestRoundMs = 0;
   #hasResult: boolean;
-  #wake: () => void = () => undefined;
+  readonly #wakeup = new Wakeup();
 
   constructor(schedule: Schedule<Arm, Result>) {
     this.#schedule = schedule;
@@ -117,7 +117,7 @@ class Scheduler<Arm, Result extends Attempt> {
       }
     }
     while (this.#running.size > 0 || (this.#queue.length > 0 && !this.#signal.aborted)) {
-      if (!this.#startSome()) await this.#nextEvent();
+      if (!this.#startSome()) await this.#wakeup.next();
     }
     this.#failure.signal.throwIfAborted();
     return this.#unreported.length > 0 ? 'interrupted' : ended;
@@ -144,7 +144,7 @@ class Scheduler<Arm, Result extends Attempt> {
         this.#unreported.pop();
         return false;
       }
-      if (!this.#startSome()) await this.#nextEvent();
+      if (!this.#startSome()) await this.#wakeup.next();
     }
     return this.#queue.length === 0;
   }
@@ -156,16 +156,6 @@ class Scheduler<Arm, Result extends Attempt> {
 
   #fitsBudget(ms: number): boolean {
     return performance.now() + ms <= this.#schedule.deadlineMs;
-  }
-
-  #nextEvent(): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, POLL_MS);
-      this.#wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
   }
 
   /** Starts the next run together with the others of its round, if there is room for them. */
@@ -192,7 +182,7 @@ class Scheduler<Arm, Result extends Attempt> {
         .finally(() => {
           this.#running.delete(task);
           running.delete(task);
-          this.#wake();
+          this.#wakeup.notify();
         });
     }
     return true;
