@@ -30,6 +30,8 @@ export interface ScenarioContext
   extends Pick<Gate, 'dir' | 'budget' | 'signal' | 'parallel' | 'allowRegression' | 'log'>,
     Pick<SuiteResult, 'notCompared'> {
   readonly failOnFlaky?: boolean | undefined;
+  /** The value of `--runs`. */
+  readonly namedRuns?: number | undefined;
   onRun(verdict: RunVerdict, position: RunPosition): void;
   /** Returns a listener for a run of a series. */
   progressOf?(scenario: string, run: number): RunTarget['onProgress'];

@@ -135,6 +135,7 @@ async function runAll(
   const contextOf = ({ scenario: { name }, parallel }: Planned): ScenarioContext => ({
     ...options,
     ...{ notCompared, budget, signal, dir: join(out, name), parallel: options.parallel ?? parallel },
+    namedRuns: options.runs,
     log: (line) => options.log(`${name}: ${line}`),
   });
   const asOutcome = (name: string, error: unknown): Outcome => {

@@ -1,5 +1,5 @@
 /** The scenario `upgrade` and its policies, for a custom protocol in the simulator. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { commit, git } from '../../app/subjects/project.testkit.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
@@ -30,6 +30,15 @@ it('passes a harmless change on counted values, and is not due without --against
   // 3 checkpoints, 3 senders, 4 broadcasts and 2 receivers.
   expect(phases[0]?.counts).toEqual({ checkpoints: 3, expected: 72, found: 72 });
   expect(await callCli('test')).toMatchObject({ code: 0, stdout: expect.stringContaining('1 not due') });
+});
+
+it('runs each path as often as --runs says, beside as many controls', async () => {
+  change(HARMLESS);
+  expect((await gate('--runs', '2', '--out', 'runs/two')).code).toBe(0);
+  const runsIn = (directory: string) =>
+    readdirSync(`runs/two/upgrade/${directory}`).filter((name) => /^run-/.test(name));
+  const directories = ['rolling', 'full-stop'].flatMap((path) => [`${path}/upgrade`, `${path}/control`]);
+  expect(directories.map((each) => runsIn(each).length)).toEqual([2, 2, 2, 2]);
 });
 
 it('names the phase and the sides in every format, in spite of --allow-regression, and when combined', async () => {

@@ -83,7 +83,8 @@ function adapterNotes({ hasTwoAdapters }: PlannedUpgrade, phases: readonly Phase
 }
 
 async function openPath(path: PlannedPath, { scenario, policy, paths }: PlannedUpgrade, context: ScenarioContext) {
-  const [{ name, arms: planned }, { allowRegression, budget }] = [path, context];
+  const [{ name, arms: planned }, { allowRegression, budget, namedRuns }] = [path, context];
+  const maxPairs = Math.max(MAX_PAIRS, namedRuns ?? 0);
   const failsOnFlaky = context.failOnFlaky === true || !scenario.acceptsOldFailures;
   const runs: Record<keyof PathRuns, PathRun[]> = { upgrade: [], control: [] };
   const result = (): UpgradeResult => {
@@ -128,16 +129,18 @@ async function openPath(path: PlannedPath, { scenario, policy, paths }: PlannedU
       const count =
         pairs === 0
           ? 1
-          : Math.min(MAX_PAIRS, pairs + (priority === 'finding' && pairs === 1 ? 1 : RUNS.recurrences - 1));
+          : Math.min(maxPairs, pairs + (priority === 'finding' && pairs === 1 ? 1 : RUNS.recurrences - 1));
       const wants = priority ? [{ priority, before: count, after: count, p: 0 }] : [];
       state = { wants, exitCode: exitCodeOfUpgrade(result()) };
     },
   });
   const always: Want[] = [
-    await trackRuns.resume(MAX_PAIRS),
+    await trackRuns.resume(maxPairs),
     ...(budget.limit ? [{ priority: 'first' as const, before: 0, after: 1 }] : []),
     { priority: 'first', before: 1, after: 1 },
-    { priority: 'coverage', before: 0, after: budget.limit ? Math.ceil(RUNS.coverage / paths.length) : 1 },
+    namedRuns === undefined
+      ? { priority: 'coverage', before: 0, after: budget.limit ? Math.ceil(RUNS.coverage / paths.length) : 1 }
+      : { priority: 'measurement', before: namedRuns, after: namedRuns },
   ];
   const track: Track = {
     runs: trackRuns,
