@@ -30,6 +30,15 @@ export function readProcessStat(pid: number, proc = '/proc'): ProcessStat | unde
   return { parent: Number(fields[1]), startTime: fields[19] ?? '', state: STATES[fields[0] ?? ''] ?? 'running' };
 }
 
+/** USER_HZ is 100 on every platform of Node. */
+export const TICK_MS = 10;
+
+/** Returns the CPU time of this process and of the descendants that have ended, or 0 where there is no /proc. */
+export function ownCpuMs(proc = '/proc'): number {
+  const ticks = readStatFields(process.pid, proc)?.slice(11, 15) ?? [];
+  return TICK_MS * ticks.reduce((sum, each) => sum + Number(each), 0);
+}
+
 /** Also true for a process of another user. */
 export function isRunning(pid: number): boolean {
   try {

@@ -1,10 +1,7 @@
 /** Measures how busy the CPUs of this host are (proc_stat(5)). Linux only. */
 import { availableParallelism } from 'node:os';
-import { readText } from '../../host/process-stat.ts';
+import { readText, TICK_MS } from '../../host/process-stat.ts';
 import type { HostCpu } from '../../model/history.ts';
-
-/** USER_HZ is 100 on every platform of Node. */
-const TICK_MS = 10;
 
 /** Returns a function that gives the use since its previous call. `proc` is the procfs mount point. */
 export function hostCpuReader(proc = '/proc'): () => HostCpu | undefined {

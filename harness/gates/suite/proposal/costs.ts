@@ -12,7 +12,7 @@ import type { Scenario } from '../suite.ts';
 import type { Cost } from './fit.ts';
 import type { MeasuredScenario } from './propose.ts';
 
-/** What the controller and the driver use for each cluster. */
+/** The least that the controller and the driver use for each cluster. */
 const OVERHEAD = { cores: 0.045, bytes: 100e6 } as const;
 /** Admission control stops at about this fraction of the host. */
 const USABLE = 0.75;
@@ -28,12 +28,22 @@ export function wallMsOf({ runDir }: RunVerdict): number[] {
   return start === undefined || end === undefined ? [] : [Math.max(0, end - start)];
 }
 
+const totalOf = ({ runs, plan }: MeasuredScenario, name: string): number =>
+  plan.members.length * meanOf(runs.flatMap((run) => readMetric(run, name)?.value ?? []));
+
+/**
+ * Returns the cores that a cluster takes beside its members, if all runs took `cpuMs`. An adapter's client can use more
+ * than the members do.
+ */
+export function overheadCores(cpuMs: number, all: readonly { own: MeasuredScenario; wallMs: number }[]): number {
+  const membersMs = sumOf(all.map(({ own, wallMs }) => totalOf(own, CPU.name) * wallMs));
+  return Math.max(OVERHEAD.cores, (cpuMs - membersMs) / Math.max(1, sumOf(all.map(({ wallMs }) => wallMs))));
+}
+
 /** `concurrency` is the most that the runner allows. */
-export function clustersAtOnce({ runs, plan }: MeasuredScenario, concurrency: number): number {
-  const totalOf = (name: string): number =>
-    plan.members.length * meanOf(runs.flatMap((run) => readMetric(run, name)?.value ?? []));
-  const byCpu = availableParallelism() / (totalOf(CPU.name) + OVERHEAD.cores);
-  const byMemory = hostMemory() / (totalOf(MEMORY.level.name) + OVERHEAD.bytes);
+export function clustersAtOnce(own: MeasuredScenario, concurrency: number, overhead: number): number {
+  const byCpu = availableParallelism() / (totalOf(own, CPU.name) + overhead);
+  const byMemory = hostMemory() / (totalOf(own, MEMORY.level.name) + OVERHEAD.bytes);
   return Math.max(1, Math.min(concurrency, USABLE * byCpu, USABLE * byMemory));
 }
 

@@ -1,18 +1,20 @@
 /** Runs a suite without its SLOs, and makes a proposal for each scenario. Upgrades need two builds, and do not run. */
 
 import { addTo } from '../../../../impl/primitives/entries.ts';
+import { ownCpuMs } from '../../../host/process-stat.ts';
 import { InterruptedError } from '../../../model/errors.ts';
 import type { Plan } from '../../../model/plan.ts';
 import { checksIn, repeatsFault } from '../../../model/plans/steps.ts';
 import { EXIT, type RunVerdict } from '../../../model/verdict.ts';
 import { withDefaultReadBack } from '../../../plan/read-back.ts';
 import { VARIANT_COUNT } from '../../../plan/variants.ts';
+import { sumOf } from '../../../util/statistics.ts';
 import { concurrencyOf } from '../../runner/arm.ts';
 import type { PlannedScenario } from '../plan-scenario.ts';
 import { runSuite, type SuiteOptions } from '../run-suite.ts';
 import type { Outcome, Scenario, Suite, SuiteResult } from '../suite.ts';
 import { type Alternative, type Alternatives, firstOf, rejectionOf, type StandardScenarios } from './alternatives.ts';
-import { clustersAtOnce, timesOf, upgradeCosts, wallMsOf } from './costs.ts';
+import { clustersAtOnce, overheadCores, timesOf, upgradeCosts, wallMsOf } from './costs.ts';
 import { type Cost, type Fit, fitToLimit, type SloPercent } from './fit.ts';
 import { boundsOf } from './pace.ts';
 import { type MeasuredScenario, type Proposal, propose, proposeShared, unmetSlos } from './propose.ts';
@@ -98,6 +100,7 @@ export async function measureSuite(
       .filter((each) => !sides.has(labelOf(each)))
       .map((each) => ({ ...each.scenario, name: labelOf(each), slos: [], sharedSlos: [] }));
 
+  const cpuBeforeMs = ownCpuMs();
   const result = await runSuite(
     {
       ...suite,
@@ -136,6 +139,13 @@ export async function measureSuite(
     const { runs, plan } = measuredOf(attempt);
     return propose(runs, plan, { getsSlos: getsSlos(attempt), bounds: boundsOf(sideOf(attempt)), sloPercent });
   };
+  const overhead = overheadCores(
+    ownCpuMs() - cpuBeforeMs,
+    [...sides].map(([label, { planOf }]) => ({
+      own: { runs: runs.get(label) ?? [], plan: planOf(1) },
+      wallMs: sumOf(wallsMs.get(label) ?? []),
+    })),
+  );
   const costs = attempts.map((attempt): Cost => {
     const [own, { name, slos }] = [measuredOf(attempt), attempt.scenario];
     const { usual, counts } = repetitionsOf(attempt, own.plan);
@@ -147,7 +157,7 @@ export async function measureSuite(
       kind: hasSlos ? (repeatsFault(own.plan) ? 'recoveries' : 'runs') : 'other',
       hasStrictSlo: kindOfScenario(own.plan) === 'partition',
       ...timesOf(own.runs, wallsMs.get(labelOf(attempt)) ?? [], usual),
-      atOnce: clustersAtOnce(own, concurrencyOf(sideOf(attempt).target, options.parallel)),
+      atOnce: clustersAtOnce(own, concurrencyOf(sideOf(attempt).target, options.parallel), overhead),
     };
   });
   const fit = fitToLimit(
