@@ -31,7 +31,9 @@ export function mannWhitneyP(a: readonly number[], b: readonly number[]): number
   for (const currentRank of ranks) {
     for (let k = b.length; k > 0; k--) {
       const [from, to] = [ways[k - 1] as Float64Array, ways[k] as Float64Array];
-      for (let sum = totalRankSum; sum >= currentRank; sum--) to[sum] = (to[sum] ?? 0) + (from[sum - currentRank] ?? 0);
+      // The ranks ascend, so k of them so far have no larger sum.
+      for (let sum = Math.min(totalRankSum, k * currentRank); sum >= currentRank; sum--)
+        to[sum] = (to[sum] ?? 0) + (from[sum - currentRank] ?? 0);
     }
   }
   const last = ways[b.length] as Float64Array;

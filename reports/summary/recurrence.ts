@@ -28,7 +28,7 @@ export function recurrenceFindings({ gate, expectations = [] }: Summary, rows: r
       text: `${capitalize(PREFIXES[failure.status])}: ${failure.text} ${frequenciesText(failure)}`,
       evidence: [...(witness ? [witness] : []), ...(row?.report ? [`| ${row.report}`] : [])],
       effects: [],
-      runs: row ? [{ ...row, detail: label ?? 'unknown' }] : [],
+      runs: row ? [{ ...row, detail: label ?? failure.event ?? 'unknown' }] : [],
     };
   });
   if (shortfall === undefined) return found;

@@ -86,6 +86,17 @@ describe('a time limit', () => {
     expect(gate.neededMs).toBeGreaterThan(600_000);
   });
 
+  it.each([
+    ['main', 2, []],
+    ['other', 0, [{ status: 'flaky', run: 4 }]],
+  ])('does not hide a run of %s that hangs until it ends', async (where, exitCode, failures) => {
+    const last = where === 'main' ? 14 : 4;
+    const gate = await simulateGate(limited, (scenario, side, plan) =>
+      runOf(plan, 1, scenario === where && side === 'after' && plan === last ? { ms: 1e6 } : {}),
+    );
+    expect([gate.exitCode, failuresOf(gate)]).toMatchObject([exitCode, failures]);
+  });
+
   it('is not spent on a gate that has failed', async () => {
     const gate = await simulateGate(
       limited,
@@ -159,6 +170,51 @@ describe.each([
   ])('in every new run is not excused %s', async (_, service) => {
     expect((await simulateGate(file, service)).exitCode).toBe(1);
   });
+});
+
+const amount = (name: string, count: number): Partial<MadeUpRun> => ({
+  metrics: { [name]: count },
+  amounts: { [name]: [count, 500] },
+});
+const PANIC = { level: 'panic', template: 'index out of range', count: 1, members: ['n1'], quote: [] } as const;
+
+describe.each<[string, Partial<MadeUpRun>, Partial<MadeUpRun>]>([
+  ['lost keys', amount('lost_keys', 0), amount('lost_keys', 2)],
+  ['outlier of missed deliveries', amount('missed_deliveries', 1), amount('missed_deliveries', 40)],
+  ['the panic "index out of range"', {}, { messages: [PANIC] }],
+])('%s, which no property forbids,', (text, usual, bad) => {
+  function having(occurs: (side: string, run: number, plan: number) => boolean): Service {
+    const counts = { before: 0, after: 0 };
+    return (scenario, side, plan) =>
+      runOf(plan, 1, scenario === 'other' && occurs(side, ++counts[side], plan) ? bad : usual);
+  }
+  const once = () => having((side, run) => side === 'after' && run === 3);
+
+  it('is flaky in one run, and then fails only on request', async () => {
+    const gate = await simulateGate(limited, once());
+    expect([gate.exitCode, failuresOf(gate)]).toMatchObject([0, [{ status: 'flaky', text, run: 3 }]]);
+    expect((await simulateGate(limited, once(), { failsOnFlaky: true })).exitCode).toBe(3);
+  });
+
+  it('is a regression if one plan has it again', async () => {
+    const service = having((side, _, plan) => side === 'after' && plan === 3);
+    expect((await simulateGate(limited, service)).exitCode).toBe(3);
+  });
+
+  it('passes if that plan has it in the old build too', async () => {
+    const service = having((_, __, plan) => plan === 3);
+    const gate = await simulateGate(limited, service, { failsOnFlaky: true });
+    expect([gate.exitCode, failuresOf(gate)]).toEqual([0, []]);
+  });
+});
+
+it("passes bursts of missed deliveries that are only twice the old build's, as Serf has against itself", async () => {
+  const runs = { before: 0, after: 0 };
+  const gate = await simulateGate(limited, (scenario, side, plan) => {
+    const isBurst = scenario === 'main' && [1, 4, 7, 10].includes(++runs[side]);
+    return runOf(plan, 1, amount('missed_deliveries', !isBurst ? 0 : side === 'after' ? 21 : 9));
+  });
+  expect([gate.exitCode, failuresOf(gate)]).toEqual([0, []]);
 });
 
 it('fails on one violation without acceptOldFailures, or without an old build', async () => {

@@ -2,13 +2,12 @@
 import { type Expectation, expectationLabel } from '../../model/results/expectation.ts';
 import { explainingViolation, harmOfViolation, isMemberFailure, titleOf } from '../../model/results/harm.ts';
 import { hasViolation, type RunVerdict } from '../../model/verdict.ts';
-import type { Priority } from '../../slo/decision/levels.ts';
 import { judgeRecurrence } from '../../slo/decision/recurrence.ts';
 import { applyExpectations, violationsOf } from '../../slo/expectations.ts';
 import type { JudgedFailure, SummarizedRun } from '../../slo/summary.ts';
+import type { OpenFailure } from '../multi-run/comparison-result.ts';
 
 type Run = Pick<RunVerdict, 'properties' | 'verdict'>;
-export type OpenFailure = JudgedFailure & { readonly priority: Priority | undefined };
 
 /** Violations of one run are one incident if they do the same kind of harm, or if one follows from the other. */
 function incidentsIn({ properties }: Pick<Run, 'properties'>) {

@@ -8,7 +8,6 @@ import type { RunVerdict } from '../../model/verdict.ts';
 import { RUNS } from '../../slo/decision/levels.ts';
 import { verdictExpecting } from '../../slo/expectations.ts';
 import type { Pairing } from '../../slo/summary.ts';
-import { plural } from '../../util/format.ts';
 import { gateDirectories } from '../multi-run/output-files.ts';
 import {
   addRun,
@@ -93,6 +92,7 @@ export async function runGate(
     ...(old ? { name: 'after', dir: dirs.after } : { dir }),
     gate: {
       ...(gate.skipsConfidence && { skipsConfidence: true }),
+      ...(gate.failsOnFlaky && { failsOnFlaky: true }),
       ...(repeats.runs.length > 0 && { selected: repeats.runs }),
     },
   });
@@ -154,10 +154,8 @@ export async function runGate(
   const isSloLate = sloDeadlineMs !== undefined && !hasTimeForSlos() && track.missingRuns() > 0;
   if (isSloLate && gate.sloBudgetMs)
     gate.log('an SLO needs more runs than there was time for; raise sloBudget in hearsay.yaml');
-  track.conclude(whyEnded);
+  track.conclude(whyEnded, isOverdue);
   if (cutOff.before + cutOff.after > 0) after.series.record({ cutOff: cutOff.before + cutOff.after });
-  if (isOverdue)
-    after.series.record({ shortfall: `${plural(cutOff.after, 'run')} took far longer than the others; ${whyEnded}` });
   for (const arm of before ? [before, after] : [after]) storeSummary(arm.dir, arm.series.summary());
   return { before, after };
 }

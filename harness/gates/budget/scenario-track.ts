@@ -6,9 +6,9 @@ import { toleratesUnknownRuns } from '../../slo/outcome.ts';
 import type { SloOverRuns } from '../../slo/over-runs.ts';
 import type { JudgedFailure, Summary } from '../../slo/summary.ts';
 import { compareRuns, hasRegression } from '../multi-run/comparison.ts';
-import type { ComparedRuns } from '../multi-run/comparison-result.ts';
+import type { ComparedRuns, OpenFailure } from '../multi-run/comparison-result.ts';
 import type { RunSeries } from '../multi-run/run-series.ts';
-import { judgeUnknownRuns, judgeViolations, type OpenFailure, unexpectedIn } from './judge-failures.ts';
+import { judgeUnknownRuns, judgeViolations, unexpectedIn } from './judge-failures.ts';
 import type { Counts, Track, TrackRuns, Want } from './track.ts';
 
 export interface ScenarioRules {
@@ -80,8 +80,11 @@ export class ScenarioTrack implements Track {
     this.#sides.after.expectOnly(this.#rules.expect);
   }
 
-  /** Records the result in the new build's series. `whyEnded` says why a scenario that is undecided got no more runs. */
-  conclude(whyEnded: string | undefined): void {
+  /**
+   * Records the result in the new build's series. `whyEnded` says why a scenario that is undecided got no more runs.
+   * `isOverdue`: a run that the time limit ended had taken far longer than the others.
+   */
+  conclude(whyEnded: string | undefined, isOverdue = false): void {
     const { failures: judged, missingRuns, hasFailed } = this.#decision();
     const failures = judged.map(({ priority: _, ...failure }) => failure);
     const isKept = ({ status }: JudgedFailure) => status === 'known' || !this.#rules.failsOnFlaky;
@@ -91,6 +94,19 @@ export class ScenarioTrack implements Track {
     const shortfall = hasFailed || missingRuns() === 0 ? undefined : [doubt, whyEnded].filter(Boolean).join('; ');
     this.#sides.after.record({ ...(failures.length > 0 && { failures }), ...(shortfall && { shortfall }) });
     if (!failures.every(isKept)) this.#sides.after.record({ toleratesUnknown: undefined });
+    if (isOverdue) this.#recordOverdue(failures, whyEnded);
+  }
+
+  /** Like one unknown run, it is flaky. But it may be the slow cluster that a measured scenario looks for. */
+  #recordOverdue(failures: readonly JudgedFailure[], whyEnded: string | undefined): void {
+    const [{ before, after }, { acceptsOldFailures, failsOnFlaky, planned }] = [this.#sides, this.#rules];
+    const text = 'a cluster ran far longer than the others';
+    const isMeasured = planned.some(({ priority }) => priority === 'measurement');
+    const run = after.runs.length + 1;
+    const counts = { before: { count: 0, runs: before?.runs.length ?? 0 }, after: { count: 1, runs: run } };
+    if (before && acceptsOldFailures && !failsOnFlaky && !isMeasured)
+      after.record({ failures: [...failures, { status: 'flaky', text, run, ...counts }] });
+    else after.record({ shortfall: `${text}; ${whyEnded ?? 'the time limit ended it'}` });
   }
 
   #decision(): Decision {
@@ -140,10 +156,11 @@ export class ScenarioTrack implements Track {
     ];
     const unknown = summary.runs.filter(({ verdict }) => verdict === 'unknown').length;
     const lacksValidRuns = failures.length > 0 && unknown > 0 && !toleratesUnknownRuns(summary);
+    const events = comparison?.newFailures ?? [];
     const wants: Want[] = [
       ...planned,
       ...(lacksValidRuns ? [{ ...this.#pairs('minimum', 2 * unknown), before: 0 }] : []),
-      ...failures.flatMap((failure) => this.#wantOfFailure(failure, counts)),
+      ...[...failures, ...(hasFailed ? [] : events)].flatMap((failure) => this.#wantOfFailure(failure, counts)),
       ...(hasFailed ? [] : open),
     ];
     const missingRuns = (): number => {
@@ -157,7 +174,9 @@ export class ScenarioTrack implements Track {
         forFailures
       );
     };
-    return { wants: forBuilds(wants), hasFailed, missingRuns, failures };
+    // The comparison itself reports one that is undecided.
+    const flaky = events.filter(({ status }) => status === 'flaky');
+    return { wants: forBuilds(wants), hasFailed, missingRuns, failures: [...failures, ...flaky] };
   }
 
   /** Until its runs show otherwise, a violation counts as expected. */
@@ -190,12 +209,13 @@ export class ScenarioTrack implements Track {
     return { priority, before: capped, after: capped, ...rest };
   }
 
-  #wantOfFailure({ priority, run, status, violation, after }: OpenFailure, counts: Counts): Want[] {
+  #wantOfFailure({ priority, run, status, violation, event, text, after }: OpenFailure, counts: Counts): Want[] {
+    const key = violation ? expectationLabel(violation) : event && text;
     // A single unknown run is only replaced.
-    if (priority === undefined || (violation === undefined && after.count === 1)) return [];
+    if (priority === undefined || (key === undefined && after.count === 1)) return [];
     const more = Math.min(counts.before, counts.after) + STEP;
-    if (violation === undefined || status === 'known') return [this.#pairs('finding', more - 2, { p: 0 })];
-    const [model, key] = [{ run, isExact: !this.#rules.isDeterministic }, expectationLabel(violation)];
+    if (key === undefined || status === 'known') return [this.#pairs('finding', more - 2, { p: 0 })];
+    const model = { run, isExact: !this.#rules.isDeterministic };
     const from = this.#repeatsFrom.get(key) ?? this.runs.started.after;
     this.#repeatsFrom.set(key, from);
     // The old build needs as many runs only if the failure recurs.

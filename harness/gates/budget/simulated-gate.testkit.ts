@@ -8,12 +8,12 @@ import type { PropertyResult, RunVerdict } from '../../model/verdict.ts';
 import { SIDES, type Side } from '../../slo/decision/signal.ts';
 import { prepareSlos } from '../../slo/evaluate.ts';
 import { exitCodeOfRuns } from '../../slo/outcome.ts';
-import { quantile } from '../../util/statistics.ts';
 import { compareRuns, exitCodeOf } from '../multi-run/comparison.ts';
 import { RunSeries } from '../multi-run/run-series.ts';
 import { parseSuite } from '../suite/file/read-suite.ts';
 import { type PlannedScenario, planScenario } from '../suite/plan-scenario.ts';
 import { spend } from './budget.ts';
+import { RunDurations } from './run-durations.ts';
 import { pairingOf } from './run-gate.ts';
 import { ScenarioTrack } from './scenario-track.ts';
 import type { Job, TrackRuns } from './track.ts';
@@ -22,6 +22,7 @@ export interface MadeUpRun {
   readonly ms: number;
   readonly metrics?: Readonly<Record<string, number>>;
   readonly recoveries?: readonly Recovery[];
+  readonly amounts?: RunVerdict['amounts'];
   readonly messages?: readonly LogMessage[];
   /** The properties that it violates, each in its first form. */
   readonly violated?: readonly string[];
@@ -52,7 +53,7 @@ export async function planFile(text: string, against = true): Promise<PlannedFil
 const QUIET = logsOf({ n1: 'INFO up' });
 
 function verdictOf(
-  { metrics = {}, recoveries, violated = [] }: MadeUpRun,
+  { metrics = {}, amounts = {}, recoveries, violated = [] }: MadeUpRun,
   seed: number,
   evaluate: ReturnType<typeof prepareSlos>,
 ) {
@@ -64,7 +65,7 @@ function verdictOf(
       : { verdict: 'valid', violations: 0 };
     return { name, channel: 'swim', reason: '', judged: 1, ...found } as PropertyResult;
   });
-  const run = { seed: String(seed), metrics, recoveries, properties, amounts: {} };
+  const run = { seed: String(seed), metrics, recoveries, properties, amounts };
   return {
     ...run,
     ...evaluate(run),
@@ -83,16 +84,16 @@ export async function simulateGate(
   { slots = 14, failsOnFlaky = false } = {},
 ) {
   let nowMs = 0;
-  let running: { readonly endMs: number; readonly name: string; end(): void }[] = [];
+  let running: { readonly endMs: number; readonly name: string; end(): void; cutOff(): void }[] = [];
   const oldFailures = new Set<string>();
   const tracks = scenarios.map((planned) => {
     const { name, expect, acceptsOldFailures, scenariosInFile } = planned.scenario;
     const [plan, slos] = [planned.after.planOf(1), planned.after.target.slo?.slos];
     const pairing = pairingOf({ ...planned, comparisons: scenariosInFile }, timeLimitMs !== undefined);
     const setup = { plan, cluster: 'sim' as const, version: '1', pairing, expect };
-    const after = new RunSeries({ ...setup, slos, gate: { skipsConfidence: planned.skipsConfidence } });
+    const after = new RunSeries({ ...setup, slos, gate: { skipsConfidence: planned.skipsConfidence, failsOnFlaky } });
     const sides = { before: planned.before && new RunSeries({ ...setup, slos: undefined }), after };
-    const [started, durationsMs, plans] = [{ before: 0, after: 0 }, [] as number[], new Map<number, number>()];
+    const [started, durations, plans] = [{ before: 0, after: 0 }, new RunDurations(), new Map<number, number>()];
     const ended = { before: new Map<number, MadeUpRun>(), after: new Map<number, MadeUpRun>() };
     const evaluators = { before: prepareSlos([], plan, true), after: prepareSlos(slos ?? [], plan, true) };
     const report = (side: Side, run: number): void => {
@@ -108,12 +109,13 @@ export async function simulateGate(
       if (model?.isExact) plans.set(run, plans.get(model.run) ?? model.run);
       const made = service(name, side, plans.get(run) ?? run);
       const end = (): void => {
-        durationsMs.push(made.ms);
-        durationsMs.sort((a, b) => a - b);
+        durations.addFinished(made.ms);
         ended[side].set(run, made);
         for (let next = (sides[side]?.runs.length ?? 0) + 1; ended[side].has(next); next++) report(side, next);
       };
-      running.push({ name, endMs: nowMs + made.ms, end });
+      const startMs = nowMs;
+      const cutOff = (): void => durations.addCutOff(side === 'after' ? nowMs - startMs : 0);
+      running.push({ name, endMs: startMs + made.ms, end, cutOff });
     };
     const runs: TrackRuns = {
       started,
@@ -121,7 +123,7 @@ export async function simulateGate(
       get isBusy() {
         return running.some((each) => each.name === name);
       },
-      expectedMs: () => (durationsMs.length === 0 ? nowMs : quantile(durationsMs, 0.8)),
+      expectedMs: () => durations.expectedMs(nowMs),
       hasRoom: (job) => running.length === 0 || running.length + job.sides.length <= slots,
       start: (job) => job.sides.forEach((side) => void startOne(side, job)),
     };
@@ -130,7 +132,7 @@ export async function simulateGate(
     const flush = (): void => {
       for (const side of SIDES) for (const run of [...ended[side].keys()].sort((a, b) => a - b)) report(side, run);
     };
-    return { name, track, sides, flush };
+    return { name, track, sides, flush, durations };
   });
   const deadlineMs = (1 - RESERVE) * (timeLimitMs ?? Infinity);
   const nextEvent = async (): Promise<void> => {
@@ -144,12 +146,12 @@ export async function simulateGate(
     {
       clock: { now: () => nowMs, nextEvent },
       deadline: timeLimitMs ? () => deadlineMs : undefined,
-      cutOff: () => void running.splice(0),
+      cutOff: () => running.splice(0).forEach(({ cutOff }) => void cutOff()),
     },
   );
   for (const { flush } of tracks) flush();
-  const results = tracks.map(({ name, track, sides: { before, after } }) => {
-    track.conclude(endedBy === 'nothing' ? undefined : endedBy);
+  const results = tracks.map(({ name, track, durations, sides: { before, after } }) => {
+    track.conclude(endedBy === 'nothing' ? undefined : endedBy, durations.isOverdue);
     const summary = after.interimSummary();
     const comparison = before && compareRuns(before.interimSummary(), summary);
     const exitCode = worstExit([exitCodeOfRuns(summary), comparison && exitCodeOf(comparison)]);

@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { removeResults } from '../../app/execution/remove-results.ts';
 import { isMemberStartFailure } from '../../model/errors.ts';
 import { SIDES, type Side } from '../../slo/decision/signal.ts';
-import { quantile } from '../../util/statistics.ts';
 import { type Arm, concurrencyOf } from '../runner/arm.ts';
 import { type Experiment, Runner } from '../runner/experiment.ts';
+import { RunDurations } from './run-durations.ts';
 import type { SharedBudget } from './shared-budget.ts';
 import type { Counts, Job, Model, TrackRuns, Want } from './track.ts';
 
@@ -24,11 +24,6 @@ export interface TrackExperiment<A extends StoredArm, Result>
   onResult(result: Result, arm: A, run: number): void;
 }
 
-/** A run is expected to take as long as this fraction of the earlier ones did not exceed. */
-const EXPECTED_QUANTILE = 0.8;
-/** A run that the time limit ended after this multiple of the longest other one may have hung. */
-const OVERDUE_FACTOR = 2;
-
 export class StoredTrackRuns<A extends StoredArm, Result> implements TrackRuns {
   readonly started = { before: 0, after: 0 };
   /** The runs that were reported, without gaps. */
@@ -40,8 +35,7 @@ export class StoredTrackRuns<A extends StoredArm, Result> implements TrackRuns {
   readonly #failure = new AbortController();
   readonly #waiting = { before: new Map<number, Result>(), after: new Map<number, Result>() };
   readonly #underWay = new Set<{ readonly startMs: number }>();
-  readonly #durationsMs: number[] = [];
-  #longestCutOffMs = 0;
+  readonly #durations = new RunDurations();
   #hasControl: boolean;
 
   constructor(experiment: TrackExperiment<A, Result>) {
@@ -71,9 +65,8 @@ export class StoredTrackRuns<A extends StoredArm, Result> implements TrackRuns {
   }
 
   expectedMs(): number {
-    if (this.#durationsMs.length > 0) return quantile(this.#durationsMs, EXPECTED_QUANTILE);
     const spentMs = [...this.#underWay].map(({ startMs }) => performance.now() - startMs);
-    return Math.max(this.#experiment.leastMs, this.#longestCutOffMs, ...spentMs);
+    return this.#durations.expectedMs(Math.max(this.#experiment.leastMs, ...spentMs));
   }
 
   hasRoom({ sides }: Job): boolean {
@@ -91,8 +84,8 @@ export class StoredTrackRuns<A extends StoredArm, Result> implements TrackRuns {
     void this.#run(arms, run, sides.includes('after') ? model : undefined)
       .then((ended) => {
         const ms = performance.now() - job.startMs;
-        if (ended !== 'all') this.#longestCutOffMs = Math.max(this.#longestCutOffMs, sides.includes('after') ? ms : 0);
-        else if (isFresh) this.#durationsMs.splice(this.#durationsMs.filter((each) => each < ms).length, 0, ms);
+        if (ended === 'all' && isFresh) this.#durations.addFinished(ms);
+        if (ended !== 'all' && sides.includes('after')) this.#durations.addCutOff(ms);
       })
       .catch((error: unknown) => this.#failure.abort(error))
       .finally(() => {
@@ -154,7 +147,6 @@ export class StoredTrackRuns<A extends StoredArm, Result> implements TrackRuns {
       cutOff[side] = this.started[side] - this.finished[side];
     }
     await this.#runner.writeReports();
-    const longestMs = this.#durationsMs.at(-1) ?? Infinity;
-    return { cutOff, isOverdue: cutOff.after > 0 && this.#longestCutOffMs > OVERDUE_FACTOR * longestMs };
+    return { cutOff, isOverdue: cutOff.after > 0 && this.#durations.isOverdue };
   }
 }

@@ -104,7 +104,9 @@ describe('logs', () => {
       (i: number): Pair => [logging(i === 1 && LOST), logging(runs.includes(i) && 'panic: no leader')];
     const { code, comparison } = gateOf(panicsIn(3), 6);
     expect([code, conclusion(comparison)]).toEqual([0, 'undecided: new panic "panic no leader"']);
-    expect(compareRuns(...sidesOf(tenOf(panicsIn(0, 3)), 10)).open?.run).toBe(4);
+    expect(compareRuns(...sidesOf(tenOf(panicsIn(0, 3)), 10)).newFailures).toMatchObject([
+      { priority: 'finding', run: 1 },
+    ]);
   });
 
   it('fail with an error that looks like a rewording while an old one is absent by chance', () => {
@@ -200,7 +202,7 @@ describe('a gate of six planned pairs', () => {
   it.for<[string, number, number, (index: number) => Pair]>([
     ['equal times', 6, 0, (i) => [timed(1000), timed(990 + 4 * i)]],
     ['a doubled time', 6, 3, (i) => [timed(1000), timed(2000 + i)]],
-    ['a lost key in two runs', 14, 0, (i) => [lost(0), lost(Number(i < 2))]],
+    ['a lost key in two runs', 24, 0, (i) => [lost(0), lost(Number(i < 2))]],
     ['an unknown run', 6, 0, (i) => [{ verdict: i === 0 ? 'unknown' : 'valid' }, {}]],
   ])('with %s leads to %i pairs and exit code %i', ([, length, code, pairOf]) => {
     expect(gateOf(pairOf, 6)).toMatchObject({ code, pairs: { length } });

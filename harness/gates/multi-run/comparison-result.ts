@@ -3,6 +3,7 @@ import type { RunComparison } from '../../slo/compare.ts';
 import type { Priority } from '../../slo/decision/levels.ts';
 import type { PrimaryResult } from '../../slo/decision/primary.ts';
 import type { OneSidedDiscards } from '../../slo/discarded-runs.ts';
+import type { JudgedFailure } from '../../slo/summary.ts';
 import type { ComparedEvents } from './compare-events.ts';
 
 /** The finding for which further pairs of runs are worth most. */
@@ -13,12 +14,16 @@ export interface OpenFinding {
   readonly run?: number | undefined;
 }
 
+export type OpenFailure = JudgedFailure & { readonly priority: Priority | undefined };
+
 export interface ComparedRuns extends RunComparison {
   /** The evidence still needed to conclude that there is no regression. Undefined if there is enough. */
   readonly missing: string | undefined;
   /** An estimate of the runs of each side that would give that evidence, if runs can. */
   readonly runsNeeded?: number | undefined;
   readonly open?: OpenFinding | undefined;
+  /** Losses of data and panics that only the new build has, unless they are regressions. Older decisions lack it. */
+  readonly newFailures?: readonly OpenFailure[] | undefined;
   readonly events: ComparedEvents;
   readonly primary: readonly PrimaryResult[];
   /** By the name of a missed SLO: says that the old build missed it too. */

@@ -17,7 +17,7 @@ import { paceOf } from '../../slo/pace.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { waitedAlike } from '../../slo/wait-floor.ts';
 import { missedByBaseline } from './baseline-slos.ts';
-import { compareEvents, isEventRow } from './compare-events.ts';
+import { compareEvents, isEventRow, LOGS } from './compare-events.ts';
 import { failureSignals, newViolations } from './compare-failures.ts';
 import {
   comparableMetrics,
@@ -26,12 +26,21 @@ import {
   regressionsDespiteOverload,
   timeAndCostSignals,
 } from './compare-metrics.ts';
-import type { ComparedRuns, OpenFinding } from './comparison-result.ts';
+import type { ComparedRuns, OpenFailure, OpenFinding } from './comparison-result.ts';
 import { describeChange, MAX_CHANGES_SHOWN, skippedLines } from './comparison-text.ts';
 
 export type ComparedSummary = Pick<
   Summary,
-  'runs' | 'discarded' | 'definitions' | 'pairing' | 'subject' | 'sampling' | 'acceptedLogs' | 'expectations' | 'slos'
+  | 'gate'
+  | 'runs'
+  | 'discarded'
+  | 'definitions'
+  | 'pairing'
+  | 'subject'
+  | 'sampling'
+  | 'acceptedLogs'
+  | 'expectations'
+  | 'slos'
 >;
 
 /** Relative changes below `margin` are ignored. The error levels are shared by `sharedBy` comparisons. */
@@ -51,7 +60,14 @@ export function compareRuns(
     minRuns = pairing ? RUNS.toPass : RUNS.toFail,
   } = pairing ?? {};
   const floors = waitedAlike(selected) ? undefined : floorsOf(a, b);
-  const scope = { margin, pairs, comparisons: sharedBy * comparisons, pace: paceOf(a, b), floorsOf: floors };
+  const scope = {
+    margin,
+    pairs,
+    comparisons: sharedBy * comparisons,
+    pace: paceOf(a, b),
+    floorsOf: floors,
+    failsOnFlaky: after.gate?.failsOnFlaky,
+  };
   const { metrics, skipped: incomparable } = comparableMetrics(before, after, selected);
   const { signals, views, skipped: unmeasured } = timeAndCostSignals(metrics, selected, scope, named);
   const failures = failureSignals(before, after, selected, margin);
@@ -135,8 +151,11 @@ export function compareRuns(
     ...blockedRunDoubts(b),
     ...skippedLines(due, MAX_CHANGES_SHOWN),
   ];
+  const judged = [...shifts, ...counts, ...ofEvents.judged];
+  // A large loss of keys is the same failure as any loss of them.
+  const isOwnFailure = ({ signal: { parent } }: Judged): boolean => !(parent && bySignal.get(parent)?.failure);
   const findings: OpenFinding[] = [
-    ...[...shifts, ...counts, ...ofEvents.judged].flatMap((each) => openFinding(each, selected, after)),
+    ...judged.flatMap((each) => openFinding(each, selected, after)),
     ...(tooFew || doubled.length > 0 ? [{ priority: 'measurement' as const, p: 0 }] : []),
     ...(hidden.isSuspected || ofEvents.isSuspected || (due.length > 0 && pairs < RUNS.clusters)
       ? [{ priority: 'finding' as const, p: 0 }]
@@ -150,6 +169,7 @@ export function compareRuns(
     missing: doubts.join('; ') || undefined,
     runsNeeded,
     open,
+    newFailures: judged.filter(isOwnFailure).flatMap((each) => newFailure(each, selected, after)),
     events,
     primary,
     missedBefore: missedByBaseline(before, after),
@@ -167,12 +187,23 @@ function withoutRepetitions(rows: readonly ComparedRow[]): ComparedRow[] {
   return rows.filter((row) => amounts.includes(row) || row.isFarWorse || !isRepeated(row));
 }
 
-function openFinding({ signal, row, priority }: Judged, selected: SelectedRuns, { runs }: ComparedSummary) {
+function openFinding(
+  { signal, row, priority, roughP = row.p }: Judged,
+  selected: SelectedRuns,
+  { runs }: ComparedSummary,
+) {
   if (priority === undefined) return [];
   const isOfSomeRuns = signal.shape !== undefined || (signal.test === 'count' && row.before === 0);
   const index = isOfSomeRuns ? signal.after.findLastIndex((run) => run.some(({ value }) => value > 0)) : -1;
   const run = selected.after[index];
-  return { priority, p: row.p, run: run && runs.indexOf(run) + 1 };
+  return { priority, p: roughP, run: run && runs.indexOf(run) + 1 };
+}
+
+function newFailure({ signal, failure }: Judged, selected: SelectedRuns, { runs }: ComparedSummary): OpenFailure[] {
+  if (failure === undefined) return [];
+  const run = selected.after[signal.after.findIndex((samples) => samples.some(({ value }) => value > 0))];
+  const text = signal.figure.name === LOGS.name ? `the panic "${signal.figure.doc}"` : signal.figure.doc;
+  return run ? [{ ...failure, event: signal.figure.name, text, run: runs.indexOf(run) + 1 }] : [];
 }
 
 export const hasRegression = ({ rows }: RunComparison): boolean => rows.some(({ change }) => change === 'worse');

@@ -47,7 +47,12 @@ export function pairedGate(
     hasTimeForSlos: () => false,
     expect: [],
   };
-  const track = new ScenarioTrack({ before: seriesOf(0), after: seriesOf(1) }, rules, {} as TrackRuns, new Set());
+  const trackRuns = {
+    get started() {
+      return { before: pairs.length, after: pairs.length };
+    },
+  } as TrackRuns;
+  const track = new ScenarioTrack({ before: seriesOf(0), after: seriesOf(1) }, rules, trackRuns, new Set());
   for (let wanted = minRuns; pairs.length < wanted; wanted = Math.max(...track.wants().map(({ after }) => after)))
     while (pairs.length < wanted) pairs.push(pairOf(pairs.length));
   const comparison = compareRuns(...summaries());

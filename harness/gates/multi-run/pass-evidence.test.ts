@@ -79,7 +79,7 @@ it('fails a build that misses a few deliveries in every run, where the old one m
 it.for([15, 60])('takes more runs if two of ten miss %i deliveries, where the old build hardly missed any', (count) => {
   const missing = counting('missed_deliveries', 1000);
   const pairs = tenOf((i) => [missing(Number(i > 7)), missing(i < 2 ? count : 0)]);
-  expect(compareRuns(...sidesOf(pairs, 10, 9)).open).toBeDefined();
+  expect(compareRuns(...sidesOf(pairs, 10, 9)).newFailures).toMatchObject([{ priority: 'finding', run: 1 }]);
 });
 
 it('gives equal totals the interval of a t-test, and calls them undecided', () => {

@@ -27,7 +27,8 @@ function counted(
     const [value, of] = totalIn(run) ?? [];
     return value === undefined ? [] : [{ value, of, shape: shapeOfRun(run) }];
   });
-  return { figure, test: 'count', ...samples, margin, isQuiet: !AMOUNT_SPECS.has(figure.name) };
+  const isFailure = figure.name.endsWith('_keys');
+  return { figure, test: 'count', ...samples, margin, isFailure, isQuiet: !AMOUNT_SPECS.has(figure.name) };
 }
 
 /** Something that a run has or has not. */

@@ -4,9 +4,11 @@ import { type ComparedRow, estimateOf, FAR_MARGINS, possibleHarmOf } from '../co
 import { difference } from '../rank-tests.ts';
 import type { RunSample } from '../run-values.ts';
 import { testCount } from './count-test.ts';
+import type { Frequency } from './fisher.ts';
 import { LEVELS, type Priority, RUNS } from './levels.ts';
+import { judgeRecurrence, type Recurrence } from './recurrence.ts';
 import { type Shift, testShift } from './shift-test.ts';
-import { SIDES, type Signal } from './signal.ts';
+import { SIDES, type Side, type Signal } from './signal.ts';
 
 export interface Scope {
   /** The number of comparisons that share the error levels. */
@@ -14,6 +16,7 @@ export interface Scope {
   /** The first so many runs of each side share their seeds. */
   readonly pairs: number;
   readonly isPrimary?: boolean;
+  readonly failsOnFlaky?: boolean | undefined;
 }
 
 export interface Judged {
@@ -23,6 +26,10 @@ export interface Judged {
   readonly shift?: Shift | undefined;
   /** What further runs are worth, if anything. */
   readonly priority?: Priority | undefined;
+  /** Orders the suspicions of few runs, which no exact test tells apart. */
+  readonly roughP?: number | undefined;
+  /** Set for a failure that only the new build has. */
+  readonly failure?: (Recurrence & Readonly<Record<Side, Frequency>>) | undefined;
 }
 
 /** A file of few scenarios does not spend the whole level on each. */
@@ -97,8 +104,22 @@ function testOf(signal: Signal, pairs: number) {
   };
 }
 
+function failureOf(signal: Signal, failsOnFlaky = false): Judged['failure'] {
+  if (!signal.isFailure) return undefined;
+  const [before, after] = SIDES.map((side) => ({
+    count: signal[side].filter((run) => run.some(({ value }) => value > 0)).length,
+    runs: signal[side].filter(({ length }) => length > 0).length,
+  })) as [Frequency, Frequency];
+  if (before.count > 0 || after.count === 0) return undefined;
+  const { status, priority } = judgeRecurrence(before, after);
+  // A few more old runs may still show that it is a known defect.
+  const ifFlaky = !failsOnFlaky ? 'flaky' : before.runs < RUNS.recurrences ? 'undecided' : 'regression';
+  return { status: status === 'flaky' ? ifFlaky : status, priority, before, after };
+}
+
 /** Signals that one side lacks are left out. */
-export function judgeSignals(signals: readonly Signal[], { comparisons, pairs, isPrimary }: Scope): Judged[] {
+export function judgeSignals(signals: readonly Signal[], scope: Scope): Judged[] {
+  const { comparisons, pairs, isPrimary, failsOnFlaky } = scope;
   const runsOf = (signal: Signal): number =>
     Math.min(...SIDES.map((side) => signal[side].filter(({ length }) => length > 0).length));
   const tests = signals.flatMap((signal) => (runsOf(signal) === 0 ? [] : { signal, ...testOf(signal, pairs) }));
@@ -110,21 +131,28 @@ export function judgeSignals(signals: readonly Signal[], { comparisons, pairs, i
     const share = weight / Math.max(1, weights) / Math.max(MIN_COMPARISONS, comparisons);
     const family = isCount ? 'counts' : isPrimary ? 'primary' : 'metrics';
     const margin = Math.max(figure.least, signal.margin * Math.abs(base));
-    const isSignificant = runs >= RUNS.toFail && p <= LEVELS.regression[family] * share && Math.abs(rise) > margin;
+    const isLarge = rise > margin && rise > (isCount ? base : FAR_MARGINS * margin);
+    const levelOf = (kind: 'regression' | 'doubt'): number =>
+      Math.max(
+        LEVELS[kind][family] * share,
+        isCount && isLarge && rise >= 4 * base ? LEVELS.fivefoldCount[kind] * weight : 0,
+      );
+    const isSignificant = runs >= RUNS.toFail && p <= levelOf('regression') && Math.abs(rise) > margin;
+    const failure = failureOf(signal, failsOnFlaky);
+    if (failure?.status === 'regression') return { signal, row: { ...row, change: 'worse' } };
     const isWithinWait = Math.abs(rise) <= floors[rise > 0 ? 0 : 1];
     if (isSignificant && !isWithinWait)
       return { signal, shift, row: { ...row, change: rise > 0 ? 'worse' : 'better' } };
     const possibleHarm = varies ? possibleHarmOf(row, margin) : undefined;
     if (isSignificant) return { signal, shift, row: { ...row, change: 'unclear', possibleHarm, isWithinWait: true } };
-    if (!varies || row.interval?.every((end) => Math.abs(end) <= margin)) {
+    if (!failure && (!varies || row.interval?.every((end) => Math.abs(end) <= margin))) {
       const isBelowLeast = (figure.least === margin && Math.abs(rise) > signal.margin * Math.abs(base)) || undefined;
       return { signal, shift, row: { ...row, change: 'same', isBelowLeast } };
     }
     const isWorse = rise > margin && !isWithinWait;
-    const isLarge = isWorse && rise > (isCount ? base : FAR_MARGINS * margin);
-    const doubt = Math.max(LEVELS.doubt[family] * share, newFraction > 0.5 ? LEVELS.newEventDoubt : 0);
+    const isUndecided = failure && (signal.isSevere || failure.status === 'undecided');
     const isFarWorse =
-      (isLarge && runs >= RUNS.toDismiss && p <= doubt) || (signal.isSevere && newFraction > 0) || undefined;
+      (isWorse && isLarge && runs >= RUNS.toDismiss && p <= levelOf('doubt')) || isUndecided || undefined;
     // Of the many counts by shape, some always look new. Their total speaks for them.
     const isByShape = isCount && signal.shape !== undefined;
     const isNew = !isByShape && newFraction >= NEW_EVENT_FRACTION.spare;
@@ -139,7 +167,9 @@ export function judgeSignals(signals: readonly Signal[], { comparisons, pairs, i
     return {
       signal,
       shift,
-      priority,
+      priority: failure ? undefined : priority,
+      roughP,
+      failure,
       row: { ...row, change: 'unclear', possibleHarm, isFarWorse, isSuspected, runsNeeded },
     };
   });

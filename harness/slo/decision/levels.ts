@@ -6,8 +6,8 @@ export const LEVELS = {
   regression: { primary: 0.01, metrics: 0.003, counts: 0.01 },
   /** Likewise, for a change that is probably much worse. It keeps a gate from passing. */
   doubt: { primary: 0.05, metrics: 0.005, counts: 0.015 },
-  /** The same for an event that the old build never had. Few of them can reach it at all, so it is not shared. */
-  newEventDoubt: 0.002,
+  /** For a count that has risen fivefold. Few counts of a gate can reach these at all, so they are not shared. */
+  fivefoldCount: { regression: 0.001, doubt: 0.002 },
   /** A signal that is worse at this level gets more runs. */
   suspicion: { primary: 0.05, other: 0.005, large: 0.05 },
   /** The chance that the bound on a change is too low. A gate looks at it after each run. */

@@ -6,7 +6,7 @@ import type { SelectedRuns } from '../compared-runs.ts';
 import { completedOnly, type RunValues, rankOf, readValue, sampleOf } from '../run-values.ts';
 import type { SummarizedRun } from '../summary.ts';
 import { isTime } from '../wait-floor.ts';
-import { mapSamples, type Sample, type Signal, samplesOf } from './signal.ts';
+import { mapSamples, type Sample, type Side, type Signal, samplesOf } from './signal.ts';
 
 export interface MetricScope {
   /** The smallest relative change that counts. */
@@ -82,14 +82,17 @@ export function outlierSignal(parent: Signal): Signal {
   const limit =
     OUTLIER_FACTOR * Math.max(usual, isTime(name) ? MIN_TIME_MS : 0, (parent.test !== 'count' && least) || 1);
   const isOutlier = ({ value }: Sample): Sample => ({ value: Number(value > limit && value < Infinity) });
+  const worstOf = (side: Side): number => Math.max(0, ...parent[side].flat().map(({ value }) => value));
+  // Best-effort broadcasts are lost in bursts, so a somewhat larger one is the same failure.
+  const isUnlikeOld = parent.test === 'count' && worstOf('after') > OUTLIER_FACTOR * worstOf('before');
   return {
     figure: { name: 'outliers', doc: `outlier of ${doc}`, least: 0, isFrequency: true },
     test: 'count',
     ...mapSamples(parent, (run) => run.map(isOutlier)),
     margin: 1,
     isQuiet: true,
-    // Best-effort broadcasts are lost in bursts.
-    isSevere: parent.test === 'count' && name.endsWith('_keys'),
+    isFailure: parent.isFailure || isUnlikeOld,
+    isSevere: parent.isFailure,
     parent,
   };
 }

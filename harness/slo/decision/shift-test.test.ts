@@ -82,3 +82,10 @@ it.each([4, 8, 14])('about keeps its level on log-normal values of %i runs', (ru
   // Three standard deviations of the count are 29.
   expect(Math.abs(wrong.length - 100)).toBeLessThan(30);
 });
+
+it('takes a few very slow clusters for no proof of a higher mean', () => {
+  const clusters = (slow: number) => samplesOf(Array.from({ length: 8 }, (_, index) => [index < slow ? 10_000 : 200]));
+  const { higherP } = testShift({ figure, test: 'mean', before: clusters(0), after: clusters(4) }, 0);
+  // t = sqrt(7) with 14 degrees. On the logarithm of the mean alone, p is below 1e-5.
+  expect(higherP).toEqual(near(0.0096, 4));
+});

@@ -42,6 +42,21 @@ function estimateOf(groups: readonly (readonly number[])[], trim: number): Estim
   return { rise: sumOf(centres.map(({ mean }) => mean)), error, degrees: Math.max(1, degrees) };
 }
 
+const present = (values: readonly number[]): number[] => values.filter((value) => !Number.isNaN(value));
+
+/** A cluster without a sample has the value NaN. `isSame`: no pair differs. */
+function compare(a: readonly number[], b: readonly number[], pairs: number, trim: number) {
+  const differences = present(b.slice(0, pairs).map((value, pair) => value - (a[pair] ?? Number.NaN)));
+  const separate = estimateOf([present(b), present(a).map((value) => -value)], trim);
+  const paired = estimateOf([differences], trim);
+  // Pairs remove what a seed does to a single fault. Over many faults that evens out, and they only cost degrees.
+  const isPaired = differences.length > 1 && differences.length === Math.min(present(a).length, present(b).length);
+  return {
+    ...(isPaired && 2 * paired.error <= separate.error ? paired : separate),
+    isSame: isPaired && differences.every((each) => Math.abs(each) < 1e-12),
+  };
+}
+
 /** Both sides need a sample. The first `pairs` runs of each side share their seeds. */
 export function testShift(signal: Pick<Signal, 'before' | 'after' | 'test' | 'figure'>, pairs: number): Shift {
   // The offset gives zero a logarithm, and keeps the ratios of negligible values small.
@@ -54,26 +69,23 @@ export function testShift(signal: Pick<Signal, 'before' | 'after' | 'test' | 'fi
   const clusterOf = (run: readonly Sample[]): number =>
     isMean ? meanOf(shifted(run)) : Math.exp(meanOf(shifted(run).map(Math.log)));
   const [before = [], after = []] = SIDES.map((side) => signal[side].map(clusterOf));
-  const present = (values: readonly number[]): number[] => values.filter((value) => !Number.isNaN(value));
   // The logarithm of a mean is linear in the clusters' means, to first order.
   const logsOf = (values: readonly number[], mean = meanOf(present(values))): number[] =>
     values.map((value) => (isMean ? Math.log(mean) + value / mean - 1 : Math.log(value)));
-  const [a, b, trim] = [logsOf(before), logsOf(after), isMean ? 0 : TRIM];
-  const differences = present(b.slice(0, pairs).map((value, pair) => value - (a[pair] ?? Number.NaN)));
-  const separate = estimateOf([present(b), present(a).map((value) => -value)], trim);
-  const paired = estimateOf([differences], trim);
-  // Pairs remove what a seed does to a single fault. Over many faults that evens out, and they only cost degrees.
-  const isPaired = differences.length > 1 && differences.length === Math.min(present(a).length, present(b).length);
-  const { rise, error, degrees } = isPaired && 2 * paired.error <= separate.error ? paired : separate;
-  const level = Math.exp(centreOf(present(a), trim).mean);
-  const t = Math.abs(rise) < 1e-12 ? 0 : rise / error;
+  const trim = isMean ? 0 : TRIM;
+  const { rise, error, degrees, isSame } = compare(logsOf(before), logsOf(after), pairs, trim);
+  const level = Math.exp(centreOf(present(logsOf(before)), trim).mean);
+  // A few very slow clusters raise the logarithm of a mean far more than its error, so the plain means must differ too.
+  const plain = isMean ? compare(before, after, pairs, trim) : { rise, error };
+  const size = Math.min(Math.abs(rise / error), Math.abs(plain.rise / plain.error));
+  const t = Math.abs(rise) < 1e-12 ? 0 : Math.sign(rise) * (size || 0);
   return {
     rise,
     error,
     degrees,
     base: level - offset,
     values: [present(before).map((value) => value - offset), present(after).map((value) => value - offset)],
-    varies: new Set(all).size > 1 && !(isPaired && differences.every((each) => Math.abs(each) < 1e-12)),
+    varies: new Set(all).size > 1 && !isSame,
     higherP: studentTail(t, degrees),
     lowerP: studentTail(-t, degrees),
     bound: (chance) => level * Math.expm1(rise + (chance === 0.5 ? 0 : studentT(degrees, chance) * error)),

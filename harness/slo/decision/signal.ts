@@ -37,6 +37,8 @@ export interface Signal extends Samples {
   readonly shape?: string | undefined;
   /** Most of the faults end before the event, and are left out. */
   readonly isPartial?: boolean | undefined;
+  /** If no old run has it, the rule for recurrence applies to it as to a violation. */
+  readonly isFailure?: boolean | undefined;
   /** One occurrence that the old build never had keeps a gate from passing. */
   readonly isSevere?: boolean | undefined;
   /** Its part of the error level, relative to that of other signals. Defaults to 1. */
@@ -64,6 +66,7 @@ export function withShapes(parent: Signal): Signal[] {
     figure: { ...parent.figure, doc: `${parent.figure.doc} after ${shape}`, isOfRecoveries: true },
     shown: undefined,
     isQuiet: true,
+    isFailure: false,
     weight: 1 / shapes.length,
     parent,
     shape,

@@ -121,7 +121,8 @@ function signalsOf(kind: Occurrences, selected: SelectedRuns): Signal[] {
     { value: Number(kind[side].has(index)), shape: shapeOfRun(run) },
   ]);
   const figure = { name: 'logs', doc: kind.template, least: 0, isFrequency: true as const };
-  return [{ figure, test: 'count', ...samples, margin: RISE_FACTOR - 1, isQuiet: true }, ...rates];
+  const isFailure = kind.level === 'panic';
+  return [{ figure, test: 'count', ...samples, margin: RISE_FACTOR - 1, isFailure, isQuiet: true }, ...rates];
 }
 
 /** A text may be part of the template, or of a line as it was logged, with any values. */
