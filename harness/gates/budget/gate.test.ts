@@ -208,6 +208,46 @@ describe.each<[string, Partial<MadeUpRun>, Partial<MadeUpRun>]>([
   });
 });
 
+describe('a message in every new run of a scenario without SLOs', () => {
+  const message = (level: 'error' | 'warning') =>
+    ({ level, template: 'refuting a suspicion', count: 2, members: ['n1'], quote: [], recoveries: [0, 2] }) as const;
+  const logging =
+    (
+      level: 'error' | 'warning',
+      isLogged: (scenario: string, side: string, plan: number) => boolean,
+      ms = 20_000,
+    ): Service =>
+    (scenario, side, plan) =>
+      runOf(plan, 1, { ms, messages: isLogged(scenario, side, plan) ? [message(level)] : [] });
+  const isNew = (scenario: string, side: string): boolean => scenario === 'other' && side === 'after';
+
+  it.each([
+    ['fails the gate before the measurements take the time', 35_000, 3],
+    ['is undecided if the time ends first', 50_000, 2],
+  ])('%s', async (_, ms, exitCode) => {
+    const gate = await simulateGate(limited, logging('error', isNew, ms), { slots: 1 });
+    expect(gate.results.map((each) => each.exitCode)).toEqual([0, exitCode]);
+  });
+
+  it('costs little if the next pair does not repeat it', async () => {
+    const service = logging('error', (scenario, side, plan) => scenario === 'other' && (side === 'after' || plan > 1));
+    const gate = await simulateGate(limited, service, { slots: 1 });
+    expect([gate.exitCode, countsOf(gate)[1]]).toEqual([0, [2, 4]]);
+  });
+
+  it('fails as a warning only if the old build logs that too, in any scenario', async () => {
+    const known = await simulateGate(
+      limited,
+      logging('warning', (scenario, side) => scenario === 'main' || side === 'after'),
+    );
+    const added = await simulateGate(
+      limited,
+      logging('warning', (_, side) => side === 'after'),
+    );
+    expect([known.exitCode, added.exitCode]).toEqual([3, 0]);
+  });
+});
+
 it("passes bursts of missed deliveries that are only twice the old build's, as Serf has against itself", async () => {
   const runs = { before: 0, after: 0 };
   const gate = await simulateGate(limited, (scenario, side, plan) => {

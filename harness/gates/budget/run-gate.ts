@@ -141,7 +141,7 @@ export async function runGate(
     { before: before?.series, after: after.series },
     rules,
     trackRuns,
-    budget.oldFailures,
+    budget.oldBuild,
   );
   const whyEnded = await budget.join(scenario ?? '', [track]);
   const { cutOff, isOverdue } = await trackRuns.end();

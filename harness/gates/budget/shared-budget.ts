@@ -2,6 +2,7 @@
 import { Host } from '../runner/host.ts';
 import { Wakeup } from '../runner/wakeup.ts';
 import { type Spent, spend } from './budget.ts';
+import { OldBuild } from './old-build.ts';
 import type { Track } from './track.ts';
 
 export interface TimeLimit {
@@ -24,8 +25,7 @@ export class SharedBudget {
   readonly host = new Host();
   readonly wakeup = new Wakeup();
   readonly limit: TimeLimit | undefined;
-  /** What the old build has shown in any scenario. */
-  readonly oldFailures = new Set<string>();
+  readonly oldBuild = new OldBuild();
   readonly #cutOff = new AbortController();
   readonly #tracks: Track[] = [];
   readonly #absent: Set<string>;

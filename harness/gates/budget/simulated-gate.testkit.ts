@@ -13,6 +13,7 @@ import { RunSeries } from '../multi-run/run-series.ts';
 import { parseSuite } from '../suite/file/read-suite.ts';
 import { type PlannedScenario, planScenario } from '../suite/plan-scenario.ts';
 import { spend } from './budget.ts';
+import { OldBuild } from './old-build.ts';
 import { RunDurations } from './run-durations.ts';
 import { pairingOf } from './run-gate.ts';
 import { ScenarioTrack } from './scenario-track.ts';
@@ -85,7 +86,7 @@ export async function simulateGate(
 ) {
   let nowMs = 0;
   let running: { readonly endMs: number; readonly name: string; end(): void; cutOff(): void }[] = [];
-  const oldFailures = new Set<string>();
+  const oldBuild = new OldBuild();
   const tracks = scenarios.map((planned) => {
     const { name, expect, acceptsOldFailures, scenariosInFile } = planned.scenario;
     const [plan, slos] = [planned.after.planOf(1), planned.after.target.slo?.slos];
@@ -128,7 +129,7 @@ export async function simulateGate(
       start: (job) => job.sides.forEach((side) => void startOne(side, job)),
     };
     const rules = { ...planned, expect, acceptsOldFailures, failsOnFlaky, hasTimeForSlos: () => true };
-    const track = new ScenarioTrack(sides, rules, runs, oldFailures);
+    const track = new ScenarioTrack(sides, rules, runs, oldBuild);
     const flush = (): void => {
       for (const side of SIDES) for (const run of [...ended[side].keys()].sort((a, b) => a - b)) report(side, run);
     };

@@ -44,7 +44,7 @@ export const LOGS = { name: 'logs', doc: 'logs', least: 0 } as const;
 export const MAX_LOG_CHANGES = 20;
 const TITLE_WORDS = 6;
 
-type NewSide = Pick<Summary, 'runs' | 'acceptedLogs' | 'expectations' | 'subject'>;
+type NewSide = Pick<Summary, 'runs' | 'acceptedLogs' | 'expectations' | 'subject' | 'gate'>;
 
 /** `counts` include the signals of outliers. Returns a row for each regression, and each that may well be one. */
 export function compareEvents(after: NewSide, selected: SelectedRuns, counts: readonly Judged[], scope: Scope) {
@@ -110,7 +110,7 @@ function compareStoredLogs(after: NewSide, selected: SelectedRuns, scope: Scope)
   const alike = all.every(({ logs }) => areCurrentLogs(logs))
     ? selected
     : { ...selected, before: downgrade(selected.before), after: downgrade(selected.after) };
-  const compared = compareLogs(alike, scope, after.acceptedLogs);
+  const compared = compareLogs(alike, scope, after.acceptedLogs, after.gate?.oldWarnings);
   const written = selected.after.flatMap((run) => (run.logs?.lines ? run.logs : []));
   // Stack traces and phrases such as "failed to" need no level, and what they show is reported.
   const hasLevels = written.length === 0 || written.some(({ hasLevels }) => hasLevels !== false);

@@ -3,6 +3,7 @@ import { DEFAULT_PRIMARY } from '../../slo/decision/primary.ts';
 import { DEFINITIONS } from '../../slo/definitions.ts';
 import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
 import type { SummarizedRun } from '../../slo/summary.ts';
+import { OldBuild } from '../budget/old-build.ts';
 import { ScenarioTrack } from '../budget/scenario-track.ts';
 import type { TrackRuns } from '../budget/track.ts';
 import { type ComparedSummary, compareRuns, exitCodeOf } from './comparison.ts';
@@ -38,7 +39,8 @@ export function pairedGate(
     const [before, after] = sidesOf(pairs, runs, comparisons, minRuns);
     return [before, { ...after, ...ofNewBuild }] as const;
   };
-  const seriesOf = (side: 0 | 1) => ({ runs: pairs, interimSummary: () => summaries()[side] }) as unknown as RunSeries;
+  const seriesOf = (side: 0 | 1) =>
+    ({ runs: pairs, interimSummary: () => summaries()[side], record: () => undefined }) as unknown as RunSeries;
   const rules = {
     planned: [{ priority: 'first', before: minRuns, after: minRuns }] as const,
     maxRuns: GATE_DEFAULTS.budgetFactor * runs,
@@ -52,7 +54,7 @@ export function pairedGate(
       return { before: pairs.length, after: pairs.length };
     },
   } as TrackRuns;
-  const track = new ScenarioTrack({ before: seriesOf(0), after: seriesOf(1) }, rules, trackRuns, new Set());
+  const track = new ScenarioTrack({ before: seriesOf(0), after: seriesOf(1) }, rules, trackRuns, new OldBuild());
   for (let wanted = minRuns; pairs.length < wanted; wanted = Math.max(...track.wants().map(({ after }) => after)))
     while (pairs.length < wanted) pairs.push(pairOf(pairs.length));
   const comparison = compareRuns(...summaries());

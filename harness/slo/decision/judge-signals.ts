@@ -71,7 +71,8 @@ function testOf(signal: Signal, pairs: number) {
       ...(!figure.isFrequency && { totals: [a.total, b.total] as const }),
     };
     const newFraction = a.rate > 0 ? 0 : b.rates.filter(Boolean).length / b.rates.length;
-    return { row, rise, base: a.rate, varies, p, roughP: Math.min(p, roughP), newFraction };
+    const isInEveryRun = b.rates.every(Boolean);
+    return { row, rise, base: a.rate, varies, p, roughP: Math.min(p, roughP), newFraction, isInEveryRun };
   }
   const shift = testShift(signal, pairs);
   const [a, b] = shift.values.map((values) => {
@@ -125,18 +126,16 @@ export function judgeSignals(signals: readonly Signal[], scope: Scope): Judged[]
   const tests = signals.flatMap((signal) => (runsOf(signal) === 0 ? [] : { signal, ...testOf(signal, pairs) }));
   // A signal that does not vary cannot give a false positive, so it takes no part of the level.
   const weights = sumOf(tests.map(({ signal: { weight = 1 }, varies }) => (varies ? weight : 0)));
-  return tests.map(({ signal, row, rise, base, varies, p, roughP, shift, newFraction = 0 }): Judged => {
+  return tests.map(({ signal, row, rise, base, varies, p, roughP, shift, newFraction = 0, isInEveryRun }): Judged => {
     const { figure, weight = 1, floors = [0, 0] } = signal;
     const [runs, isCount] = [runsOf(signal), signal.test === 'count'];
     const share = weight / Math.max(1, weights) / Math.max(MIN_COMPARISONS, comparisons);
     const family = isCount ? 'counts' : isPrimary ? 'primary' : 'metrics';
     const margin = Math.max(figure.least, signal.margin * Math.abs(base));
     const isLarge = rise > margin && rise > (isCount ? base : FAR_MARGINS * margin);
+    const isFivefold = isCount && isLarge && rise >= 4 * base;
     const levelOf = (kind: 'regression' | 'doubt'): number =>
-      Math.max(
-        LEVELS[kind][family] * share,
-        isCount && isLarge && rise >= 4 * base ? LEVELS.fivefoldCount[kind] * weight : 0,
-      );
+      Math.max(LEVELS[kind][family] * share, isFivefold ? LEVELS.fivefoldCount[kind] * weight : 0);
     const isSignificant = runs >= RUNS.toFail && p <= levelOf('regression') && Math.abs(rise) > margin;
     const failure = failureOf(signal, failsOnFlaky);
     if (failure?.status === 'regression') return { signal, row: { ...row, change: 'worse' } };
@@ -151,18 +150,21 @@ export function judgeSignals(signals: readonly Signal[], scope: Scope): Judged[]
     }
     const isWorse = rise > margin && !isWithinWait;
     const isUndecided = failure && (signal.isSevere || failure.status === 'undecided');
-    const isFarWorse =
-      (isWorse && isLarge && runs >= RUNS.toDismiss && p <= levelOf('doubt')) || isUndecided || undefined;
     // Of the many counts by shape, some always look new. Their total speaks for them.
     const isByShape = isCount && signal.shape !== undefined;
+    // If that is chance, the next pair of runs usually shows it.
+    const isReproducible = isFivefold && isInEveryRun && !isByShape;
+    const isProbable = isReproducible || p <= levelOf('doubt');
+    const isFarWorse = (isWorse && isLarge && runs >= RUNS.toDismiss && isProbable) || isUndecided || undefined;
     const isNew = !isByShape && newFraction >= NEW_EVENT_FRACTION.spare;
     const isFinding =
       isFarWorse ||
       roughP <= (isPrimary ? LEVELS.suspicion.primary : LEVELS.suspicion.other) * weight ||
       (isNew && (newFraction >= NEW_EVENT_FRACTION.finding || Math.round(newFraction * runs) > 1));
     const isOpen = isNew || runs < RUNS.toDismiss || (!isByShape && roughP <= LEVELS.suspicion.large);
-    const priority = !isWorse ? undefined : isFinding ? 'finding' : isLarge && isOpen ? 'spare' : undefined;
-    const isSuspected = priority === 'finding' || undefined;
+    const ifStrong = isReproducible ? 'reproduction' : 'finding';
+    const isSuspected = (isWorse && (isFinding || isReproducible)) || undefined;
+    const priority = isSuspected ? ifStrong : isWorse && isLarge && isOpen ? 'spare' : undefined;
     const runsNeeded = runsToDecide(runs, shift, Math.log1p(signal.margin));
     return {
       signal,

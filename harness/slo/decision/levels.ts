@@ -34,5 +34,5 @@ export const RUNS = {
 } as const;
 
 /** What a gate spends its time on, most valuable first. */
-export const PRIORITIES = ['first', 'minimum', 'measurement', 'finding', 'coverage', 'spare'] as const;
+export const PRIORITIES = ['first', 'minimum', 'reproduction', 'measurement', 'finding', 'coverage', 'spare'] as const;
 export type Priority = (typeof PRIORITIES)[number];

@@ -61,11 +61,24 @@ const GONE_P = 0.01;
 
 type Assessment = Pick<LogChange, 'status' | 'isNotable'> & Partial<LogChange>;
 
-/** Returns the changes, each with the signal that decided it, and all signals. */
-export function compareLogs(selected: SelectedRuns, scope: Scope, accepted: AcceptedLogs = {}) {
+/**
+ * Returns the changes, each with the signal that decided it, and all signals. `oldWarnings` are those that the old build
+ * has logged outside these runs.
+ */
+export function compareLogs(
+  selected: SelectedRuns,
+  scope: Scope,
+  accepted: AcceptedLogs = {},
+  oldWarnings: readonly string[] = [],
+) {
   const kinds = occurrencesIn(selected);
   const [rewordings, reasonFor] = [findRewordings(kinds, selected), acceptance(accepted)];
-  const tested = kinds.filter((kind) => kind.after.size > 0 && !rewordings.has(kind) && !reasonFor(kind));
+  // A warning that the old build never logs may be a new statement about something that both builds do.
+  const isNewWarning = ({ level, before, template }: Occurrences): boolean =>
+    level === 'warning' && before.size === 0 && !oldWarnings.includes(template);
+  const tested = kinds.filter(
+    (kind) => kind.after.size > 0 && !isNewWarning(kind) && !rewordings.has(kind) && !reasonFor(kind),
+  );
   const kindOf = new Map(tested.flatMap((kind) => signalsOf(kind, selected).map((signal) => [signal, kind] as const)));
   const judged = judgeSignals([...kindOf.keys()], scope);
   const shown = shownOf(judged).sort((a, b) => Number(b.row.change === 'worse') - Number(a.row.change === 'worse'));
@@ -111,8 +124,6 @@ export function compareLogs(selected: SelectedRuns, scope: Scope, accepted: Acce
 
 /** One chance event logs a burst of lines, so these count the runs and the recoveries in which a kind occurs. */
 function signalsOf(kind: Occurrences, selected: SelectedRuns): Signal[] {
-  // A warning that the old build never logs may be a new statement about something that both builds do.
-  if (kind.level === 'warning' && kind.before.size === 0) return [];
   const rates = rateSignals('logs', kind.template, selected, (_, index, run, side) =>
     Number(kind[side].get(run)?.recoveries?.includes(index) === true),
   );
