@@ -235,6 +235,18 @@ describe('a message in every new run of a scenario without SLOs', () => {
     expect([gate.exitCode, countsOf(gate)[1]]).toEqual([0, [2, 4]]);
   });
 
+  it.each([
+    ['neither is logged elsewhere', [], 0],
+    ['the old build logs the new one elsewhere', ['refuting a suspicion'], 3],
+    ['the new build logs the old one elsewhere', ['disk is slow'], 3],
+  ])('that replaces another is a rewording or not, if %s', async (_, inMain, exitCode) => {
+    const gate = await simulateGate(limited, (scenario, side, plan) => {
+      const templates = scenario === 'main' ? inMain : [side === 'after' ? 'refuting a suspicion' : 'disk is slow'];
+      return runOf(plan, 1, { messages: templates.map((template) => ({ ...message('error'), template })) });
+    });
+    expect(gate.exitCode).toBe(exitCode);
+  });
+
   it('fails as a warning only if the old build logs that too, in any scenario', async () => {
     const known = await simulateGate(
       limited,

@@ -141,7 +141,7 @@ export async function runGate(
     { before: before?.series, after: after.series },
     rules,
     trackRuns,
-    budget.oldBuild,
+    budget.evidence,
   );
   const whyEnded = await budget.join(scenario ?? '', [track]);
   const { cutOff, isOverdue } = await trackRuns.end();

@@ -9,7 +9,7 @@ import { compareRuns, hasRegression } from '../multi-run/comparison.ts';
 import type { ComparedRuns, OpenFailure } from '../multi-run/comparison-result.ts';
 import type { RunSeries } from '../multi-run/run-series.ts';
 import { judgeUnknownRuns, judgeViolations, unexpectedIn } from './judge-failures.ts';
-import { type OldBuild, warningsIn } from './old-build.ts';
+import type { SharedEvidence } from './shared-evidence.ts';
 import type { Counts, Track, TrackRuns, Want } from './track.ts';
 
 export interface ScenarioRules {
@@ -52,17 +52,15 @@ const REPEATS = { before: 2, after: 6 };
 export class ScenarioTrack implements Track {
   readonly runs: TrackRuns;
   readonly #rules: ScenarioRules;
-  readonly #old: OldBuild;
+  readonly #shared: SharedEvidence;
   /** By failure: the run after which its plan is repeated. */
   readonly #repeatsFrom = new Map<string, number>();
   #sides: Sides;
-  /** The templates of the warnings that only the new build has logged in this scenario. */
-  #newWarnings: readonly string[] = [];
+  #loggedByBoth = (): string[] => [];
   #decided: { readonly key: string; readonly decision: Decision } | undefined;
 
-  /** `old` is shared by all scenarios. */
-  constructor(sides: Sides, rules: ScenarioRules, runs: TrackRuns, old: OldBuild) {
-    [this.#sides, this.#rules, this.runs, this.#old] = [sides, rules, runs, old];
+  constructor(sides: Sides, rules: ScenarioRules, runs: TrackRuns, shared: SharedEvidence) {
+    [this.#sides, this.#rules, this.runs, this.#shared] = [sides, rules, runs, shared];
   }
 
   wants(): readonly Want[] {
@@ -116,7 +114,12 @@ export class ScenarioTrack implements Track {
     const { before, after } = this.#sides;
     const counts = { before: before?.runs.length ?? 0, after: after.runs.length };
     const keyOf = (failures = 0): string =>
-      [before && counts.before, counts.after, failures && this.#old.failures.size, this.#oldWarnings().length].join();
+      [
+        before && counts.before,
+        counts.after,
+        failures && this.#shared.oldFailures.size,
+        this.#loggedByBoth().length,
+      ].join();
     if (this.#decided?.key !== keyOf(this.#decided?.decision.failures.length)) {
       const decision = this.#decide(counts);
       this.#decided = { key: keyOf(decision.failures.length), decision };
@@ -128,7 +131,7 @@ export class ScenarioTrack implements Track {
     const { planned, allowRegression, stopsAtViolation } = this.#rules;
     const { before, after } = this.#sides;
     const failures = this.#judgeFailures();
-    this.#shareWarnings();
+    this.#shareLogs();
     const summary = after.interimSummary();
     const forBuilds = (wants: readonly Want[]): Want[] => wants.map((want) => (before ? want : { ...want, before: 0 }));
     const invalid = summary.runs.findIndex(({ verdict }) => verdict === 'invalid') + 1;
@@ -183,25 +186,25 @@ export class ScenarioTrack implements Track {
     return { wants: forBuilds(wants), hasFailed, missingRuns, failures: [...failures, ...flaky] };
   }
 
-  #oldWarnings(): string[] {
-    return this.#newWarnings.filter((template) => this.#old.warnings.has(template));
-  }
-
-  #shareWarnings(): void {
+  #shareLogs(): void {
     const { before, after } = this.#sides;
-    const own = warningsIn(before?.runs ?? []);
-    for (const template of own) this.#old.warnings.add(template);
-    this.#newWarnings = before ? [...warningsIn(after.runs)].filter((template) => !own.has(template)) : [];
-    const oldWarnings = this.#oldWarnings();
-    after.record({ oldWarnings: oldWarnings.length > 0 ? oldWarnings : undefined });
+    if (before === undefined) return;
+    this.#loggedByBoth = this.#shared.addLogs({ before: before.runs, after: after.runs });
+    const kinds = this.#loggedByBoth();
+    after.record({ loggedByBoth: kinds.length > 0 ? kinds : undefined });
   }
 
   /** Until its runs show otherwise, a violation counts as expected. */
   #judgeFailures(): OpenFailure[] {
     const [{ before, after }, { expect, acceptsOldFailures }] = [this.#sides, this.#rules];
     if (before === undefined || !acceptsOldFailures) return [];
-    for (const label of before.verdicts.flatMap((run) => unexpectedIn(run, expect))) this.#old.failures.add(label);
-    const violations = judgeViolations({ before: before.verdicts, after: after.verdicts }, expect, this.#old.failures);
+    for (const label of before.verdicts.flatMap((run) => unexpectedIn(run, expect)))
+      this.#shared.oldFailures.add(label);
+    const violations = judgeViolations(
+      { before: before.verdicts, after: after.verdicts },
+      expect,
+      this.#shared.oldFailures,
+    );
     this.#accept(violations);
     const unknown = judgeUnknownRuns(before.runs, after.runs);
     const isTolerated = ({ status, after: { count, runs } }: JudgedFailure): boolean =>

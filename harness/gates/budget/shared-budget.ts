@@ -2,7 +2,7 @@
 import { Host } from '../runner/host.ts';
 import { Wakeup } from '../runner/wakeup.ts';
 import { type Spent, spend } from './budget.ts';
-import { OldBuild } from './old-build.ts';
+import { SharedEvidence } from './shared-evidence.ts';
 import type { Track } from './track.ts';
 
 export interface TimeLimit {
@@ -25,7 +25,7 @@ export class SharedBudget {
   readonly host = new Host();
   readonly wakeup = new Wakeup();
   readonly limit: TimeLimit | undefined;
-  readonly oldBuild = new OldBuild();
+  readonly evidence = new SharedEvidence();
   readonly #cutOff = new AbortController();
   readonly #tracks: Track[] = [];
   readonly #absent: Set<string>;

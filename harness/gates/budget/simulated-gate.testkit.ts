@@ -13,10 +13,10 @@ import { RunSeries } from '../multi-run/run-series.ts';
 import { parseSuite } from '../suite/file/read-suite.ts';
 import { type PlannedScenario, planScenario } from '../suite/plan-scenario.ts';
 import { spend } from './budget.ts';
-import { OldBuild } from './old-build.ts';
 import { RunDurations } from './run-durations.ts';
 import { pairingOf } from './run-gate.ts';
 import { ScenarioTrack } from './scenario-track.ts';
+import { SharedEvidence } from './shared-evidence.ts';
 import type { Job, TrackRuns } from './track.ts';
 
 export interface MadeUpRun {
@@ -86,7 +86,7 @@ export async function simulateGate(
 ) {
   let nowMs = 0;
   let running: { readonly endMs: number; readonly name: string; end(): void; cutOff(): void }[] = [];
-  const oldBuild = new OldBuild();
+  const evidence = new SharedEvidence();
   const tracks = scenarios.map((planned) => {
     const { name, expect, acceptsOldFailures, scenariosInFile } = planned.scenario;
     const [plan, slos] = [planned.after.planOf(1), planned.after.target.slo?.slos];
@@ -129,7 +129,7 @@ export async function simulateGate(
       start: (job) => job.sides.forEach((side) => void startOne(side, job)),
     };
     const rules = { ...planned, expect, acceptsOldFailures, failsOnFlaky, hasTimeForSlos: () => true };
-    const track = new ScenarioTrack(sides, rules, runs, oldBuild);
+    const track = new ScenarioTrack(sides, rules, runs, evidence);
     const flush = (): void => {
       for (const side of SIDES) for (const run of [...ended[side].keys()].sort((a, b) => a - b)) report(side, run);
     };

@@ -110,7 +110,7 @@ function compareStoredLogs(after: NewSide, selected: SelectedRuns, scope: Scope)
   const alike = all.every(({ logs }) => areCurrentLogs(logs))
     ? selected
     : { ...selected, before: downgrade(selected.before), after: downgrade(selected.after) };
-  const compared = compareLogs(alike, scope, after.acceptedLogs, after.gate?.oldWarnings);
+  const compared = compareLogs(alike, scope, after.acceptedLogs, after.gate?.loggedByBoth);
   const written = selected.after.flatMap((run) => (run.logs?.lines ? run.logs : []));
   // Stack traces and phrases such as "failed to" need no level, and what they show is reported.
   const hasLevels = written.length === 0 || written.some(({ hasLevels }) => hasLevels !== false);

@@ -3,8 +3,8 @@ import { DEFAULT_PRIMARY } from '../../slo/decision/primary.ts';
 import { DEFINITIONS } from '../../slo/definitions.ts';
 import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
 import type { SummarizedRun } from '../../slo/summary.ts';
-import { OldBuild } from '../budget/old-build.ts';
 import { ScenarioTrack } from '../budget/scenario-track.ts';
+import { SharedEvidence } from '../budget/shared-evidence.ts';
 import type { TrackRuns } from '../budget/track.ts';
 import { type ComparedSummary, compareRuns, exitCodeOf } from './comparison.ts';
 import type { RunSeries } from './run-series.ts';
@@ -54,7 +54,7 @@ export function pairedGate(
       return { before: pairs.length, after: pairs.length };
     },
   } as TrackRuns;
-  const track = new ScenarioTrack({ before: seriesOf(0), after: seriesOf(1) }, rules, trackRuns, new OldBuild());
+  const track = new ScenarioTrack({ before: seriesOf(0), after: seriesOf(1) }, rules, trackRuns, new SharedEvidence());
   for (let wanted = minRuns; pairs.length < wanted; wanted = Math.max(...track.wants().map(({ after }) => after)))
     while (pairs.length < wanted) pairs.push(pairOf(pairs.length));
   const comparison = compareRuns(...summaries());

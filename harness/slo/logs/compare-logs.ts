@@ -4,6 +4,7 @@ import { templateOf, wordsOf } from '../../facts/logs/templates.ts';
 import {
   type AcceptedLogs,
   describeKind,
+  kindKey,
   LOG_LEVELS,
   type LogKind,
   type LogMessage,
@@ -62,20 +63,22 @@ const GONE_P = 0.01;
 type Assessment = Pick<LogChange, 'status' | 'isNotable'> & Partial<LogChange>;
 
 /**
- * Returns the changes, each with the signal that decided it, and all signals. `oldWarnings` are those that the old build
- * has logged outside these runs.
+ * Returns the changes, each with the signal that decided it, and all signals. `loggedByBoth` has the keys of kinds that
+ * one build lacks only in these runs. They are neither new nor gone.
  */
 export function compareLogs(
   selected: SelectedRuns,
   scope: Scope,
   accepted: AcceptedLogs = {},
-  oldWarnings: readonly string[] = [],
+  loggedByBoth: readonly string[] = [],
 ) {
   const kinds = occurrencesIn(selected);
-  const [rewordings, reasonFor] = [findRewordings(kinds, selected), acceptance(accepted)];
+  const ofBoth = new Set(loggedByBoth);
+  const isOfBoth = (kind: Occurrences): boolean => ofBoth.has(kindKey(kind));
+  const [rewordings, reasonFor] = [findRewordings(kinds, selected, isOfBoth), acceptance(accepted)];
   // A warning that the old build never logs may be a new statement about something that both builds do.
-  const isNewWarning = ({ level, before, template }: Occurrences): boolean =>
-    level === 'warning' && before.size === 0 && !oldWarnings.includes(template);
+  const isNewWarning = (kind: Occurrences): boolean =>
+    kind.level === 'warning' && kind.before.size === 0 && !isOfBoth(kind);
   const tested = kinds.filter(
     (kind) => kind.after.size > 0 && !isNewWarning(kind) && !rewordings.has(kind) && !reasonFor(kind),
   );

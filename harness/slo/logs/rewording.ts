@@ -62,12 +62,16 @@ function profileOf(
 }
 type Profile = ReturnType<typeof profileOf>;
 
-/** Returns the old wording of each kind that has one. */
-export function findRewordings(kinds: readonly Occurrences[], selected: SelectedRuns): Map<Occurrences, Rewording> {
+/** Returns the old wording of each kind that has one. `isOfBoth`: the other build logs it too, outside these runs. */
+export function findRewordings(
+  kinds: readonly Occurrences[],
+  selected: SelectedRuns,
+  isOfBoth: (kind: Occurrences) => boolean,
+): Map<Occurrences, Rewording> {
   const onlyOn = (side: 'before' | 'after', other: typeof side): Profile[] => {
     const parts = new Set(kinds.flatMap((kind) => (kind[other].size > 0 ? partsOf(kind).map(String) : [])));
     return kinds
-      .filter((kind) => kind[other].size === 0)
+      .filter((kind) => kind[other].size === 0 && !isOfBoth(kind))
       .sort((a, b) => b[side].size - a[side].size)
       .slice(0, MAX_KINDS)
       .map((kind) => profileOf(kind, kind[side], selected[side].length, parts));
