@@ -154,7 +154,7 @@ export function judgeSignals(signals: readonly Signal[], scope: Scope): Judged[]
     const isByShape = isCount && signal.shape !== undefined;
     // If that is chance, the next pair of runs usually shows it.
     const isReproducible = isFivefold && isInEveryRun && !isByShape;
-    const isProbable = isReproducible || p <= levelOf('doubt');
+    const isProbable = (isReproducible && base === 0) || p <= levelOf('doubt');
     const isFarWorse = (isWorse && isLarge && runs >= RUNS.toDismiss && isProbable) || isUndecided || undefined;
     const isNew = !isByShape && newFraction >= NEW_EVENT_FRACTION.spare;
     const isFinding =

@@ -3,7 +3,7 @@
 /** One-sided. */
 export const LEVELS = {
   /** The signals of one family in all scenarios share its level. Logs and leaders are families of counts. */
-  regression: { primary: 0.01, metrics: 0.003, counts: 0.01 },
+  regression: { primary: 0.005, metrics: 0.003, counts: 0.01 },
   /** Likewise, for a change that is probably much worse. It keeps a gate from passing. */
   doubt: { primary: 0.05, metrics: 0.005, counts: 0.015 },
   /** For a count that has risen fivefold. Few counts of a gate can reach these at all, so they are not shared. */
