@@ -181,8 +181,9 @@ export class ScenarioTrack implements Track {
         forFailures
       );
     };
-    // The comparison itself reports one that is undecided.
-    const flaky = events.filter(({ status }) => status === 'flaky');
+    // The comparison itself reports one that is undecided. One that came with a violation is the same incident.
+    const violated = failures.flatMap(({ violation, run }) => (violation ? run : []));
+    const flaky = events.filter(({ status, run }) => status === 'flaky' && !violated.includes(run));
     return { wants: forBuilds(wants), hasFailed, missingRuns, failures: [...failures, ...flaky] };
   }
 

@@ -20,12 +20,16 @@ async function gate(fields: string, against: string, adjust: (planned: PlannedSc
 
 /** The new build sends far larger messages, but only in a one-way partition. */
 function withRegression(planned: PlannedScenario): PlannedScenario {
-  const planOf = (run: number): Plan => {
-    const plan = planned.after.planOf(run);
+  const { planOf, drawnPlanOf = planOf } = planned.after;
+  const changed = (plan: Plan): Plan => {
     const channels = plan.channels.map((channel) => ({ ...channel, messageBytes: 500 }));
     return plan.variant?.number === 3 ? { ...plan, channels } : plan;
   };
-  return { ...planned, after: { ...planned.after, planOf } };
+  const plans = {
+    planOf: (run: number) => changed(planOf(run)),
+    drawnPlanOf: (run: number) => changed(drawnPlanOf(run)),
+  };
+  return { ...planned, after: { ...planned.after, ...plans } };
 }
 
 test('a regression in one variant of five fails the gate', async () => {
