@@ -1,5 +1,5 @@
 /** Spends the time of a gate on the runs that its tracks want, the most valuable first. It knows no plans or files. */
-import { PRIORITIES } from '../../slo/decision/levels.ts';
+import { PRIORITIES, type Priority } from '../../slo/decision/levels.ts';
 import { sumOf } from '../../util/statistics.ts';
 import type { Job, Track, Want } from './track.ts';
 
@@ -36,6 +36,16 @@ interface Choice {
 /** Once a gate with a time limit has failed, only these still run. */
 const AFTER_FAILURE = PRIORITIES.indexOf('minimum');
 
+/** A run is urgent once the time left is less than this many times its length. */
+const URGENT_LENGTHS = 3;
+/** Urgent runs that a pass needs go ahead of these, since shorter runs can still start later. */
+const OVERTAKES: Partial<Record<Priority, Priority>> = { minimum: 'minimum', measurement: 'reproduction' };
+
+function rankOf(priority: Priority, runMs: number, leftMs: number): number {
+  const overtaken = leftMs < URGENT_LENGTHS * runMs ? OVERTAKES[priority] : undefined;
+  return overtaken === undefined ? PRIORITIES.indexOf(priority) : PRIORITIES.indexOf(overtaken) - 0.5;
+}
+
 /** The old build catches up before a further pair starts. */
 function jobFor({ before, after, model }: Want, { started }: Track['runs']): Job | undefined {
   if (started.before < Math.min(before, started.after)) return { sides: ['before'] };
@@ -46,7 +56,7 @@ function jobFor({ before, after, model }: Want, { started }: Track['runs']): Job
   };
 }
 
-function choicesOf(track: Track): Choice[] {
+function choicesOf(track: Track, leftMs: number): Choice[] {
   const { runs } = track;
   return (runs.isClosed ? [] : track.wants())
     .flatMap((want, index) => {
@@ -56,7 +66,8 @@ function choicesOf(track: Track): Choice[] {
       const planned = want.priority === 'measurement' ? -runs.expectedMs() : progress;
       // A finding of one scenario must not take all the time from those of the others.
       const urgency = want.p === undefined ? planned : Math.max(want.p, 1e-4) * (runs.started.before + 1) ** 2;
-      return job ? { track, job, order: [PRIORITIES.indexOf(want.priority), urgency, -runs.expectedMs(), index] } : [];
+      const rank = rankOf(want.priority, runs.expectedMs(), leftMs);
+      return job ? { track, job, order: [rank, urgency, -runs.expectedMs(), index] } : [];
     })
     .sort((a, b) => (a.order[0] ?? 0) - (b.order[0] ?? 0))
     .slice(0, 1);
@@ -75,7 +86,7 @@ export async function spend(
   for (;;) {
     const leftMs = (deadline?.() ?? Infinity) - clock.now();
     const hasFailed = deadline !== undefined && tracks.some((track) => track.hasFailed());
-    const wanted = signal?.aborted || isCutOff ? [] : tracks.flatMap(choicesOf);
+    const wanted = signal?.aborted || isCutOff ? [] : tracks.flatMap((track) => choicesOf(track, leftMs));
     const useful = wanted.filter(({ order: [priority = 0] }) => !hasFailed || priority <= AFTER_FAILURE);
     const fits = ({ track: { runs } }: Choice): boolean => leftMs > (runs.started.after === 0 ? 0 : runs.expectedMs());
     const [next] = useful.filter(fits).sort(byOrder);
