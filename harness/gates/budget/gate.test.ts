@@ -64,6 +64,23 @@ describe('a time limit', () => {
     ]);
   });
 
+  it.each([
+    ['passes if a later one has', 1, 0],
+    ['measures before it tries again if none has', Infinity, 2],
+  ])('replaces a control without a result before the long measurements, and %s', async (_, unknown, exitCode) => {
+    const ofOldBuild: string[] = [];
+    const service: Service = (scenario, side, plan) => {
+      if (side === 'before') ofOldBuild.push(`${scenario} ${plan}`);
+      const isUnknown = side === 'before' && plan <= unknown;
+      return runOf(plan, 1, scenario === 'main' ? { ms: 2000 } : { ms: 1000, isUnknown });
+    };
+    expect((await simulateGate(limited, service, { slots: 1 })).exitCode).toBe(exitCode);
+    const controlsBefore = (run: string) =>
+      ofOldBuild.slice(0, ofOldBuild.indexOf(run)).filter((each) => each.startsWith('other')).length;
+    const wanted = unknown === 1 ? 2 : 3;
+    expect([controlsBefore('main 5'), controlsBefore('main 8')]).toEqual([wanted, wanted]);
+  });
+
   it('gives a pass its bounds', async () => {
     const [{ comparison, summary }] = (await simulateGate(limited, steady)).results as [Gate['results'][number]];
     expect(comparison?.primary).toMatchObject([

@@ -27,6 +27,7 @@ export interface MadeUpRun {
   readonly messages?: readonly LogMessage[];
   /** The properties that it violates, each in its first form. */
   readonly violated?: readonly string[];
+  readonly isUnknown?: boolean;
 }
 
 /** `plan` is the number of the run whose plan it has. */
@@ -54,7 +55,7 @@ export async function planFile(text: string, against = true): Promise<PlannedFil
 const QUIET = logsOf({ n1: 'INFO up' });
 
 function verdictOf(
-  { metrics = {}, amounts = {}, recoveries, violated = [] }: MadeUpRun,
+  { metrics = {}, amounts = {}, recoveries, violated = [], isUnknown }: MadeUpRun,
   seed: number,
   evaluate: ReturnType<typeof prepareSlos>,
 ) {
@@ -63,14 +64,14 @@ function verdictOf(
     const forms = [{ form: formsOf(name)[0], count: 1, witness }];
     const found = violated.includes(name)
       ? { verdict: 'invalid', violations: 1, forms, witness }
-      : { verdict: 'valid', violations: 0 };
+      : { verdict: isUnknown ? 'unknown' : 'valid', violations: 0 };
     return { name, channel: 'swim', reason: '', judged: 1, ...found } as PropertyResult;
   });
   const run = { seed: String(seed), metrics, recoveries, properties, amounts };
   return {
     ...run,
     ...evaluate(run),
-    verdict: violated.length > 0 ? 'invalid' : 'valid',
+    verdict: violated.length > 0 ? 'invalid' : isUnknown ? 'unknown' : 'valid',
     exitCode: Math.sign(violated.length),
   } as Partial<RunVerdict> as RunVerdict;
 }

@@ -156,6 +156,8 @@ export function compareRuns(
   const isOwnFailure = ({ signal: { parent } }: Judged): boolean => !(parent && bySignal.get(parent)?.failure);
   const findings: OpenFinding[] = [
     ...judged.flatMap((each) => openFinding(each, selected, after)),
+    // A run without a result is replaced first, but a build that never gives one must not take all the time.
+    ...(tooFew && pairs < RUNS.toDismiss ? [{ priority: 'minimum' as const, p: 0 }] : []),
     ...(tooFew || doubled.length > 0 ? [{ priority: 'measurement' as const, p: 0 }] : []),
     ...(hidden.isSuspected || ofEvents.isSuspected || (due.length > 0 && pairs < RUNS.clusters)
       ? [{ priority: 'finding' as const, p: 0 }]
