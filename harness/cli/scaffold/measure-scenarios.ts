@@ -98,11 +98,11 @@ export async function measureDraft(
 
 const minutes = (ms: number): string => plural(Math.ceil(ms / 60_000), 'minute');
 
-function fitText({ limitMs, expectedMs, requiredMs, longestRunMs }: Fit, wantedMs = DEFAULT_LIMIT_MS): string {
+function fitText({ limitMs, requiredMs, longestRunMs }: Fit, wantedMs = DEFAULT_LIMIT_MS): string {
   const why =
     limitMs > wantedMs
       ? `${limitText(wantedMs)} is too short on this machine: the runs that a pass needs take about ${minutes(requiredMs)}, and the longest ${minutes(longestRunMs)}`
-      : `a test with --against takes about ${minutes(Math.min(limitMs, expectedMs))} on this machine`;
+      : 'a test with --against may take all of it';
   return paragraphs(`timeLimit: ${limitText(limitMs)}; ${why}`);
 }
 

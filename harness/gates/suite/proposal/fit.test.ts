@@ -33,19 +33,20 @@ test.each([
   expect([limitMs / MINUTE, sloPercent, counts]).toEqual(fit);
 });
 
-test('cheap repetitions are added although the whole schedule exceeds three quarters of the limit', () => {
+test.each([
+  [1400, 8],
+  [1600, 4],
+])('a full schedule gets further repetitions only if they are cheap: of %i ms, %i', (repetitionMs, count) => {
   const quick: Cost = {
     name: 'quick',
     kind: 'other',
     fixedMs: 100_000,
-    repetitionMs: 1400,
+    repetitionMs,
     usual: 4,
     counts: [4, 8, 12],
     atOnce: 14,
   };
-  const { expectedMs, repetitions } = fitToLimit([...costsOf(18), quick]);
-  expect(expectedMs).toBeGreaterThan(7.5 * MINUTE);
-  expect(repetitions.get('quick')).toBe(8);
+  expect(fitToLimit([...costsOf(18), quick]).repetitions.get('quick')).toBe(count);
 });
 
 test('the estimate counts the runs of both builds, and one finding', () => {
@@ -58,7 +59,7 @@ test('the estimate counts the runs of both builds, and one finding', () => {
     counts: [3],
     atOnce: 5,
   };
-  expect(fitToLimit([cost])).toMatchObject({ expectedMs: (7 + 8) * 10_000, requiredMs: (2 + 8) * 10_000 });
+  expect(fitToLimit([cost]).requiredMs).toBe((2 + 8) * 10_000);
 });
 
 test('a pass always fits, and repetitions are added only within three quarters of the limit', () => {

@@ -47,8 +47,7 @@ export interface Cost {
 
 export interface Fit {
   readonly limitMs: number;
-  /** The estimates for the whole schedule, for the runs that a pass needs, and for the longest run. */
-  readonly expectedMs: number;
+  /** The estimates for the runs that a pass needs, and for the longest run. */
   readonly requiredMs: number;
   readonly longestRunMs: number;
   readonly sloPercent: SloPercent;
@@ -103,7 +102,6 @@ export function fitToLimit(costs: readonly Cost[], wantedMs = DEFAULT_LIMIT_MS):
   const longestRunMs = longestOf(counts);
   return {
     limitMs,
-    expectedMs: Math.max(longestRunMs, scheduleMs(counts, sloPercent, true)),
     requiredMs: Math.max(longestRunMs, scheduleMs(counts, sloPercent, false)),
     longestRunMs,
     sloPercent,
