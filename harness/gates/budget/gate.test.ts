@@ -246,6 +246,27 @@ describe('a message in every new run of a scenario without SLOs', () => {
     expect(gate.results.map((each) => each.exitCode)).toEqual([0, exitCode]);
   });
 
+  describe('on a host that is too slow for the measurements', () => {
+    const following = (recoveries: readonly number[], ms: number, fromPlan = Infinity): Service => {
+      const messages = [{ ...message('error'), count: recoveries.length, recoveries }];
+      return (scenario, side, plan) =>
+        scenario === 'main'
+          ? runOf(plan, 1, { ms: 120_000 })
+          : runOf(plan, 1, { ms, messages: side === 'after' || plan >= fromPlan ? messages : [] });
+    };
+    const EVERY = [0, 1, 2, 3, 4];
+
+    it.each([
+      ['fails the gate if it follows every fault', following(EVERY, 20_000), 3],
+      ['is undecided if it follows every fault, and no further pair fits', following(EVERY, 300_000), 2],
+      ['passes once the old build has it too', following(EVERY, 20_000, 2), 0],
+      ['passes if it followed one fault, and no further pair fits', following([0], 300_000), 0],
+    ])('%s', async (_, service, exitCode) => {
+      const gate = await simulateGate(limited, service, { slots: 2 });
+      expect(gate.results[1]?.exitCode).toBe(exitCode);
+    });
+  });
+
   it('costs little if the next pair does not repeat it', async () => {
     const service = logging('error', (scenario, side, plan) => scenario === 'other' && (side === 'after' || plan > 1));
     const gate = await simulateGate(limited, service, { slots: 1 });

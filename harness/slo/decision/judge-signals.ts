@@ -154,15 +154,18 @@ export function judgeSignals(signals: readonly Signal[], scope: Scope): Judged[]
     const isByShape = isCount && signal.shape !== undefined;
     // If that is chance, the next pair of runs usually shows it.
     const isReproducible = isFivefold && isInEveryRun && !isByShape;
-    const isProbable = (isReproducible && base === 0) || p <= levelOf('doubt');
-    const isFarWorse = (isWorse && isLarge && runs >= RUNS.toDismiss && isProbable) || isUndecided || undefined;
+    const isStrong = roughP <= (isPrimary ? LEVELS.suspicion.primary : LEVELS.suspicion.other) * weight;
+    // Fewer runs suffice if their recoveries agree.
+    const isOnlyNew = isReproducible && base === 0 && (runs >= RUNS.toDismiss || isStrong);
+    const isProbable = isOnlyNew || (runs >= RUNS.toDismiss && p <= levelOf('doubt'));
+    const isFarWorse = (isWorse && isLarge && isProbable) || isUndecided || undefined;
     const isNew = !isByShape && newFraction >= NEW_EVENT_FRACTION.spare;
     const isFinding =
       isFarWorse ||
-      roughP <= (isPrimary ? LEVELS.suspicion.primary : LEVELS.suspicion.other) * weight ||
+      isStrong ||
       (isNew && (newFraction >= NEW_EVENT_FRACTION.finding || Math.round(newFraction * runs) > 1));
     const isOpen = isNew || runs < RUNS.toDismiss || (!isByShape && roughP <= LEVELS.suspicion.large);
-    const ifStrong = isReproducible ? 'reproduction' : 'finding';
+    const ifStrong = isOnlyNew ? 'minimum' : isReproducible ? 'reproduction' : 'finding';
     const isSuspected = (isWorse && (isFinding || isReproducible)) || undefined;
     const priority = isSuspected ? ifStrong : isWorse && isLarge && isOpen ? 'spare' : undefined;
     const runsNeeded = runsToDecide(runs, shift, Math.log1p(signal.margin));
@@ -186,18 +189,22 @@ function runsToDecide(runs: number, shift: Shift | undefined, margin: number): n
   return Math.max(RUNS.toFail, Math.ceil(runs * Math.max(2, Number.isFinite(factor) ? (factor ?? 0) : 0)));
 }
 
+/** A regression ranks above a probable one, and that above a suspicion. Anything else is 0. */
+export const gravityOf = ({ row }: Judged): number =>
+  row.change === 'worse' ? 3 : row.isFarWorse ? 2 : Number(row.isSuspected ?? 0);
+
 /** Returns the rows that a table shows. Of the views of one signal that look worse, that is only the clearest. */
 export function shownOf(judged: readonly Judged[]): Judged[] {
-  const rank = ({ row }: Judged): number =>
-    row.change === 'worse' ? 3 : row.isFarWorse ? 2 : Number(row.isSuspected ?? 0);
   const rootOf = ({ signal }: Judged): Signal => signal.parent ?? signal;
   const isClearer = (a: Judged, b: Judged): boolean =>
-    rank(a) > rank(b) ||
-    (rank(a) === rank(b) && b.signal.parent !== undefined && (a.signal.parent === undefined || a.row.p < b.row.p));
-  const notable = judged.filter((each) => rank(each) > 0);
+    gravityOf(a) > gravityOf(b) ||
+    (gravityOf(a) === gravityOf(b) &&
+      b.signal.parent !== undefined &&
+      (a.signal.parent === undefined || a.row.p < b.row.p));
+  const notable = judged.filter((each) => gravityOf(each) > 0);
   return judged.filter(
     (each) =>
       !each.signal.isQuiet ||
-      (rank(each) > 0 && !notable.some((other) => rootOf(other) === rootOf(each) && isClearer(other, each))),
+      (gravityOf(each) > 0 && !notable.some((other) => rootOf(other) === rootOf(each) && isClearer(other, each))),
   );
 }

@@ -11,7 +11,7 @@ import {
 } from '../../model/recorded/run-logs.ts';
 import type { Total } from '../compare.ts';
 import type { SelectedRuns } from '../compared-runs.ts';
-import { type Judged, judgeSignals, type Scope, shownOf } from '../decision/judge-signals.ts';
+import { gravityOf, type Judged, judgeSignals, type Scope, shownOf } from '../decision/judge-signals.ts';
 import { shapeOfRun } from '../decision/metric-signals.ts';
 import { rateSignals } from '../decision/recovery-signals.ts';
 import { type Signal, samplesOf } from '../decision/signal.ts';
@@ -84,7 +84,7 @@ export function compareLogs(
   );
   const kindOf = new Map(tested.flatMap((kind) => signalsOf(kind, selected).map((signal) => [signal, kind] as const)));
   const judged = judgeSignals([...kindOf.keys()], scope);
-  const shown = shownOf(judged).sort((a, b) => Number(b.row.change === 'worse') - Number(a.row.change === 'worse'));
+  const shown = shownOf(judged).sort((a, b) => gravityOf(b) - gravityOf(a));
   const assess = (kind: Occurrences, finding: Judged | undefined): Assessment | undefined => {
     const { level, before, after } = kind;
     const rewording = rewordings.get(kind);
