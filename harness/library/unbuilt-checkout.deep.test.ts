@@ -34,7 +34,7 @@ it('installs its build tools before building, even if the outer npm omits dev de
 });
 
 it('asks for npm ci if a script runs without the dependencies', async () => {
-  const cwd = checkoutWith('cloned', ['esbuild.config.mjs']);
+  const cwd = checkoutWith('cloned', ['esbuild.config.mjs', 'bundled-packages.mjs']);
   const { stderr, exitCode } = await execa(process.execPath, ['esbuild.config.mjs'], { cwd, reject: false });
   expect([exitCode, stderr]).toEqual([EXIT.unavailable, "hearsay's dependencies are not installed; run: npm ci"]);
 });

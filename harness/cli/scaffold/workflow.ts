@@ -15,6 +15,7 @@ import { commandNeeds } from './command-needs.ts';
 import { packageManager } from './package-manager.ts';
 import { defaultBranch, goVersionIn, ignoredProblem, installProblem, repositoryRoot, usesLfs } from './project.ts';
 import { toolSteps } from './tool-steps.ts';
+import { workflowNode } from './workflow-node.ts';
 import type { NewFile } from './write-files.ts';
 
 /** The first part of such an image's name is a host. For any other name, Docker Hub may have a stranger's image. */
@@ -116,7 +117,7 @@ export async function workflowFor(
             `;
   const setUpNode = `- uses: actions/setup-node@v6
         with:
-          node-version: ${process.versions.node.split('.')[0]}`;
+          node-version: ${workflowNode()}`;
   // Only a job's defaults may have an expression, which `scalar` can write.
   const runner = (minutes: number): string => `runs-on: ubuntu-24.04
     timeout-minutes: ${minutes}${dir === '.' ? '' : `\n    defaults:\n      run:\n        working-directory: ${scalar(dir)}`}`;

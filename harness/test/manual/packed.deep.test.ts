@@ -87,6 +87,16 @@ test('every bundled package has its licence in the package, and those of a page 
   expect(textOf('play.js')).toMatch(/=== pure-rand .*\n[\s\S]*Permission is hereby granted/);
 });
 
+test('the SBOM has each bundled package once, in its locked version', () => {
+  const { metadata, components } = JSON.parse(texts.find(({ path }) => path === 'dist/sbom.cdx.json')?.text ?? '');
+  const listed: string[] = components.map(({ purl }: { purl: string }) => decodeURIComponent(purl));
+  const notices = readFileSync('dist/THIRD-PARTY-LICENSES.txt', 'utf8').matchAll(/^=== (\S+) (\S+) \(/gm);
+  expect(listed).toEqual([...new Set([...notices].map(([, name, version]) => `pkg:npm/${name}@${version}`))]);
+  for (const name of ['execa', '@noble/hashes', 'vega-lite'] as const)
+    expect(listed).toContain(`pkg:npm/${name}@${manifest.devDependencies[name]}`);
+  expect(metadata.component.purl).toBe(`pkg:npm/hearsay@${manifest.version}`);
+});
+
 test('installing the package downloads nothing that it bundles', () => {
   const bundled = readFileSync('dist/THIRD-PARTY-LICENSES.txt', 'utf8').match(/(?<=^=== )\S+/gm);
   expect(bundled).toContain('execa');
