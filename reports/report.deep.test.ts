@@ -9,7 +9,7 @@ import { stubRenderer } from './stub-renderer.testkit.ts';
 import { renderChart, renderReport, type SyntheticOptions, syntheticRun } from './synthetic-run.testkit.ts';
 
 /** Builds a synthetic report. `change` edits the verdict; tests that pass it read only text, so charts are stubbed. */
-function render(options: SyntheticOptions = {}, change?: (verdict: RunVerdict) => RunVerdict): Report {
+function render(options: SyntheticOptions = {}, change?: (verdict: RunVerdict) => RunVerdict): Required<Report> {
   const run = syntheticRun(options);
   const verdict = change?.(run.input.verdict) ?? run.input.verdict;
   const isTextOnly = options.operations === 2 || change !== undefined;

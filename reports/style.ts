@@ -14,7 +14,7 @@ export const CIRCLE_STYLE = `.circle text{fill:var(--ink);font-size:13px;font-we
 `;
 
 /** On a phone, these put the name of a row above its numbers. */
-const NUMBER_TABLES = ':is(.overview #latency,.overview #bandwidth,#comparison)';
+const NUMBER_TABLES = ':is(.overview #latency,.overview #bandwidth,#comparison,.screen)';
 
 /** The first screen of one run or several: sections/overview.ts. */
 const OVERVIEW_STYLE = `.bar{display:flex;align-items:baseline;gap:24px;font-size:13px;border-bottom:1px solid var(--line)}.bar b{flex:none;margin-right:auto}
@@ -28,7 +28,10 @@ const OVERVIEW_STYLE = `.bar{display:flex;align-items:baseline;gap:24px;font-siz
 .findings{list-style:none;margin:8px 0;padding:0;font-size:14px;line-height:1.4}.findings>li{margin:4px 0;padding:5px 12px;border-left:3px solid var(--line);background:var(--panel)}
 .findings>.invalid,.findings>.missed{border-color:var(--bad)}.findings>.unknown{border-color:var(--doubt)}.witness{margin:2px 0 0 1.3em;max-width:none}
 .witness code{white-space:pre-wrap;overflow-wrap:anywhere}.more>summary{font-size:13px;cursor:pointer}
-.notes{margin:6px 0;padding-left:18px;font-size:13px;line-height:1.4}
+.screen h2{margin:10px 0 2px;padding:0;border:0;font-size:14px}.screen .findings>li>span:not(.mark){font-weight:600}.screen .note{margin:4px 0;max-width:none}
+.plain{list-style:none;margin:0;padding:0 0 0 1.3em;font-size:14px;line-height:1.4}.plain>li>.mark{margin-left:-1.3em}.plain .witness{margin:0;color:var(--soft)}.screen .witness{font-size:13px}
+.screen .metrics{width:auto;min-width:60%;margin-top:10px;font-size:13px}.screen .metrics :is(th,td){padding:2px 0 2px 18px}.screen .metrics tr>:first-child{padding-left:0}
+.notes{margin:6px 0;padding-left:18px;font-size:13px;line-height:1.4}.notes .warning{color:var(--doubt)}
 .mark{display:inline-block;width:1em;font-weight:700}.mark.valid,.mark.met{color:var(--good)}.mark.invalid,.mark.missed,.slo.missed b{color:var(--bad)}.mark.unknown{color:var(--doubt)}
 td code,th code,td small,th small{font-size:11.5px;font-weight:400;color:var(--soft)}td small,th small{display:block}.wraps{overflow-wrap:anywhere}
 .overview,.beside,.halves{display:grid;grid-template-columns:minmax(0,1fr);gap:0 22px;align-items:start}
@@ -51,6 +54,7 @@ ${NUMBER_TABLES} :is(table,thead,tbody){display:block}${NUMBER_TABLES} tr{displa
 ${NUMBER_TABLES} :is(th,td){flex:1 1 1px;min-width:0;padding:1px 0 1px 4px;border:0;font-size:12px;white-space:normal}
 ${NUMBER_TABLES} .scroll table tbody th{flex:0 0 100%;max-width:none;padding-left:0;font-weight:600}
 ${NUMBER_TABLES} thead th:first-child{position:absolute;clip-path:inset(50%)}
+.screen .metrics{width:100%}.screen .metrics :is(th,td){padding-left:4px}.screen .metrics td:last-child,.screen .metrics thead th:last-child{flex-grow:2.8!important}
 #comparison tr>:is(:nth-child(2),:nth-child(6),:nth-child(8)){display:none}#comparison tr>:is(:nth-child(3),:nth-child(4)){flex-grow:1.8}}
 `;
 

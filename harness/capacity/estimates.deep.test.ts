@@ -259,7 +259,7 @@ describe('the results', () => {
 
   test.each([
     [70, 'valid', 'EXTRAPOLATED'],
-    [200, 'doubt', 'INCOMPLETE'],
+    [200, 'doubt', 'EXTRAPOLATED'],
   ])('look like a pass only if no headline is declined: %i members', async (members, tone, word) => {
     const [estimates, asking] = [exactly(linear), { ...request, asked: [members] }];
     const summary = summarizeCapacity(studyOf(asking, estimates));

@@ -40,7 +40,7 @@ export function capacityPage(study: Study, summary: CapacitySummary, draw: Chart
     ({ topic, text }) => html`<tr><th scope="row">${topic}</th><td class="prose">${sentence(text)}</td></tr>`,
   );
   const tone = result.hasWarning ? 'doubt' : result.word === 'failed' ? 'invalid' : result.word;
-  const word = result.hasWarning ? 'incomplete' : result.word === 'valid' ? basis : result.word;
+  const word = result.word === 'valid' ? basis : result.word;
   const body = html`<main>
 <div class="${tone}"><p class="brand">hearsay capacity</p>
 <h1 class="result"><span class="word">${word.toUpperCase()}</span> Capacity at ${pointText({ ...heaviest(study).load, members })}</h1>

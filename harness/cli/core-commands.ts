@@ -12,7 +12,7 @@ export const CORE_COMMANDS: readonly CommandEntry[] = [
   {
     name: 'test',
     place: ['Test:', 2],
-    summary: 'run the scenarios of hearsay.yaml, and check their SLOs',
+    summary: 'gate a release: run the scenarios of hearsay.yaml, and check their SLOs',
     load: async () => (await import('./commands/test-suite.ts')).addTestCommand,
   },
   {

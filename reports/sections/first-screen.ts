@@ -1,3 +1,4 @@
+import { roleOf } from '../../harness/model/recorded/run-label.ts';
 import { formatNumber, plural } from '../../harness/util/format.ts';
 import type { ChartRegistry } from '../chart-registry.ts';
 import { bandwidthChart } from '../charts/bandwidth-chart.ts';
@@ -16,10 +17,22 @@ import { bandwidthTable, mark } from './summary-tables.ts';
 /** The sections below list the rest. */
 const MAX_FAULTS = 8;
 
-export function runHeader(model: ReportModel): Markup {
-  const { summary, verdict, timeline } = model;
+/** A gate may accept a run that is invalid, or fail although each run is valid. */
+export function runFacts({ summary, verdict, environment }: ReportModel): (string | undefined)[] {
   const { setup, result } = summary;
   const facts = [...setupFacts(setup), faultCounts(summary), `seed ${verdict.seed}`, setup.build];
+  return roleOf(environment?.run) === 'scenario'
+    ? [
+        environment?.run,
+        ...facts,
+        `exit code ${result.exitCode} for this run alone; its scenario is decided over all runs`,
+      ]
+    : [...facts, `exit code ${result.exitCode}`];
+}
+
+export function runHeader(model: ReportModel): Markup {
+  const { summary, timeline, verdict } = model;
+  const [{ result }, facts] = [summary, runFacts(model)];
   const incomplete =
     timeline.end === undefined
       ? 'the history is truncated: its last line is missing'
@@ -27,7 +40,7 @@ export function runHeader(model: ReportModel): Markup {
   const notes = [...summary.first.notes, ...(incomplete ? [{ kind: 'host' as const, text: incomplete }] : [])];
   return resultHeader(
     result,
-    [...facts, `exit code ${result.exitCode}`],
+    facts,
     [...propertyHighlights(summary.first.properties), ...highlightsOf(summary), errorRateHighlight(verdict)],
     findingsAndNotes(summary.findings, notes),
   );

@@ -50,10 +50,10 @@ const runLink = ({ number, report }: RunRow): Markup =>
   report === undefined ? html`run ${number}` : html`<a href="${report}">run ${number}</a>`;
 
 /** An SLO shows its value in every run, or in the failing ones if they are many. A property shows its first runs. */
-function findingItem(
+export function findingItem(
   { status, text, evidence, effects, runs, slo }: Finding,
   allRuns: readonly RunRow[],
-  more: HtmlValue,
+  more?: HtmlValue,
 ) {
   const each = slo?.overRuns?.each ?? [];
   const candidates = each.length > 0 && allRuns.length > 0 && allRuns.length <= MAX_VALUES ? allRuns : runs;
@@ -94,14 +94,13 @@ export function noteList(notes: readonly Note[]): Markup | undefined {
 }
 
 /** Shows five items at most, and folds the others. Warnings about the host or the configuration always stay open. */
-export function findingsAndNotes<Each extends Finding>(
-  findings: readonly Each[],
+export function findingsAndNotes(
+  findings: readonly Finding[],
   notes: readonly Note[],
   allRuns: readonly RunRow[] = [],
-  closingOf: (finding: Each) => HtmlValue = () => undefined,
 ): Markup {
-  const listsOf = (some: readonly Each[], remarks: readonly Note[]): Markup => {
-    return html`${some.length > 0 && html`<ul class="findings">${some.map((each) => findingItem(each, allRuns, closingOf(each)))}</ul>`}${noteList(remarks)}`;
+  const listsOf = (some: readonly Finding[], remarks: readonly Note[]): Markup => {
+    return html`${some.length > 0 && html`<ul class="findings">${some.map((each) => findingItem(each, allRuns))}</ul>`}${noteList(remarks)}`;
   };
   const [shown] = firstScreen(findings);
   const room = Math.max(0, MAX_FINDINGS - shown.length - notes.filter(isWarning).length);

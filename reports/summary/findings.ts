@@ -185,7 +185,7 @@ function excusedLoss(runs: readonly SummarizedRun[], first: NamedReason | undefi
   const text = `${capitalize(titleOf(first))} in ${count} (${first.name}), which is excused or expected`;
   const amounts = amountsText(runs);
   const evidence = [...(amounts === undefined ? [] : [`${capitalize(amounts)}.`]), ...(first.evidence ?? [])];
-  return [{ ...NOTHING_MORE, harm: 'data', status: 'allowed', text, evidence }];
+  return [{ ...NOTHING_MORE, harm: 'data', status: 'allowed', property: first.name, text, evidence }];
 }
 
 function sloFinding(slo: SloRow, rows: readonly RunRow[]): Finding[] {
@@ -194,6 +194,7 @@ function sloFinding(slo: SloRow, rows: readonly RunRow[]): Finding[] {
   const found = {
     ...NOTHING_MORE,
     status,
+    metric: name,
     property: AMOUNT_SPECS.get(name)?.property,
     harm: status === 'missed' ? harmOfMetric(name) : ('evidence' as const),
     brief:

@@ -8,6 +8,7 @@ import type { ExpectationResult } from '../../harness/model/results/expectation.
 import type { Harm } from '../../harness/model/results/harm.ts';
 import type { Reading } from '../../harness/model/results/measurements.ts';
 import type { SloStatus, Verdict, Witness } from '../../harness/model/verdict.ts';
+import type { JudgedFailure } from '../../harness/slo/summary.ts';
 import type { Table } from '../table.ts';
 
 /** A value of a metric. `text` never shows a censored or bounded value as exact. */
@@ -266,6 +267,14 @@ export interface Finding {
   readonly brief?: readonly [short: string, long: string] | undefined;
   /** The property that it is about. For an SLO or a regression on a count of failures, the one that judges those. */
   readonly property?: PropertyName | undefined;
+  /** The metric of an SLO or a regression, with its statistic. */
+  readonly metric?: string | undefined;
+  /** Set for the regression of a metric: `+40 %; 95 % CI +31 % to +49 %`. It is empty for a count. */
+  readonly change?: string | undefined;
+  /** The title of a log message, a change of leader or an outlier. */
+  readonly event?: string | undefined;
+  /** Set if a gate has repeated it on both builds. */
+  readonly failure?: JudgedFailure | undefined;
   /** Lines that show it. Those of a log begin with `| `. */
   readonly evidence: readonly string[];
   /** The findings that follow from it, one line each. */

@@ -12,7 +12,7 @@ export function ownExpectations({ expectations = [], gate }: Pick<Summary, 'expe
 
 const PREFIXES = { regression: 'new', known: 'known defect', flaky: 'flaky', undecided: 'undecided' };
 
-const frequenciesText = ({ before, after }: JudgedFailure): string =>
+export const frequenciesText = ({ before, after }: JudgedFailure): string =>
   `in ${after.count} of ${plural(after.runs, 'run')}; the old build had it in ${before.count} of ${before.runs}`;
 
 /** A violation that fails the gate is a finding of the runs too, which has its witness. */
@@ -25,6 +25,7 @@ export function recurrenceFindings({ gate, expectations = [] }: Summary, rows: r
     return {
       harm: failure.status === 'known' ? 'note' : 'recovery',
       status: 'allowed',
+      failure,
       text: `${capitalize(PREFIXES[failure.status])}: ${failure.text} ${frequenciesText(failure)}`,
       evidence: [...(witness ? [witness] : []), ...(row?.report ? [`| ${row.report}`] : [])],
       effects: [],

@@ -49,7 +49,7 @@ it('fails and quotes a new stack trace beside a rewording, until the file accept
 
 it('says that the runs are too few before the first of them', async () => {
   enterChanged();
-  const { stderr } = await callCli('test', ...GATE, '--runs', '3', '--max-runs', '3');
+  const { stderr } = await callCli('test', ...GATE, '--runs', '3', '--max-runs', '3', '--verbose');
   expect(stderr.slice(0, stderr.search(/run 1\b/))).toContain('too few runs to detect a regression');
   expect(stderr).toMatch(/run 1\b/);
 });

@@ -76,7 +76,11 @@ export async function checkSystem(system: SystemSubject, request: AdapterCheckRe
     resultRow('keeps responding', all, 'responsiveness'),
   ];
   const exitCode = exitCodeOfVerdicts(checks.map(({ verdict }) => verdict));
-  await writeSuiteFiles(withFailedChecks(suite, [cleanup, ...controls], system));
+  const verdicts = checks.map(({ verdict }) => verdict);
+  const passed = verdicts.filter((verdict) => verdict === 'valid').length;
+  const count = `${passed} of ${verdicts.filter((verdict) => verdict !== 'not-applicable').length} checks`;
+  const ranFor = { exitCode, reason: `${count} of doctor passed`, notes: [] };
+  await writeSuiteFiles({ ...withFailedChecks(suite, [cleanup, ...controls], system), ranFor });
   const { properties, metrics } = new AdapterSupport(system.only);
   stream.write(`\n${describeSupport('Properties', properties)}\n${describeSupport('Metrics', metrics)}`);
   for (const [party, heading] of Object.entries({ adapter: 'The adapter', service: 'The service' })) {
@@ -88,14 +92,11 @@ export async function checkSystem(system: SystemSubject, request: AdapterCheckRe
     }
   }
   if (json) io.stdout.write(jsonLine({ system: system.only.name, checks, properties, metrics, runs: suite.dir }));
-  const verdicts = checks.map(({ verdict }) => verdict);
   const failures = checks.filter(({ verdict }) => verdict === 'invalid');
   const failed = failures.find(({ party, mayBeService }) => party === 'adapter' && !mayBeService) ?? failures[0];
   stream.write(`\nreport: ${join(suite.dir, FILES.report)}\n${nextStep(system, failed, exitCode)}`);
-  const passed = verdicts.filter((verdict) => verdict === 'valid').length;
-  const applicable = verdicts.filter((verdict) => verdict !== 'not-applicable').length;
   const blame = failed === undefined ? '' : `${blameOf(failed)}; `;
-  stream.write(`${resultLine(exitCode, `${blame}${passed} of ${applicable} checks passed;`)}\n`);
+  stream.write(`${resultLine(exitCode, `${blame}${count} passed;`)}\n`);
   return exitCode;
 }
 

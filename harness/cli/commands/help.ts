@@ -13,7 +13,7 @@ const INTRO = introOf({
   description: 'Fault-injection benchmark and Jepsen-style test harness for gossip protocols.',
   examples: [
     ['nemesis --partition --loss 0.1', 'inject faults, check properties'],
-    ['nemesis --partition --runs 10 --slo slo.yaml', 'gate a release on SLOs'],
+    ['test --against main', 'gate a release on SLOs and regressions'],
     ['capacity --protocol consul --members 500', 'estimate bandwidth and latency'],
   ],
 });

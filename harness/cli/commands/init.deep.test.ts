@@ -39,6 +39,9 @@ test('an existing file is measured and left alone, and its failure is proposed f
   const [, page = ''] =
     /Failures that the runs met\n {2}split: .*?\(convergence\).*?report {2}(\S+)/s.exec(stdout) ?? [];
   expect(read(page)).toContain('INVALID');
+  const own = read(/^report: (\S+)/m.exec(stdout)?.[1] ?? '');
+  expect(own).toMatch(/"word">VALID<.*this is no gate; exit code 0.*Accepted.*split: views did not converge/s);
+  expect(stdout).toMatch(/^created: .*marked REVIEW.*split: convergence/ms);
   const {
     scenarios: [scenario],
     timeLimitMs,

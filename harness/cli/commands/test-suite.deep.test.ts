@@ -30,7 +30,7 @@ async function runTest(text: string, ...flags: string[]) {
 const historyHash = (run: string): string => JSON.parse(readFileSync(join(run, 'verdict.json'), 'utf8')).historyHash;
 
 test("a scenario's first run has the history of nemesis with the same options", async () => {
-  const { code, out, stderr } = await runTest(BOTH, 'crash');
+  const { code, out, stderr } = await runTest(BOTH, 'crash', '--verbose');
   expect([code, existsSync(join(out, 'steady'))]).toEqual([0, false]);
   expect(stderr).toContain('[2] crash, run 2: valid');
   const flags = '--protocol swim --cluster sim --members 4 --runs 2 --kill one --seed 1'.split(' ');

@@ -20,11 +20,11 @@ import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
 import { findName } from '../../util/find-name.ts';
 import { shellQuote } from '../../util/shell-quote.ts';
 import { integerFlag, once, textFlag } from '../common/flags.ts';
+import { gateProgress } from '../common/gate-progress.ts';
 import { addCommand, type CommandHelp, EXIT_CODES } from '../common/help.ts';
 import { type CliIo, checkOneFormat, type Finish } from '../common/io.ts';
 import { runFlag } from '../common/run-flags.ts';
 import { showSuite } from '../common/show-suite.ts';
-import { suiteProgress } from '../common/suite-progress.ts';
 import { printPreviousRelease } from './print-previous-release.ts';
 
 const HELP: CommandHelp = {
@@ -110,7 +110,7 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
         return;
       }
       const isSelection = suite.scenarios.length < all.scenarios.length;
-      const progress = suiteProgress(io);
+      const progress = gateProgress(io, flags.verbose);
       const inputs = await inputsOf(suite, flags);
       const ran =
         flags.combine !== undefined
@@ -123,7 +123,7 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
                 builds,
                 isSelection,
                 timeLimit: flags.timeLimit ?? suite.timeLimitMs,
-              });
+              }).finally(progress.clear);
             });
       const { file, against, runs, maxRuns, timeLimit, failOnFlaky } = flags;
       const result = {
@@ -131,6 +131,7 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
         ...(against === undefined &&
           flags.combine === undefined && { notCompared: await uncomparedRelease(suite.path) }),
         inputs,
+        omitted: all.scenarios.flatMap(({ name }) => (suite.scenarios.some((each) => each.name === name) ? [] : name)),
         timeLimitMs: flags.timeLimit ?? suite.timeLimitMs,
         flags: {
           ...{ file, against, runs, 'max-runs': maxRuns, 'fail-on-flaky': failOnFlaky },

@@ -1,8 +1,6 @@
-/** Prints the result of a suite: scenarios against results, and then only what needs attention. */
+/** Prints the result of a suite: its screen, or with --verbose every scenario, note and finding. */
 
 import { join } from 'node:path';
-import { MAX_FINDINGS } from '../../../reports/summary/findings.ts';
-import type { Note } from '../../../reports/summary/model.ts';
 import {
   joinSections,
   markOf,
@@ -21,20 +19,24 @@ import {
   sloLines,
   stepLines,
 } from '../../../reports/terminal/sections.ts';
-import { evidenceTables } from '../../gates/suite/output/evidence-tables.ts';
-import { suiteJson, suiteMarkdown } from '../../gates/suite/output/suite-files.ts';
+import { suiteJson } from '../../gates/suite/output/suite-files.ts';
 import {
   findingsOf,
   flakyCount,
   notesOf,
   type ScenarioRow,
+  type SuiteSummary,
   summarizeSuite,
   WARNING_LEGEND,
 } from '../../gates/suite/output/suite-summary.ts';
 import { isDue, phaseTable } from '../../gates/suite/output/upgrade-summary.ts';
+import { screenMarkdown } from '../../gates/suite/screen/markdown.ts';
+import { metricTable } from '../../gates/suite/screen/metric-table.ts';
+import { screenOf } from '../../gates/suite/screen/screen.ts';
+import { screenSections } from '../../gates/suite/screen/terminal.ts';
+import { untestedLines } from '../../gates/suite/screen/untested.ts';
 import type { SuiteResult } from '../../gates/suite/suite.ts';
 import { FILES } from '../../run/store/store.ts';
-import { plural } from '../../util/format.ts';
 import { type CliIo, terminalOf, textStreamOf } from './io.ts';
 import type { ShowFlags } from './show-runs.ts';
 import { storedLogLines } from './stored-log-lines.ts';
@@ -42,48 +44,49 @@ import { storedLogLines } from './stored-log-lines.ts';
 /** `shownDir` may be a link to the suite's directory. */
 export function showSuite(suite: SuiteResult, flags: ShowFlags, io: CliIo, shownDir = suite.dir): void {
   const summary = summarizeSuite(suite);
-  const { rows, heads, facts, result, cellsOf } = summary;
+  const screen = screenOf(suite, summary);
   const stream = textStreamOf(io, flags);
   const terminal = terminalOf(io, stream, flags.verbose);
-  const lines = rows.map((row) => ({ status: row.status, title: row.name, cells: [row.word, ...cellsOf(row)] }));
-  const failed = findingsOf(summary).find(({ status }) => status === 'invalid')?.scenario;
   stream.write(
-    joinSections([
-      wrap('', facts.join(' · '), terminal),
-      [
-        ...table('Scenario', ['result', ...heads], lines, terminal),
-        ...(rows.some(({ status }) => status === 'allowed')
-          ? wrap(`  ${markOf('allowed')} `, WARNING_LEGEND, terminal)
-          : []),
-      ],
-      ...rows
-        .filter(({ word }) => word !== 'valid' || rows.length === 1 || terminal.isVerbose)
-        .map(({ name, series }) => stepLines(series?.model.steps, terminal, name)),
-      ...rows.map(({ name, upgrade }) =>
-        upgrade && isDue(upgrade) ? tableLines(phaseTable(name, upgrade), terminal) : [],
-      ),
-      ...evidenceTables(rows).map((each) => tableLines(each, terminal)),
-      uncheckedLines(rows, terminal),
-      suiteNoteLines(notesOf(summary), terminal),
-      ...(terminal.isVerbose ? rows.map((row) => detailLines(row, terminal)) : []),
-      ...findingSections(findingsOf(summary), terminal, ({ scenario }, next) =>
-        next?.scenario === scenario
-          ? []
-          : wrapCommand(flakyCount(scenario) > 0 ? '    go on   ' : '    replay  ', scenario.command, terminal),
-      ),
-      storedLogLines(failed?.series?.model.findings ?? [], terminal, failed?.name),
-      closingLines([{ label: 'report', text: join(shownDir, FILES.report) }], result, terminal),
-    ]),
+    joinSections(
+      flags.verbose ? verboseSections(suite, summary, terminal, shownDir) : screenSections(screen, terminal, shownDir),
+    ),
   );
   if (flags.json) io.stdout.write(`${JSON.stringify(suiteJson(suite, summary))}\n`);
-  if (flags.markdown) io.stdout.write(suiteMarkdown(summary));
+  if (flags.markdown) io.stdout.write(screenMarkdown(screen));
 }
 
-/** Expected failures are always listed. */
-function suiteNoteLines(notes: readonly Note[], terminal: Terminal): string[] {
-  const shown = notes.filter(({ kind }, index) => terminal.isVerbose || index < MAX_FINDINGS || kind === 'expected');
-  const hidden = notes.length - shown.length;
-  return [...noteLines(shown, terminal), ...(hidden === 0 ? [] : [`  and ${plural(hidden, 'more note')} (--verbose)`])];
+function verboseSections(suite: SuiteResult, summary: SuiteSummary, terminal: Terminal, shownDir: string): string[][] {
+  const { rows, heads, facts, result, cellsOf } = summary;
+  const lines = rows.map((row) => ({ status: row.status, title: row.name, cells: [row.word, ...cellsOf(row)] }));
+  const [findings, metrics] = [findingsOf(summary), metricTable(rows)];
+  const failed = findings.find(({ status }) => status === 'invalid')?.scenario;
+  const untested = untestedLines(suite, rows, []).flatMap((text) => wrap('  ', text, terminal, 4));
+  return [
+    wrap('', facts.join(' · '), terminal),
+    [
+      ...table('Scenario', ['result', ...heads], lines, terminal),
+      ...(rows.some(({ status }) => status === 'allowed')
+        ? wrap(`  ${markOf('allowed')} `, WARNING_LEGEND, terminal)
+        : []),
+    ],
+    ...rows.map(({ name, series }) => stepLines(series?.model.steps, terminal, name)),
+    ...rows.map(({ name, upgrade }) =>
+      upgrade && isDue(upgrade) ? tableLines(phaseTable(name, upgrade), terminal) : [],
+    ),
+    metrics.rows.length === 0 ? [] : tableLines(metrics, terminal),
+    untested.length === 0 ? [] : [terminal.paint('bold', 'Not tested'), ...untested],
+    uncheckedLines(rows, terminal),
+    noteLines(notesOf(summary), terminal),
+    ...rows.map((row) => detailLines(row, terminal)),
+    ...findingSections(findings, terminal, ({ scenario }, next) =>
+      next?.scenario === scenario
+        ? []
+        : wrapCommand(flakyCount(scenario) > 0 ? '    go on   ' : '    replay  ', scenario.command, terminal),
+    ),
+    storedLogLines(failed?.series?.model.findings ?? [], terminal, failed?.name),
+    closingLines([{ label: 'report', text: join(shownDir, FILES.report) }], result, terminal),
+  ];
 }
 
 function detailLines({ name, status, series }: ScenarioRow, terminal: Terminal): string[] {

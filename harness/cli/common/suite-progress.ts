@@ -5,8 +5,10 @@ import { plural } from '../../util/format.ts';
 import type { CliIo } from './io.ts';
 import { describeRun } from './run-and-show.ts';
 
-export function suiteProgress(io: CliIo): Pick<SuiteOptions, 'log' | 'onPlanned' | 'onRun'> {
-  const log = (line: string): void => void io.stderr.write(`${line}\n`);
+export function suiteProgress(
+  io: CliIo,
+  log = (line: string): void => void io.stderr.write(`${line}\n`),
+): Pick<SuiteOptions, 'log' | 'onPlanned' | 'onRun'> {
   let done = 0;
   return {
     log,

@@ -92,11 +92,9 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
       ],
       io,
     );
-    io.stdout.write(
-      hasWorkflow
-        ? `kept: ${workflow.path}\n`
-        : paragraphs(...workflow.gaps.map((gap) => `warning: the workflow lacks ${gap}`)),
-    );
+    if (hasWorkflow) io.stdout.write(`kept: ${workflow.path}\n`);
+    io.stdout.write(measured?.review ?? '');
+    if (!hasWorkflow) io.stdout.write(paragraphs(...workflow.gaps.map((gap) => `warning: the workflow lacks ${gap}`)));
     if (measured === undefined) io.stdout.write(`to propose SLOs: ${formatCommand('init')}\n`);
     io.stdout.write(`next: ${formatCommand('test')}\n`);
     return measured?.exitCode ?? exitCodeFor({});

@@ -30,7 +30,7 @@ export function measureAgain(path: string, measure: Partial<SuiteOptions>, io: C
     const { shared } = parseFile(text, path);
     const standard = await offeredScenarios(shared, suite.scenarios);
     const draft = { path, standard, textWith, isOffer: true };
-    const { exitCode, copy, added, kept } = await measureDraft(draft, { ...measure, builds }, io);
+    const { exitCode, copy, added, kept, review } = await measureDraft(draft, { ...measure, builds }, io);
     const names = parseSuite(kept, path)
       .scenarios.map(({ name }) => name)
       .filter((name) => Object.hasOwn(standard, name));
@@ -38,7 +38,7 @@ export function measureAgain(path: string, measure: Partial<SuiteOptions>, io: C
     const file = names.length === 0 ? undefined : withScenarios(bytes, scenariosIn(withOnly(added, kept, path), names));
     if (file !== undefined) writeNewFiles([{ path: extended, text: file }], io);
     io.stdout.write(
-      `${path} is unchanged\ncompare: diff ${path} ${shellQuote(copy)}\naccept: cp ${shellQuote(copy)} ${path}\n`,
+      `${review}${path} is unchanged\ncompare: diff ${path} ${shellQuote(copy)}\naccept: cp ${shellQuote(copy)} ${path}\n`,
     );
     if (file !== undefined)
       io.stdout.write(

@@ -10,7 +10,13 @@ import { DEFAULT_LIMIT_MS, type Fit } from '../../gates/suite/proposal/fit.ts';
 import { measureSuite } from '../../gates/suite/proposal/measure.ts';
 import { type Proposal, REVIEW } from '../../gates/suite/proposal/propose.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
-import { limitText, withoutUnmetSlos, withProposals, withTimeLimit } from '../../gates/suite/proposal/suite-text.ts';
+import {
+  limitText,
+  oneLine,
+  withoutUnmetSlos,
+  withProposals,
+  withTimeLimit,
+} from '../../gates/suite/proposal/suite-text.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
 import type { SuiteResult } from '../../gates/suite/suite.ts';
 import { digestOf } from '../../model/canonical-json.ts';
@@ -35,10 +41,10 @@ interface Draft {
 
 export const leftOutText = (scenarios: StandardScenarios): string =>
   Object.entries(scenarios)
-    .map(([name, each]) => (typeof each === 'string' ? paragraphs(`left out: ${name}: ${each}`) : ''))
+    .map(([name, each]) => (typeof each === 'string' ? paragraphs(`left out: ${name}: ${oneLine(each)}`) : ''))
     .join('');
 
-/** Resolves to the text with the proposals. A copy is stored with the runs. */
+/** Resolves to the text with the proposals, and to what a person must `review`. A copy is stored with the runs. */
 export async function measureDraft(
   { path, standard, textWith, isOffer }: Draft,
   options: Partial<SuiteOptions>,
@@ -86,14 +92,18 @@ export async function measureDraft(
   // A file cannot have both kinds of budget.
   const hasSloBudget = suite.scenarios.some(({ sloBudgetMs }) => sloBudgetMs !== undefined);
   const text = hasSloBudget || fit.limitMs === suite.timeLimitMs ? unlimited : withTimeLimit(unlimited, fit.limitMs);
-  await writeSuiteFiles(result);
+  const isReady = [...proposals.values()].every(({ problem }) => problem === undefined);
+  const exitCode = exitCodeFor({ unknown: !isReady });
+  const reason = `init tried ${plural(result.scenarios.length, 'scenario')}, and proposes ${proposals.size}; this is no gate`;
+  const notes = Object.entries(leftOut).map(([name, why]) => `${name}, which the file lacks: ${why}`);
+  await writeSuiteFiles({ ...result, ranFor: { exitCode, reason, notes } });
   const copy = join(result.dir, 'proposed.yaml');
   io.stdout.write(
-    `\n${discoveriesText(result)}${proposalsText(new Map([['all scenarios', { slos: shared, expect: [], notes: [] }], ...proposals]))}${leftOutText(leftOut)}${hasSloBudget ? '' : fitText(fit, suite.timeLimitMs)}report: ${join(result.dir, FILES.report)}\n`,
+    `\n${discoveriesText(result)}${proposalsText(new Map([['all scenarios', { slos: shared, expect: [], notes: [] }], ...proposals]))}report: ${join(result.dir, FILES.report)}\n`,
   );
   writeNewFiles([{ path: copy, text }], io);
-  const isReady = [...proposals.values()].every(({ problem }) => problem === undefined);
-  return { text, limitMs: fit.limitMs, copy, kept, added, exitCode: exitCodeFor({ unknown: !isReady }) };
+  const review = `\n${reviewText(proposals)}${leftOutText(leftOut)}${hasSloBudget ? '' : fitText(fit, suite.timeLimitMs)}`;
+  return { text, limitMs: fit.limitMs, copy, kept, added, exitCode, review };
 }
 
 const minutes = (ms: number): string => plural(Math.ceil(ms / 60_000), 'minute');
@@ -134,10 +144,8 @@ function discoveriesText({ scenarios }: SuiteResult): string {
   return found.length === 0 ? '' : `Failures that the runs met\n${found.join('')}\n`;
 }
 
-/** Prints what `init` has measured, with what needs a decision last. */
 function proposalsText(proposals: ReadonlyMap<string, Proposal>): string {
-  const all = [...proposals];
-  const thresholds = all.flatMap(([scenario, { slos, notes }]) => {
+  const thresholds = [...proposals].flatMap(([scenario, { slos, notes }]) => {
     const lines = [
       ...slos.map(
         ({ name, threshold, comment }) =>
@@ -147,12 +155,16 @@ function proposalsText(proposals: ReadonlyMap<string, Proposal>): string {
     ];
     return lines.length === 0 ? [] : [scenario, ...lines.map((line) => `  ${line}`)];
   });
+  return section('Proposed SLOs, with the measured range and the headroom', thresholds);
+}
+
+function reviewText(proposals: ReadonlyMap<string, Proposal>): string {
+  const all = [...proposals];
   const failures = all.flatMap(([scenario, { expect }]) =>
     expect.map((each) => `  ${scenario}: ${expectationLabel(each)}${each.reason.slice(REVIEW.length)}`),
   );
   const problems = all.flatMap(([scenario, { problem }]) => (problem === undefined ? [] : `  ${scenario}: ${problem}`));
   return [
-    section('Proposed SLOs, with the measured range and the headroom', thresholds),
     section(`Failures, written as expected and marked ${REVIEW}. Fix each, or write why you accept it.`, failures),
     section('Scenarios that are not ready. Remove the cause or the scenario, and run init again.', problems),
   ].join('');

@@ -212,14 +212,14 @@ test('a manual run accepts the regression of a tag, and the first release is not
   }
 });
 
-test('the first line says so if a tag has earlier ones, and none of them is its previous release', async () => {
+test('the result says so if a tag has earlier ones, and none of them is its previous release', async () => {
   const { start, fork, head } = await openPullRequest(HARMFUL);
   git('.', 'tag', 'autumn-2026', fork);
   git('.', 'tag', 'winter-2027', head);
   const { result, summary } = await start({ event_name: 'push', sha: head, ref: 'refs/tags/winter-2027' }).attempt();
   expect([result, summary?.split('\n')[0]]).toEqual(['success', expect.stringContaining('not compared')]);
   git('.', 'checkout', head);
-  expect((await callCli('test')).stdout).toMatch(/^not compared.*winter-2027/);
+  expect((await callCli('test')).stdout).toMatch(/^Not tested\n.*not compared.*winter-2027/m);
 });
 
 test("an upgrade's job is not due for a branch, and for a tag finds the release that a break names", SLOW, async () => {

@@ -19,6 +19,7 @@ async function startsOf(limitMs: number | undefined, ...all: Wanted[]): Promise<
     return {
       runs: {
         started,
+        finished: started,
         isClosed: false,
         get isBusy() {
           return nowMs < freeAtMs;
@@ -33,6 +34,7 @@ async function startsOf(limitMs: number | undefined, ...all: Wanted[]): Promise<
       },
       wants: () => [{ priority, before: 0, after: runs, ...(runMs <= 10 && { p: 0 }) }],
       hasFailed: () => hasFailed,
+      whyFailed: () => undefined,
       missingRuns: () => 0,
     };
   });

@@ -17,6 +17,8 @@ export interface BudgetOptions {
   readonly signal?: AbortSignal | undefined;
   /** Ends the runs that are under way. */
   cutOff(): void;
+  /** Called before each wait, with the want for which each track last started a run. */
+  onWait?: ((served: ReadonlyMap<Track, Want>) => void) | undefined;
 }
 
 export interface Spent {
@@ -28,6 +30,7 @@ export interface Spent {
 
 interface Choice {
   readonly track: Track;
+  readonly want: Want;
   readonly job: Job;
   /** Lower comes first, item by item. */
   readonly order: readonly number[];
@@ -67,7 +70,7 @@ function choicesOf(track: Track, leftMs: number): Choice[] {
       // A finding of one scenario must not take all the time from those of the others.
       const urgency = want.p === undefined ? planned : Math.max(want.p, 1e-4) * (runs.started.before + 1) ** 2;
       const rank = rankOf(want.priority, runs.expectedMs(), leftMs);
-      return job ? { track, job, order: [rank, urgency, -runs.expectedMs(), index] } : [];
+      return job ? { track, want, job, order: [rank, urgency, -runs.expectedMs(), index] } : [];
     })
     .sort((a, b) => (a.order[0] ?? 0) - (b.order[0] ?? 0))
     .slice(0, 1);
@@ -79,10 +82,11 @@ const byOrder = (a: Choice, b: Choice): number =>
 /** Resolves once no run is under way, and none is wanted that there is time for. */
 export async function spend(
   tracks: readonly Track[],
-  { clock, deadline, signal, cutOff }: BudgetOptions,
+  { clock, deadline, signal, cutOff, onWait }: BudgetOptions,
 ): Promise<Spent> {
   const startMs = clock.now();
   let [endedBy, isCutOff]: [Spent['endedBy'], boolean] = ['nothing', false];
+  const served = new Map<Track, Want>();
   for (;;) {
     const leftMs = (deadline?.() ?? Infinity) - clock.now();
     const hasFailed = deadline !== undefined && tracks.some((track) => track.hasFailed());
@@ -92,6 +96,7 @@ export async function spend(
     const [next] = useful.filter(fits).sort(byOrder);
     if (next?.track.runs.hasRoom(next.job)) {
       next.track.runs.start(next.job);
+      served.set(next.track, next.want);
       continue;
     }
     if (next === undefined && tracks.every(({ runs }) => !runs.isBusy)) {
@@ -100,6 +105,7 @@ export async function spend(
     }
     if (leftMs <= 0 && !isCutOff) cutOff();
     isCutOff ||= leftMs <= 0;
+    onWait?.(served);
     await clock.nextEvent();
   }
   const msOf = (count: (track: Track) => number): number[] =>

@@ -6,6 +6,7 @@ import type { RunTarget } from '../../app/execution/run-once.ts';
 import { storeSummary } from '../../app/execution/run-summary.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { RUNS } from '../../slo/decision/levels.ts';
+import { primaryTitle } from '../../slo/decision/primary.ts';
 import { verdictExpecting } from '../../slo/expectations.ts';
 import type { Pairing } from '../../slo/summary.ts';
 import { gateDirectories } from '../multi-run/output-files.ts';
@@ -34,7 +35,7 @@ export interface Gate
     Pick<Arm, 'progressOf'>,
     Pick<
       TrackExperiment<SeriesArm, unknown>,
-      'budget' | 'signal' | 'parallel' | 'output' | 'log' | 'onControlFailure'
+      'budget' | 'signal' | 'parallel' | 'output' | 'log' | 'logDetail' | 'onControlFailure'
     > {
   readonly dir: string;
   readonly before?: GateArm | undefined;
@@ -129,9 +130,10 @@ export async function runGate(
     return performance.now() < sloDeadlineMs;
   };
   const stored = await trackRuns.resume(Math.max(maxRuns, gate.maxSloRuns));
+  const question = gate.about?.map(primaryTitle).join(' and ') || undefined;
   const rules = {
     ...gate,
-    planned: [stored, ...planned],
+    planned: [stored, ...planned.map((want) => (want.priority === 'coverage' ? want : { ...want, question }))],
     expect: expect ?? [],
     hasTimeForSlos,
     maxSpareRuns: budget.limit === undefined ? 2 * runs : undefined,

@@ -7,6 +7,7 @@ import type { SloOverRuns } from '../../slo/over-runs.ts';
 import type { JudgedFailure, Summary } from '../../slo/summary.ts';
 import { compareRuns, hasRegression } from '../multi-run/comparison.ts';
 import type { ComparedRuns, OpenFailure } from '../multi-run/comparison-result.ts';
+import { describeChange } from '../multi-run/comparison-text.ts';
 import type { RunSeries } from '../multi-run/run-series.ts';
 import { judgeUnknownRuns, judgeViolations, unexpectedIn } from './judge-failures.ts';
 import type { SharedEvidence } from './shared-evidence.ts';
@@ -40,6 +41,7 @@ interface Sides {
 interface Decision {
   readonly wants: readonly Want[];
   readonly hasFailed: boolean;
+  readonly whyFailed?: string | undefined;
   missingRuns(): number;
   readonly failures: readonly OpenFailure[];
 }
@@ -69,6 +71,10 @@ export class ScenarioTrack implements Track {
 
   hasFailed(): boolean {
     return this.#decision().hasFailed;
+  }
+
+  whyFailed(): string | undefined {
+    return this.#decision().whyFailed;
   }
 
   missingRuns(): number {
@@ -152,11 +158,12 @@ export class ScenarioTrack implements Track {
     const compare = () => before && compareRuns(before.interimSummary(), summary);
     const comparison = isComplete || Math.min(counts.before, counts.after) >= RUNS.toFail ? compare() : undefined;
     const slos = summary.slos ?? [];
-    const ofSlos = slos.flatMap((slo) => this.#wantOfSlo(slo, summary, isComplete));
+    const ofSlos = slos.flatMap((slo) => asking(sloName(slo), this.#wantOfSlo(slo, summary, isComplete)));
     const isRegression = comparison !== undefined && hasRegression(comparison);
-    const hasFailed =
-      (isRegression && !allowRegression) ||
-      slos.some((slo) => slo.status === 'missed' && !this.#mayRecover(slo, counts));
+    const worse = allowRegression ? undefined : comparison?.rows.find(({ change }) => change === 'worse');
+    const missed = slos.find((slo) => slo.status === 'missed' && !this.#mayRecover(slo, counts));
+    const whyFailed = worse ? describeChange(worse) : missed && `${sloName(missed)} is missed`;
+    const hasFailed = whyFailed !== undefined;
     const open = [
       ...ofSlos,
       ...(isComplete && comparison && !isRegression ? this.#wantOfComparison(comparison, counts) : []),
@@ -167,7 +174,9 @@ export class ScenarioTrack implements Track {
     const wants: Want[] = [
       ...planned,
       ...(lacksValidRuns ? [{ ...this.#pairs('minimum', 2 * unknown), before: 0 }] : []),
-      ...[...failures, ...(hasFailed ? [] : events)].flatMap((failure) => this.#wantOfFailure(failure, counts)),
+      ...[...failures, ...(hasFailed ? [] : events)].flatMap((failure) =>
+        asking(failure.text, this.#wantOfFailure(failure, counts)),
+      ),
       ...(hasFailed ? [] : open),
     ];
     const missingRuns = (): number => {
@@ -184,7 +193,7 @@ export class ScenarioTrack implements Track {
     // The comparison itself reports one that is undecided. One that came with a violation is the same incident.
     const violated = failures.flatMap(({ violation, run }) => (violation ? run : []));
     const flaky = events.filter(({ status, run }) => status === 'flaky' && !violated.includes(run));
-    return { wants: forBuilds(wants), hasFailed, missingRuns, failures: [...failures, ...flaky] };
+    return { wants: forBuilds(wants), hasFailed, whyFailed, missingRuns, failures: [...failures, ...flaky] };
   }
 
   #shareLogs(): void {
@@ -252,7 +261,7 @@ export class ScenarioTrack implements Track {
     const model = open.run === undefined ? undefined : { run: open.run, isExact: false };
     const isFinding = open.priority !== 'measurement';
     const runs = Math.min(isFinding ? 2 * pairs + 1 : runsNeeded, pairs + STEP);
-    return [this.#pairs(open.priority, runs, { model, p: open.p })];
+    return [this.#pairs(open.priority, runs, { model, p: open.p, question: open.question })];
   }
 
   /** A fraction of a few runs or recoveries can still rise. */
@@ -273,6 +282,10 @@ export class ScenarioTrack implements Track {
     return [{ priority: 'measurement', before: 0, after, p: 0, model: run > 0 ? { run, isExact: false } : undefined }];
   }
 }
+
+const asking = (question: string, wants: readonly Want[]): Want[] => wants.map((want) => ({ ...want, question }));
+
+const sloName = ({ metric }: SloOverRuns): string => `the SLO on ${metric}`;
 
 /** More runs do not help if most recoveries are measured too coarsely. */
 function furtherRuns({ recoveries, count = 0 }: SloOverRuns): number {

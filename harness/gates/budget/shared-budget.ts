@@ -2,8 +2,9 @@
 import { Host } from '../runner/host.ts';
 import { Wakeup } from '../runner/wakeup.ts';
 import { type Spent, spend } from './budget.ts';
+import { type GateStatus, gateStatus } from './gate-status.ts';
 import { SharedEvidence } from './shared-evidence.ts';
-import type { Track } from './track.ts';
+import type { Track, Want } from './track.ts';
 
 export interface TimeLimit {
   readonly ms: number;
@@ -27,22 +28,31 @@ export class SharedBudget {
   readonly limit: TimeLimit | undefined;
   readonly evidence = new SharedEvidence();
   readonly #cutOff = new AbortController();
-  readonly #tracks: Track[] = [];
+  readonly #scenarioOf = new Map<Track, string>();
   readonly #absent: Set<string>;
   readonly #spent: Promise<Spent>;
   #begin = (): void => undefined;
 
   /** No run starts until each of the scenarios has joined or left. */
-  constructor(scenarios: readonly string[], signal: AbortSignal, limit?: TimeLimit) {
+  constructor(
+    scenarios: readonly string[],
+    signal: AbortSignal,
+    limit?: TimeLimit,
+    onStatus?: (status: GateStatus) => void,
+  ) {
     this.#absent = new Set(scenarios);
     this.limit = limit;
     const reserveMs = () =>
       RESERVE_MS.all + RESERVE_MS.scenario * scenarios.length + RESERVE_MS.page * this.host.unreported;
     const deadline = limit && (() => limit.startMs + limit.ms - Math.min(MAX_RESERVE * limit.ms, reserveMs()));
     const clock = { now: () => performance.now(), nextEvent: () => this.wakeup.next() };
+    const startMs = limit?.startMs ?? clock.now();
+    const onWait = (served: ReadonlyMap<Track, Want>): void =>
+      onStatus?.(gateStatus(this.#scenarioOf, served, clock.now() - startMs, limit?.ms));
+    const cutOff = (): void => this.#cutOff.abort();
     this.#spent = new Promise<void>((resolve) => {
       this.#begin = resolve;
-    }).then(() => spend(this.#tracks, { clock, deadline, signal, cutOff: () => this.#cutOff.abort() }));
+    }).then(() => spend([...this.#scenarioOf.keys()], { clock, deadline, signal, cutOff, onWait }));
   }
 
   /** Aborted at the time limit. */
@@ -52,7 +62,7 @@ export class SharedBudget {
 
   /** Resolves when the runs of all scenarios have ended, to why a track that is undecided got no more of them. */
   async join(scenario: string, tracks: readonly Track[]): Promise<string | undefined> {
-    this.#tracks.push(...tracks);
+    for (const track of tracks) this.#scenarioOf.set(track, scenario);
     this.leave(scenario);
     const { endedBy, neededMs } = await this.#spent;
     if (endedBy !== 'time' || this.limit === undefined)

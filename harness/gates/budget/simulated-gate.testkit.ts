@@ -121,6 +121,9 @@ export async function simulateGate(
     };
     const runs: TrackRuns = {
       started,
+      get finished() {
+        return { before: sides.before?.runs.length ?? 0, after: after.runs.length };
+      },
       isClosed: false,
       get isBusy() {
         return running.some((each) => each.name === name);
@@ -155,9 +158,10 @@ export async function simulateGate(
   const results = tracks.map(({ name, track, durations, sides: { before, after } }) => {
     track.conclude(endedBy === 'nothing' ? undefined : endedBy, durations.isOverdue);
     const summary = after.interimSummary();
-    const comparison = before && compareRuns(before.interimSummary(), summary);
+    const baseline = before?.interimSummary();
+    const comparison = baseline && compareRuns(baseline, summary);
     const exitCode = worstExit([exitCodeOfRuns(summary), comparison && exitCodeOf(comparison)]);
-    return { name, exitCode, summary, comparison, oldRuns: before?.runs.length ?? 0 };
+    return { name, exitCode, summary, baseline, comparison, oldRuns: before?.runs.length ?? 0 };
   });
   const isFlaky = results.some(({ summary }) => summary.gate?.failures?.some(({ status }) => status === 'flaky'));
   return {

@@ -12,7 +12,10 @@ import type { Counts, Job, Model, TrackRuns, Want } from './track.ts';
 type StoredArm = Arm & Required<Pick<Arm, 'directoryOf'>>;
 
 export interface TrackExperiment<A extends StoredArm, Result>
-  extends Pick<Experiment<A, Result>, 'measure' | 'isConclusive' | 'onDiscard' | 'parallel' | 'output' | 'log'> {
+  extends Pick<
+    Experiment<A, Result>,
+    'measure' | 'isConclusive' | 'onDiscard' | 'parallel' | 'output' | 'log' | 'logDetail'
+  > {
   readonly arms: { readonly before?: A | undefined; readonly after: A };
   readonly budget: SharedBudget;
   readonly signal: AbortSignal;

@@ -16,6 +16,8 @@ export interface Want extends Counts {
   /** Of findings, the one with the lowest p-value comes first. */
   readonly p?: number | undefined;
   readonly model?: Model | undefined;
+  /** What these runs are to decide, in the user's words. */
+  readonly question?: string | undefined;
 }
 
 /** The next run of one build, or of both side by side. */
@@ -27,6 +29,7 @@ export interface Job {
 /** Executes the runs of a track. */
 export interface TrackRuns {
   readonly started: Counts;
+  readonly finished: Counts;
   readonly isBusy: boolean;
   /** An error has ended it. */
   readonly isClosed: boolean;
@@ -42,6 +45,8 @@ export interface Track {
   wants(): readonly Want[];
   /** Its result fails the gate, whatever further runs show. */
   hasFailed(): boolean;
+  /** Why it has failed, unless that is a violation. */
+  whyFailed(): string | undefined;
   /** An estimate of the further runs that a result other than `unknown` takes. */
   missingRuns(): number;
 }

@@ -3,9 +3,11 @@ import { outcomeJunit } from '../../../reports/junit.ts';
 import { logsOf, randomWord } from '../../facts/logs/logs.testkit.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { parseSuite } from '../suite/file/read-suite.ts';
-import { suiteJson, suiteMarkdown } from '../suite/output/suite-files.ts';
+import { suiteJson } from '../suite/output/suite-files.ts';
 import { suitePage } from '../suite/output/suite-page.ts';
 import { summarizeSuite } from '../suite/output/suite-summary.ts';
+import { screenMarkdown } from '../suite/screen/markdown.ts';
+import { screenOf } from '../suite/screen/screen.ts';
 import { compareRuns, exitCodeOf } from './comparison.ts';
 import { conclusion } from './comparison-text.ts';
 import { eventFindings } from './event-findings.ts';
@@ -161,13 +163,17 @@ it('quotes errors and warnings as text in every format', () => {
   const plain = summarizeSeries({ ...series.runs, mode: 'comparison' });
   for (const head of ['ERROR bad', 'WARN odd']) {
     for (const markup of [
-      suitePage(suite, () => ({ wide: '<svg></svg>', narrow: '<svg></svg>' })),
+      suitePage(suite, screenOf(result, suite), () => ({ wide: '<svg></svg>', narrow: '<svg></svg>' })),
       outcomeJunit(outcomeOf(series)),
     ]) {
       expect(markup).toContain(`${head} &lt;img`);
       expect(markup).not.toContain('<img');
     }
-    for (const markdown of [suiteMarkdown(suite), seriesMarkdown(series), seriesMarkdown(plain)]) {
+    for (const markdown of [
+      ...(head === 'ERROR bad' ? [screenMarkdown(screenOf(result, suite))] : []),
+      seriesMarkdown(series),
+      seriesMarkdown(plain),
+    ]) {
       expect(markdown).toContain(`\`\` ${head} ${line} \`\``);
       expect(markdown.replace(/`.*`/g, '')).not.toMatch(/<img|@d/);
     }

@@ -12,6 +12,8 @@ export interface OpenFinding {
   readonly p: number;
   /** The number of a new run that showed it, unless any plan would. */
   readonly run?: number | undefined;
+  /** Names the metrics or the event, if it is about certain ones. */
+  readonly question?: string | undefined;
 }
 
 export type OpenFailure = JudgedFailure & { readonly priority: Priority | undefined };

@@ -188,6 +188,13 @@ export function amountText(row: ComparedRow, amount: number): string {
   return amount === 0 ? '0' : `${sign}${formatMetric(row.figure.name, Math.abs(amount))}`;
 }
 
+/** Returns `+40 %; 95 % CI +31 % to +49 %`, or nothing if the row has no relative change. */
+export function changeText(row: ComparedRow): string {
+  if (row.totals !== undefined || row.figure.isFrequency || !isRelative(row) || !Number.isFinite(row.after)) return '';
+  const ends = row.interval?.every(Number.isFinite) ? row.interval.map((end) => amountText(row, end)) : [];
+  return amountText(row, row.after - row.before) + (ends.length === 0 ? '' : `; 95 % CI ${ends.join(' to ')}`);
+}
+
 /** Formats as `convergence max +67 %`, or `failure detection p50 from 800 ms to > 12 s`. */
 export function describeChange(row: ComparedRow): string {
   if (row.totals !== undefined) return `${row.figure.doc} ${medianText(row, 1)} (was ${medianText(row, 0)})`;

@@ -158,7 +158,7 @@ export function compareRuns(
     ...judged.flatMap((each) => openFinding(each, selected, after)),
     // A run without a result is replaced first, but a build that never gives one must not take all the time.
     ...(tooFew && pairs < RUNS.toDismiss ? [{ priority: 'minimum' as const, p: 0 }] : []),
-    ...(tooFew || doubled.length > 0 ? [{ priority: 'measurement' as const, p: 0 }] : []),
+    ...(tooFew || doubled.length > 0 ? [{ priority: 'measurement' as const, p: 0, question: doubled[0]?.title }] : []),
     ...(hidden.isSuspected || ofEvents.isSuspected || (due.length > 0 && pairs < RUNS.clusters)
       ? [{ priority: 'finding' as const, p: 0 }]
       : []),
@@ -198,7 +198,7 @@ function openFinding(
   const isOfSomeRuns = signal.shape !== undefined || (signal.test === 'count' && row.before === 0);
   const index = isOfSomeRuns ? signal.after.findLastIndex((run) => run.some(({ value }) => value > 0)) : -1;
   const run = selected.after[index];
-  return { priority, p: roughP, run: run && runs.indexOf(run) + 1 };
+  return { priority, p: roughP, run: run && runs.indexOf(run) + 1, question: row.figure.doc };
 }
 
 function newFailure({ signal, failure }: Judged, selected: SelectedRuns, { runs }: ComparedSummary): OpenFailure[] {

@@ -103,7 +103,7 @@ const describeAll = (events: ComparedEvents): Described[] => [
 ];
 
 function findingOf({ title, text, evidence, status }: Described, isAccepted = false): Finding {
-  const common = { evidence, effects: [], runs: [] };
+  const common = { event: title, evidence, effects: [], runs: [] };
   if (status === 'unclear') return { ...common, harm: 'evidence', status: 'allowed', text: `undecided: ${text}` };
   if (status !== 'worse') return { ...common, harm: 'note', status: 'allowed', text };
   if (isAccepted) return { ...common, harm: 'slo', status: 'allowed', text: `accepted regression: ${text}` };

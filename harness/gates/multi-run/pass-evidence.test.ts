@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Summary } from '../../slo/summary.ts';
 import { suitePage } from '../suite/output/suite-page.ts';
 import { summarizeSuite } from '../suite/output/suite-summary.ts';
+import { screenOf } from '../suite/screen/screen.ts';
 import { compareRuns, exitCodeOf } from './comparison.ts';
 import { conclusion } from './comparison-text.ts';
 import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
@@ -142,7 +143,10 @@ it("opens a test's page with a chart of each regression, and says what overloade
     { ...timed(1000), ...overloaded(i === 0) },
     { ...never, ...overloaded(i === 1) },
   ]);
-  const page = suitePage(suite, () => ({ wide: '<svg></svg>', narrow: '<svg></svg>' }));
+  const page = suitePage(suite, screenOf({ dir: '', seed: '1', scenarios: [], exitCode: 3 }, suite), () => ({
+    wide: '<svg></svg>',
+    narrow: '<svg></svg>',
+  }));
   expect(page).toMatch(/Regressions in crash.*"crash-regression-0".*"crash-regression-1".*id="scenario-crash"/s);
   expect(page).toContain('1 run excluded from pooled latency and bandwidth, but not from the comparison');
   expect(page).toContain('all runs are compared; 1 run before and 1 after ran on an overloaded machine');

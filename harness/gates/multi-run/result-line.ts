@@ -12,7 +12,15 @@ import { plural } from '../../util/format.ts';
 import { isEventRow } from './compare-events.ts';
 import { exitCodeOf } from './comparison.ts';
 import type { ComparedRuns } from './comparison-result.ts';
-import { conclusion, describeChange, farWorseText, medianText, NO_REGRESSION, passTextOf } from './comparison-text.ts';
+import {
+  changeText,
+  conclusion,
+  describeChange,
+  farWorseText,
+  medianText,
+  NO_REGRESSION,
+  passTextOf,
+} from './comparison-text.ts';
 import { eventFindings } from './event-findings.ts';
 
 /** The maximum number of metrics in the result line. The table lists all. */
@@ -77,6 +85,8 @@ function regressionFindings({ rows }: ComparedRuns, areAccepted = false): Findin
     .map((row) => ({
       harm: harmOfMetric(row.figure.name),
       property: row.figure.property,
+      metric: row.figure.name,
+      change: changeText(row),
       status: areAccepted ? 'allowed' : 'missed',
       text: `${areAccepted ? 'accepted ' : ''}regression: ${row.figure.doc} from ${medianText(row, 0)} to ${medianText(row, 1)}`,
       brief: areAccepted ? undefined : [row.figure.doc, describeChange(row)],

@@ -71,6 +71,8 @@ export interface Experiment<A extends Arm, Result> {
   /** Receives a run's error, and the experiment goes on. If unset, any error ends it. */
   onError?(error: unknown, arm: A): void;
   log(line: string): void;
+  /** Receives the progress of single runs. Defaults to `log`. */
+  readonly logDetail?: ((line: string) => void) | undefined;
 }
 
 /** An experiment that stores no runs needs no `measure` if its executor gives the results. */
@@ -108,12 +110,6 @@ type Measured<A, Result> = Attempt & Evidence & { readonly arm: A; readonly resu
 
 const range = (first: number, last: number): number[] =>
   Array.from({ length: last - first + 1 }, (_, index) => first + index);
-
-const targetOf = ({ target, isControl = false }: Arm, run: number): RunTarget => ({
-  ...target,
-  isRepetition: isControl || run > 1,
-  isInSeries: true,
-});
 
 export class Runner<A extends Arm, Result> {
   hasRuns = false;
@@ -203,6 +199,10 @@ export class Runner<A extends Arm, Result> {
     } satisfies Partial<Schedule<A, Measured<A, Result>>>;
   }
 
+  #targetOf({ target, isControl = false }: Arm, run: number): RunTarget {
+    return { ...target, isRepetition: isControl || run > 1, isInGate: this.#cutOff !== undefined, isInSeries: true };
+  }
+
   isStored(arm: A, run: number): boolean {
     return this.#reused.get(arm)?.has(run) === true;
   }
@@ -215,7 +215,7 @@ export class Runner<A extends Arm, Result> {
     // The verdict names its directory, so it is written again with the report. The plan is not that of its new number.
     for (const file of [FILES.verdict, MARKERS.finished]) removeFile(join(target, file));
     this.#unreported.delete(source);
-    this.#unreported.set(target, targetOf(arm, to));
+    this.#unreported.set(target, this.#targetOf(arm, to));
   }
 
   async writeReports(): Promise<void> {
@@ -242,7 +242,7 @@ export class Runner<A extends Arm, Result> {
     });
     this.#discarded.push(path);
     this.#unreported.delete(directory);
-    if (measured !== undefined && lacksReport(path)) this.#unreported.set(path, targetOf(arm, run));
+    if (measured !== undefined && lacksReport(path)) this.#unreported.set(path, this.#targetOf(arm, run));
     this.#experiment.onDiscard?.(record, arm);
   }
 
@@ -276,10 +276,10 @@ export class Runner<A extends Arm, Result> {
       log(`note: no digest for ${withoutDigest} of them, so the build was matched only by version and file times`);
     for (const arm of arms) this.#reused.set(arm, new Map());
     for (const { arm, run, directory, result } of reusable) {
-      if (result !== undefined && lacksReport(directory)) this.#unreported.set(directory, targetOf(arm, run));
+      if (result !== undefined && lacksReport(directory)) this.#unreported.set(directory, this.#targetOf(arm, run));
       const outcome =
         result === undefined
-          ? await this.#measure(await completeStoredRun(targetOf(arm, run), directory), arm, run)
+          ? await this.#measure(await completeStoredRun(this.#targetOf(arm, run), directory), arm, run)
           : { result };
       this.#reused.get(arm)?.set(run, this.#classify(outcome, arm));
     }
@@ -290,13 +290,13 @@ export class Runner<A extends Arm, Result> {
     const { executor, observer, lastStartMs = Number.POSITIVE_INFINITY } = this.#experiment;
     this.#isPastLastStart ||= performance.now() > lastStartMs;
     if (this.#isPastLastStart) return undefined;
-    const target = targetOf(arm, run);
+    const target = this.#targetOf(arm, run);
     const directory = arm.directoryOf?.(run);
     const watcher = target.cluster === 'sim' ? undefined : this.#host.admission.watch();
     if (directory !== undefined) this.#unreported.delete(directory);
     try {
       const plan = await arm.planOf(run);
-      const log = (text: string): void => this.#experiment.log(`run ${run}: ${text}`);
+      const log = (text: string): void => (this.#experiment.logDetail ?? this.#experiment.log)(`run ${run}: ${text}`);
       const progress = plan.steps && stepProgress(plan, log);
       const onLine: HistorySink = (line) => {
         watcher?.line(line);
@@ -347,7 +347,7 @@ export class Runner<A extends Arm, Result> {
     );
     if (verdict === undefined || context === undefined) return undefined;
     if (directory !== undefined && lacksReport(directory)) {
-      this.#unreported.set(directory, targetOf(arm, run));
+      this.#unreported.set(directory, this.#targetOf(arm, run));
       this.#host.unreported++;
     }
     return this.#measure({ plan: options.plan, verdict, context }, arm, run);

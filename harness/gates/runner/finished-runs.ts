@@ -97,7 +97,7 @@ export function hasHistoryOf(arm: Arm, plan: Plan, directory: string): boolean {
 
 /** Checks a stored history against the target's SLOs, and writes the run's report if it is missing or outdated. */
 export async function completeStoredRun(
-  { subject, slo, isRepetition }: RunTarget,
+  { subject, slo, isRepetition, isInGate }: RunTarget,
   directory: string,
 ): Promise<CheckedRun> {
   if (textIn(directory, FILES.slo) !== slo?.text.replaceAll('\r\n', '\n')) {
@@ -108,6 +108,7 @@ export async function completeStoredRun(
   const { plan, verdict } = await recheckStoredRun(directory, {
     subject,
     isRepetition,
+    isInGate,
     isInSeries: true,
     partial: false,
     slo: undefined,

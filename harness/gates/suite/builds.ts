@@ -21,7 +21,8 @@ import { type LocatedSide, locateSide } from './baseline/locate-side.ts';
 import type { Revision } from './baseline/prepare-checkout.ts';
 import type { Scenario, Suite, SuiteResult } from './suite.ts';
 
-export interface Builds extends Pick<SuiteResult, 'revision' | 'against' | 'notCompared' | 'untestedChanges'> {
+export interface Builds
+  extends Pick<SuiteResult, 'revision' | 'against' | 'notCompared' | 'untestedChanges' | 'changedFiles'> {
   baselineOf?(scenario: Scenario): GateFlags['against'];
   /** The old side's abbreviated commit, or the value of `--against` if that is no revision. */
   readonly oldName?: string | undefined;
@@ -144,6 +145,7 @@ async function compareBuilds(
   return {
     against: isSame ? `${label}, the same build` : label,
     ...(isSame && old.sources.changed.length > 0 && { untestedChanges: old.sources.changed }),
+    changedFiles: old.sources.changed,
     baselineOf: ({ name }) => old.sides.get(name) as LocatedSide,
   };
 }

@@ -48,6 +48,7 @@ const PART = z.object({
   against: optionalText,
   notCompared: optionalText,
   untestedChanges: z.array(z.string()).optional(),
+  changedFiles: z.array(z.string()).optional(),
   inputs: z.record(z.string(), z.unknown()),
   scenarios: z.array(
     z.object({
@@ -146,6 +147,7 @@ export function combineSuite(
     against: all('against')[0],
     notCompared: all('notCompared')[0],
     untestedChanges: current.every((part) => part.untestedChanges) ? current[0]?.untestedChanges : undefined,
+    changedFiles: current[0]?.changedFiles,
     scenarios,
     exitCode: exitCodeOfScenarios(scenarios),
   };

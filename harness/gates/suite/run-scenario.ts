@@ -27,7 +27,7 @@ export interface RunPosition {
 }
 
 export interface ScenarioContext
-  extends Pick<Gate, 'dir' | 'budget' | 'signal' | 'parallel' | 'allowRegression' | 'log'>,
+  extends Pick<Gate, 'dir' | 'budget' | 'signal' | 'parallel' | 'allowRegression' | 'log' | 'logDetail'>,
     Pick<SuiteResult, 'notCompared'> {
   readonly failOnFlaky?: boolean | undefined;
   /** The value of `--runs`. */

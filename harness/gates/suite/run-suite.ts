@@ -11,6 +11,7 @@ import { StepError } from '../../plan/steps/requested-steps.ts';
 import { UNKNOWN_RUNS } from '../../slo/slo-file.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { mask } from '../../util/mask.ts';
+import type { GateStatus } from '../budget/gate-status.ts';
 import { SharedBudget, type TimeLimit } from '../budget/shared-budget.ts';
 import { inDirectoryOf, resumedSeed } from '../runner/resumable-directory.ts';
 import type { Builds } from './builds.ts';
@@ -24,7 +25,10 @@ import { runUpgrade } from './upgrade/run-upgrade.ts';
 
 export interface SuiteOptions
   extends Pick<ScenarioFlags, 'runs' | 'maxRuns' | 'timeLimit'>,
-    Pick<ScenarioContext, 'parallel' | 'allowRegression' | 'failOnFlaky' | 'log' | 'onRun' | 'progressOf'> {
+    Pick<
+      ScenarioContext,
+      'parallel' | 'allowRegression' | 'failOnFlaky' | 'log' | 'logDetail' | 'onRun' | 'progressOf'
+    > {
   /** Overrides the file's. */
   readonly seed?: string | undefined;
   readonly out?: string | undefined;
@@ -35,7 +39,10 @@ export interface SuiteOptions
   readonly builds?: Builds;
   /** Changes a scenario's plans, or its number of runs, before they run. */
   adjust?(planned: PlannedScenario): PlannedScenario;
-  onPlanned?(scenarios: readonly PlannedScenario[]): void;
+  /** `all` also counts the upgrades. */
+  onPlanned?(scenarios: readonly PlannedScenario[], suite: { readonly all: number; readonly seed: string }): void;
+  /** Called several times a second while runs are under way. */
+  readonly onStatus?: ((status: GateStatus) => void) | undefined;
   /** Returns the scenarios to run after those so far. */
   moreScenarios?(outcomes: readonly Outcome[]): Suite['scenarios'];
 }
@@ -49,7 +56,7 @@ export const exitCodeOfScenarios = (outcomes: readonly Outcome[]): number =>
  * Rejects with a UserError if a scenario cannot be planned. One whose cluster does not start leaves the others running.
  */
 export async function runSuite(suite: Suite, options: SuiteOptions): Promise<SuiteResult> {
-  const { out, builds: { revision, against, notCompared, untestedChanges } = {} } = options;
+  const { out, builds: { revision, against, notCompared, untestedChanges, changedFiles } = {} } = options;
   const seed = options.seed ?? commonSeed(suite) ?? resumedSeed(out) ?? generateSeed();
   const limit = options.timeLimit === undefined ? undefined : { ms: options.timeLimit, startMs: performance.now() };
   const planned = await planAll(suite, seed, options);
@@ -65,13 +72,16 @@ export async function runSuite(suite: Suite, options: SuiteOptions): Promise<Sui
   return inDirectoryOf(out, setup, async ({ path: dir, seal }) => {
     const scenarios: Outcome[] = [];
     for (let next = planned; next.length > 0; ) {
-      options.onPlanned?.(next.filter((each) => 'runs' in each));
+      options.onPlanned?.(
+        next.filter((each) => 'runs' in each),
+        { all: next.length, seed },
+      );
       scenarios.push(...(await runAll(next, dir, options, limit)));
       next = await planAll({ ...suite, scenarios: options.moreScenarios?.(scenarios) ?? [] }, seed, options);
     }
     const exitCode = exitCodeOfScenarios(scenarios);
     if (exitCode !== EXIT.interrupted && !scenarios.some((each) => 'error' in each)) seal();
-    return { dir, seed, revision, against, notCompared, untestedChanges, scenarios, exitCode };
+    return { dir, seed, revision, against, notCompared, untestedChanges, changedFiles, scenarios, exitCode };
   });
 }
 
@@ -131,12 +141,14 @@ async function runAll(
     planned.map(({ scenario }) => scenario.name),
     signal,
     limit,
+    options.onStatus,
   );
   const contextOf = ({ scenario: { name }, parallel }: Planned): ScenarioContext => ({
     ...options,
     ...{ notCompared, budget, signal, dir: join(out, name), parallel: options.parallel ?? parallel },
     namedRuns: options.runs,
     log: (line) => options.log(`${name}: ${line}`),
+    logDetail: (line) => (options.logDetail ?? options.log)(`${name}: ${line}`),
   });
   const asOutcome = (name: string, error: unknown): Outcome => {
     if (error instanceof InterruptedError || (error instanceof StartError && interrupt.wasInterrupted()))

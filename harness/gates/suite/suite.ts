@@ -89,6 +89,12 @@ export interface SuiteResult {
   readonly notCompared?: string | undefined;
   /** The tracked files that differ between the revisions, if both sides ran the same build all the same. */
   readonly untestedChanges?: readonly string[] | undefined;
+  /** The tracked files that differ between the revisions. */
+  readonly changedFiles?: readonly string[] | undefined;
+  /** Set if the scenarios ran for another command than `test`. Its own result then heads the page. */
+  readonly ranFor?: { readonly exitCode: number; readonly reason: string; readonly notes: readonly string[] };
+  /** The scenarios of the file that were not selected. */
+  readonly omitted?: readonly string[] | undefined;
   readonly timeLimitMs?: number | undefined;
   /** What a command that repeats a scenario needs, apart from its name and seed. */
   readonly flags?: Readonly<Record<string, string | number | boolean | undefined>> | undefined;

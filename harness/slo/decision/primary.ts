@@ -36,7 +36,7 @@ export interface PrimaryResult {
   readonly doubling: Doubling;
   /** The scenario is about this metric, and passes only if a doubling is excluded. */
   readonly isOwn: boolean;
-  /** The typical values. */
+  /** The typical values, as the comparison's row has them. */
   readonly before?: number;
   readonly after?: number;
   /** The upper bound of the typical value's change: as an amount, and unless the value is negligible as a ratio. */
@@ -49,6 +49,8 @@ export interface PrimaryResult {
   readonly runsNeeded?: number;
 }
 
+export const primaryTitle = (metric: string): string => TITLES[metric] ?? specOfName(metric)?.title ?? metric;
+
 export const mayHaveDoubled = ({ doubling }: PrimaryResult): boolean => doubling === 'open' || doubling === 'likely';
 
 /** An estimate from a few runs is too rough for more than this factor. */
@@ -56,7 +58,7 @@ const MAX_GROWTH = 4;
 
 /** `views` are the judged signals of the metric: its typical value first. */
 export function primaryResult(metric: string, isOwn: boolean, views: readonly Judged[]): PrimaryResult {
-  const named = { metric, title: TITLES[metric] ?? specOfName(metric)?.title ?? metric, isOwn };
+  const named = { metric, title: primaryTitle(metric), isOwn };
   const [typical, mean] = ['typical', 'mean'].map((test) => views.find(({ signal }) => signal.test === test));
   if (typical?.shift === undefined || mean?.shift === undefined || typical.signal.isPartial)
     return { ...named, doubling: 'untested' };
@@ -75,8 +77,8 @@ export function primaryResult(metric: string, isOwn: boolean, views: readonly Ju
   return {
     ...named,
     doubling: isExcluded ? (shift.base < negligible ? 'negligible' : 'excluded') : isLikely ? 'likely' : 'open',
-    before: shift.base,
-    after: shift.base + shift.bound(0.5),
+    before: row.before,
+    after: row.after,
     ...(runs >= RUNS.toPass && {
       atMostMore,
       ...(shift.base >= negligible && { atMost: 1 + atMostMore / shift.base }),

@@ -20,11 +20,17 @@ test('a flaky violation passes, and is reported with its run and a command that 
   expect(failuresIn('out')).toMatchObject([
     { status: 'flaky', run: 6, before: { count: 0, runs: 7 }, after: { count: 1, runs: 7 } },
   ]);
-  expect(stderr).toContain('only, after, run 6: invalid (delivery)');
+  expect(stderr).toMatch(/^ *\d+:\d\d {2}only: .*duplicated.* in run 6$/m);
   expect(existsSync(stdout.match(/out\/only\/after\/run-0*6\/report\.html/)?.[0] ?? '')).toBe(true);
   expect(stdout.replace(/ \\\n +/g, ' ')).toMatch(
     /go on .* test only --against HEAD --runs 21 --time-limit 30m --seed 1\n/,
   );
+  const pageOf = (run: number): string => readFileSync(`out/only/after/run-${run}/report.html`, 'utf8');
+  expect(pageOf(6)).toMatch(/INVALID.*scenario only, after, run 6 .*for this run alone/s);
+  const [, command = ''] = /<pre><code>.* (check \S+ --write)<\/code>/.exec(pageOf(2)) ?? [];
+  expect([pageOf(2).length < 5000, existsSync('out/only/after/run-2/report.json')]).toEqual([true, false]);
+  expect((await hearsay(...command.split(' '))).code).toBe(0);
+  expect([pageOf(2).includes('id="latency"'), existsSync('out/only/after/run-2/report.json')]).toEqual([true, true]);
   const checked = await hearsay('check', 'out/only/after');
   expect([checked.code, lastLine(checked.stdout)]).toEqual([0, expect.stringContaining('1 flaky failure')]);
 });

@@ -15,9 +15,10 @@ import { xmlError } from '../../../reports/well-formed.testkit.ts';
 import { showSuite } from '../../cli/common/show-suite.ts';
 import { runsPage } from '../../gates/multi-run/page.ts';
 import { outcomeOf, seriesMarkdown, summarizeSeries } from '../../gates/multi-run/series-summary.ts';
-import { suiteMarkdown } from '../../gates/suite/output/suite-files.ts';
 import { suitePage } from '../../gates/suite/output/suite-page.ts';
 import { summarizeSuite, WARNING_LEGEND } from '../../gates/suite/output/suite-summary.ts';
+import { screenMarkdown } from '../../gates/suite/screen/markdown.ts';
+import { screenOf } from '../../gates/suite/screen/screen.ts';
 import { uncheckedName } from '../../model/properties/catalogue.ts';
 import { explainingViolation } from '../../model/results/harm.ts';
 import type { Bounds } from '../../model/results/measurements.ts';
@@ -127,11 +128,12 @@ function ofSuite(summaries: Record<string, Summary>): Surfaces {
   const stream = { isTTY: false, write: (text: string) => (terminal += text) };
   showSuite(suite, {}, { stdout: stream, stderr: stream, environment: {} });
   const summary = summarizeSuite(suite);
+  const screen = screenOf(suite, summary);
   const outcomes = summary.rows.map(({ outcome }) => outcome);
   return {
     terminal,
-    page: suitePage(summary, stubRenderer),
-    markdown: suiteMarkdown(summary),
+    page: suitePage(summary, screen, stubRenderer),
+    markdown: screenMarkdown(screen),
     junit: suiteJunit(outcomes, {}),
   };
 }
@@ -147,7 +149,6 @@ const textsOf = ({ terminal, page, markdown }: Surfaces): string[] =>
 describe.each<[string, (run: RunVerdict) => Surfaces]>([
   ['a run', ofRun],
   ['a series', (run) => ofSeries(summaryOf(run))],
-  ['a suite', (run) => ofSuite({ crash: summaryOf(run) })],
 ])('the findings of %s', (_, render) => {
   test('are lost data, a hung member with its symptoms, and then SLOs', () => {
     const properties = [violated('convergence', 'n1 lacks n2.'), violated('service'), hung(), violated('lost-writes')];
@@ -221,19 +222,34 @@ describe('a suite', () => {
   const lossy = summaryOf(verdictOf([EXCUSED_LOSS]));
   const slow = summaryOf(verdictOf([], [missed('write_outage_ms', '< 1s')]));
 
-  test('lists the lost writes of a scenario that passed before the failures of others', () => {
-    const surfaces = ofSuite({ slow, hang: summaryOf(verdictOf([hung()])), lossy });
-    expectTitles(surfaces, [/^lossy: .*writes were lost/, /^hang: .*respond/, /^slow: Write outage/]);
+  test('lists what fails it by harm, and then the lost writes that it accepts', () => {
+    for (const text of textsOf(ofSuite({ slow, hang: summaryOf(verdictOf([hung()])), lossy })))
+      expect(text).toMatch(/hang: .*respond.*slow: write outage.*Accepted.*lossy: .*writes were lost.*k1 is missing/);
   });
 
-  test('shows why it failed, even after five excused losses', () => {
-    const surfaces = ofSuite({ a: lossy, b: lossy, c: lossy, d: lossy, e: lossy, slow });
-    expectTitles(surfaces, [/^a:/, /^b:/, /^c:/, /^d:/, /^slow: Write outage/]);
+  test('has one item for a loss in five scenarios', () => {
+    for (const text of textsOf(ofSuite({ a: lossy, b: lossy, c: lossy, d: lossy, e: lossy, slow })))
+      expect(text).toMatch(/slow: write outage.*Accepted \S+ (\S+ )?a: .*lost.*; also in b, c, d and 1 more/);
+  });
+
+  test('has the symptoms of a violation under it', () => {
+    const run = verdictOf([violated('convergence', 'n1 lacks n2.'), hung()], [missed('unready_members')]);
+    for (const text of textsOf(ofSuite({ crash: summaryOf(run) })))
+      expect(text).toMatch(/n2 never responded.*the lock.*as a result, [^.]*why convergence.*as a result, members not/);
+  });
+
+  test("keeps a member's log and errors as text", () => {
+    const hostile = '<img src=x> ``` [a](b) \u001b[2J\u0000\r\n# heading end';
+    const { terminal, page, markdown } = ofSuite({ crash: summaryOf(verdictOf([hung(hostile, hostile)])) });
+    for (const control of ['\u001b', '\u0000', '\r']) expect(terminal + markdown).not.toContain(control);
+    for (const text of [terminal, fromMarkup(page), markdown]) expect(text).toContain('img src=x');
+    expect(page).not.toContain('<img src=x');
+    expect(markdown.replace(/\\.|(`+)(?!`).*?(?<!`)\1(?!`)/g, '')).not.toMatch(/<img|\[a\]|^\s*# heading/m);
   });
 
   test('explains the warning mark only if a scenario has it', () => {
-    for (const text of textsOf(ofSuite({ lossy, slow }))) expect(text).toContain(WARNING_LEGEND);
-    for (const text of textsOf(ofSuite({ slow }))) expect(text).not.toContain(WARNING_LEGEND);
+    expect(fromMarkup(ofSuite({ lossy, slow }).page)).toContain(WARNING_LEGEND);
+    expect(fromMarkup(ofSuite({ slow }).page)).not.toContain(WARNING_LEGEND);
   });
 });
 

@@ -280,6 +280,8 @@ const FORMATS = ['terminal', 'page', 'markdown', 'junit'];
 
 async function storedFigures(dir: string, scope: Scope, protocol: string): Promise<Figures> {
   const environment = { HEARSAY_PROTOCOLS: protocol.endsWith('.mjs') ? protocol : '' };
+  if (read(dir, 'report.html').includes('writes the whole report'))
+    await callCliWithEnv(environment, 'check', dir, '--write');
   const { code, stdout: markdown, stderr } = await callCliWithEnv(environment, 'check', dir, '--markdown');
   expect(code, stderr).toBeLessThanOrEqual(3);
   const terminal = stderr.replace(/^run \d+ of .*\n/gm, '');
@@ -298,19 +300,21 @@ async function storedFigures(dir: string, scope: Scope, protocol: string): Promi
   return figures;
 }
 
+/** The parts of a suite's page that are about all scenarios: its heading, its table of them, and its findings. */
+const overviewOf = (page: string): string =>
+  page
+    .match(/<header.*?(?=<div class="screen">)|<section id="scenarios">.*?<\/table>|<div id="findings">.*/gs)
+    ?.join('') ?? '';
+
 /** Adds what the suite's surfaces say about one scenario. */
-function addScenario(figures: Figures, name: string, { terminal, page, markdown, junit }: Surfaces): void {
+function addScenario(figures: Figures, name: string, { terminal, page, junit }: Surfaces): void {
   const part = (text: string, pattern: string): string => text.match(new RegExp(pattern, 'gs'))?.join('\n') ?? '';
-  const [header = ''] = page.split('</header>');
+  const header = overviewOf(page);
   figures.addSurfaces("the suite's ", {
     terminal: part(terminal, `\n[✗?!] ${name}: [A-Z][a-z -]+: [^ ]+ (?:[<>&\\\\]|measured|not measured).*?\n\n`),
     page:
       part(header, `<b>${name}: [A-Z][a-z -]+: [^ ]+ (?:[<>&\\\\]|measured|not measured).*?</li>`) +
       part(page, `<section id="scenario-${name}">.*?</section>`),
-    markdown: part(
-      markdown,
-      `<summary>${name}</summary>.*?</details>|\\*\\*${name}: [A-Z][a-z -]+: [^ ]+ (?:[<>&\\\\]|measured|not measured)[^\n]*\n[^\n]*`,
-    ),
     junit: part(junit, `<testsuite name="hearsay ${name} .*?</testsuite>`),
   });
   const cells = new Map(pageRows(header).flatMap(figuresOfRow));
@@ -334,16 +338,23 @@ test.each(Array.from({ length: seedCount(1, 4) }, (_, index) => index + 1))(
       const exported = "export default { ...Object.values(mutant)[0], name: 'tested' };";
       if (bug !== undefined) writeFileSync(protocol, `${await mutantScript(bug)}\n${exported}\n`);
     }
-    const { code, stdout, stderr } = await callCli('test', '--seed', String(seed), '--out', 'out', '--parallel', '1');
+    const { code, stdout, stderr } = await callCli(
+      'test',
+      '--seed',
+      String(seed),
+      '--out',
+      'out',
+      '--parallel',
+      '1',
+      '--verbose',
+    );
     expect(code, stderr).toBeLessThanOrEqual(3);
     const [page, markdown, junit] = [read('out', 'report.html'), read('out', 'summary.md'), read('out', 'junit.xml')];
     const surfaces = { terminal: stdout, page, markdown, junit };
     const suite = new Figures('suite');
-    const [header = '', table = ''] = [page.split('</header>')[0], markdown.split(/<details><summary>[a-z]/)[0]];
-    suite.addSurfaces('', { terminal: stdout, page: header, markdown: table });
-    suite.addOrder(surfaces);
+    suite.addSurfaces('', { terminal: stdout.split(/\n(?=[✓✗?!] \w+\n)/)[0] ?? '', page: overviewOf(page), markdown });
     suite.add('process', [['exit code', String(code)]]);
-    expect(suite.placesOf('scenario data valid runs')).toEqual(FORMATS.slice(0, 3));
+    expect(suite.placesOf('scenario data valid runs')).toEqual(FORMATS.slice(0, 2));
     const conflicts = suite.conflicts;
     for (const [name, { protocol }] of Object.entries(scenarios)) {
       const series = await storedFigures(join('out', name), 'series', protocol);

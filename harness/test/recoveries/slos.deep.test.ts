@@ -34,8 +34,9 @@ test('an SLO on recoveries is met with its confidence, also from the stored runs
   const { exitCode, stdout } = await testWith(REPEATED, 1000);
   expect([exitCode, stdout]).toEqual([
     0,
-    expect.stringMatching(/only: convergence +< 3 s in 90% +(\d+) of \1 .*\n.* 95 % confidence/),
+    expect.stringMatching(/only: convergence .* < 3 s in (\d+) of \1 \(CI ≥ \d+ %\)/),
   ]);
+  expect(readFileSync('out/report.html', 'utf8')).toMatch(/95.% confidence/);
   expect(readFileSync('out/report.html', 'utf8')).toContain('SLO: &lt; 3s in 90% of recoveries');
   vi.stubEnv('HEARSAY_PROTOCOLS', './new.mjs');
   onTestFinished(() => void vi.unstubAllEnvs());

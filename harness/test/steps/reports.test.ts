@@ -15,7 +15,7 @@ async function runSteps(name: string, steps: unknown, options = {}) {
   const [file, out] = [join(directory, `${name}.yaml`), join(directory, name)];
   const suite = { protocol: 'swim', cluster: 'sim', members: 3, runs: 1, ...options, scenarios: { one: { steps } } };
   writeFileSync(file, JSON.stringify(suite));
-  const { stdout } = await callCli('test', '--file', file, '--out', out, '--seed', '1');
+  const { stdout } = await callCli('test', '--file', file, '--out', out, '--seed', '1', '--verbose');
   const read = (path: string): string => readFileSync(join(out, path), 'utf8');
   const verdict: RunVerdict = JSON.parse(read('one/run-1/verdict.json'));
   return { text: stdout.replace(/\s+/g, ' '), read, verdict, out };
@@ -42,7 +42,8 @@ describe('a run that fails after many repetitions', () => {
   });
 
   test.each(['', 'one/', 'one/run-1/'])('has the steps in ./%s', (path) => {
-    for (const file of ['report.html', 'summary.md']) expect(run.read(path + file)).toContain('n2 ×160');
+    for (const file of path === '' ? ['report.html'] : ['report.html', 'summary.md'])
+      expect(run.read(path + file)).toContain('n2 ×160');
   });
 
   test('has a small page, with details only of the last repetitions', () => {

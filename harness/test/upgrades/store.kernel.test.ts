@@ -35,7 +35,7 @@ describe.skipIf(skipReason !== undefined)('an upgrade of a store', () => {
     release(FILES, { system: './adapter.mjs', upgradePaths, ...options });
     edit([...RENAMED_API, MOVED_FILE]);
     const { code, text } = await gate();
-    expect(text).toMatch(/After the full stop, n1, n2 and n3 \(new\) returned 0 of \d+ earlier writes/);
+    expect(text).toMatch(/after the full stop, n1, n2 and n3 \(new\) returned 0 of \d+ earlier writes/);
     expect(code).toBe(1);
   }
 

@@ -1,20 +1,22 @@
-/** The page of a suite. It opens with scenarios against results, then shows the regressions, and links to each scenario's own page. */
+/** The page of a suite. Below its screen come the distributions and the regressions, and links to each scenario's page. */
 
 import type { ChartRenderer } from '../../../../reports/chart.ts';
 import { ChartRegistry } from '../../../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../../../reports/document.ts';
 import { html, htmlTable, type Markup } from '../../../../reports/html.ts';
-import { brief, findingsAndNotes, navigation, resultHeader } from '../../../../reports/sections/overview.ts';
+import { brief, findingItem, navigation, noteList } from '../../../../reports/sections/overview.ts';
 import { stepsTable } from '../../../../reports/sections/steps.ts';
 import { bandwidthTable, latencyTable, mark, sloTable } from '../../../../reports/sections/summary-tables.ts';
 import { setupFacts } from '../../../../reports/summary/setup.ts';
+import { formatCommand } from '../../../app/execution/artifacts.ts';
 import { plural } from '../../../util/format.ts';
 import { htmlOtherChanges, htmlRows } from '../../multi-run/comparison-table.ts';
 import { setupChanges } from '../../multi-run/comparison-text.ts';
 import { regressionCharts } from '../../multi-run/metric-charts.ts';
 import { pooledText } from '../../multi-run/page.ts';
 import { recoveryCharts } from '../../multi-run/recovery-charts.ts';
-import { evidenceTables } from './evidence-tables.ts';
+import { ALL_FINDINGS, screenHeader } from '../screen/html.ts';
+import type { Screen } from '../screen/model.ts';
 import { findingsOf, notesOf, type ScenarioRow, type SuiteSummary, WARNING_LEGEND } from './suite-summary.ts';
 import { isDue, phaseTable } from './upgrade-summary.ts';
 
@@ -22,42 +24,44 @@ const idOf = ({ name }: ScenarioRow): string => `scenario-${name}`;
 const link = (row: ScenarioRow): Markup =>
   row.report || row.upgrade ? html`<a href="${row.report ?? `#${idOf(row)}`}">${row.name}</a>` : html`${row.name}`;
 
-export function suitePage(summary: SuiteSummary, draw: ChartRenderer): string {
+export function suitePage(summary: SuiteSummary, screen: Screen, draw: ChartRenderer): string {
   const charts = new ChartRegistry(draw);
-  const { result, facts, rows, heads, cellsOf } = summary;
+  const { result, rows, heads, cellsOf } = summary;
   const lines = rows.map((row) => {
     const badge = html`<span class="badge ${row.status === 'allowed' ? 'doubt' : row.status}">${row.word}</span>`;
     return { title: html`${mark(row.status)} ${link(row)}`, cells: [badge, ...cellsOf(row)] };
   });
-  const header = resultHeader(
-    result,
-    [...facts, `exit code ${result.exitCode}`],
-    [],
-    [
-      htmlTable({ title: 'scenario', columns: [{ text: 'result' }, ...heads], rows: lines }),
-      rows.some(({ status }) => status === 'allowed') && html`<p class="note">${mark('allowed')} ${WARNING_LEGEND}</p>`,
-      ...evidenceTables(rows).map(({ title, columns, rows }) =>
-        htmlTable({
-          title,
-          columns: [...columns, { text: '' }],
-          rows: rows.map(({ status = 'unknown', title, cells, details }) => ({
-            title: html`${mark(status)} ${title}`,
-            cells: [...cells, html`${details}`],
-          })),
-        }),
-      ),
-      findingsAndNotes(
-        findingsOf(summary),
-        notesOf(summary),
-        [],
-        ({ scenario, report, runReport }) =>
-          html`<p class="witness">${report && html`<a href="${report}">report</a> · `}${runReport && html`<a href="${runReport}#events">events and logs</a> · `}<code>${scenario.command}</code></p>`,
-      ),
-    ],
+  const legend =
+    rows.some(({ status }) => status === 'allowed') && html`<p class="note">${mark('allowed')} ${WARNING_LEGEND}</p>`;
+  const [findings, notes] = [findingsOf(summary), notesOf(summary)];
+  const all = findings.map((each) =>
+    findingItem(
+      each,
+      [],
+      html`<p class="witness">${each.report && html`<a href="${each.report}">report</a> · `}${each.runReport && html`<a href="${each.runReport}#events">events and logs</a> · `}<code>${each.scenario.command}</code></p>`,
+    ),
   );
-  const body = html`${navigation(rows.map((row) => [idOf(row), row.name]))}${header}
-<main><div id="comparison">${rows.map((row) => regressionSection(row, charts))}</div>${rows.map((row) => scenarioSection(row, charts))}</main>${footerOf(html`suite.json, next to this file, has these results.`)}`;
+  const body = html`${navigation([
+    ['scenarios', 'Scenarios'],
+    [ALL_FINDINGS, 'All findings and notes'],
+  ])}${screenHeader(screen)}
+<main>${rows.filter(isMeasured).map((row) => distributionSection(row, charts))}<div id="comparison">${rows.map((row) => regressionSection(row, charts))}</div>
+<section id="scenarios"><h2>Scenarios</h2>${htmlTable({ title: 'scenario', columns: [{ text: 'result' }, ...heads], rows: lines })}${legend}${rows.map((row) => scenarioSection(row, charts))}</section>
+<details class="fold"><summary>${plural(findings.length, 'finding')} and ${plural(notes.length, 'note')} in full</summary><div id="${ALL_FINDINGS}"><ul class="findings">${all}</ul>${noteList(notes)}</div></details></main>${footerOf(html`suite.json, next to this file, has these results. A run that repeats another and passes has only a brief page, until <code>${formatCommand('check RUN --write')}</code> writes the whole.`)}`;
   return documentOf(`${result.word} · ${plural(rows.length, 'scenario')} · hearsay`, body);
+}
+
+const isMeasured = ({ series }: ScenarioRow): boolean =>
+  series !== undefined &&
+  (series.model.slos.some(({ overRuns }) => overRuns?.tally?.ofRecoveries) ||
+    series.compared?.comparison.primary.some(({ isOwn }) => isOwn) === true);
+
+const recoveriesOf = ({ name, series }: ScenarioRow, charts: ChartRegistry): Markup | undefined =>
+  series && recoveryCharts({ summary: series.runs.summary, baseline: series.runs.baseline, charts }, `${name}-`);
+
+function distributionSection(row: ScenarioRow, charts: ChartRegistry): Markup | undefined {
+  const cards = recoveriesOf(row, charts);
+  return cards && html`<section><h2>Recoveries in ${link(row)}</h2>${cards}</section>`;
 }
 
 function regressionSection(row: ScenarioRow, charts: ChartRegistry): Markup | undefined {
@@ -85,8 +89,7 @@ function phases({ name, upgrade }: ScenarioRow): Markup | undefined {
 function scenarioSection(row: ScenarioRow, charts: ChartRegistry): Markup {
   const { name, status, report, series, outcome } = row;
   const model = series?.model;
-  const recoveries =
-    series && recoveryCharts({ summary: series.runs.summary, baseline: series.runs.baseline, charts }, `${name}-`);
+  const recoveries = !isMeasured(row) && recoveriesOf(row, charts);
   const details =
     model &&
     html`<p class="note">${setupFacts(model.setup).filter(Boolean).join(' · ')}</p>${model.steps && stepsTable(model.steps)}${model.slos.length > 0 && sloTable(model.slos)}
@@ -94,5 +97,5 @@ function scenarioSection(row: ScenarioRow, charts: ChartRegistry): Markup {
   const comparison =
     series?.compared &&
     html`<details class="fold"><summary>Comparison with the baseline</summary>${htmlOtherChanges(series.compared)}</details>`;
-  return html`<section id="${idOf(row)}"><h2>${mark(status)} ${name}</h2><p>${brief(outcome.result.reason)}${report && html` · <a href="${report}">full report of ${name}</a>`}</p>${phases(row)}${recoveries}${details}${comparison}</section>`;
+  return html`<details class="fold"><summary>${mark(status)} ${name}</summary><section id="${idOf(row)}"><p>${brief(outcome.result.reason)}${report && html` · <a href="${report}">full report of ${name}</a>`}</p>${phases(row)}${recoveries}${details}${comparison}</section></details>`;
 }

@@ -1,6 +1,7 @@
 /** What every format says about a suite. */
 
 import { relative } from 'node:path';
+import { shorten } from '../../../../reports/html.ts';
 import { inOrder } from '../../../../reports/summary/findings.ts';
 import { discardedPhrase } from '../../../../reports/summary/host.ts';
 import type { Finding, Note, Outcome, Result } from '../../../../reports/summary/model.ts';
@@ -10,6 +11,7 @@ import {
   type Detail,
   fitResult,
   inBrackets,
+  MAX_COLUMNS,
   thinEvidencePhrase,
   withWarning,
   wordOf,
@@ -74,7 +76,7 @@ const COLUMNS: Readonly<Record<string, (series: SeriesSummary, outcome: Outcome)
 };
 
 export function summarizeSuite(suite: SuiteResult): SuiteSummary {
-  const { revision, against, notCompared, seed } = suite;
+  const { revision, against, notCompared, seed, ranFor } = suite;
   const rows = suite.scenarios.map((scenario) => ({ ...rowOf(scenario, suite), directory: suite.dir }));
   const columns = Object.entries(COLUMNS).filter(([, read]) =>
     rows.some(({ series, outcome }) => series && read(series, outcome) !== undefined),
@@ -87,7 +89,7 @@ export function summarizeSuite(suite: SuiteResult): SuiteSummary {
     seed && `seed ${seed}`,
   ];
   return {
-    result: resultOf(suite, rows),
+    result: ranFor ? fitResult(wordOf(ranFor.exitCode), ranFor.exitCode, () => ranFor.reason) : resultOf(suite, rows),
     facts: facts.flatMap((fact) => fact || []),
     rows,
     heads: columns.map(([head]) => head),
@@ -222,15 +224,34 @@ function resultOf(
     ]
       .filter(Boolean)
       .join(', ') + configPhrase(rows.flatMap(({ outcome }) => outcome.caveats));
-  return withWarning(fitResult(wordOf(exitCode), exitCode, reasonAt, undefined, seed), countOf(rows, 'allowed') > 0);
+  const fitted = (reason: typeof reasonAt): Result => fitResult(wordOf(exitCode), exitCode, reason, undefined, seed);
+  // The screen has what these leave out.
+  const counts = [
+    red.length === 0 ? `${all} passed` : `${red.length} of ${all} did not pass`,
+    red.length === 0 && flaky.length > 0 && flakyAt('counts'),
+    red.length === 0 && known > 0 && plural(known, 'known defect'),
+    red.length === 0 && (notCompared !== undefined || alone.length > 0) && 'not compared',
+  ]
+    .filter(Boolean)
+    .join(', ');
+  const full = fitted(reasonAt);
+  const room = MAX_COLUMNS - fitted(() => `; ${counts}`).line.length;
+  const [harm = ''] = briefs[0] ?? [];
+  // What an undecided gate needs matters more than its counts.
+  const short = exitCode === EXIT.unknown && harm.length > room ? shorten(harm, room + counts.length) : undefined;
+  const named = harm !== '' && room > 10 ? `${shorten(harm, room)}; ${counts}` : counts;
+  const { line } = full.line.length <= MAX_COLUMNS ? full : fitted(() => short ?? named);
+  return withWarning({ ...full, line }, countOf(rows, 'allowed') > 0);
 }
 
+const isDocument = (name: string): number => Number(/\.(md|rst|adoc)$|^(docs?\/|\.)/.test(name));
+
 /** Documents come last, since they are not expected to change a build. */
-function sameBuildPhrase(changed: readonly string[], detail: Detail): string {
-  const isDocument = (name: string): number => Number(/\.(md|rst|adoc)$|^(docs?\/|\.)/.test(name));
-  const shown = changed
-    .toSorted((a, b) => isDocument(a) - isDocument(b))
-    .slice(0, detail === 'values' ? 5 : detail === 'names' ? 2 : 1);
+export const changedFirst = (files: readonly string[]): string[] =>
+  files.toSorted((a, b) => isDocument(a) - isDocument(b));
+
+export function sameBuildPhrase(changed: readonly string[], detail: Detail): string {
+  const shown = changedFirst(changed).slice(0, detail === 'values' ? 5 : detail === 'names' ? 2 : 1);
   const more = changed.length > shown.length ? ` and ${changed.length - shown.length} more` : '';
   return `the same build although ${shown.join(', ').replace(/\p{Cc}/gu, '?')}${more} changed`;
 }
@@ -264,6 +285,8 @@ export function notesOf({ rows }: SuiteSummary) {
 
 export interface SuiteFinding extends Finding {
   readonly scenario: ScenarioRow;
+  /** As the scenario has it. */
+  readonly own: Finding;
   /** The page that shows it, relative to the suite's directory. */
   readonly report: string | undefined;
   /** The page of the run that it shows, likewise. */
@@ -279,6 +302,7 @@ export function findingsOf({ rows }: Pick<SuiteSummary, 'rows'>): SuiteFinding[]
       findingsIn(scenario).map(({ slo, runs, report, ...finding }) => ({
         ...finding,
         scenario,
+        own: { ...finding, slo, runs },
         report: report === undefined ? scenario.report : `${scenario.name}/${report}`,
         runReport:
           report === undefined

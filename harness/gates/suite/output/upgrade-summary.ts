@@ -25,8 +25,9 @@ export const gapsOf = (phases: readonly PhaseResult[]): string[] =>
     return length === 0 ? [] : `${plural(length, 'upgrade phase')} ${wanted}`;
   });
 
-export function reasonOf({ phases }: UpgradeResult): string {
+export function reasonOf({ phases }: UpgradeResult, isBrief = false): string {
   const passed = `${phases.filter(({ status }) => status === 'passed').length} of ${plural(phases.length, 'phase')} passed`;
+  if (isBrief) return passed;
   return phases.find(({ status }) => status === 'failed')?.reason ?? [passed, ...gapsOf(phases)].join(', ');
 }
 

@@ -116,9 +116,9 @@ export async function measureSuite(
         const runs = runsOf(attempt, planned.after.planOf(1), count);
         return { ...adjusted, runs, maxRuns: runs };
       },
-      onPlanned(planned) {
+      onPlanned(planned, suite) {
         for (const { scenario, after } of planned) sides.set(scenario.name, after);
-        options.onPlanned?.(planned);
+        options.onPlanned?.(planned, suite);
       },
       onRun(verdict, position) {
         addTo(runs, position.scenario, verdict);

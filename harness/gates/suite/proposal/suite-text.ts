@@ -1,5 +1,7 @@
 /** Writes the text of hearsay.yaml. */
+
 import { Document, isMap, isScalar, Pair, parseDocument, Scalar, YAMLMap } from 'yaml';
+import { shorten } from '../../../../reports/html.ts';
 import { installedPrefix } from '../../../app/execution/self-command.ts';
 import { wrapped } from '../../../app/text/terminal-text.ts';
 import { thresholdsByName } from '../../../slo/slo-file.ts';
@@ -30,7 +32,10 @@ const LIMIT_COMMENT = 'A test ends within this time, not counting the builds.';
 
 export const limitText = (ms: number): string => (ms % 60_000 === 0 ? `${ms / 60_000}m` : `${ms / 1000}s`);
 
-const oneLine = (text: string): string => text.replace(/[\s\p{Cc}]+/gu, ' ');
+const MAX_COMMENT_LENGTH = 200;
+
+/** A reason may quote a member's log, which the report has in full. */
+export const oneLine = (text: string): string => shorten(text.replace(/[\s\p{Cc}]+/gu, ' '), MAX_COMMENT_LENGTH);
 
 export interface NewSuite {
   readonly options: Options;

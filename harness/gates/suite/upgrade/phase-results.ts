@@ -101,12 +101,13 @@ export function resultOfPath(
       : CONTROL_FAILS;
     return { ...factsOf(phase, began), status: 'not tested', reason, ...doubt, ...(doubt && unexcused) };
   });
+  const gaps = uncheckedNotes(runs);
   const notes = [
     ...accepted.map(({ failure }) => `accepted by --allow-regression: ${told(failure)}`),
     ...notesOf(judged, runs.upgrade.length),
-    ...uncheckedNotes(runs),
+    ...gaps,
   ];
-  return { phases: results, pairs: runs.upgrade.length, notes };
+  return { phases: results, pairs: runs.upgrade.length, notes, gaps };
 }
 
 /** Says why a phase without a regression does not pass. */

@@ -40,6 +40,9 @@ export const UPGRADE_RESULT = z.object({
   /** Over all paths. */
   pairs: z.int(),
   notes: z.array(z.string()),
+  /** Those of the notes that say what was not tested, and those that say how to go on. */
+  gaps: z.array(z.string()).optional(),
+  hints: z.array(z.string()).optional(),
 });
 
 export type PhaseResult = z.infer<typeof PHASE_RESULT>;

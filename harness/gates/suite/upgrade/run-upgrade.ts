@@ -44,14 +44,15 @@ export async function runUpgrade(planned: PlannedUpgrade, context: ScenarioConte
   const results = paths.map(({ result }) => result());
   const phases = results.flatMap((result) => result.phases);
   const isCutShort = whyEnded !== undefined && phases.some(({ isOpen }) => isOpen);
-  const notes = [
+  const hints = [
     ...(isCutShort ? [whyEnded] : []),
     ...planned.notes,
     ...breakNotes(planned, phases),
     ...adapterNotes(planned, phases),
-    ...results.flatMap((result) => result.notes),
   ];
-  return { phases, pairs: sumOf(results.map(({ pairs }) => pairs)), notes: [...new Set(notes)] };
+  const notes = [...new Set([...hints, ...results.flatMap((result) => result.notes)])];
+  const gaps = [...new Set(results.flatMap((result) => result.gaps ?? []))];
+  return { phases, pairs: sumOf(results.map(({ pairs }) => pairs)), notes, gaps, hints };
 }
 
 function breakNotes({ policy, from }: PlannedUpgrade, phases: readonly PhaseResult[]): string[] {
@@ -106,12 +107,17 @@ async function openPath(path: PlannedPath, { scenario, policy, paths }: PlannedU
   };
   const arms = { after: await armOf('upgrade'), before: await armOf('control') };
   const log = (line: string): void => context.log(`${name}: ${line}`);
-  log(`the upgrade, and a control from the old build to itself, on ${arms.after.target.cluster}`);
-  let state = { wants: [] as Want[], exitCode: exitCodeFor({ unknown: true }) };
+  const logDetail = (line: string): void => (context.logDetail ?? context.log)(`${name}: ${line}`);
+  logDetail(`the upgrade, and a control from the old build to itself, on ${arms.after.target.cluster}`);
+  let state: { wants: Want[]; exitCode: number; reason?: string | undefined } = {
+    wants: [],
+    exitCode: exitCodeFor({ unknown: true }),
+  };
   const trackRuns = new StoredTrackRuns<typeof arms.after, PathRun>({
     ...context,
     arms,
     log,
+    logDetail,
     leastMs: arms.after.target.cluster === 'sim' ? 0 : arms.after.planOf(1).closing.healAtMs,
     measure: async (checked, arm, run) => ({
       ...pathRunOf(checked, scenario.sharedSlos),
@@ -121,7 +127,7 @@ async function openPath(path: PlannedPath, { scenario, policy, paths }: PlannedU
     isConclusive: () => true,
     onResult(run, { side }, number) {
       runs[side].push(run);
-      log(`${side} ${number} has ended`);
+      logDetail(`${side} ${number} has ended`);
       if (runs.upgrade.length === 0) return;
       const priority = priorityOf(runs, (failure) => isExcused(policy, failure, allowRegression), failsOnFlaky);
       // Most failures of a first upgrade are by design, and its control has them too.
@@ -130,8 +136,10 @@ async function openPath(path: PlannedPath, { scenario, policy, paths }: PlannedU
         pairs === 0
           ? 1
           : Math.min(maxPairs, pairs + (priority === 'finding' && pairs === 1 ? 1 : RUNS.recurrences - 1));
-      const wants = priority ? [{ priority, before: count, after: count, p: 0 }] : [];
-      state = { wants, exitCode: exitCodeOfUpgrade(result()) };
+      const wants = priority ? [{ priority, before: count, after: count, p: 0, question: 'a failure' }] : [];
+      const now = result();
+      const reason = now.phases.find(({ status }) => status === 'failed')?.reason;
+      state = { wants, exitCode: exitCodeOfUpgrade(now), reason };
     },
   });
   const always: Want[] = [
@@ -146,6 +154,7 @@ async function openPath(path: PlannedPath, { scenario, policy, paths }: PlannedU
     runs: trackRuns,
     wants: () => [...always, ...state.wants],
     hasFailed: () => state.wants.length === 0 && state.exitCode !== EXIT.ok && state.exitCode !== EXIT.unknown,
+    whyFailed: () => (track.hasFailed() ? state.reason : undefined),
     missingRuns: () => (state.exitCode === EXIT.unknown ? 2 * RUNS.recurrences : 0),
   };
   const end = async (): Promise<void> => {
