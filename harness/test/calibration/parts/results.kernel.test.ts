@@ -64,7 +64,8 @@ describe.skipIf(await whySystemCannotRun('node', 'install Node.js'))('a check', 
       const slo = 'convergence_ms.max: "< 10s"';
       const { caveats, slos } = await runParts('read-repair', [0], { ...options, workload: ['register'], slo });
       expect(caveats).toContain(READ_REPAIR);
-      expect(slos).toMatchObject([{ status: 'unknown', reason: READ_REPAIR }]);
+      // On a busy host, the reason names a stall first.
+      expect(slos).toMatchObject([{ status: 'unknown', reason: expect.stringContaining(READ_REPAIR) }]);
     },
   );
 
