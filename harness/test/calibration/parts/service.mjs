@@ -10,6 +10,8 @@ const delays = DELAYS.split(',').map(Number);
 const peers = new Map(PEERS.split(',').map((address) => [address, { heardAt: undefined, isListed: false }]));
 const socket = createSocket('udp4').bind(7000, HOST);
 const send = (address, packet) => socket.send(JSON.stringify(packet), 7000, address, () => {});
+// The link may heal later in the other direction, and a stalled member's socket may overflow.
+const resend = (address, packet) => [0, 20, 40, 80, 160].map((ms) => setTimeout(send, ms, address, packet));
 const sendAll = (packet) => [...peers.keys()].map((address) => send(address, packet));
 const [entries, delivered] = [new Map(), new Set()];
 let [heals, healedAt, servesFrom] = [-1, -Infinity, 0];
@@ -22,12 +24,10 @@ function onReturn(address, peer) {
   if (performance.now() - healedAt > SILENT_MS) [heals, healedAt] = [heals + 1, performance.now()];
   const delayMs = delays[heals % delays.length];
   const repair = (part, action) => (PART !== part ? action() : delayMs >= 0 && setTimeout(action, delayMs));
-  // The link may heal later in the other direction.
-  const resend = (packet) => [0, 20, 40, 80, 160].map((ms) => setTimeout(send, ms, address, packet));
   const list = (isListed) => Object.assign(peer, { isListed });
   repair('views', () => list(true));
-  if (PART !== 'read-repair') repair('data', () => resend({ entries: [...entries.values()] }));
-  repair('broadcasts', () => resend({ messages: [...delivered] }));
+  if (PART !== 'read-repair') repair('data', () => resend(address, { entries: [...entries.values()] }));
+  repair('broadcasts', () => resend(address, { messages: [...delivered] }));
   if (PART === 'service') servesFrom = delayMs < 0 ? Infinity : healedAt + delayMs;
   // A stale rumor of the peer's death arrives after the heal.
   if (PART === 'rumor') [setTimeout(list, 400, false), setTimeout(list, delayMs, true)];
@@ -53,8 +53,10 @@ socket.on('message', (packet, { address }) => {
 /** A member that returns gets the preloaded keys last. */
 function refill(address, peer) {
   peer.isListed = true;
-  for (const entry of entries.values())
-    setTimeout(send, entry.key.startsWith('preload') ? delays[0] : 0, address, { entries: [entry] });
+  const sendKeys = (arePreloaded) =>
+    resend(address, { entries: [...entries.values()].filter(({ key }) => key.startsWith('preload') === arePreloaded) });
+  sendKeys(false);
+  setTimeout(sendKeys, delays[0], true);
 }
 
 function operate({ f, key, value = null }) {
