@@ -10,7 +10,7 @@ const STYLE = `${COLOURS}body{max-width:80ch;margin:20px auto;padding:0 20px;bac
 /** `command` writes the whole report in its place. */
 export function briefPage(model: ReportModel, command: string): string {
   const { word, reason } = model.summary.result;
-  const body = html`<main><h1>${word}: ${reason}</h1><p>${runFacts(model).filter(Boolean).join(' · ')}</p>
+  const body = html`<main><h1>This run is ${word === 'failed' ? 'valid, but missed an SLO' : word}</h1>${word !== 'valid' && html`<p>${reason}</p>`}<p>${runFacts(model).filter(Boolean).join(' · ')}</p>
 <p>This command writes the whole report from the run's history and logs:</p><pre><code>${command}</code></pre></main>`;
   return documentOf(`${word} · seed ${model.plan.seed} · ${model.cluster} · hearsay`, body, { style: STYLE });
 }

@@ -47,7 +47,7 @@ export class StoredTrackRuns<A extends StoredArm, Result> implements TrackRuns {
     this.#hasControl = arms.before !== undefined;
     const all = { ...experiment, arms: SIDES.flatMap((side) => arms[side] ?? []), runs: 1, replacesOtherBuilds: true };
     const ends = AbortSignal.any([signal, budget.cutOff, this.#failure.signal]);
-    this.#runner = new Runner(all, budget.host, ends, budget.cutOff);
+    this.#runner = new Runner({ ...all, keepsFewPages: budget.limit !== undefined }, budget.host, ends, budget.cutOff);
   }
 
   /** Finds the runs of an earlier call. They all count, whatever is wanted now. */

@@ -4,7 +4,8 @@
  */
 
 import { renameSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { groupBy } from '../../../impl/primitives/entries.ts';
 import type { OutputDirectory } from '../../app/execution/files.ts';
 import { removeResults } from '../../app/execution/remove-results.ts';
 import { type BatchRunOptions, type RunTarget, runOnce } from '../../app/execution/run-once.ts';
@@ -53,6 +54,8 @@ export interface Experiment<A extends Arm, Result> {
   readonly lastStartMs?: number | undefined;
   /** Stored runs of another build are deleted and run again. By default they are refused. */
   readonly replacesOtherBuilds?: boolean;
+  /** Even the first run of an arm gets only the pages of a repetition. */
+  readonly keepsFewPages?: boolean;
   /** Discarded if an error ends the experiment before any run has finished, unless a target has `keepsLogs`. */
   readonly output?: OutputDirectory | undefined;
   /** Defaults to Ctrl-C. */
@@ -200,7 +203,8 @@ export class Runner<A extends Arm, Result> {
   }
 
   #targetOf({ target, isControl = false }: Arm, run: number): RunTarget {
-    return { ...target, isRepetition: isControl || run > 1, isInGate: this.#cutOff !== undefined, isInSeries: true };
+    const isRepetition = isControl || run > 1 || this.#experiment.keepsFewPages;
+    return { ...target, isRepetition, isInGate: this.#cutOff !== undefined, isInSeries: true };
   }
 
   isStored(arm: A, run: number): boolean {
@@ -219,7 +223,12 @@ export class Runner<A extends Arm, Result> {
   }
 
   async writeReports(): Promise<void> {
-    for (const [directory, target] of this.#unreported) await completeStoredRun(target, directory);
+    // A gate's result links to the first run that had a failure.
+    const inOrder = [...this.#unreported].sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
+    for (const runs of groupBy(inOrder, ([directory]) => dirname(directory)).values()) {
+      const shownFailures = this.#cutOff && new Set<string>();
+      for (const [directory, target] of runs) await completeStoredRun(target, directory, shownFailures);
+    }
     const { onDiscard, log } = this.#experiment;
     const kept = this.#discarded.filter((path) => path !== undefined);
     kept.forEach(removeCiFiles);
@@ -333,12 +342,11 @@ export class Runner<A extends Arm, Result> {
     const verdict = await runOnce(
       {
         ...options,
-        // Only charts take long to render, and a repetition that passes gets none.
+        // Only charts take long to render, and a gate's repetition that passes gets none.
         needsReport: ({ exitCode }) =>
           this.#cutOff?.aborted !== true &&
-          (this.#host.running.size === 1 ||
-            options.signal.aborted ||
-            (!!this.#cutOff && !!options.isRepetition && exitCode === EXIT.ok)),
+          (options.signal.aborted ||
+            (this.#cutOff && options.isRepetition ? exitCode === EXIT.ok : this.#host.running.size === 1)),
         onChecked: (checked) => {
           context = checked;
         },

@@ -99,6 +99,7 @@ export function hasHistoryOf(arm: Arm, plan: Plan, directory: string): boolean {
 export async function completeStoredRun(
   { subject, slo, isRepetition, isInGate }: RunTarget,
   directory: string,
+  shownFailures?: Set<string>,
 ): Promise<CheckedRun> {
   if (textIn(directory, FILES.slo) !== slo?.text.replaceAll('\r\n', '\n')) {
     for (const file of [FILES.verdict, FILES.slo]) removeFile(join(directory, file));
@@ -109,6 +110,7 @@ export async function completeStoredRun(
     subject,
     isRepetition,
     isInGate,
+    shownFailures,
     isInSeries: true,
     partial: false,
     slo: undefined,

@@ -1,5 +1,5 @@
 /** What `test --against` makes of a violation, by how often each build has it. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { lastLine } from '../../cli/wording.testkit.ts';
 import { enterChange, hearsay, jsonIn } from './projects.testkit.ts';
@@ -51,6 +51,10 @@ test('a violation of both builds is a known defect, also with --fail-on-flaky', 
   const { code, stdout } = await hearsay(...GATE, '--time-limit', '10m', '--fail-on-flaky', '--out', 'out');
   expect([code, lastLine(stdout)]).toEqual([0, expect.stringContaining('1 known defect')]);
   expect(failuresIn('out')).toMatchObject([{ status: 'known', violation: { property: 'delivery' } }]);
+  const filesNamed = (name: string) =>
+    readdirSync('out/only/after', { recursive: true }).filter((path) => `${path}`.endsWith(name));
+  expect(filesNamed('history.jsonl').length).toBeGreaterThan(1);
+  expect([filesNamed('report.json'), filesNamed('play.html')]).toEqual([[expect.stringMatching(/^run-0*1\//)], []]);
 });
 
 test('a violation that recurs in the new build alone fails', async () => {
