@@ -18,6 +18,7 @@ import { VIEW_SIZE_METRICS } from '../facts/metrics/declarations/view-size.ts';
 import { promisesDelivery } from '../facts/recovery/guarantees.ts';
 import type { CheckedChannel } from '../model/claims/channel-claims.ts';
 import type { Plan } from '../model/plan.ts';
+import { initialSize } from '../model/plans/added-members.ts';
 import { regionsOf } from '../model/plans/network.ts';
 import { checksIn, nameOf } from '../model/plans/steps.ts';
 import { isConvergenceTime } from '../model/results/recoveries.ts';
@@ -153,6 +154,12 @@ const NEEDS: readonly Need[] = [
     isMet: ({ plan }) => plan.hasFormed === undefined,
     reason: 'the cluster starts already formed',
     fix: 'leave preformed out',
+  },
+  {
+    of: named(...BOOTSTRAP),
+    isMet: ({ plan }) => initialSize(plan) === plan.members.length,
+    reason: 'members are added during the run',
+    fix: 'measure it in a run that adds none',
   },
   {
     of: named(...CROSS_REGION_METRICS),

@@ -1,5 +1,6 @@
 /** Measures the traffic between members, and bootstrap. */
 
+import { initialSize } from '../../model/plans/added-members.ts';
 import { isMutation } from '../../model/workload.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import { type BandwidthLog, BYTE_COUNTS, type ScopeTraffic } from '../bandwidth.ts';
@@ -99,6 +100,8 @@ function measureBootstrap(sink: MetricSink, context: CheckContext, log: Bandwidt
 function whyNoBootstrap({ facts, plan }: CheckContext): string | undefined {
   if (facts.views.size === 0) return 'no membership protocol runs';
   if (plan.hasFormed !== undefined) return 'the cluster starts already formed';
+  // The time would then be that of the schedule.
+  if (initialSize(plan) < plan.members.length) return 'members are added during the run';
   return plan.members.length < 2 ? 'the cluster has one member' : undefined;
 }
 

@@ -1,5 +1,6 @@
 /** Recounts bootstrap, bandwidth and adaptation. */
 import type { TrafficLine } from '../../model/history.ts';
+import { initialSize } from '../../model/plans/added-members.ts';
 import { isListed, latest, statusesOf } from './beliefs.testkit.ts';
 import { MS, type Run, SECOND, without } from './run.testkit.ts';
 import { atLeast, exactly, type Range, sum, type Tally, unique } from './tally.testkit.ts';
@@ -156,7 +157,7 @@ export function byFaultAndPhase<Line extends { since: number; time: number }>(ru
 export function recountBandwidth(run: Run, tally: Tally): void {
   recountSettledRate(run, tally);
   const formed = formedAt(run);
-  if (formed !== undefined) recountBootstrap(run, tally, formed);
+  if (formed !== undefined && initialSize(run.plan) === run.members.length) recountBootstrap(run, tally, formed);
 
   const { isCompared, hasLocalReads } = run.plan.systemData ?? {};
   const lines = run

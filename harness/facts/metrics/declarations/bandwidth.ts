@@ -104,7 +104,8 @@ export const BANDWIDTH_METRICS: readonly MetricSpec[] = [
   number('forming_ms', 'ms', [], {
     title: 'bootstrap',
     doc: 'Time until every member knew every other one.',
-    sample: 'the run; not due without a membership protocol, with one member, or if the cluster starts already formed',
+    sample:
+      'the run; not due without a membership protocol, with one member, if members are added later, or if the cluster starts already formed',
     clock: {
       from: 'the start of the run',
       until: 'the first moment at which every member of the plan lists every other one as alive or suspect',
