@@ -1,4 +1,7 @@
 /** The progress of `test` on stderr: the time left, what is being decided, and each finding at once. */
+import { groupBy } from '../../../impl/primitives/entries.ts';
+import { shorten } from '../../../reports/html.ts';
+import { MAX_COLUMNS } from '../../../reports/summary/result.ts';
 import type { GateStatus } from '../../gates/budget/gate-status.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
 import { explainingViolation, titleOf } from '../../model/results/harm.ts';
@@ -25,13 +28,15 @@ const roughly = (ms: number): string =>
 
 /** Returns `at most 7 min left; deciding: convergence in partition and 2 more`. */
 function statusText({ leftMs, hasTimeLimit, scenarios, covered, running }: GateStatus): string {
-  const questions = running.flatMap(({ scenario, question }) => (question ? `${question} in ${scenario}` : []));
+  const questions = [...groupBy(running, ({ question }) => question)].flatMap(([question, all]) =>
+    question ? `${question} in ${names([...new Set(all.map(({ scenario }) => scenario))], 2)}` : [],
+  );
   const others = [...new Set(running.map(({ scenario }) => scenario))];
   return [
     leftMs !== undefined && `${hasTimeLimit ? 'at most' : 'about'} ${roughly(leftMs)} left`,
     covered < scenarios && `${covered} of ${plural(scenarios, 'scenario')} run`,
     questions.length > 0
-      ? `deciding: ${names([...new Set(questions)], covered < scenarios ? 1 : 2)}`
+      ? `deciding: ${names(questions, covered < scenarios ? 1 : 2)}`
       : others.length > 0 && `running: ${names(others, 3)}`,
   ]
     .filter(Boolean)
@@ -66,8 +71,8 @@ export function gateProgress(io: CliIo, isVerbose = false): GateProgress {
     clear,
     logDetail: (line) => void (isVerbose && log(line)),
     onPlanned(scenarios, suite) {
-      if (isVerbose || suite.all === 1) details.onPlanned?.(scenarios, suite);
-      if (suite.all > 1 || scenarios.length === 0) log(`${plural(suite.all, 'scenario')}; seed ${suite.seed}`);
+      if (isVerbose) details.onPlanned?.(scenarios, suite);
+      log(`${plural(suite.all, 'scenario')}; seed ${suite.seed}`);
     },
     onRun(verdict, position) {
       if (isVerbose) details.onRun(verdict, position);
@@ -86,7 +91,7 @@ export function gateProgress(io: CliIo, isVerbose = false): GateProgress {
       if (interval === shownInterval) return;
       shownInterval = interval;
       const line = `${clockText(elapsedMs)}  ${printable(statusText(status))}`;
-      if (!isTerminal) return log(line);
+      if (!isTerminal) return log(shorten(line, MAX_COLUMNS));
       // A line that wraps could not be erased.
       stderr.write(ERASE_LINE + line.slice(0, widthOf(stderr, 80) - 1));
       isVisible = true;
