@@ -89,6 +89,9 @@ export function compareLogs(
     const { level, before, after } = kind;
     const rewording = rewordings.get(kind);
     if (rewording !== undefined) {
+      // Two rare messages can be alike without any change of text.
+      const isRare = Math.max(after.size, rewording.old.before.size) <= RARE_RUNS && after.size < selected.after.length;
+      if (isRare) return { status: 'listed', isNotable: false };
       const isNotable = level !== 'warning' && after.size > RARE_RUNS && !rewording.isSimilar;
       return { status: 'reworded', oldTemplate: describeKind(rewording.old), isNotable };
     }

@@ -229,7 +229,7 @@ describe('a suite', () => {
 
   test('has one item for a loss in five scenarios', () => {
     for (const text of textsOf(ofSuite({ a: lossy, b: lossy, c: lossy, d: lossy, e: lossy, slow })))
-      expect(text).toMatch(/slow: write outage.*Accepted \S+ (\S+ )?a: .*lost.*; also in b, c, d and 1 more/);
+      expect(text).toMatch(/slow: write outage.*Accepted \S+ (\S+ )?a: .*lost.*; also in b, c, d, e/);
   });
 
   test('has the symptoms of a violation under it', () => {

@@ -47,7 +47,7 @@ export function suitePage(summary: SuiteSummary, screen: Screen, draw: ChartRend
   ])}${screenHeader(screen)}
 <main>${rows.filter(isMeasured).map((row) => distributionSection(row, charts))}<div id="comparison">${rows.map((row) => regressionSection(row, charts))}</div>
 <section id="scenarios"><h2>Scenarios</h2>${htmlTable({ title: 'scenario', columns: [{ text: 'result' }, ...heads], rows: lines })}${legend}${rows.map((row) => scenarioSection(row, charts))}</section>
-<details class="fold"><summary>${plural(findings.length, 'finding')} and ${plural(notes.length, 'note')} in full</summary><div id="${ALL_FINDINGS}"><ul class="findings">${all}</ul>${noteList(notes)}</div></details></main>${footerOf(html`suite.json, next to this file, has these results. A run that repeats another and passes has only a brief page, until <code>${formatCommand('check RUN --write')}</code> writes the whole.`)}`;
+<details class="fold"><summary>${plural(findings.length, 'finding')} and ${plural(notes.length, 'note')} in full</summary><div id="${ALL_FINDINGS}"><ul class="findings">${all}</ul>${noteList(notes)}</div></details></main>${footerOf(html`suite.json, next to this file, has these results. A run that passes, or fails like an earlier one, has only a brief page, until <code>${formatCommand('check RUN --write')}</code> writes the whole.`)}`;
   return documentOf(`${result.word} · ${plural(rows.length, 'scenario')} · hearsay`, body);
 }
 

@@ -351,5 +351,4 @@ function findingsIn({
   ];
 }
 
-export const WARNING_LEGEND =
-  'passed, but with failures that are excused or expected, or with a property that could not be checked';
+export const WARNING_LEGEND = 'passed, but with an accepted failure or a gap in its evidence, which its report names';

@@ -8,9 +8,7 @@ import type { JudgedFailure } from '../../../slo/summary.ts';
 import { names, plural } from '../../../util/format.ts';
 import type { ScenarioRow, SuiteFinding } from '../output/suite-summary.ts';
 import { byCause } from './causes.ts';
-import { type Item, inSentence, plainItem, scenariosOf } from './item.ts';
-
-const MAX_NAMED = 3;
+import { type Item, inSentence, MAX_NAMED, plainItem, scenariosOf } from './item.ts';
 
 const alsoIn = (scenarios: readonly string[]): string =>
   scenarios.length === 0 ? '' : `; also in ${names(scenarios, MAX_NAMED)}`;

@@ -5,9 +5,7 @@ import { specOfName } from '../../../facts/metrics/format-metric.ts';
 import { splitStatistic } from '../../../model/results/measurements.ts';
 import { names } from '../../../util/format.ts';
 import type { SuiteFinding } from '../output/suite-summary.ts';
-import { type Item, inSentence, scenariosOf } from './item.ts';
-
-const MAX_NAMED = 4;
+import { type Item, inSentence, MAX_NAMED, scenariosOf } from './item.ts';
 
 /** Findings that share a topic, directly or through others, count as one cause. */
 function topicsOf({ scenario: { name, upgrade }, own: { status, property, metric, event, text } }: SuiteFinding) {

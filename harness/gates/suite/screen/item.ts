@@ -2,6 +2,9 @@
 import type { Status } from '../../../../reports/table.ts';
 import type { SuiteFinding } from '../output/suite-summary.ts';
 
+/** A longer list ends with a count. */
+export const MAX_NAMED = 4;
+
 export interface Item {
   readonly status: Status;
   readonly text: string;

@@ -4,9 +4,7 @@ import { RUNS } from '../../../slo/decision/levels.ts';
 import { names } from '../../../util/format.ts';
 import { type ScenarioRow, type SuiteFinding, sameBuildPhrase } from '../output/suite-summary.ts';
 import type { SuiteResult } from '../suite.ts';
-import { scenariosOf } from './item.ts';
-
-const MAX_NAMED = 4;
+import { MAX_NAMED, scenariosOf } from './item.ts';
 
 const line = (text: string, all: readonly string[], max = MAX_NAMED): string[] =>
   all.length === 0 ? [] : [`${text}: ${names(all, max)}`];
