@@ -1,19 +1,27 @@
 /** Runs the tests of `.ci/run` against a mutant, in a copy of the checkout. */
 import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { Scratch } from '../../harness/host/scratch.ts';
 import { type Mutant, mutate, ROOT } from './draw.ts';
 
-const TIMEOUT_MS = 30 * 60_000;
+/** A mutant that loops forever is killed by these. */
+const TIMEOUT_MS = { some: 5 * 60_000, all: 30 * 60_000 };
 
 /** Resolves to the first test file that fails. */
 async function firstFailure(cwd: string, project: string, paths: readonly string[]): Promise<string | undefined> {
   const serial = project === 'kernel' ? ['--no-file-parallelism'] : [];
   const args = ['run', '--project', project, '--tags-filter', '!slow', '--bail', '1', '--passWithNoTests', ...serial];
-  const options = { cwd, env: { NO_COLOR: '1' }, reject: false, all: true, timeout: TIMEOUT_MS } as const;
-  const { failed, timedOut, all } = await execa('node_modules/.bin/vitest', [...args, ...paths], options);
-  if (!failed || timedOut) return timedOut ? 'a timeout' : undefined;
+  // A worker in an endless loop outlives vitest, so `timeout` signals the whole process group.
+  const limit = ['--signal=KILL', `${TIMEOUT_MS[paths.length > 0 ? 'some' : 'all'] / 1000}`];
+  const options = { cwd, env: { NO_COLOR: '1' }, reject: false, all: true } as const;
+  const { failed, signal, all } = await execa(
+    'timeout',
+    [...limit, 'node_modules/.bin/vitest', ...args, ...paths],
+    options,
+  );
+  if (!failed || signal === 'SIGKILL') return failed ? 'a timeout' : undefined;
+  if (/Worker exited unexpectedly/.test(all)) return 'a crash of the tests';
   const file = / FAIL .*?(\S+\.test\.ts)/.exec(all)?.[1];
   if (file === undefined) throw new Error(`the tests did not run:\n${all.slice(-2000)}`);
   return file;
@@ -35,9 +43,10 @@ export async function withCopy(
     await use(async (mutant, isNearOnly) => {
       const path = join(copy, mutant.file);
       const original = readFileSync(path, 'utf8');
+      const beside = ['default', [dirname(mutant.file)]] as const;
       const near = ['default', 'deep'].map((project) => [project, mutant.near] as const);
       const all = isNearOnly ? [] : ['default', 'deep', 'kernel'].map((project) => [project, []] as const);
-      for (const [project, paths] of [...near, ...all]) {
+      for (const [project, paths] of [beside, ...near, ...all]) {
         writeFileSync(path, mutate(original, mutant));
         const killer = await firstFailure(copy, project, paths).finally(() => writeFileSync(path, original));
         if (killer === undefined) continue;
