@@ -34,6 +34,18 @@ it('shows the further runs of a variant only in the SLOs for which they count', 
   ]);
 });
 
+it('keeps the accepted log messages for the comparison', () => {
+  const acceptedLogs = { retrying: 'a new retry' };
+  const series = new RunSeries({
+    plan: testPlan([], []),
+    cluster: 'sim',
+    version: undefined,
+    slos: undefined,
+    acceptedLogs,
+  });
+  expect(series.interimSummary().acceptedLogs).toEqual(acceptedLogs);
+});
+
 describe('steps that a failure ended', () => {
   const stop = { step: '1.5', repetition: [3], text: 'check', reason: 'n3 listed n2 as dead' };
   const runOf = (verdict: RunVerdict['verdict'], properties: Partial<PropertyResult>[], steps?: object) =>

@@ -1,6 +1,7 @@
 /** What the planner refuses, and what the run then does with members that are down, removed or upgraded. */
 import { describe, expect, it } from 'vitest';
 import type { AnyDeclaration, AnyProtocol } from '../../../impl/protocol.ts';
+import { rumor } from '../../../impl/rumor/rumor.ts';
 import { swim } from '../../../impl/swim/swim.ts';
 import { isStale, runsCopies } from '../../../nemesis/copies.ts';
 import { parseSteps } from '../../app/options/steps/parse-steps.ts';
@@ -27,7 +28,7 @@ function runPlan(plan: Plan, scenario: SimScenario = {}) {
     line.type === 'member' && line.event === 'up' && line.time < healedAt ? line : [],
   );
   const returned = starts.filter(({ time }) => time > 1e9);
-  return { failures: failuresOf(properties), steps: propertyOf(properties, 'steps'), returned, healedAt };
+  return { failures: failuresOf(properties), steps: propertyOf(properties, 'steps'), returned, healedAt, lines };
 }
 const run = (steps: unknown) => runPlan(planOfSteps(steps));
 const planFor = (subject: AnyDeclaration, steps: unknown) =>
@@ -129,6 +130,22 @@ describe('a member that is down', () => {
   });
 });
 
+async function runUpgrade(steps: Step[], protocol = 'swim') {
+  const upgradeTo = 'swim.retransmitMultiplier=5';
+  const options = { protocol, cluster: 'sim', members: 5, steps, upgradeTo, seed: '1' } as const;
+  return runPlan((await prepareRun(await resolveCall({ kind: 'run', adapter: undefined, options }, undefined))).plan);
+}
+
+it.each<[Step[], number]>([
+  [[{ upgrade: 'all' }], 1],
+  [[{ upgrade: 2 }], 0],
+  [[{ partition: 'n1' }, { upgrade: 'all' }, 'heal'], 0],
+])('%j has %s checkpoints of its own while versions are mixed', async (steps, count) => {
+  const { lines, failures } = await runUpgrade([...steps, 'check'], 'swim,rumor');
+  const checkpoints = lines.filter((line) => line.type === 'step' && (line.checkpoint?.expected ?? 0) > 0);
+  expect([checkpoints.length, failures]).toEqual([count, []]);
+});
+
 it.each<[Step[], string | undefined]>([
   [[{ upgrade: 'all' }], 'new'],
   [[{ rollout: true }], 'new'],
@@ -136,19 +153,23 @@ it.each<[Step[], string | undefined]>([
   [[{ upgrade: 4 }], undefined],
   [[{ upgrade: 'all' }, { rollback: 'all' }], undefined],
 ])('after %j, an added member has the version %s', async (before, version) => {
-  const steps = [...before, { add: 1 }, 'check'] as Step[];
-  const options = {
-    protocol: 'swim',
-    cluster: 'sim',
-    members: 5,
-    steps,
-    upgradeTo: 'swim.retransmitMultiplier=5',
-  } as const;
-  const { plan } = await prepareRun(
-    await resolveCall({ kind: 'run', adapter: undefined, options: { ...options, seed: '1' } }, undefined),
-  );
-  const { returned, failures } = runPlan(plan);
+  const { returned, failures } = await runUpgrade([...before, { add: 1 }, 'check']);
   expect([returned.at(-1)?.member, returned.at(-1)?.version, failures]).toEqual(['n6', version, []]);
+});
+
+it("a check waits for the load's open operations, which could still change the data", () => {
+  const handle: AnyProtocol['handle'] = (state, event, ctx) => {
+    if (event.type === 'operation') return ctx.setTimer(1500, { held: event });
+    const held = event.type === 'timer' ? (event.timer as { held?: typeof event } | null)?.held : undefined;
+    (rumor as AnyProtocol).handle(state, held ?? event, ctx);
+  };
+  const plan = planOfSteps([{ sleep: '2s' }, 'check'], { protocols: ['rumor'] });
+  const { lines } = runPlan(plan, { swap: { rumor: { ...rumor, handle } as AnyProtocol } });
+  const end = lines.findLastIndex((line) => line.type === 'step' && line.kind === 'check' && line.event === 'end');
+  const before = lines.slice(0, end);
+  const completed = new Set(before.flatMap((line) => (line.type === 'ok' ? line.op : [])));
+  const sent = before.flatMap((line) => (line.type === 'invoke' && !line.isCheck ? line.op : []));
+  expect([sent.length > 0, sent.filter((op) => !completed.has(op))]).toEqual([true, []]);
 });
 
 describe('a wait', () => {

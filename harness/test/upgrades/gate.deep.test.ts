@@ -32,9 +32,12 @@ it('passes a harmless change on counted values, and is not due without --against
   expect(await callCli('test')).toMatchObject({ code: 0, stdout: expect.stringContaining('1 not due') });
 });
 
-it('runs each path as often as --runs says, beside as many controls', async () => {
-  change(HARMLESS);
-  expect((await gate('--runs', '2', '--out', 'runs/two')).code).toBe(0);
+it('runs each path as often as --runs says, beside as many controls, and notes a break that did not occur', async () => {
+  change(HARMLESS, { upgradePolicy: intended('v1', 'mixed') });
+  expect(await gate('--runs', '2', '--out', 'runs/two')).toMatchObject({
+    code: 0,
+    notes: ['the intended break did not occur in the phase mixed'],
+  });
   const runsIn = (directory: string) =>
     readdirSync(`runs/two/upgrade/${directory}`).filter((name) => /^run-/.test(name));
   const directories = ['rolling', 'full-stop'].flatMap((path) => [`${path}/upgrade`, `${path}/control`]);

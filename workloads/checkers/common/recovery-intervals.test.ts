@@ -15,10 +15,12 @@ interface Variation {
   readonly faults?: readonly PlannedFault[];
   /** These refuse their final probes. */
   readonly refusing?: readonly string[];
+  /** These refuse one final probe, and serve the next. */
+  readonly servingLater?: readonly string[];
   readonly exempt?: readonly Exemption[];
 }
 
-function twoFaults({ plan, faults = [], exempt = [], refusing = [] }: Variation = {}): Scenario {
+function twoFaults({ plan, faults = [], exempt = [], refusing = [], servingLater = [] }: Variation = {}): Scenario {
   const claims = [claim('convergence', { exemptions: () => exempt })];
   const run = new Scenario(
     {
@@ -30,15 +32,9 @@ function twoFaults({ plan, faults = [], exempt = [], refusing = [] }: Variation 
   run.meet().phase(30_000, 'heal').phase(31_000, 'final');
   for (const member of MEMBERS) {
     run.view(31_000, member, 1, 'db', 'same', { alive: [...MEMBERS], suspect: [] });
-    run.add({
-      type: 'final-probe',
-      time: 32e9,
-      member,
-      channel: 'db',
-      workload: 'register',
-      f: 'write',
-      event: refusing.includes(member) ? 'refused' : 'ok',
-    });
+    const probe = { type: 'final-probe', member, channel: 'db', workload: 'register', f: 'write' } as const;
+    if (servingLater.includes(member)) run.add({ ...probe, time: 31.5e9, event: 'refused' });
+    run.add({ ...probe, time: 32e9, event: refusing.includes(member) ? 'refused' : 'ok' });
   }
   return run.end(33_000);
 }
@@ -298,9 +294,9 @@ describe('failed requests', () => {
     expect(outcomeOf(availability(run))).toBe('partial-outage');
   });
 
-  it('are normal for a leader that has a successor', () => {
+  it.each(['refusing', 'servingLater'])('are normal for a leader that has a successor, with the others %s', (end) => {
     const run = writing(
-      twoFaults({ refusing: ['n2', 'n3'] }),
+      twoFaults({ [end]: ['n2', 'n3'] }),
       (member, atMs) => member !== (isBetween(atMs) ? 'n2' : 'n1'),
     );
     expect(outcomeOf(availability(run))).toBe('valid');

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import type { Phase } from '../../../model/plans/upgrade-phases.ts';
 import { split } from '../../../util/rng.ts';
 import { priorityOf } from './blame.ts';
 import type { Failure, PathRun } from './failure.ts';
@@ -102,6 +103,28 @@ it('links only to runs that exist, and passes no failure that lacks a control or
   expect(resultOf({ upgrade: [bad, bad], control: [good] })).toMatchObject({ exitCode: 2, isOpen: true });
   const alone = resultOf({ ...late, control: [] });
   expect([alone.isOpen, alone.reports]).toEqual([true, { upgrade: expect.any(String) }]);
+});
+
+it('does not pass a path that there was no time for, whatever the others show', () => {
+  const resultWith = (upgrade: PathRun[]) =>
+    resultOfPath({ name: 'path', phases: [PLACE.phase] }, { upgrade, control: [] }, {}, { failsOnFlaky: false });
+  const [passed, missing] = [resultWith([runWith([])]), resultWith([])];
+  expect(exitCodeOfUpgrade(passed)).toBe(0);
+  expect(exitCodeOfUpgrade({ ...passed, phases: [...passed.phases, ...missing.phases] })).toBe(2);
+});
+
+it('does not pass a later phase while a violation of an intended break may go on', () => {
+  const counts = { isComplete: true, checkpoints: 1, expected: 9, found: 9 };
+  const phases = ['mixed', 'completion'] as const;
+  const good = { ...runWith([]), phases: new Map(phases.map((phase) => [phase, counts])) };
+  const bad: PathRun = { ...good, failures: [{ ...PLACE, phase: 'mixed', source: 'property', form: 'duplicate' }] };
+  const secondPhaseWith = (...excused: Phase[]) => {
+    const policy = { break: { from: 'v1', phases: excused, reason: 'a new format' } };
+    const runs = { upgrade: [bad], control: [good] };
+    return resultOfPath({ name: 'path', phases }, runs, policy, { failsOnFlaky: false }).phases[1];
+  };
+  expect(secondPhaseWith('mixed')).toMatchObject({ status: 'not tested', isOpen: true });
+  expect(secondPhaseWith('mixed', 'completion')).not.toHaveProperty('isOpen');
 });
 
 it.each([

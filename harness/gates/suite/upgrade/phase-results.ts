@@ -94,7 +94,9 @@ export function resultOfPath(
       return { ...factsOf(phase, rare?.runs[0] ?? passed), status: 'passed', ...flaky };
     }
     const began = runs.upgrade.findIndex((run) => run.phases.has(phase));
-    if (began < 0) return { path, phase, status: 'not tested', reason: 'no run got that far', ...unexcused };
+    // Another path's pass says nothing about one that there was no time for.
+    const open = runs.upgrade.length === 0 ? { isOpen: true } : unexcused;
+    if (began < 0) return { path, phase, status: 'not tested', reason: 'no run got that far', ...open };
     const { phases: counts, unknown } = runs.upgrade[began] as PathRun;
     const reason = counts.get(phase)?.isComplete
       ? `no checkpoint, and no evidence for ${listed(unknown)}`

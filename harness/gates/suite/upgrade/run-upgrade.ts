@@ -88,12 +88,7 @@ async function openPath(path: PlannedPath, { scenario, policy, paths }: PlannedU
   const maxPairs = Math.max(MAX_PAIRS, namedRuns ?? 0);
   const failsOnFlaky = context.failOnFlaky === true || !scenario.acceptsOldFailures;
   const runs: Record<keyof PathRuns, PathRun[]> = { upgrade: [], control: [] };
-  const result = (): UpgradeResult => {
-    const { phases, ...rest } = resultOfPath(path, runs, policy, { failsOnFlaky, allowRegression });
-    // Another path's pass says nothing about one that there was no time for.
-    const isMissing = ({ status }: PhaseResult) => runs.upgrade.length === 0 && status === 'not tested';
-    return { ...rest, phases: phases.map((phase) => (isMissing(phase) ? { ...phase, isOpen: true } : phase)) };
-  };
+  const result = (): UpgradeResult => resultOfPath(path, runs, policy, { failsOnFlaky, allowRegression });
   if (planned === undefined) return { runs, result };
   const armOf = async (side: keyof PathRuns) => {
     const { target, planOf } = planned[side];
