@@ -1,5 +1,4 @@
 /** Runs the deterministic commands of the guide, and checks that the output shown there is real. */
-// @module-tag slow
 import { expect, test } from 'vitest';
 import { guidePage, readerProject } from '../test/manual/reader.testkit.ts';
 
