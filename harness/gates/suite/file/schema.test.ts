@@ -12,7 +12,7 @@ import { code, expectGenerated, table, wrapped } from '../../../test/manual/gene
 import { keysOf, PLACES, type Place } from './keys.ts';
 import { STRUCTURAL_MISTAKES } from './mistakes.testkit.ts';
 import { parseSuite } from './read-suite.ts';
-import { descriptionOf, suiteSchema } from './schema.testkit.ts';
+import { descriptionOf, OTHER_KEYS, suiteSchema } from './schema.testkit.ts';
 
 const MANUAL = 'docs/reference/configuration.md';
 const schemaText = JSON.stringify(suiteSchema(), null, 2);
@@ -89,7 +89,23 @@ it("accepts the manual's files, as the reader does", () => {
   expect(files.filter((text) => !schemaAccepts(text) || !readerAccepts(text))).toEqual([]);
 });
 
-it('lists every option in the manual', async () => {
+/** Where the manual explains a key. */
+const SECTIONS: Readonly<Record<string, string>> = {
+  slo: 'metrics.md#slos',
+  acceptLogs: 'comparisons.md#accepted-messages',
+  acceptOldFailures: '#failures-of-the-old-build',
+  primary: 'comparisons.md#primary-metrics',
+  sloBudget: 'metrics.md#slos-on-recoveries',
+  sloConfidence: 'metrics.md#slos-on-recoveries',
+  timeLimit: 'gate-rules.md#what-runs',
+  capacity: '#capacity-and-explore',
+  explore: '#capacity-and-explore',
+  expect: '#expected-failures',
+  upgradePaths: '../guide/test-an-upgrade.md',
+  upgradePolicy: '../guide/test-an-upgrade.md',
+};
+
+it('lists every key and option in the manual', async () => {
   const optionsOf = (place: Place) => [...new Set(place.options.values())].sort((a, b) => (a.name < b.name ? -1 : 1));
   const rows = optionsOf(PLACES.scenario)
     .filter(({ type }) => type !== 'fault')
@@ -98,7 +114,13 @@ it('lists every option in the manual', async () => {
     const names = optionsOf(PLACES[section]).map(({ name }) => code(name));
     return wrapped(`The options of ${code(section)} are ${names.join(', ')}.`);
   });
+  const keys = [...new Set([...PLACES.top.otherKeys, ...PLACES.scenario.otherKeys])].map((key) => [
+    key in SECTIONS ? `[${code(key)}](${SECTIONS[key]})` : code(key),
+    (['top', 'scenario'] as const).filter((place) => PLACES[place].otherKeys.includes(key)).join(', '),
+    OTHER_KEYS[key]?.description ?? '',
+  ]);
   await expectGenerated(MANUAL, {
+    keys: table(['key', 'where', 'meaning'], keys),
     options: table(['option', 'type', 'meaning'], rows),
     sections: sections.join('\n\n'),
   });

@@ -88,16 +88,16 @@ const PHASE = { anyOf: [{ enum: PHASE_NAMES }, inAnyCase(PHASE_NAMES)] };
 
 const PRIMARY = { anyOf: [{ enum: PRIMARY_CHOICES }, inAnyCase(PRIMARY_CHOICES)] };
 
-const OTHER_KEYS: Readonly<Record<string, object>> = {
+export const OTHER_KEYS: Readonly<Record<string, { readonly description: string; readonly type?: unknown }>> = {
   $schema: { description: 'the path of this schema, for editors' },
   build: {
-    description: "a shell command that builds the subject, run in this file's directory",
+    description: "a command that builds the subject, which `bash -e` runs in the file's directory",
     ...orOff(ref('text')),
   },
   slo: { description: 'thresholds by metric, or the path of an SLO file', ...orOff(ref('slo'), TEXT) },
   expect: { description: 'known failures by property, each with a reason', ...orOff(ref('expect')) },
   acceptOldFailures: {
-    description: 'with --against, a violation that some runs of the old build have too is an expected failure',
+    description: 'with --against, a violation passes if the old build has it too, or if it does not recur',
     type: ['boolean', 'null'],
   },
   primary: {
@@ -105,7 +105,7 @@ const OTHER_KEYS: Readonly<Record<string, object>> = {
     ...orOff(PRIMARY, { type: 'array', items: PRIMARY }),
   },
   sloBudget: {
-    description: 'how long further runs may start for an undecided SLO; the default is 15m',
+    description: 'without `timeLimit`, how long further runs may start for an undecided SLO; the default is 15m',
     ...orOff(ref('text')),
   },
   sloConfidence: {
@@ -142,7 +142,8 @@ const OTHER_KEYS: Readonly<Record<string, object>> = {
     ),
   },
   scenarios: {
-    description: 'what hearsay test runs, by name; each inherits the options at the top',
+    description:
+      'what hearsay test runs, by names of up to 64 letters, digits, `-` and `_`; each inherits the options at the top',
     ...mapping(
       {},
       {
