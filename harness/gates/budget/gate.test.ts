@@ -164,6 +164,14 @@ describe.each([
     expect([gate.exitCode, failuresOf(gate)]).toMatchObject([1, [{ status: 'regression', run: 3 }]]);
   });
 
+  it('fails at its fourth occurrence, since the new build does not excuse itself', async () => {
+    const gate = await simulateGate(
+      file,
+      inOther((side, run) => side === 'after' && run <= 4 && CONVERGENCE),
+    );
+    expect([gate.exitCode, failuresOf(gate)]).toMatchObject([1, [{ status: 'regression', after: { count: 4 } }]]);
+  });
+
   it('is a known defect if the old build has it, in any form', async () => {
     const service = inOther(
       (side, run) =>

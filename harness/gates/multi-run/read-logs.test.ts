@@ -5,9 +5,12 @@ import { MemberFiles } from '../../host/member-files.ts';
 import { Scratch } from '../../host/scratch.ts';
 import { planOfSteps } from '../../test/steps/steps.testkit.ts';
 import { addSecrets } from '../../util/mask.ts';
-import { readLogs } from './read-logs.ts';
+import type { CheckedRun } from '../runner/arm.ts';
+import { type SeriesArm, seriesRules } from './repeat-series.ts';
 
-it('attributes messages to recoveries, although masking changes the size of the log', async () => {
+vi.mock(import('./output-files.ts'), async (original) => ({ ...(await original()), eventLines: () => '' }));
+
+it('a series attributes messages to recoveries, although masking changes the size of the log', async () => {
   const secret = 'zqxjkvbwpfgm'.repeat(9);
   addSecrets({ API_TOKEN: secret });
   const results = new Scratch();
@@ -29,7 +32,9 @@ it('attributes messages to recoveries, although masking changes the size of the 
   files.remove();
   vi.useRealTimers();
   const recoveries = [1000, 3000, 4000].map((atMs) => ({ atMs, checkedAtMs: atMs + 500, victims: [], times: {} }));
-  const logs = await readLogs(results.path, planOfSteps([{ pause: 'one', for: '1s' }]), { recoveries });
+  const plan = planOfSteps([{ pause: 'one', for: '1s' }]);
+  const checked = { plan, verdict: { runDir: results.path, recoveries } } as unknown as CheckedRun;
+  const { logs } = await seriesRules([]).measure(checked, {} as SeriesArm, 1);
   expect(logs?.messages.map((each) => [each.template, each.recoveries])).toEqual([
     ['start', undefined],
     ['slow', [0, 2]],

@@ -115,7 +115,7 @@ export const hasId = ({ ids }: Pick<Group, 'ids'>, id: string): boolean => id !=
 
 export function mayOverlap(a: Group, b: Group): boolean {
   const isSpared = (own: Group, { without: ids = [] }: Group): boolean => own.ids.every((id) => hasId({ ids }, id));
-  if (a.ids.length === 0 || b.ids.length === 0 || isSpared(a, b) || isSpared(b, a)) return false;
+  if (isSpared(a, b) || isSpared(b, a)) return false;
   return [...a.ids, ...b.ids].some(isDrawn) || a.ids.some((id) => b.ids.includes(id));
 }
 
