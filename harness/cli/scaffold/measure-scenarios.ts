@@ -52,7 +52,7 @@ export async function measureDraft(
 ) {
   const draft = textWith(firstOf(standard));
   const suite = parseSuite(draft, path);
-  io.stderr.write('measuring; a real system takes about five minutes on two idle cores, and less with --runs 3\n');
+  io.stderr.write('measuring; a real system takes five to ten minutes on two idle cores, and less with --runs 3\n');
   // Only the same file with the same flags goes on. Runs of another build are replaced.
   const kind = `init ${digestOf([draft, options.runs ?? null, options.seed ?? null])}`;
   const out = unfinishedDirectory(kind);

@@ -43,7 +43,7 @@ test('each scenario gets its first alternative that works, and only a violation 
     works: TIMED,
     undetected: TIMED,
     broken: PLAIN,
-    optional: expect.stringMatching(/luck.*convergence.*REVIEW/),
+    optional: expect.stringMatching(/^REVIEW.*luck.*convergence/),
   });
   expect([...proposals].filter(([, { notes }]) => notes.join().includes('REVIEW'))).toMatchObject([['broken', {}]]);
 });

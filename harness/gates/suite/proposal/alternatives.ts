@@ -63,15 +63,18 @@ export function rejectionOf(
   if (needs !== undefined) {
     const host = { cores: availableParallelism(), bytes: hostMemory() };
     const cost = isExpensive && runs.map((run) => whyNotCarried(run, plan.members.length, host)).find(Boolean);
-    const why = error ?? cost ?? (invalid && `${invalid} (${REVIEW})`) ?? describeRuns('unknown', runs);
-    return why === undefined ? undefined : { reason: `with ${needs}, ${why}`, rest };
+    const why = error ?? cost ?? invalid ?? describeRuns('unknown', runs);
+    // The mark comes first, because a long reason is cut.
+    return why === undefined
+      ? undefined
+      : { reason: `${why === invalid ? `${REVIEW}: ` : ''}with ${needs}, ${why}`, rest };
   }
   // Steps that end early leave a run unknown, even if the failure is expected.
   const stopped = runs.filter(({ steps, isOverloaded }) => steps?.stop !== undefined && !isOverloaded);
   if (stopped.length === 0) return undefined;
   if (invalid === undefined) return { reason: `with steps, ${describeRuns('unknown', stopped)}`, rest };
   const plain = rest.filter(({ options }) => options.steps === undefined);
-  return { reason: `with steps, ${invalid} (${REVIEW})`, rest: plain };
+  return { reason: `${REVIEW}: with steps, ${invalid}`, rest: plain };
 }
 
 export function whyNotCarried(

@@ -133,7 +133,8 @@ export function describeRuns(verdict: 'invalid' | 'unknown', runs: readonly RunV
   const found = runs.filter((run) => run.verdict === verdict);
   if (found.length === 0) return undefined;
   const property = causesFirst(found[0]?.properties ?? []).find((each) => each.verdict === verdict);
-  const details = property && [`${property.name}: ${property.reason}.`, ...evidenceOf(property.witness)].join(' ');
+  const name = property?.reason.startsWith(property.name) ? '' : `${property?.name}: `;
+  const details = property && [`${name}${property.reason}.`, ...evidenceOf(property.witness)].join(' ');
   const reason = details?.replace(/\.$/, '') ?? 'no property was checked';
   return `${verdict} in ${found.length} of ${plural(runs.length, 'run')}: ${reason}`;
 }

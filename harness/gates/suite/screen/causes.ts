@@ -63,7 +63,7 @@ function alsoText(lead: SuiteFinding, group: readonly SuiteFinding[]): string[] 
     ...[...byPlace].map(
       ([where, all]) =>
         `${names(
-          all.map(([title]) => title),
+          all.map(([title = '']) => title.replace(/, (.*)/, ' ($1)')),
           MAX_NAMED,
         )} in ${where}`,
     ),

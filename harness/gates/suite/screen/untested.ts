@@ -54,7 +54,7 @@ export function untestedLines(
     ...line('scenarios that had no result when the gate failed', scenariosOf(undecided)),
     ...byText(rows, ({ outcome }) => [outcome.notCompared === notCompared ? undefined : outcome.notCompared]),
     ...line('properties', unchecked[0]?.filter((name) => unchecked.every((each) => each.includes(name))) ?? [], 8),
-    ...line('SLOs that no scenario measures', [...new Set(idle.flatMap(([slo]) => slo?.name ?? []))]),
+    ...line('SLOs that none of these scenarios measures', [...new Set(idle.flatMap(([slo]) => slo?.name ?? []))]),
     ...line(`small regressions, with under ${RUNS.toPass} runs of a build`, thin, 2),
     ...byText(rows, upgradeGaps),
     ...byText(rows, ({ series }) => series?.model.notes.map(({ kind, text }) => (kind === 'setup' ? text : '')) ?? []),
