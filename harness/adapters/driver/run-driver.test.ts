@@ -35,8 +35,8 @@ function launchAll(silent: Set<string>, hooks: { form?: () => Promise<void> } = 
 it('leaves the deadline to the controller, and then names the member that hangs', async () => {
   const { driver, reports } = launchAll(new Set(['n2']));
   await vi.advanceTimersByTimeAsync(75_000);
-  expect(reports.splice(0)).toEqual(['n1 progress', 'n3 progress', 'n4 progress', 'n5 progress']);
-  driver.handle({ boot: 'n1', command: { type: 'start-timeout' } });
+  expect(reports.splice(0)).toEqual(['n1 progress 4', 'n3 progress 4', 'n4 progress 4', 'n5 progress 4']);
+  driver.handle({ boot: 'n1', command: { type: 'start-timeout', afterMs: 70_000 } });
   expect(reports).toEqual([expect.stringMatching(/^n2 failed after 70 s cannot read the view of n2 \(refused\)/)]);
 });
 
@@ -47,7 +47,7 @@ it('reports a view that grows as progress, but not one that flaps', async () => 
     await vi.advanceTimersByTimeAsync(200);
     if (!silent.delete('n3')) silent.add('n3');
   }
-  expect(reports.filter((report) => report === 'n1 progress')).toHaveLength(2);
+  expect(reports.filter((report) => report.startsWith('n1 progress'))).toHaveLength(2);
 });
 
 it('calls form only once the slowest member responds', async () => {

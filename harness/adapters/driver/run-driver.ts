@@ -9,6 +9,7 @@ import type { ControllerCommand, MemberReport } from '../../clusters/common/cont
 import type { StepScheduler } from '../../model/plans/operator-steps.ts';
 import { type StoredKeyCounts, writeOnceKey } from '../../model/plans/stored-keys.ts';
 import type { AnyClient, AnySystem, Member } from '../../model/system.ts';
+import { names } from '../../util/format.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { memberByAlias } from '../names-by-address.ts';
 import { ApiCaller } from './api-caller.ts';
@@ -96,6 +97,8 @@ export interface RunDriverOptions {
 
 /** Each of their clients connects to every shard. */
 const MAX_CHECKED_MEMBERS = 16;
+/** A longer view is described by what it lacks. */
+const MAX_LISTED = 8;
 const FORM_RETRY_MS = 1000;
 /**
  * How long an existing cluster's views may take to agree. It formed long ago, so this only has to cover slow members.
@@ -187,7 +190,8 @@ export class RunDriver {
     if (probe === true) void this.#reportSilence(boot);
     if (member !== undefined) this.#register(member, driverCommand);
     if (command === undefined) return;
-    if (command.type === 'start-timeout') this.#reportFormTimeout(this.#byProgress(this.#unready)[0] ?? boot);
+    if (command.type === 'start-timeout')
+      this.#reportFormTimeout(this.#byProgress(this.#unready)[0] ?? boot, command.afterMs);
     const isFirstStart = command.type === 'start' && !this.#isRunning;
     if (isFirstStart) this.#isRunning = true;
     this.proxies.get(boot)?.handleCommand(command);
@@ -388,7 +392,7 @@ export class RunDriver {
     const alive = this.#initialMembers.filter(({ name }) => view?.[name] === 'alive').length;
     if (alive <= (this.#mostAlive.get(boot) ?? -1)) return;
     this.#mostAlive.set(boot, alive);
-    this.#options.send({ boot, report: { type: 'progress' } });
+    this.#options.send({ boot, report: { type: 'progress', alive } });
   }
 
   /** The least advanced boot comes first. If it hangs, no member that starts with it or after it becomes ready. */
@@ -397,7 +401,7 @@ export class RunDriver {
   }
 
   /** Reports why the cluster did not form: which members each view lists, or why it cannot be read. */
-  #reportFormTimeout(boot: string): void {
+  #reportFormTimeout(boot: string, afterMs = this.#agreementTimeoutMs): void {
     if (!this.#unready.has(boot)) return;
     const { existing, isCustomAdapter } = this.#options;
     const all = [...this.proxies.values()];
@@ -413,6 +417,9 @@ export class RunDriver {
       .map(({ member, view, problem }) => {
         if (view === undefined) return `cannot read the view of ${member} (${problem})`;
         const alive = Object.keys(view).filter((name) => view[name] === 'alive');
+        const missing = all.map((proxy) => proxy.member).filter((name) => view[name] !== 'alive');
+        if (alive.length > MAX_LISTED)
+          return `${member} lists all${missing.length > 0 ? ` but ${names(missing)}` : ''} as alive`;
         return `${member} lists ${alive.join(', ') || 'no member'} as alive`;
       });
     const [misnamed] = views.flatMap(({ member, view }) => {
@@ -431,7 +438,7 @@ export class RunDriver {
     const hint = isAlone
       ? '; if it responds only once others are running, add startsTogether: true to the adapter'
       : why;
-    const reason = `after ${this.#agreementTimeoutMs / 1000} s ${summaries.join('; ')}${hint}`;
+    const reason = `after ${afterMs / 1000} s ${summaries.join('; ')}${hint}`;
     const proxy = this.proxies.get(boot);
     const unreadView = proxy !== undefined && proxy.view === undefined ? { refusedPort: proxy.refusedPort } : undefined;
     this.#options.send({ boot, report: { type: 'failed', reason, unreadView } });

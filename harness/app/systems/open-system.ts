@@ -9,11 +9,10 @@ import { operatorStepOf, type PlannedFault, processOf } from '../../../nemesis/r
 import { checkDependencies, checkSystemPlan, startFailure } from '../../adapters/driver/check-system-plan.ts';
 import { dependencyPackagesOf, dependencySettings } from '../../adapters/driver/dependency-launcher.ts';
 import { SystemLauncher } from '../../adapters/driver/system-programs.ts';
-import { formTimeoutMs } from '../../adapters/driver/timeouts.ts';
 import { commandOf } from '../../adapters/member-command.ts';
 import { type Prepared, prepareClusters, preparedFor } from '../../adapters/prepare-cluster.ts';
 import type { Backend, NewBuild, OpenBackend, SystemPackage } from '../../clusters/common/backend.ts';
-import { createOpenReal } from '../../clusters/common/open-real.ts';
+import { createOpenReal, type RealOptions } from '../../clusters/common/open-real.ts';
 import { netnsBackend } from '../../clusters/netns/netns.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
 import { programPath } from '../../host/program-path.ts';
@@ -24,9 +23,10 @@ import type { Plan } from '../../model/plan.ts';
 import { declarationAt, newVersionPlan, type Upgradable } from '../../model/plans/upgrade.ts';
 import type { Access, AnySystem, Member } from '../../model/system.ts';
 import { sampleMember, samplePreparation } from '../../model/systems/sample-member.ts';
-import { installationOf, startupOf } from '../../model/systems/system-capabilities.ts';
+import { installationOf } from '../../model/systems/system-capabilities.ts';
 import type { ClusterFlags } from '../cluster-registry.ts';
 import { builtinSystems } from '../subjects/builtin-systems.ts';
+import { openAtPace } from './start-pace.ts';
 
 export interface SystemOptions extends Pick<ClusterFlags, 'onPrepared'> {
   /** Whether members run the program from an image. Otherwise it must be installed on this machine. */
@@ -76,11 +76,9 @@ export function createOpenSystem(
           : [],
     };
   };
-  const openWith = (systemPackage: SystemPackage, prepared: Prepared) =>
+  const openWith = (systemPackage: SystemPackage, prepared: Prepared) => (pace: RealOptions) =>
     createOpenReal(openBackend, {
-      startDeadlineMs: formTimeoutMs(system),
-      // By default members start one at a time, so that each can join the earlier ones.
-      startConcurrency: startupOf(system).startsTogether && attached === undefined ? Number.POSITIVE_INFINITY : 1,
+      ...pace,
       system: systemPackage,
       async createLauncher(backend, { plan, directory }) {
         checkInjectable(plan.faults, backend);
@@ -112,7 +110,8 @@ export function createOpenSystem(
       attached === undefined ? await prepareClusters(system, options.plan, newSpec ? next : undefined) : {};
     onPrepared?.(prepared.own);
     try {
-      return await openWith(packageOf(options.plan, prepared), prepared)(options);
+      const open = openWith(packageOf(options.plan, prepared), prepared);
+      return await openAtPace(system, options, open, attached !== undefined);
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
       if (attached !== undefined) {

@@ -86,7 +86,7 @@ export type ControllerCommand =
   | { readonly type: 'schedule'; readonly operations: readonly TimedOperation[] }
   | { readonly type: 'withdraw' }
   /** Only for the driver: the cluster has not formed in time. It responds with `failed` for the member at fault. */
-  | { readonly type: 'start-timeout' }
+  | { readonly type: 'start-timeout'; readonly afterMs: number }
   | { readonly type: 'probes'; readonly channel: string; readonly probes: readonly Probe[] }
   /**
    * The active faults from now on. `elsewhere` has the ids of those that are injected outside the member's process, as
@@ -108,7 +108,7 @@ export type StepReport =
 export type MemberReport =
   | { readonly type: 'ready'; readonly port: number }
   /** Before the run, a real system's member has first responded, or lists more members as alive than ever before. */
-  | { readonly type: 'progress' }
+  | { readonly type: 'progress'; readonly alive: number }
   | { readonly type: 'up'; readonly time: number }
   /** The result of a real system's readiness probe: once after `up`, and on each change. */
   | { readonly type: 'readiness'; readonly time: number; readonly isReady: boolean }

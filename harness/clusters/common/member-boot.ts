@@ -51,7 +51,7 @@ export class Boot {
   ready: (failure: StartFailure | undefined) => void = () => undefined;
   /** Resolves once the process has bound its sockets, or to the reason why it could not. */
   readonly readiness = new Promise<StartFailure | undefined>((resolve) => (this.ready = resolve));
-  onProgress: (() => void) | undefined;
+  onProgress: ((alive: number) => void) | undefined;
   #paused = false;
   #resumes = 0;
   #stops: StopMonitor | undefined;
@@ -141,7 +141,7 @@ export class Boot {
         this.ready(undefined);
         break;
       case 'progress':
-        this.onProgress?.();
+        this.onProgress?.(report.alive);
         break;
       case 'batch':
         if (!run.seenBatches.isNew(name, this.life, report.batch)) break;

@@ -23,11 +23,11 @@ const DEFAULTS = {
 
 async function start(changes: Partial<typeof DEFAULTS>) {
   const host = { ...DEFAULTS, ...changes };
-  type Member = { name: string; cpuMs: number; isReady: boolean; ready(): void; onProgress(): void };
+  type Member = { name: string; cpuMs: number; isReady: boolean; ready(): void; onProgress(alive: number): void };
   const members: Member[] = [];
   const hasWork = ({ cpuMs }: Member) => cpuMs < 7000;
   const isRunnable = (member: Member) => hasWork(member) || (host.spins && !member.isReady);
-  const launch = (name: string, onProgress: () => void) => {
+  const launch = (name: string, onProgress: (alive: number) => void) => {
     let settle: (failure?: StartFailure) => void;
     const member = { name, cpuMs: 0, isReady: false, ready: () => settle(), onProgress };
     members.push(member);
@@ -50,7 +50,7 @@ async function start(changes: Partial<typeof DEFAULTS>) {
     for (const member of runnable) member.cpuMs += STEP_MS * Math.min(1, host.cores / runnable.length);
     const done = members.filter((member) => !hasWork(member) && member.name !== host.hangs);
     for (const member of done.length < host.quorum ? [] : done) Object.assign(member, { isReady: true }).ready();
-    if (ms < host.progressUntilMs) members[0]?.onProgress();
+    if (ms < host.progressUntilMs) members[0]?.onProgress(0);
     vi.advanceTimersByTime(STEP_MS);
     await new Promise(setImmediate);
   }
@@ -88,4 +88,49 @@ it.for([
   const result = await start(host);
   expect(result.outcome).toBe(`member ${host.hangs} did not start: ${reason}`);
   expect(Math.abs(result.seconds - seconds)).toBeLessThan(3);
+});
+
+it('starts the seeds one by one, and doubles the cluster once its members list most others', async () => {
+  const members: { ready(): void; onProgress(alive: number): void }[] = [];
+  const launch = (_: string, onProgress: (alive: number) => void) => ({
+    readiness: new Promise<undefined>((resolve) => members.push({ ready: () => resolve(undefined), onProgress })),
+    readUsage: async () => ({ cpuMs: 0, isRunnable: false }),
+    timeOut: () => undefined,
+  });
+  const names = Array.from({ length: 20 }, (_, index) => `n${index + 1}`);
+  const [onWave, onFormed] = [vi.fn(), vi.fn()];
+  void startMembers(names, { isSystem: true, startConcurrency: Infinity, onWave, launch }).then(onFormed);
+  const after = async (act: (member: (typeof members)[number]) => void): Promise<number> => {
+    members.forEach(act);
+    await vi.advanceTimersByTimeAsync(2000);
+    return members.length;
+  };
+  const becomeReady = () => after(({ ready }) => ready());
+  const list = (alive: number) => after(({ onProgress }) => onProgress(alive));
+  expect([await list(1), await becomeReady(), await becomeReady(), await list(3)]).toEqual([1, 2, 3, 3]);
+  expect(onWave).not.toHaveBeenCalled();
+  expect([await becomeReady(), await list(3), await list(4), await list(7), await list(19)]).toEqual([
+    6, 6, 12, 20, 20,
+  ]);
+  expect(onFormed).not.toHaveBeenCalled();
+  await becomeReady();
+  expect(onFormed).toHaveBeenCalled();
+});
+
+it('gives up a wave long before a start one by one', async () => {
+  const launch = (name: string) => {
+    let settle: (failure?: StartFailure) => void;
+    return {
+      readiness: new Promise<StartFailure | undefined>((resolve) => {
+        settle = resolve;
+        if (name !== 'n4') resolve(undefined);
+      }),
+      readUsage: async () => ({ cpuMs: 0, isRunnable: false }),
+      timeOut: (afterMs: number) => settle({ reason: `after ${afterMs}` }),
+    };
+  };
+  const options = { isSystem: true, startDeadlineMs: 70_000, startConcurrency: Infinity, onWave: vi.fn(), launch };
+  const outcome = startMembers(['n1', 'n2', 'n3', 'n4'], options).catch((error: Error) => error.message);
+  await vi.advanceTimersByTimeAsync(25_000);
+  expect(await outcome).toBe('member n4 did not start: after 20000');
 });

@@ -1,5 +1,6 @@
 /** Launches the initial members at the pace that their hosts carry, and waits until all are ready. */
 import { availableParallelism } from 'node:os';
+import { SEEDS } from '../../model/claims/conditions.ts';
 import { StartError, UnavailableError } from '../../model/errors.ts';
 import { describeExitReason, foregroundHint } from '../../model/recorded/exit-reason.ts';
 import { CpuDemand } from '../usage/cpu-demand.ts';
@@ -11,19 +12,31 @@ export interface RealOptions {
   readonly startDeadlineMs?: number | undefined;
   /** The most members that are launched but not ready. The default depends on this machine's cores. */
   readonly startConcurrency?: number | undefined;
+  /** After the seeds, the cluster doubles whenever its members have joined. This is called at the first such wave. */
+  readonly onWave?: (() => void) | undefined;
 }
 
 export interface StartingMember {
   readonly readiness: Promise<StartFailure | undefined>;
   readonly readUsage: ReadUsage;
   /** Has a real system's driver fail the start, with the member and the reason that it sees. */
-  timeOut(): void;
+  timeOut(afterMs: number): void;
 }
 
 interface StartOptions extends RealOptions {
   readonly isSystem: boolean;
-  launch(member: string, onProgress: () => void): StartingMember;
+  /** `onProgress` takes the number of members that this one lists as alive. */
+  launch(member: string, onProgress: (alive: number) => void): StartingMember;
   readonly onResponse?: (() => void) | undefined;
+}
+
+interface Launched extends StartingMember {
+  readonly name: string;
+  readonly cpu: CpuDemand;
+  isReady: boolean;
+  holdsUp: boolean;
+  /** The most members that it has listed as alive. */
+  alive: number;
 }
 
 /** Members ran, but did not form a cluster. */
@@ -31,6 +44,7 @@ export class NotFormedError extends StartError {}
 
 const STARTS_PER_CORE = 3;
 const START_DEADLINE_MS = 30_000;
+const MIN_WAVE_SECONDS = 20;
 const TICK_MS = 250;
 /** Members that hold up no launch are sampled less often. */
 const TICKS_PER_SAMPLE = 4;
@@ -41,8 +55,10 @@ const HOLD_SHARE = 0.2;
 const DRIVER_GRACE_MS = 20_000;
 
 export function startMembers(names: readonly string[], options: StartOptions): Promise<void> {
-  const { startDeadlineMs = START_DEADLINE_MS, startConcurrency = STARTS_PER_CORE * availableParallelism() } = options;
-  const launched: (StartingMember & { name: string; cpu: CpuDemand; isReady: boolean; holdsUp: boolean })[] = [];
+  const { startConcurrency = STARTS_PER_CORE * availableParallelism() } = options;
+  let { startDeadlineMs = START_DEADLINE_MS } = options;
+  const startedAt = performance.now();
+  const launched: Launched[] = [];
   const unready = () => launched.filter(({ isReady }) => !isReady);
   /** Since the last progress. A stall of this process counts as one tick. */
   let ticks = 0;
@@ -65,6 +81,21 @@ export function startMembers(names: readonly string[], options: StartOptions): P
     const cores = busy.reduce((sum, { cpu }) => sum + cpu.cores, 0);
     return unready().length < startConcurrency && busy.length < Math.max(2, 1.4 * cores);
   };
+  let waveEnd = options.onWave === undefined ? names.length : 1;
+  // Gossip may miss a member until the next full-state sync. Only the last wave waits for that.
+  const hasJoined = ({ isReady, alive }: Launched): boolean => isReady || (waveEnd > SEEDS && 2 * alive > waveEnd);
+  const isDue = (): boolean => {
+    if (launched.length < waveEnd) return true;
+    if (!launched.every(hasJoined)) return false;
+    if (waveEnd === SEEDS) {
+      options.onWave?.();
+      // A wave is not worth much more waiting than a start one by one would take.
+      const oneByOneSeconds = ((performance.now() - startedAt) / SEEDS / 1000) * names.length;
+      startDeadlineMs = Math.min(startDeadlineMs, 1000 * Math.max(MIN_WAVE_SECONDS, Math.ceil(2 * oneByOneSeconds)));
+    }
+    waveEnd = waveEnd < SEEDS ? waveEnd + 1 : 2 * waveEnd;
+    return true;
+  };
   return new Promise<void>((resolve, reject) => {
     const fail = (error: unknown): void => {
       hasEnded = true;
@@ -72,10 +103,14 @@ export function startMembers(names: readonly string[], options: StartOptions): P
     };
     const launchMore = async (): Promise<void> => {
       for (const name of names.slice(launched.length)) {
-        if (hasEnded || !hasRoom()) return;
-        const started = options.launch(name, () => onResponse(name));
+        if (hasEnded || !isDue() || !hasRoom()) return;
+        const started = options.launch(name, (alive) => {
+          member.alive = alive;
+          onResponse(name);
+        });
         const holdsUp = options.isSystem && startConcurrency > 1;
-        const member = { ...started, name, cpu: new CpuDemand(started.readUsage), isReady: false, holdsUp };
+        const cpu = new CpuDemand(started.readUsage);
+        const member: Launched = { ...started, name, cpu, isReady: false, holdsUp, alive: 0 };
         launched.push(member);
         onProgress();
         void started.readiness.then((failure) => {
@@ -102,7 +137,7 @@ export function startMembers(names: readonly string[], options: StartOptions): P
       const [first] = unready();
       if (first === undefined || elapsedMs < startDeadlineMs) launchMore().catch(fail);
       else if (options.isSystem && elapsedMs < startDeadlineMs + DRIVER_GRACE_MS) {
-        if (!hasTimedOut) first.timeOut();
+        if (!hasTimedOut) first.timeOut(startDeadlineMs);
         hasTimedOut = true;
       } else fail(startError(first.name, { reason: `it was not ready within ${startDeadlineMs / 1000} s` }));
     }, TICK_MS);

@@ -9,7 +9,7 @@ export interface LifecycleCapability<Settings> extends Declared<Settings, 'resta
   readonly startMs?: number | undefined;
   /**
    * Starts members as fast as the CPUs allow, for systems that respond only once peers are up, as after an election.
-   * By default, each member starts when the earlier ones list each other as alive.
+   * By default, each member starts when the earlier ones list each other as alive, and ten or more start in waves.
    */
   readonly startsTogether?: true | undefined;
   /** The signal that begins a graceful stop. Defaults to the image's `STOPSIGNAL`, or else to `'SIGTERM'`. */
