@@ -82,7 +82,7 @@ function singleAnswer(estimates: Estimates, members: number): CapacityTable {
     rows,
     columns: [
       { head: 'value', isMain: true, cells: rows.map(({ cell }) => cell && { text: cell.text }) },
-      ...(intervals.some(Boolean) ? [{ head: 'interval', cells: intervals }] : []),
+      ...(intervals.some(Boolean) ? [{ head: 'range', cells: intervals }] : []),
       phases,
       words('basis', (figure) => estimates.valueAt(members, figure)?.basis),
     ],

@@ -9,20 +9,30 @@ import { summarizeCapacity } from './summary.ts';
 
 const bounded = mesh(() => 12);
 
-async function remarksOn(service: Service, question: { fit?: number[] } = {}): Promise<string> {
+async function remarksOn(service: Service, question: { fit?: number[]; budgetMs?: number } = {}): Promise<string> {
   const { estimates } = await measure(service, { members: [90], ...question });
-  const { caveats } = summarizeCapacity(studyOf(requestOf({ members: [90] }, 's'), estimates));
-  return caveats.map(({ text }) => text).join('\n');
+  const { caveats, conclusions } = summarizeCapacity(studyOf(requestOf({ members: [90] }, 's'), estimates));
+  return [...conclusions, ...caveats.map(({ text }) => text)].join('\n');
 }
 
 test('names a full mesh only if the answer is extrapolated from one', async () => {
   expect(await remarksOn(bounded, { fit: [6, 9, 12] })).toContain('12 members were still a full mesh');
   expect(await remarksOn(bounded, { fit: [6, 12, 24] })).not.toContain('full mesh');
-  expect(await remarksOn({ sent: relay })).not.toMatch(/full mesh|lowered|did not run/);
+  expect(await remarksOn({ sent: relay })).not.toMatch(/full mesh|Extrapolated|did not run/);
 });
 
-test('names a lowered rate', async () => {
-  expect(await remarksOn({ ...bounded, cores: (_, rate) => 0.001 + rate / 4000 })).toContain('lowered to 22/s');
+test('says what ran, and along which axis the answer is extrapolated', async () => {
+  expect(await remarksOn({ ...bounded, cores: (_, rate) => 0.001 + rate / 4000 })).toMatch(
+    /^ran 6.* members at 200\/s; .*90 members at 22\/s. Extrapolated from 22\/s to 200\/s,/m,
+  );
+  expect(await remarksOn(bounded, { fit: [6, 12, 24] })).toMatch(
+    /^ran 6, 12 and 24 members at 200\/s. Extrapolated from 24 to 90 members$/m,
+  );
+});
+
+test('says that there was no time for a crash', async () => {
+  expect(await remarksOn({ ...bounded, startMs: 100 }, { budgetMs: 210_000 })).toContain('no time for a crash');
+  expect(await remarksOn(bounded)).not.toContain('no time for a crash');
 });
 
 test('says what the host would need, of which the members get 60 %', async () => {

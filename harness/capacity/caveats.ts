@@ -1,6 +1,6 @@
 /** What changes how far a reader can rely on capacity's answer, and what to run for a value that it lacks. */
 
-import { addTo } from '../../impl/primitives/entries.ts';
+import { addTo, groupBy } from '../../impl/primitives/entries.ts';
 import { isTooFewFor } from '../../reports/summary/values.ts';
 import { maxMembersOn } from '../app/cluster-registry.ts';
 import { describePreload } from '../model/plans/preload.ts';
@@ -13,7 +13,7 @@ import { formatChange, formatDuration, formatNumber, listed, plural } from '../u
 import type { Headline } from './answer.ts';
 import { type Caveat, cellOf, exact } from './cells.ts';
 import type { Stop } from './design.ts';
-import { CPU, MAX_PEAK_REACH, MEAN, MEMORY } from './estimates.ts';
+import { CPU, type Estimates, MAX_PEAK_REACH, MEAN, MEMORY } from './estimates.ts';
 import { isSameLoad, pointText, rateText, roundTo, valuesOf } from './load.ts';
 import { megabitsText } from './load-limit.ts';
 import { isCoarse } from './rate-search.ts';
@@ -63,6 +63,23 @@ export function stateOf({ request, runs, catchUp = [] }: Study): string[] {
   return [state, ...(needs.length > 0 ? needs : ["a new member's catch-up was not measured"])];
 }
 
+/** Says which clusters of a real system ran, and along which axes the answer goes beyond them. */
+export function coverageOf({ sampled, load, largestRun }: Estimates, members: number): string[] {
+  if (sampled === undefined) return [];
+  const specs = sampled.runs.map(({ spec }) => spec).sort((a, b) => (b.ratePerSecond ?? 0) - (a.ratePerSecond ?? 0));
+  const ran = Array.from(
+    groupBy(specs, (spec) => spec.ratePerSecond),
+    ([rate, some]) =>
+      `${listed(valuesOf(some, (spec) => spec.members).map(String))} members${rate ? ` at ${rateText(rate)}` : ''}`,
+  );
+  const [from = 0, to = 0] = [sampled.reference.ratePerSecond, load.ratePerSecond];
+  const axes = [
+    ...(members > largestRun ? [`from ${largestRun} to ${formatNumber(members)} members`] : []),
+    ...(from < to ? [`from ${rateText(from)} to ${rateText(to)}, assuming that the service carries it`] : []),
+  ];
+  return [`ran ${ran.join('; ')}${axes.length > 0 ? `. Extrapolated ${axes.join(', and ')}` : ''}`];
+}
+
 /** Says where the members would need more than their uplink, if they do. A system's own runs are declined for that. */
 export function uplinkExcessOf(
   { request: { uplinks = [], asked, system }, byLoad }: Study,
@@ -93,7 +110,7 @@ function stopText({ limit, point, needs, host }: Stop): string {
   const reason = {
     cpu: `this machine has ${plural(host.cores, 'core')}`,
     memory: `this machine has ${exact(MEMORY, host.memoryBytes)} free`,
-    time: 'there was no time left',
+    time: 'the time limit was reached',
     backend: 'this backend cannot run so many members',
     start: 'a cluster did not start',
   }[limit];
@@ -114,7 +131,7 @@ export function nextStepOf(
   const { largestRun, runBasis, sampled } = estimates;
   if (declines.every(({ cause }) => cause === 'incomplete')) return undefined;
   const propose = (what: string, more: readonly string[], sizes: readonly number[], change = {}) => {
-    const own = ['--fit', '--find', '--slo'];
+    const own = ['--fit', '--find', '--slo', '--time-limit'];
     const kept = (request.flags ?? []).filter(
       (flag, at, all) => flag !== '--exact' && !own.includes(flag) && !own.includes(all[at - 1] ?? ''),
     );
@@ -192,13 +209,13 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
     headlines[0]?.figure !== MEAN.sent && 'no packets were counted; install nftables, and check with hearsay doctor',
     largest?.injectorLimit && describeInjectorLimit(largest.injectorLimit),
     sampled?.stop && stopText(sampled.stop),
-    (reference.ratePerSecond ?? 0) < (load.ratePerSecond ?? 0) &&
-      valueFor(MEAN.sent) > 0 &&
-      `the rate was lowered to ${rateText(reference.ratePerSecond ?? 0)}; the estimates assume that the service carries the rest`,
+    sampled &&
+      runs.every(({ spec }) => spec.kind !== 'crash') &&
+      'there was no time for a crash, so detection and peak were not measured; raise --time-limit',
     sampled &&
       members > largestRun &&
       estimates.isFullMesh &&
-      `${largestRun} members were still a full mesh, so the intervals cover both a fanout that stops there and one that keeps growing`,
+      `${largestRun} members were still a full mesh, so the ranges cover both a fanout that stops there and one that keeps growing`,
     largest?.isPolled
       ? 'deliveries() is polled, which inflates CPU, memory and dissemination times; add onDelivery() to the adapter'
       : polled && `${polled.name.replace(' p50', '')} times are upper bounds, because members are polled`,
@@ -209,15 +226,14 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
       `memory was still growing by ${exact(MEMORY_GROWTH, growth)}; raise --time to see where it ends`,
     largest?.isSteady === false && !largest.limit && 'the traffic was still changing; raise --time',
     ...[...unvalidated].map(([warning, names]) => `${warning}: ${listed([...new Set(names)])}`),
-    modelErrors.length > 0 &&
-      `the intervals leave out the model's error against real systems: ${modelErrors.join(', ')}`,
+    modelErrors.length > 0 && `the ranges leave out the model's error against real systems: ${modelErrors.join(', ')}`,
     ...new Set(headlines.flatMap(({ figure }) => limitsOf(request, figure))),
   ];
   const notes = [
     isExtrapolated &&
-      `~ is estimated from runs of ${capacity.sizes[0]?.members} to ${largestRun} members, with a 95 % prediction interval`,
+      `~ is extrapolated${sampled ? '' : ` from ${capacity.sizes[0]?.members} to ${largestRun} members`}; its range assumes that no new effect begins beyond the runs`,
     request.asked.length * study.byLoad.length > 1 &&
-      'costs are per member, in the steady state; intervals are in brackets',
+      'costs are per member, in the steady state; ranges are in brackets',
     sampled &&
       request.ratePerSecond !== undefined &&
       `a rate counts the operations of the whole cluster${request.workloads?.includes('register') ? ', of which about two thirds write or delete' : ''}`,

@@ -1,8 +1,8 @@
 /** Climbs from a small cluster of a real system to the size in question, as far as the host and the time allow. */
-import { type Design, furtherRuns, MAX_RATE_REACH, type Sampled, type Stop, slower } from './design.ts';
+import { type Design, furtherRuns, type Sampled, type Stop, slower } from './design.ts';
 import { coresOf, forecast, type Needs, type TimedRun } from './forecast.ts';
 import { MIN_SIZES } from './growth.ts';
-import { isSameLoad, isSamePoint, type Load, loadOf } from './load.ts';
+import { isSameLoad, isSamePoint, type Load, loadOf, valuesOf } from './load.ts';
 import { isHostLimit } from './load-limit.ts';
 import type { MeasuredRun } from './measured-run.ts';
 import type { RunSpec } from './run-spec.ts';
@@ -74,7 +74,7 @@ export class Climb {
   }
 
   #specAt(members: number, kind: RunSpec['kind'] = 'crash'): RunSpec {
-    return { ...(this.#path.at(-1)?.spec ?? this.#asked), members, kind };
+    return { ...(this.#path.at(-1)?.spec ?? this.#asked), members, kind, endsIdle: this.#design.endsIdle };
   }
 
   /** Resolves to what kept it from the largest size that is wanted. */
@@ -97,7 +97,8 @@ export class Climb {
             .map((size) => this.#limitAt(size))
             .find(Boolean);
         // A crash on the way is of use only to an extrapolation.
-        const hasCrash = members === goal || (mode === 'climb' && this.#limitAt(target) !== undefined);
+        const wantsCrash = members === goal || (mode === 'climb' && this.#isOutOfReach(target));
+        const hasCrash = wantsCrash && this.#hasTime(this.#specAt(members), 1, this.#followersOf(members));
         const [run] = await this.#run(this.#specAt(members, hasCrash ? 'crash' : 'steady'));
         if (run === undefined) return this.#executor.spentMs < this.#design.budgetMs ? 'start' : 'time';
         this.#path.push(await this.#settled(run));
@@ -105,6 +106,13 @@ export class Climb {
     }
     while (this.#path.slice(-1).some(strainsHost) && (await this.#lowerRate('crash')));
     return undefined;
+  }
+
+  /** Whether not even a lower rate is expected to let this size run. */
+  #isOutOfReach(members: number): boolean {
+    const limit = this.#limitAt(members);
+    const fitsIdle = this.needs(members).idleCores <= SHARE * this.#design.host.cores;
+    return limit !== undefined && !(limit === 'cpu' && fitsIdle && this.#mayLowerRate);
   }
 
   #sizesUpTo(goal: number): number[] {
@@ -133,22 +141,28 @@ export class Climb {
 
   /** Returns what a run of this size is forecast to exceed. A size that the user insists on may fill the host. */
   #limitAt(members: number): Stop['limit'] | undefined {
-    const { mode, host, maxMembers, target, loads, sizes } = this.#design;
+    const { mode, host, maxMembers, sizes } = this.#design;
     if (members > maxMembers) return 'backend';
     const [{ cores, memoryBytes, waitFraction }, share] = [
       this.needs(members),
       mode !== 'climb' && sizes.includes(members) ? 1 : SHARE,
     ];
     if (memoryBytes > share * host.memoryBytes) return 'memory';
-    const needsMore =
-      members < target && (this.#path.length < MIN_SIZES - 1 || slower(this.#specAt(members)) !== undefined);
-    const followers = Math.min(2, loads.length - 1) + Number(needsMore);
-    if (!this.#hasTime(this.#specAt(members), 1, followers)) return 'time';
+    // The crash is given up before a size that is wanted.
+    const shortest = this.#specAt(members, sizes.includes(members) ? 'steady' : 'crash');
+    if (!this.#hasTime(shortest, 1, this.#followersOf(members))) return 'time';
     const isStrained = mode === 'climb' && (waitFraction > MAX_WAIT || this.#path.slice(-1).some(strainsHost));
     return isStrained || cores > share * host.cores ? 'cpu' : undefined;
   }
 
-  /** `followers` counts the runs without a crash for which time must remain. */
+  /** Counts the runs without a crash for which time must remain after this size. */
+  #followersOf(members: number): number {
+    const { target, loads } = this.#design;
+    // Each state needs its own fit.
+    const needsSizes = this.#path.length < MIN_SIZES - 1 || valuesOf(loads, (load) => load.preloadKeys).length > 1;
+    return Math.min(2, loads.length - 1) + Number(members < target && needsSizes);
+  }
+
   #hasTime(spec: RunSpec, runs = 1, followers = 0): boolean {
     const { budgetMs, laterRuns } = this.#design;
     const largest = Math.max(spec.members, this.#size);
@@ -160,7 +174,6 @@ export class Climb {
   async #lowerRate(kind: RunSpec['kind']): Promise<boolean> {
     const [last, spec] = [this.#path.at(-1), slower(this.#specAt(this.#size, kind))];
     if (!this.#mayLowerRate || last === undefined || spec === undefined || !this.#hasTime(spec)) return false;
-    if (MAX_RATE_REACH * spec.ratePerSecond < (this.#asked.ratePerSecond ?? 0)) return false;
     const [run] = await this.#run(spec);
     // A saturated cluster uses all CPU at either rate.
     const helps =
@@ -205,14 +218,15 @@ export class Climb {
     }
     this.#executor.expect(left);
     for (const spec of runs.max > 1 ? repeated : []) {
-      if (runs.min > 1) await this.#run(spec, runs.min, Infinity);
+      if (runs.min > 1) await this.#run(spec, runs.min, true);
       else if (this.#hasTime(spec, runs.max - 1)) await this.#run(spec, runs.max);
     }
   }
 
-  /** The first run has no time limit, since without it there is no answer. */
-  async #run(spec: RunSpec, runs = 1, budgetMs = this.#runs.size === 0 ? Infinity : this.#design.budgetMs) {
-    const finished = await this.#executor.run(spec, runs, budgetMs);
+  /** Without the first run there is no answer, so only the user's limit ends it. */
+  async #run(spec: RunSpec, runs = 1, isRequired = this.#runs.size === 0) {
+    const { budgetMs, isLimited } = this.#design;
+    const finished = await this.#executor.run(spec, runs, isRequired && !isLimited ? Infinity : budgetMs);
     for (const run of finished) this.#runs.add(run);
     return finished;
   }

@@ -3,6 +3,7 @@
 import { CROSS_REGION } from '../model/results/cross-region.ts';
 import { csvLine } from '../util/csv.ts';
 import type { CatchUp } from './catch-up.ts';
+import { costPartsOf } from './cost-parts.ts';
 import { type Estimates, MEAN, payloadOf } from './estimates.ts';
 import {
   type Basis,
@@ -24,6 +25,7 @@ interface CsvRow extends Pick<CapacityRow, 'members' | 'scope' | 'figure' | 'uni
   /** The metric whose validation applies. Defaults to `figure`. */
   readonly source?: string;
   readonly note?: string;
+  readonly idle?: number | undefined;
 }
 
 type Value = string | number | null | undefined;
@@ -31,7 +33,7 @@ type Value = string | number | null | undefined;
 const INTERVALS = {
   measured: 'range',
   simulated: 'range',
-  extrapolated: '95% prediction',
+  extrapolated: 'estimated range',
   declined: 'bounds',
 } as const;
 
@@ -39,6 +41,8 @@ const INTERVALS = {
 function cellOf(row: CsvRow, statistic: RowStatistic): Value {
   return isCensored(row, statistic) ? `>${rounded(row[statistic])}` : row[statistic];
 }
+
+const partsOf = (row: CsvRow, estimates: Estimates) => costPartsOf(estimates, { ...row, value: row.median ?? 0 });
 
 /** The traffic of the whole cluster and between regions, each with the mean that it sums. */
 const TOTALS = {
@@ -53,7 +57,7 @@ function totalsOf(estimates: Estimates, members: number): CsvRow[] {
     const mean = estimates.valueAt(members, source);
     if (mean === undefined) return [];
     const [median = 0, min = 0, max = 0] = [mean.value, ...mean.between].map((each) => members * each);
-    return { ...mean, figure, source, unit: 'bytes/s', runs: 0, expected: null, median, min, max };
+    return { ...mean, figure, source, unit: 'bytes/s', runs: 0, expected: null, median, min, max, idle: undefined };
   });
 }
 
@@ -87,6 +91,8 @@ export function capacityCsv(study: Study, sizes: readonly number[]): string {
     message_bytes: (_, { load }) => load.messageBytes,
     phase: phaseOf,
     preload_keys: (_, { load }) => load.preloadKeys,
+    idle: (row, estimates) => partsOf(row, estimates)?.idle,
+    per_operation: (row, estimates) => partsOf(row, estimates)?.perOperation,
   };
   const lines = byLoad.flatMap((estimates) =>
     rowsOfLoad(study, estimates, sizes).map((row) =>
@@ -105,7 +111,7 @@ function rowsOfLoad({ catchUp }: Study, estimates: Estimates, sizes: readonly nu
     const [min, max] = estimate.between ?? [];
     const line = { members, scope, figure, unit, runs: 0, expected: null, min, max };
     if ('declined' in estimate) return { ...line, basis: 'declined', note: estimate.declined };
-    return { ...line, basis: estimate.basis, median: estimate.value };
+    return { ...line, basis: estimate.basis, median: estimate.value, idle: estimate.idle };
   });
   const { preloadKeys } = estimates.load;
   const caughtUp = catchUp?.find((each) => preloadKeys === undefined || each.preloadKeys === preloadKeys);

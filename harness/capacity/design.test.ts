@@ -35,12 +35,27 @@ test('lowers the rate, and not the size, if the load is what the host cannot car
 test.each<[string, Partial<Service>, largest: number]>([
   ['cpu', { cores: () => 0.09, startMs: 5000 }, 12],
   ['memory', { memoryBytes: 700e6 }, 12],
-  ['time', { startMs: 6000 }, 36],
+  ['time', { startMs: 6000 }, 60],
 ])('stops at the limit of %s, in time, and extrapolates the rest', async (limit, costs, largest) => {
   const { estimates, stop, reference, spentMs } = await measure({ sent: relay, ...costs }, { members: [100] });
   expect([stop?.limit, estimates.largestRun, reference.ratePerSecond]).toEqual([limit, largest, 200]);
   expect(spentMs).toBeLessThan(BUDGET_MS);
   expect((estimates.valueAt(100, MEAN.sent)?.value ?? 0) / relay(100, 200, 4000)).toBeCloseTo(1, 1);
+});
+
+test('lowers the rate as far as the size needs', async () => {
+  const { estimates, reference } = await measure(
+    { ...bounded, cores: (_, rate) => 0.001 + rate / 1200 },
+    { members: [90], budgetMs: 1_500_000 },
+  );
+  expect([estimates.largestRun, reference.ratePerSecond]).toEqual([90, 7.3]);
+  expect((estimates.valueAt(90, MEAN.sent)?.value ?? 0) / bounded.sent(90, 200, 4000)).toBeCloseTo(1, 1);
+});
+
+test('gives up the crash before the size, if the time is short', async () => {
+  const { specs, spentMs } = await measure({ ...bounded, startMs: 100 }, { members: [24], budgetMs: 135_000 });
+  expect(specs.map(({ members, kind }) => `${members} ${kind}`)).toEqual(['6 steady', '24 steady']);
+  expect(spentMs).toBeLessThan(135_000);
 });
 
 test('does not swamp the host with a full mesh, whose cost is quadratic', async () => {
@@ -76,7 +91,7 @@ test('with --exact, SLOs add no sizes to the one in question', () => {
 
 test('with --fit, runs no other size', async () => {
   const { specs, stop } = await measure(bounded, { members: [90], fit: [5, 7, 40] });
-  expect([specs.map(({ members }) => members), stop]).toEqual([[5, 7, 40, 40], undefined]);
+  expect([specs.map(({ members }) => members), stop]).toEqual([[5, 7, 40], undefined]);
 });
 
 test('repeats a run that something else disturbed, and takes no latency from it', async () => {
@@ -161,4 +176,11 @@ test.each([
 ])('has the long warm-up only if it helps: traffic is steady %s', async (_, isSteady, isLong) => {
   const { runs } = await measure({ sent: relay, alter: (spec) => ({ isSteady: isSteady(spec) }) }, { members: [24] });
   expect(runs.map(({ spec }) => spec.awaitsTimers)).toEqual([isLong, isLong]);
+});
+
+test('reaches a sharded cluster at the full rate, and crashes no member on the way', async () => {
+  // Gubernator's cluster used 0.24 cores with 6 members, and 0.31 with 12.
+  const cores = (n: number, rate: number): number => 0.0023 + (0.00133 * rate * n ** 0.3) / n;
+  const { specs } = await measure({ sent: relay, cores }, { members: [50], loads: [{ ratePerSecond: 100 }] });
+  expect(specs.map(({ members, kind }) => `${members} ${kind}`)).toEqual(['6 steady', '12 steady', '50 crash']);
 });

@@ -1,7 +1,7 @@
 /** What is to be measured of a real system, and the runs that an answer needs beside those of the climb. */
 import type { Needs, Resources } from './forecast.ts';
 import { MIN_SIZES } from './growth.ts';
-import { isSameLoad, isSamePoint, type Load, type Point, roundTo, valuesOf } from './load.ts';
+import { isSamePoint, type Load, type Point, roundTo, valuesOf } from './load.ts';
 import type { MeasuredRun } from './measured-run.ts';
 import type { RunSpec } from './run-spec.ts';
 
@@ -27,6 +27,9 @@ export interface Design {
   readonly maxMembers: number;
   readonly host: Resources;
   readonly budgetMs: number;
+  /** The user gave the budget, so even the first run and the required repeats must keep to it. */
+  readonly isLimited?: boolean;
+  readonly endsIdle?: true | undefined;
   /** The runs of each wanted point. Those beyond `min` need time to spare. */
   readonly runs: { readonly min: number; readonly max: number };
   /** How many runs of the largest size the caller adds afterwards. */
@@ -70,8 +73,6 @@ export function furtherRuns(design: Design, path: readonly MeasuredRun[], finish
       const ratePerSecond = load.ratePerSecond && Math.min(load.ratePerSecond, top.ratePerSecond ?? Infinity);
       return { ...top, ...load, ratePerSecond, members };
     });
-  // A second rate separates the idle cost from that of the messages.
-  const lowRate = isFitted || !isSameLoad(top, loads.at(-1) ?? {}) ? slower(top) : undefined;
   const byOtherLoads = answered.map(otherLoadsAt);
   const [third, ...further] = added.map((members): RunSpec => ({ ...top, members, kind: 'crash' }));
   // Each load first gets the sizes that a fit needs: the largest, and the two that take the least time.
@@ -80,7 +81,7 @@ export function furtherRuns(design: Design, path: readonly MeasuredRun[], finish
     byOtherLoads.at(-1),
     ...byOtherLoads.slice(0, MIN_SIZES - 1),
   ];
-  const all = [...needed, lowRate, third, further, ...byOtherLoads].flatMap((each) => each ?? []);
+  const all = [...needed, third, further, ...byOtherLoads].flatMap((each) => each ?? []);
   const done = finished.map(({ spec }) => spec);
   // Something else overloaded the host during these, which leaves them without times.
   const disturbed = path.filter(

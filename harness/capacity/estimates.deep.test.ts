@@ -9,13 +9,13 @@ import { parseSloFile } from '../slo/slo-file.ts';
 import { split } from '../util/rng.ts';
 import { estimatesOf, metric, metricsOf, run, studyOf } from './capacity.testkit.ts';
 import { capacityCsv } from './csv.ts';
-import { type CapacityEstimate, DETECTION, Estimates, MEAN, PEAK } from './estimates.ts';
+import { type CapacityEstimate, DETECTION, type Estimates, MEAN, PEAK } from './estimates.ts';
 import { largestCluster } from './largest-cluster.ts';
 import { requestOf } from './options.ts';
 import { capacityPage } from './page.ts';
 import { type CapacityRequest, describeCapacity } from './request.ts';
 import { capacityJson } from './results.ts';
-import { aggregateCapacity, type PreformedRun } from './rows.ts';
+import type { PreformedRun } from './rows.ts';
 import { summarizeCapacity } from './summary.ts';
 import { capacityMarkdown } from './text.ts';
 import { verdictOf } from './validation.ts';
@@ -40,7 +40,7 @@ describe('extrapolation', () => {
     ['a linear peak', PEAK.sent, (n) => 1000 + 200 * n, 0.15, 90, 0.9],
     ['a logarithmic latency', DETECTION, (n) => 2000 + 1800 * Math.log(n), 0.1, 90, 0.9],
     ['a mean with servers and syncs', MEAN.sent, servers, 0.03, 60, 0.85],
-    // Small clusters barely tell this from log n, so it falls short of the nominal 95 %.
+    // Small clusters barely tell this from log n, so fewer runs are covered.
     ['a mean with a faint linear part', MEAN.sent, (n) => 300 + n, 0.02, 90, 0.75],
   ])(
     'of %s has an interval that covers new runs, and is narrow',
@@ -229,9 +229,9 @@ describe('the results', () => {
   test('give the basis, interval and validation of each line of the CSV file', () => {
     expect(csvLines(exactly(linear))).toEqual(
       expect.arrayContaining([
-        'members,scope,figure,unit,runs,median,min,max,expected,origin,basis,interval,validation,note,rate_per_second,message_bytes,phase,preload_keys',
-        `48,all,${MEAN.sent},bytes/s,3,580,580,580,,simulated,simulated,range,not validated,,,,steady,`,
-        `100,all,${MEAN.sent},bytes/s,0,1100,1052.97,1149.21,,computed,extrapolated,95% prediction,not validated,,,,steady,`,
+        'members,scope,figure,unit,runs,median,min,max,expected,origin,basis,interval,validation,note,rate_per_second,message_bytes,phase,preload_keys,idle,per_operation',
+        `48,all,${MEAN.sent},bytes/s,3,580,580,580,,simulated,simulated,range,not validated,,,,steady,,,`,
+        `100,all,${MEAN.sent},bytes/s,0,1100,1052.97,1149.21,,computed,extrapolated,estimated range,not validated,,,,steady,,,`,
       ]),
     );
     const censored = estimatesOf((n) => run(n, { forming_ms: 9000 }, { metricBounds: { forming_ms: [9000, null] } }));
@@ -279,22 +279,10 @@ describe('the results', () => {
     expect(await setupOf('serf')).toContain('production timeouts');
   });
 
-  test.each([{}, { image: 'app' }])(
-    'answer for the size that init proposes, however the peaks scatter: %o',
-    (given) => {
-      const text = newSuiteText({
-        options: { system: 'serf', ...given },
-        build: undefined,
-        scenarios: {},
-        packageDir: '.',
-      });
-      const { members, fit } = parse(text).capacity;
-      // Those of Serf at 6, 8, 12 and 16 members.
-      const runs = [3090, 1980, 3760, 6340].map((peak, index) => run(fit[index], metricsOf(peak)));
-      const estimates = new Estimates(aggregateCapacity(runs, []), () => undefined);
-      for (const figure of [MEAN.sent, PEAK.sent]) expect(estimates.at(members, figure)).toHaveProperty('value');
-    },
-  );
+  test('are not limited to small clusters by the file that init writes', () => {
+    const text = newSuiteText({ options: { system: 'serf' }, build: undefined, scenarios: {}, packageDir: '.' });
+    expect(parse(text).capacity).toEqual({ members: 12, runs: 1 });
+  });
 
   test('are unknown, without a number, if the mean is declined', () => {
     const estimates = exactly(cubic);

@@ -67,10 +67,12 @@ export interface CapacityEstimate extends MetricAtSize {
   /** The value is only a lower bound, because the event never completed. */
   readonly isCensored?: true;
   /**
-   * The range of the runs or, if extrapolated, the prediction interval. Its end is Infinity if some event never
-   * completed.
+   * The range of the runs or, if extrapolated, that in which one run is expected. Its end is Infinity if some event
+   * never completed.
    */
   readonly between: Interval;
+  /** For the bandwidth and the CPU of a real system under load: the part that remains without the load. */
+  readonly idle?: number | undefined;
   /** How it was extrapolated. */
   readonly law?: Growth['law'];
 }
@@ -83,7 +85,17 @@ export interface DeclinedEstimate extends MetricAtSize, Decline {
 function estimateOf(row: Capacity['rows'][number]): CapacityEstimate {
   const { members, figure, scope, basis, median: value } = row;
   const between = [row.min, isCensored(row, 'max') ? Number.POSITIVE_INFINITY : row.max] as const;
-  return { members, figure, scope, basis, value, between, ...(isCensored(row, 'median') && { isCensored: true }) };
+  const idle = row.idle === undefined ? {} : { idle: Math.min(value, row.idle) };
+  return {
+    members,
+    figure,
+    scope,
+    basis,
+    value,
+    between,
+    ...idle,
+    ...(isCensored(row, 'median') && { isCensored: true }),
+  };
 }
 
 export class Estimates {
@@ -197,7 +209,13 @@ export class Estimates {
     const offered = ({ ratePerSecond = 1, messageBytes = 1 }: Load): number => ratePerSecond * messageBytes;
     const factor = (copies.median * offered(copies)) / (sent.median * offered(this.load));
     const [low, high] = payload.between;
-    return { ...payload, ...key, value: factor * payload.value, between: [factor * low, factor * high] };
+    return {
+      ...payload,
+      ...key,
+      value: factor * payload.value,
+      between: [factor * low, factor * high],
+      idle: undefined,
+    };
   }
 
   /** Payload and received traffic are declined together with what is sent on the wire. */
@@ -213,9 +231,7 @@ export class Estimates {
     if (rows.some((row) => isCensored(row, 'max')))
       return { declined: 'in some runs it never reached all members', cause: 'incomplete' };
     if (!canFit(rows, members)) return { declined: `it was measured at fewer than ${MIN_SIZES} sizes` };
-    const { holdOut, fitsRates } = this.growth(figure, scope) ?? {};
-    if (fitsRates === false)
-      return { declined: 'it is not linear in the rate, and the largest cluster ran at other rates' };
+    const { holdOut } = this.growth(figure, scope) ?? {};
     // Growth that slows down is what a real system's climb is there to find. Such a miss only widens the interval.
     const hasSlowed = this.sampled !== undefined && (holdOut?.error ?? 0) > 0;
     if (holdOut?.isWithinTolerance === false && !hasSlowed && rows.every((row) => row.members !== members)) {
@@ -252,14 +268,22 @@ export class Estimates {
   /** Each metric has its own fit, so their order must be enforced. */
   #ordered(key: MetricAtSize, prediction: Prediction, law: Growth['law']): CapacityEstimate {
     const { members, figure, scope } = key;
-    const { value, low, high } = prediction;
+    const { value, low, high, idle } = prediction;
     const floors = floorsOf(figure).flatMap((name) => this.valueAt(members, name, scope) ?? []);
     const total = allTrafficOf(figure);
     const cap = total === figure ? this.#nextPercentile(members, figure, scope) : this.valueAt(members, total, scope);
     const ordered = (own: number, of: (other: CapacityEstimate) => number): number =>
       Math.min(Math.max(own, ...floors.map(of)), cap === undefined ? Number.POSITIVE_INFINITY : of(cap));
     const between = [ordered(low, (other) => other.between[0]), ordered(high, (other) => other.between[1])] as const;
-    return { ...key, basis: 'extrapolated', value: ordered(value, (other) => other.value), between, law };
+    const own = ordered(value, (other) => other.value);
+    return {
+      ...key,
+      basis: 'extrapolated',
+      value: own,
+      between,
+      law,
+      ...(idle !== undefined && { idle: Math.min(own, idle) }),
+    };
   }
 
   #preformedRows(figure: string, scope: string): Capacity['rows'] {
@@ -267,7 +291,7 @@ export class Estimates {
   }
 
   /**
-   * Widens the prediction interval to the growth that small clusters cannot rule out. A peak may level off, unless it
+   * Widens the range to the growth that small clusters cannot rule out. A peak may level off, unless it
    * consists of full-state syncs. Linear growth may turn quadratic: each transfer grows with the size, and so may the
    * number of members that contact a restarted one.
    */

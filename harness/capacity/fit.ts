@@ -9,6 +9,8 @@ import type { Point } from './load.ts';
 export interface Sample extends Point {
   /** One for each run. */
   readonly values: readonly number[];
+  /** The value without the load, if that was measured. */
+  readonly idle?: number | undefined;
 }
 
 export type Term = (point: Point) => number;
@@ -26,9 +28,11 @@ export interface Shape {
 
 export interface Prediction {
   readonly value: number;
-  /** The 95 % prediction interval of one run. */
+  /** The range in which one run is expected. */
   readonly low: number;
   readonly high: number;
+  /** The part of `value` that remains without the load, if that was measured. */
+  readonly idle?: number | undefined;
 }
 
 export interface Curve {
@@ -118,4 +122,17 @@ export function fitCurve(...given: Parameters<typeof fitShapes>): Curve {
     return { value, low: value / factor(quantile(0.05)), high: value * factor(quantile(0.95)) };
   };
   return { name: fits[0]?.name ?? 'constant', at };
+}
+
+/** The errors of the parts are taken as independent. */
+export function totalOf(parts: readonly Prediction[], factor = 1): Prediction {
+  const value = factor * sumOf(parts.map((part) => part.value));
+  const to = (end: 'low' | 'high'): number => factor * Math.hypot(...parts.map((part) => part[end] - part.value));
+  const idle = parts.flatMap((part) => part.idle ?? []);
+  return {
+    value,
+    low: value - to('low'),
+    high: value + to('high'),
+    idle: idle.length > 0 ? factor * sumOf(idle) : undefined,
+  };
 }

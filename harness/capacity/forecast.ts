@@ -10,6 +10,8 @@ export interface Resources {
 
 export interface Needs extends Resources {
   readonly runMs: number;
+  /** The part of the cores that a lower rate would not save. */
+  readonly idleCores: number;
   /** The fraction of the time for which members would wait for this host's cores. */
   readonly waitFraction: number;
 }
@@ -20,12 +22,14 @@ export interface TimedRun extends MeasuredRun {
 }
 
 export const coresOf = (run: MeasuredRun): number => run.spec.members * (readMetric(run, 'cpu_cores')?.value ?? 0);
+const idleCoresOf = (run: MeasuredRun): number =>
+  Math.min(coresOf(run), run.spec.members * (run.idle?.cpu_cores ?? Infinity));
 const memoryOf = (run: MeasuredRun): number => run.spec.members * (readMetric(run, 'memory_bytes')?.value ?? 0);
 
 /** The forecast is for the rate of the last of `runs`, whose sizes ascend. */
 export function forecast(runs: readonly TimedRun[], spec: RunSpec, plannedMs: (spec: RunSpec) => number): Needs {
   const last = runs.at(-1);
-  if (last === undefined) return { cores: 0, memoryBytes: 0, runMs: plannedMs(spec), waitFraction: 0 };
+  if (last === undefined) return { cores: 0, idleCores: 0, memoryBytes: 0, runMs: plannedMs(spec), waitFraction: 0 };
   // A change of the rate would look like growth, so the two sizes have the same.
   const smallerThan = ({ spec: { members, ratePerSecond } }: TimedRun) =>
     runs.findLast((each) => each.spec.members < members && each.spec.ratePerSecond === ratePerSecond);
@@ -33,12 +37,16 @@ export function forecast(runs: readonly TimedRun[], spec: RunSpec, plannedMs: (s
   const smaller = larger && smallerThan(larger);
   const ratio = spec.members / last.spec.members;
   // The whole cluster's cost is between linear, with a bounded fanout, and quadratic, in a full mesh.
-  const grown = (of: (run: TimedRun) => number): number => {
+  const grown = (of: (run: TimedRun) => number, minPower = 1, maxPower = 2): number => {
     const power = smaller && Math.log(of(larger) / of(smaller)) / Math.log(larger.spec.members / smaller.spec.members);
-    return of(last) * ratio ** (ratio < 1 ? 1 : Math.min(2, Math.max(1, power || 1)));
+    return of(last) * ratio ** (ratio < 1 ? 1 : Math.min(maxPower, Math.max(minPower, power || 1)));
   };
-  const overheadMs = grown((run) => Math.max(0, run.elapsedMs - plannedMs(run.spec)));
+  // One start that waited for a full-state sync must not rule out every larger size.
+  const overheadMs = grown((run) => Math.max(0, run.elapsedMs - plannedMs(run.spec)), 1, 1.5);
   // Members that a message wakes queue behind each other, so each one's wait grows with their number.
   const waitFraction = (last.sharedCores?.waitFraction ?? 0) * ratio;
-  return { cores: grown(coresOf), memoryBytes: grown(memoryOf), runMs: plannedMs(spec) + overheadMs, waitFraction };
+  const idleCores = grown(idleCoresOf);
+  // The members of a sharded service share the operations.
+  const cores = idleCores + grown((run) => coresOf(run) - idleCoresOf(run), 0.5);
+  return { cores, idleCores, memoryBytes: grown(memoryOf), runMs: plannedMs(spec) + overheadMs, waitFraction };
 }

@@ -32,6 +32,7 @@ interface Question {
   readonly uplinkBytesPerSecond?: number;
   readonly runs?: number;
   readonly seed?: number;
+  readonly budgetMs?: number;
 }
 
 export const ASKED = { ratePerSecond: 200, messageBytes: 4000 };
@@ -45,15 +46,16 @@ export function mesh(degree: (members: number) => number): Service {
   return { peers, sent: (n, r, s) => peers(n) * r * (s + 28) };
 }
 
-function plannedMs({ members, kind, awaitsTimers }: RunSpec): number {
+function plannedMs({ members, kind, awaitsTimers, endsIdle }: RunSpec): number {
   if (members < 3) throw new RangeError('there are fewer members than regions');
-  return (kind === 'crash' ? 60_000 : 32_000) + (awaitsTimers ? 50_000 : 0);
+  return (kind === 'crash' ? 60_000 : 32_000) + (awaitsTimers ? 50_000 : 0) + (endsIdle ? 25_000 : 0);
 }
 
 /** Each value is off by up to 2 %. Members are in three regions, and choose their peers among all. */
 function runOf(service: Service, spec: RunSpec, seed = 0): TimedRun[] {
   const { members: n, ratePerSecond: rate = 0, messageBytes: bytes = 0 } = spec;
-  const noise = 1 + 0.04 * (split(JSON.stringify(spec), seed).next() - 0.5);
+  const random = split(JSON.stringify(spec), seed);
+  const [noise = 1, idleNoise = 1] = [0, 1].map(() => 1 + 0.04 * (random.next() - 0.5));
   const sent = noise * service.sent(n, rate, bytes, spec.preloadKeys);
   const measured = run(n, {
     [MEAN.sent]: sent,
@@ -67,8 +69,14 @@ function runOf(service: Service, spec: RunSpec, seed = 0): TimedRun[] {
   });
   const plan = { ...measured.plan, channels: measured.plan.channels.map((each) => ({ ...each, system: true })) };
   const elapsedMs = plannedMs(spec) + n * (service.startMs ?? 800);
+  const idleSent = idleNoise * service.sent(n, 0, bytes, spec.preloadKeys);
+  const idle = spec.endsIdle && {
+    [MEAN.sent]: idleSent,
+    [payloadOf(MEAN.sent)]: idleSent,
+    [CPU]: idleNoise * (service.cores?.(n, 0) ?? 0.002),
+  };
   const changes = service.alter ? service.alter(spec) : {};
-  return changes ? [{ ...measured, plan, spec, elapsedMs, isSteady: true, ...changes } as TimedRun] : [];
+  return changes ? [{ ...measured, plan, spec, idle, elapsedMs, isSteady: true, ...changes } as TimedRun] : [];
 }
 
 export async function measure(service: Service, question: Question) {
@@ -99,7 +107,9 @@ export async function measure(service: Service, question: Question) {
     firstSize: 6,
     maxMembers: 200,
     host: { cores: 2, memoryBytes: 16e9 },
-    budgetMs: (exact ?? fit) ? Infinity : BUDGET_MS,
+    budgetMs: question.budgetMs ?? ((exact ?? fit) ? Infinity : BUDGET_MS),
+    isLimited: question.budgetMs !== undefined,
+    endsIdle: true,
     runs: { min: 1, max: question.runs ?? 1 },
     laterRuns: 0,
     plannedMs,

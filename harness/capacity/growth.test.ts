@@ -1,6 +1,7 @@
 /** The model, on services whose costs are formulas. */
 import { expect, test } from 'vitest';
 import { CROSS_REGION } from '../model/results/cross-region.ts';
+import { costPartsOf } from './cost-parts.ts';
 import { type CapacityEstimate, CPU, MEAN } from './estimates.ts';
 import { ASKED, type Formula, LATENCY, measure, mesh, relay, type Service } from './formula-service.testkit.ts';
 import { COPIES, PEERS } from './rows.ts';
@@ -104,20 +105,55 @@ test('gives no latency for a size whose traffic exceeds the uplink', async () =>
   expect(estimates.at(90, LATENCY)).toHaveProperty('declined', expect.stringContaining('uplink'));
 });
 
-test.each<[string, (rate: number) => number, boolean]>([
-  ['linear', (rate) => rate, true],
-  ['linear with an idle part', (rate) => 30 + rate, true],
-  ['superlinear', (rate) => rate ** 1.5, false],
-  ['quadratic at high rates', (rate) => rate + rate ** 2 / 200, false],
-  ['sublinear', Math.sqrt, false],
-  ['capped', (rate) => Math.min(rate, 60), false],
-])('after lowering the rate, estimates only a linear cost: %s', async (_, cost, isLinear) => {
+test.each<[string, (rate: number) => number]>([
+  ['linear', (rate) => rate],
+  ['linear with an idle part', (rate) => 30 + rate],
+  ['superlinear', (rate) => rate ** 1.5],
+  ['quadratic at high rates', (rate) => rate + rate ** 2 / 200],
+  ['batched', Math.sqrt],
+  ['capped', (rate) => Math.min(rate, 60)],
+  ['independent of the rate', () => 50],
+])('takes the effect of the rate from a smaller cluster: %s', async (_, cost) => {
   const service: Service = { sent: (_n, r, s) => s * cost(r), cores: (_n, rate) => 0.001 + rate / 4000 };
   for (const seed of SEEDS) {
-    const { estimates } = await measure(service, { members: [90], seed });
-    if (isLinear) expectNear(estimates.valueAt(90, MEAN.sent), 4000 * cost(200), 0.15);
-    else expect(estimates.at(90, MEAN.sent)).toMatchObject({ declined: expect.stringContaining('not linear') });
+    const { estimates, reference } = await measure(service, { members: [90], seed });
+    expect([estimates.largestRun, reference.ratePerSecond]).toEqual([90, 22]);
+    expectNear(estimates.valueAt(90, MEAN.sent), 4000 * cost(200), 0.15);
   }
+});
+
+test('covers a larger cluster that batches less than the one that showed it', async () => {
+  const sent: Formula = (n, r, s) => s * (n < 90 ? Math.sqrt(r) : r);
+  const { estimates } = await measure({ sent, cores: (_n, rate) => 0.001 + rate / 4000 }, { members: [90] });
+  expect(estimates.valueAt(90, MEAN.sent)?.between[1]).toBeGreaterThan(sent(90, 200, 4000));
+});
+
+test('predicts a sharded server whose requests cost more in a larger cluster', async () => {
+  // Gubernator 2.21.0 at 100 requests a second. The cluster of 50 ran afterwards.
+  const sentAt: Record<number, number> = { 3: 7666, 6: 6182, 9: 5188, 12: 4326 };
+  const service: Service = { sent: (n, r) => (r === 0 ? 27 : (sentAt[n] ?? 0)) };
+  const question = { members: [50], fit: [3, 6, 9, 12], loads: [{ ratePerSecond: 100 }] };
+  for (const seed of SEEDS)
+    expectNear((await measure(service, { ...question, seed })).estimates.valueAt(50, MEAN.sent), 1540, 0.2);
+});
+
+test('extrapolates an idle cost that falls apart from operations whose cost rises', async () => {
+  const sent: Formula = (n, r, s) => 2e6 / Math.sqrt(n) + r * s * Math.log(n);
+  const { estimates } = await measure({ sent }, { members: [72], fit: [6, 12, 24] });
+  expectNear(estimates.valueAt(72, MEAN.sent), sent(72, 200, 4000), 0.1);
+});
+
+test.each([{}, { fit: [6, 12, 24] }])('gives the idle cost and that of an operation: %o', async (question) => {
+  const service: Service = { sent: (n, r) => 1000 * n + (r * 80_000) / n, cores: (n, r) => 0.001 + r / (1000 * n) };
+  const { estimates } = await measure(service, { members: [48], ...question });
+  const ratios = Object.entries({ [MEAN.sent]: [48_000, 80_000], [CPU]: [0.001, 0.001] }).flatMap(
+    ([figure, [idle = 0, perOperation = 0]]) => {
+      const estimate = estimates.valueAt(48, figure);
+      const parts = estimate && costPartsOf(estimates, estimate);
+      return [(parts?.idle ?? 0) / idle, (parts?.perOperation ?? 0) / perOperation];
+    },
+  );
+  for (const ratio of ratios) expect(Math.abs(ratio - 1)).toBeLessThan(0.1);
 });
 
 test('does not take a degree that approaches its limit for a logarithmic one', async () => {

@@ -4,11 +4,20 @@ import { BYTE_COUNTS } from '../facts/bandwidth.ts';
 import { meanKey } from '../facts/metrics/declarations/bandwidth.ts';
 import { channelOf } from '../facts/traffic.ts';
 import { median, sumOf } from '../util/statistics.ts';
-import { type Curve, fitCurve, type Prediction, type Sample } from './fit.ts';
-import { isSameLoad, isSamePoint, type Load, loadOf, type Point, valuesOf } from './load.ts';
+import { costCurveOf, curveOf, nearestSamples } from './curves.ts';
+import { type Curve, type Prediction, type Sample, totalOf } from './fit.ts';
+import { isSamePoint, type Load, loadOf, type Point, valuesOf } from './load.ts';
 import { allTrafficOf, KINDS, kindOfMetric, type MetricKind, SIMULATED, TOLERANCES } from './metric-kinds.ts';
 import { type Capacity, type CapacityRow, PEAK_EVENTS, PEERS, PHASE_SCOPES, scopedName } from './rows.ts';
-import { type BySize, CROSSING_SHAPES, costShapes, detectionShapes, fanoutsOf, isFullMesh } from './shapes.ts';
+import {
+  type BySize,
+  CROSSING_SHAPES,
+  costShapes,
+  detectionShapes,
+  fanoutsOf,
+  isFullMesh,
+  operationShapes,
+} from './shapes.ts';
 
 /** A fit needs two sizes, and its test a third. */
 export const MIN_SIZES = 3;
@@ -36,8 +45,6 @@ export interface Growth {
   readonly law: string;
   /** Undefined with fewer than `MIN_SIZES` sizes. */
   readonly holdOut: HoldOut | undefined;
-  /** False if the value rests on runs at other rates, and these contradict a cost that is linear in the rate. */
-  readonly fitsRates: boolean;
   at(members: number): Prediction;
 }
 
@@ -64,7 +71,7 @@ export class Model {
     const rows = this.#runs.flatMap(({ load, capacity }) => capacity.rows.map((row) => ({ ...row, ...load })));
     this.#series = groupBy(rows, ({ scope, figure }) => scopedName(scope, figure));
     const peers = this.rowsOf(PEERS);
-    this.#peers = sizesOf(peers).flatMap((members) => this.#nearest(peers, members) ?? []);
+    this.#peers = nearestSamples(peers, load);
   }
 
   rowsOf(figure: string, scope = '') {
@@ -93,9 +100,7 @@ export class Model {
     const miss = holdOut?.isInside === false ? Math.abs(Math.log1p(holdOut.error)) : 0;
     const shown = Math.min(1, miss / Math.max(1, Math.log2(largest / previous)));
     const { name, at } = this.#predictor(kind, figure, scope, largest, Math.max(drift, shown));
-    const needsRates = (kind === 'mean' || kind === 'cpu') && tested.ratePerSecond !== this.#load.ratePerSecond;
-    const fitsRates = !needsRates || followsRates(at, rows, TOLERANCES[kind]);
-    return { law: name, holdOut, fitsRates, at: (members) => at({ ...this.#load, members }) };
+    return { law: name, holdOut, at: (members) => at({ ...this.#load, members }) };
   }
 
   /** Each event has its own shape, since the one with the highest peak may change with the size. */
@@ -106,11 +111,8 @@ export class Model {
     }));
   }
 
-  /** Returns the sample of a size under this load, or else at the highest rate. */
   #nearest(samples: readonly Sample[], size: number): Sample | undefined {
-    const all = samples.filter(({ members }) => members === size);
-    all.sort((a, b) => (b.ratePerSecond ?? 0) - (a.ratePerSecond ?? 0));
-    return all.find((each) => isSameLoad(each, this.#load)) ?? all[0];
+    return nearestSamples(samples, this.#load).find(({ members }) => members === size);
   }
 
   #test(kind: MetricKind, curve: Curve, sample: Sample): HoldOut {
@@ -121,7 +123,8 @@ export class Model {
     const [least, most] = this.#isSimulated ? [value, value] : [low, high];
     const isWithinTolerance = most >= min * actual && least <= max * actual;
     const isInside = actual >= low && actual <= high;
-    return { ...predicted, ...loadOf(sample), members: sample.members, actual, error, isInside, isWithinTolerance };
+    const point = { ...loadOf(sample), members: sample.members };
+    return { value, low, high, ...point, actual, error, isInside, isWithinTolerance };
   }
 
   /** Widens the interval of the fit by what the sizes up to `upTo` cannot show. */
@@ -130,7 +133,7 @@ export class Model {
     const { ratePerSecond: measuredRate = 1 } = this.#nearest(this.rowsOf(figure, scope), upTo) ?? {};
     const traffic = kind === 'cpu' ? this.#curve('mean', meanKey('wire_bytes'), '', upTo) : undefined;
     const at = (point: Point): Prediction => {
-      let { value, low, high } = curve.at(point);
+      let { value, low, high, idle } = curve.at(point);
       if (point.members > upTo && this.isFullMesh(upTo)) {
         // If the fanout stops here, so does the cost, and messages need further hops.
         const last = curve.at({ ...point, members: upTo });
@@ -145,7 +148,12 @@ export class Model {
       const beyond = Math.max(1, point.members / upTo) * Math.max(1, (point.ratePerSecond ?? 1) / measuredRate);
       const factor = Math.exp(drift * Math.log2(beyond));
       const max = kind === 'peers' ? point.members - 1 : Infinity;
-      return { value: Math.min(max, value), low: Math.min(max, low / factor), high: Math.min(max, high * factor) };
+      return {
+        value: Math.min(max, value),
+        low: Math.min(max, low / factor),
+        high: Math.min(max, high * factor),
+        idle,
+      };
     };
     return { name: curve.name, at };
   }
@@ -198,7 +206,6 @@ export class Model {
   #messageCurves(figure: string, scope: string, upTo: number): Curve[] {
     const sentIn = (capacity: Capacity) => (figure.includes('wire') ? capacity.sentOnWire : capacity.sent);
     const kinds = [...new Set(this.#runs.flatMap(({ capacity }) => [...sentIn(capacity).keys()]))];
-    const carriesLoad = kinds.length === 1 && this.#load.ratePerSecond !== undefined;
     return kinds
       .filter((name) => ['', name, channelOf(name)].includes(scope))
       .map((name) => {
@@ -206,62 +213,30 @@ export class Model {
           (sentIn(capacity).get(name) ?? []).map((each) => ({ ...each, ...load })),
         );
         const syncScale = SYNC_KIND.test(name) ? this.#scales(channelOf(name)) : undefined;
-        return this.#fit('mean', samples, upTo, name, (known) => costShapes({ ...known, syncScale, carriesLoad }));
+        return this.#fit('mean', samples, upTo, name, (known) => costShapes({ ...known, syncScale }));
       });
   }
 
   #fit(kind: MetricKind, all: readonly Sample[], upTo: number, variant = '', shapesOf = KINDS[kind].shapes): Curve {
-    const samples = this.#relevant(kind, all).filter(({ members }) => members <= upTo);
-    return entryOf(
-      this.#curves,
-      `${kind} ${variant} ${samples.map(({ members, values }) => [members, values])}`,
-      () => {
-        const varies = (axis: keyof Load): boolean => samples.some((each) => each[axis] !== this.#load[axis]);
-        const shapes = shapesOf({
-          largest: sizesOf(samples).at(-1) ?? 0,
-          fanouts: fanoutsOf(this.#peers.filter(({ members }) => members <= upTo)),
-          variesRate: varies('ratePerSecond'),
-          variesBytes: varies('messageBytes'),
-        });
-        const sparse =
-          kind === 'peers' && !this.isFullMesh(upTo) ? samples.filter((each) => !isFullMesh(each)) : samples;
-        return fitCurve(sparse, shapes, KINDS[kind].scatter * (this.#isSimulated ? SIMULATED.scatter : 1));
-      },
-    );
+    const samples = all.filter(({ members }) => members <= upTo);
+    const key = `${kind} ${variant} ${samples.map(({ members, values, idle }) => [members, values, idle])}`;
+    return entryOf(this.#curves, key, () => {
+      const known = {
+        largest: sizesOf(samples).at(-1) ?? 0,
+        fanouts: fanoutsOf(this.#peers.filter(({ members }) => members <= upTo)),
+      };
+      const scatter = KINDS[kind].scatter * (this.#isSimulated ? SIMULATED.scatter : 1);
+      const settings = { load: this.#load, shapes: shapesOf(known), scatter };
+      if ((kind === 'mean' && variant !== 'crossing') || kind === 'cpu')
+        return costCurveOf(samples, settings, operationShapes(known));
+      const isSparse = kind === 'peers' && !this.isFullMesh(upTo);
+      return curveOf(isSparse ? samples.filter((each) => !isFullMesh(each)) : samples, settings);
+    });
   }
-
-  /**
-   * Traffic is nearly linear in the load, so other loads show which part of it is idle. The other metrics are not, and
-   * do without other loads if they can.
-   */
-  #relevant(kind: MetricKind, all: readonly Sample[]): readonly Sample[] {
-    const own = all.filter((each) => isSameLoad(each, this.#load));
-    return kind !== 'mean' && own.length >= MIN_SIZES && sizesOf(own).at(-1) === sizesOf(all).at(-1) ? own : all;
-  }
-}
-
-/** Whether a fit gives the ratio between any two samples that differ only in their rate. */
-function followsRates(at: Curve['at'], samples: readonly Sample[], [min, max]: readonly [number, number]): boolean {
-  const errorOf = (sample: Sample): number => at(sample).value / median(sample.values);
-  return !samples.some((fast) =>
-    samples.some((slow) => {
-      const { ratePerSecond = 0 } = fast;
-      if ((slow.ratePerSecond ?? 0) >= ratePerSecond || !isSamePoint({ ...slow, ratePerSecond }, fast)) return false;
-      const ratio = errorOf(fast) / errorOf(slow);
-      return ratio < min || ratio > max;
-    }),
-  );
 }
 
 function combined(curves: readonly Curve[], point: Point, combine: (...values: number[]) => number): Prediction {
   const parts = curves.map(({ at }) => at(point));
-  const of = (end: keyof Prediction): number => combine(...parts.map((part) => part[end]));
+  const of = (end: 'value' | 'low' | 'high'): number => combine(...parts.map((part) => part[end]));
   return { value: of('value'), low: of('low'), high: of('high') };
-}
-
-/** The errors of the parts are taken as independent. */
-function totalOf(parts: readonly Prediction[], factor: number): Prediction {
-  const value = factor * sumOf(parts.map((part) => part.value));
-  const to = (end: keyof Prediction): number => factor * Math.hypot(...parts.map((part) => part[end] - part.value));
-  return { value, low: value - to('low'), high: value + to('high') };
 }

@@ -1,7 +1,7 @@
 /** Plans the members, the network and the load of a run of `capacity --system`. It has no crash yet. */
 
 import { planFromOptions } from '../app/options/plan-from-options.ts';
-import type { Plan } from '../model/plan.ts';
+import type { Plan, PlannedOperation } from '../model/plan.ts';
 import { CHECK_SWITCHES, withoutSwitches } from '../model/plans/plan-features.ts';
 import { withReadBack } from '../plan/read-back.ts';
 import { dataWorkloads, isLoaded, type Point } from './load.ts';
@@ -51,9 +51,16 @@ export function loadPlan(setup: SystemSetup, point: Point, seed: string, timeMs:
 /** The rate applies to every workload, but reads of views are no part of the load whose cost is measured. */
 function withFewViewReads(plan: Plan, every: number): Plan {
   let reads = 0;
-  const kept = plan.operations.filter(({ workload }) => workload !== 'membership' || reads++ % every === 0);
   const workloads = plan.workloads.map((each) =>
     each.name === 'membership' ? { ...each, ratePerSecond: each.ratePerSecond / every } : each,
   );
-  return { ...plan, workloads, operations: kept.map((operation, id) => ({ ...operation, id })) };
+  return keeping({ ...plan, workloads }, ({ workload }) => workload !== 'membership' || reads++ % every === 0);
 }
+
+export const withoutLoadFrom = (fromMs: number, plan: Plan): Plan =>
+  keeping(plan, ({ workload, atMs }) => workload === 'membership' || atMs < fromMs);
+
+const keeping = (plan: Plan, isKept: (operation: PlannedOperation) => boolean): Plan => ({
+  ...plan,
+  operations: plan.operations.filter(isKept).map((operation, id) => ({ ...operation, id })),
+});

@@ -34,32 +34,36 @@ import { atFoundRate, loadsOf } from './request.ts';
 import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.ts';
 import type { LegacyDirectory } from './run-spec.ts';
 import { lossFaults } from './simulated-runs.ts';
-import { designOf } from './system-design.ts';
+import { checkTimeLimit, designOf } from './system-design.ts';
 import { systemPlan } from './system-plan.ts';
 import { systemRows, withoutUndecidedAttempts, withUsableMetrics } from './system-rows.ts';
 import { SystemRuns } from './system-runs.ts';
 
 /** Marks a directory that can be resumed, and holds the seed of its runs. */
 const SEED_FILE = 'capacity-seed.txt';
-/** A directory of version 1 lacks this file. */
+/** A directory of version 1 lacks this file. The runs of version 2 have no idle phase. */
 const VERSION_FILE = 'capacity-version.txt';
+
+const VERSION = 3;
 
 const sizeDirectories = (out: string): string[] =>
   readdirSync(out).flatMap((name) => (/^\d+-members$/.test(name) ? join(out, name) : []));
 
-function readStored(out: string | undefined): { seed?: string; legacyDirectory?: LegacyDirectory } {
-  if (out === undefined || !existsSync(join(out, SEED_FILE))) return {};
+function readStored(out: string | undefined): { version: number; seed?: string; legacyDirectory?: LegacyDirectory } {
+  if (out === undefined || !existsSync(join(out, SEED_FILE))) return { version: VERSION };
   const seed = readText(join(out, SEED_FILE), 'the seed of the stored runs').trim();
-  if (existsSync(join(out, VERSION_FILE))) return { seed };
+  const versionFile = join(out, VERSION_FILE);
+  if (existsSync(versionFile))
+    return { seed, version: Number(readText(versionFile, 'the version of the stored runs')) };
   const plans = sizeDirectories(out).map((directory) => join(directory, 'run-1', FILES.plan));
   const file = plans.find(existsSync);
-  return { seed, legacyDirectory: { planText: file && readText(file, "the run's plan") } };
+  return { seed, version: 1, legacyDirectory: { planText: file && readText(file, "the run's plan") } };
 }
 
 /** Checks the options before the first run. Rejects with a UserError. */
 export async function prepareSystem(name: string, given: CapacityOptions, { protocols, log }: CapacityContext) {
   const { binary, image, context, dockerHost } = given;
-  const { seed: earlierSeed, legacyDirectory } = readStored(given.out);
+  const { seed: earlierSeed, version, legacyDirectory } = readStored(given.out);
   // Version 1 has the subject's default backend, whichever hearsay.yaml names.
   const cluster = legacyDirectory && given.file !== undefined && given.cluster !== 'sim' ? undefined : given.cluster;
   const subject = await resolveSystem(name, { binary, image, cluster, context, dockerHost });
@@ -83,12 +87,14 @@ export async function prepareSystem(name: string, given: CapacityOptions, { prot
     config,
     expect,
     legacyDirectory,
+    measuresIdle: version >= VERSION,
     options: { profile, set, workload, time, ...network, faults: lossFaults(request.loss) },
   };
   const planAt = (members = 0) =>
     systemPlan(setup, { ...loadOf(request), members, kind: 'crash' }, `${seed}-1`, 1).plan;
   for (const members of request.members)
     checkSupport(planAt(members), subject, { backend: { cluster: target.cluster } });
+  if (options.timeLimit !== undefined) checkTimeLimit(designOf(options, request, setup, target, 0), options.timeLimit);
   const plan = planAt(request.members[0]);
   const slos = await slosOf(options, plan, log, { ...subject, protocols });
   const timesWrites = slos?.some(({ spec }) => WRITE_METRICS.includes(spec.name));
@@ -109,7 +115,7 @@ export async function measureSystem(
   const prepared = await prepareSystem(name, options, context);
   const { setup, request, slos, out, seed, earlierSeed } = prepared;
   const created = earlierSeed === undefined ? createOutputDirectory(out, OUT_HINT) : undefined;
-  if (created !== undefined) writeOutputFiles(created, { [SEED_FILE]: `${seed}\n`, [VERSION_FILE]: '2\n' });
+  if (created !== undefined) writeOutputFiles(created, { [SEED_FILE]: `${seed}\n`, [VERSION_FILE]: `${VERSION}\n` });
   if (setup.config !== undefined) log(`${setup.config.summary}\n`);
   const hasTag = setup.subject.identity
     .inputs(prepared.plan)
@@ -171,6 +177,7 @@ async function measure(
   const isStore = setup.legacyDirectory === undefined && request.workloads?.includes('register');
   const states = isStore ? catchUpKeys(loadsOf(request), [subject.only]) : undefined;
   const design = designOf(options, request, setup, target, states?.length ?? 0);
+  runs.budgetMs = design.budgetMs;
   const climb = new Climb(design, runs);
   const sampled = await climb.sample();
   if (sampled.runs.length === 0) throw nothingMeasured(runs, sampled.stop);
@@ -218,11 +225,19 @@ async function measure(
 function nothingMeasured({ failed }: SystemRuns, stop?: Stop): UnavailableError {
   if (stop?.limit === 'cpu' || stop?.limit === 'memory') {
     const [needs, has] = [stop.needs, stop.host].map(({ cores, memoryBytes }) =>
-      stop.limit === 'cpu' ? plural(Math.ceil(cores), 'core') : `${bytesText(roundTo(2, memoryBytes))} of free memory`,
+      stop.limit === 'cpu'
+        ? plural(cores < 1 ? roundTo(2, cores) : Math.ceil(cores), 'core')
+        : `${bytesText(roundTo(2, memoryBytes))} of free memory`,
     );
     const problem = `this machine cannot carry ${pointText(stop.point)}: that takes about ${needs}, and it has ${has}`;
     return new UnavailableError(problem, undefined, 'omit --exact for an estimate, or use a larger machine');
   }
+  if (stop?.limit === 'time' && failed.size === 0)
+    return new UnavailableError(
+      `${pointText(stop.point)} did not run within the time limit`,
+      undefined,
+      'raise --time-limit',
+    );
   const { spec = {}, reason = OVERLOADED, directory = '' } = [...failed.values()].at(-1) ?? {};
   const logs = existsSync(directory) ? `the logs are in ${directory}` : 'nothing was measured';
   const hint = reason === OVERLOADED ? 'choose smaller sizes with --fit, or add --parallel 1' : logs;

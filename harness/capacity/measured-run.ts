@@ -1,17 +1,18 @@
 /** Measures a stored run of a real system from its history, so that it follows today's definitions of the metrics. */
 
 import { join } from 'node:path';
-import type { TrafficLine } from '../model/history.ts';
+import type { HistoryLine, TrafficLine } from '../model/history.ts';
 import { type Contention, lackedCpu } from '../model/recorded/overload.ts';
 import { combineVerdicts, type PropertyResult } from '../model/verdict.ts';
 import { createAnalyzer } from '../run/analyzer.ts';
 import { readHistory } from '../run/store/history-file.ts';
 import { FILES } from '../run/store/store.ts';
 import { withExpectedFailures } from '../slo/expected-failures.ts';
+import { NS_PER_MS } from '../util/time-units.ts';
 import { type CatchUp, watchCatchUp } from './catch-up.ts';
 import { isLoaded } from './load.ts';
 import { type LoadEvidence, loadLimitOf } from './load-limit.ts';
-import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
+import { PhaseTraffic, type PhaseWindows, withTraffic } from './phase-traffic.ts';
 import type { CapacityRun } from './rows.ts';
 import type { PhasedPlan, RunSpec, SystemPhases, SystemSetup } from './run-spec.ts';
 import { watchSharedCores } from './shared-cores.ts';
@@ -54,6 +55,10 @@ function addToSeconds(bytesBySecond: number[], fromMs: number, { since, time, se
     bytesBySecond[at] = (bytesBySecond[at] ?? 0) + rate * (Math.min(until, at + 1) - Math.max(from, at));
 }
 
+/** A member that comes up after the restart phase would add the cost of its join to the idle phase. */
+export const isLateRestart = (line: HistoryLine, { restart }: PhaseWindows): boolean =>
+  line.type === 'member' && line.event === 'up' && restart !== undefined && line.time > restart[1] * NS_PER_MS;
+
 const isPreloaded = ({ name, verdict }: PropertyResult): boolean => name === 'preload' && verdict === 'valid';
 
 export function measureStored(
@@ -68,13 +73,14 @@ export function measureStored(
   const [fromMs, untilMs] = windows.steady ?? [0, 0];
   const catchUp = stored.spec.kind === 'catch-up' ? watchCatchUp(plan) : undefined;
   const sharedCores = watchSharedCores(plan.members.length, [fromMs, untilMs]);
-  let isPolled = false;
+  let [isPolled, isJoining] = [false, false];
   readHistory(join(stored.directory, FILES.history), (line) => {
     analyzer.line(line);
     watch(line);
     catchUp?.line(line);
     sharedCores.line(line);
     isPolled ||= line.type === 'observe' && line.kind === 'deliver' && line.withinMs !== undefined;
+    isJoining ||= isLateRestart(line, windows);
     if (line.type === 'traffic') addToSeconds(bytesBySecond, fromMs, line);
   });
   const run = withTraffic(withExpectedFailures(analyzer.end(), plan, expect), traffic.phases());
@@ -96,6 +102,7 @@ export function measureStored(
     phases,
     metrics,
     isPolled,
+    idle: isJoining ? undefined : run.idle,
     writtenKeys: writtenKeysOf(plan),
     catchUp: run.properties.some(isPreloaded) ? catchUp?.result() : undefined,
     plan: { members, channels, workloads },

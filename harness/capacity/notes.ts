@@ -17,10 +17,13 @@ export function capacityNotes(request: CapacityRequest, estimates: Estimates, si
     Values:
       runs === 1
         ? 'one run at each point, which gives no range'
-        : `median of ${runs} runs. The interval is their range, which holds the true median with ${percent(1 - 2 ** (1 - runs))} confidence`,
+        : `median of ${runs} runs. Their range holds the true median with ${percent(1 - 2 ** (1 - runs))} confidence`,
     'Extrapolated (~)':
       sizes.some((members) => !estimates.isRun(members)) &&
-      'the interval is a 95 % prediction interval for one run, and widens with the distance. It cannot cover growth that only begins in larger clusters',
+      'the range has the scatter of the runs and the disagreement of the fits, and widens with the distance. It assumes that no new effect begins in larger clusters, and has no confidence level',
+    'Idle and per operation':
+      estimates.allRows.some(({ idle }) => idle !== undefined) &&
+      'each run ends with an idle phase as long as its steady state. The cost of an operation is the difference between the two, summed over all members',
     'Mean and peak':
       "estimate cost by the mean of the steady state. Size links by the peak: the busiest member's busiest second in the steady state, after one crash, or at its restart. A burst that straddles two seconds counts as two smaller ones",
     ...(system === undefined ? simulationNotes(request, estimates.capacity) : systemNotes(request, system)),
@@ -41,7 +44,7 @@ const simulationNotes = (request: CapacityRequest, capacity: Capacity): Notes =>
     `above ${formatNumber(request.members.at(-1) ?? 0)} members, simulations are short and start with a formed cluster. A simulated peak there is the median of up to ${CRASH_SAMPLES * request.seeds.length} restarts`,
   'Failure detection':
     rowsOf(capacity, 'detection_ms.max').length > 0 &&
-    `percentiles are over the members that observe one crash; each run adds ${CRASH_SAMPLES} crashes to the interval`,
+    `percentiles are over the members that observe one crash; each run adds ${CRASH_SAMPLES} crashes to the range`,
   'False positives': falsePositiveNote(request, capacity),
 });
 

@@ -58,6 +58,8 @@ export interface CapacityOptions extends LoadOptions, Pick<BackendOptions, 'clus
   readonly maxDetection?: Threshold | undefined;
   readonly maxBandwidth?: Threshold | undefined;
   readonly runs?: number | undefined;
+  /** In ms. */
+  readonly timeLimit?: number | undefined;
   readonly parallel?: number | undefined;
   readonly out?: string | undefined;
   readonly verbose?: true | undefined;
@@ -69,7 +71,7 @@ const MODES = ['validate', 'maxDetection', 'maxBandwidth'] as const;
 const CONFLICTS = [
   ['system', [...MODES, 'protocol']],
   ['slo', MODES],
-  ['find', MODES],
+  ['find', [...MODES, 'timeLimit']],
   ['fit', ['validate']],
   ['validate', ['uplink', 'preload']],
 ] as const;
@@ -101,12 +103,13 @@ export function checkConflicts(options: CapacityOptions): void {
     'dockerHost',
     'cluster',
     'congestionControl',
+    'timeLimit',
   ] as const;
   const unused = isGiven('system') ? undefined : ofSystems.find((key) => isGiven(key) && options[key] !== 'sim');
   if (unused !== undefined)
     throw new UserError(
       `${flagOf(unused)} needs --system`,
-      String(options[unused]),
+      unused === 'timeLimit' ? undefined : String(options[unused]),
       'add --system redis, or leave it out',
     );
   refuseUnusedOptions({ context: options.context, cluster: options.cluster }, { spell: asFlag });
@@ -198,6 +201,7 @@ export function requestOf(
     '--config': options.config,
     '--slo': typeof options.slo === 'string' ? options.slo : undefined,
     '--fit': options.fit?.join(','),
+    '--time-limit': options.timeLimit === undefined ? undefined : `${options.timeLimit / 1000}s`,
   };
   const flags = Object.entries(valued).flatMap(([flag, value]) => (value === undefined ? [] : [flag, value]));
   return {

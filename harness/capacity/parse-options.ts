@@ -1,7 +1,7 @@
 /** Parsers for the options that `capacity` does not share with a run. Invalid input throws a UserError. */
 
 import { parseCluster } from '../app/cluster-registry.ts';
-import { listOf, oneOf, parseLoadRate } from '../app/options/parse-options.ts';
+import { listOf, oneOf, parseLoadRate, parseTimeLimit } from '../app/options/parse-options.ts';
 import { UserError } from '../model/errors.ts';
 import { parseMessageSize } from '../model/plans/message-size.ts';
 import { parsePreload } from '../model/plans/preload.ts';
@@ -88,6 +88,7 @@ export const CAPACITY_PARSERS = {
   cluster: parseCluster,
   loss: parseLoss,
   runs: (text: string) => parseInteger(text, '--runs', 1, MAX_RUNS),
+  timeLimit: (text: string) => parseTimeLimit(text, '--time-limit'),
   maxDetection: (text: string) => parseUpperThreshold(text, '--max-detection', 'ms'),
   maxBandwidth: (text: string) => parseUpperThreshold(text, '--max-bandwidth', 'bytes/s'),
 };

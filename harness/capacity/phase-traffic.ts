@@ -12,7 +12,7 @@ import type { HistorySink } from '../model/history.ts';
 import { CROSS_REGION } from '../model/results/cross-region.ts';
 import { type Bounds, type Measurements, splitStatistic } from '../model/results/measurements.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
-import { PEAK_EVENTS, PHASE_SCOPES, type Phase, RESOURCES, scopedName } from './rows.ts';
+import { type CapacityRun, PEAK_EVENTS, PHASE_SCOPES, type Phase, RESOURCES, scopedName } from './rows.ts';
 import { type SteadyLoad, SteadyState } from './steady-state.ts';
 
 /** The values of these for the whole run would mix its phases. */
@@ -24,9 +24,16 @@ const MIXED_KEYS = [
   ...BYTE_COUNTS.flatMap((count) => [meanKey, busiestKey, peakKey].map((key) => key(count))),
 ];
 
+const COST = /(bytes_per_member_second|cpu_cores)$/;
+
+type Idle = Pick<CapacityRun, 'idle'>;
+
 type ByPhase<T> = { readonly [phase in Phase]?: T };
 
-export type PhaseWindows = ByPhase<readonly [fromMs: number, untilMs: number]>;
+/** The idle phase has no scope, because it only shows which part of a cost is not due to the load. */
+type WithIdle<T> = ByPhase<T> & { readonly idle?: T };
+
+export type PhaseWindows = WithIdle<readonly [fromMs: number, untilMs: number]>;
 
 /** The values of one phase, by metric name. */
 interface PhaseRates {
@@ -77,7 +84,7 @@ export class PhaseTraffic {
   }
 
   /** Returns the phases that have traffic lines. */
-  phases(): ByPhase<PhaseRates> {
+  phases(): WithIdle<PhaseRates> {
     const context = this.#context as CheckContext;
     // A backend that cannot count packets writes empty lines.
     const isCounted = context.cluster === 'sim' || context.facts.traffic.kinds.size > 0;
@@ -128,7 +135,7 @@ function byPhase<T>(values: Readonly<Record<string, T>> = {}): Record<string, T>
 }
 
 /** Replaces the run's values by those of its phases. A peak is the highest of `PEAK_EVENTS`. */
-export function withTraffic<Run extends Measurements>(run: Run, phases: ByPhase<PhaseRates>): Run {
+export function withTraffic<Run extends Measurements>(run: Run, { idle, ...phases }: WithIdle<PhaseRates>): Run & Idle {
   const metrics = { ...byPhase(run.metrics), ...phases.steady?.means };
   const metricBounds: Record<string, Bounds> = byPhase(run.metricBounds);
   const setPeak = (name: string, [low, high]: readonly [number, number]): void => {
@@ -147,5 +154,7 @@ export function withTraffic<Run extends Measurements>(run: Run, phases: ByPhase<
   }
   const late = run.fromPlan;
   const fromPlan = late && { ...late, metrics: byPhase(late.metrics), metricBounds: byPhase(late.metricBounds) };
-  return { ...run, metrics, metricBounds, withoutStalls: byPhase(run.withoutStalls), fromPlan };
+  const costs = Object.entries({ ...idle?.means, ...idle?.resources }).filter(([name]) => COST.test(name));
+  const split = { metrics, metricBounds, withoutStalls: byPhase(run.withoutStalls), fromPlan };
+  return { ...run, ...split, ...(idle && { idle: Object.fromEntries(costs) }) };
 }

@@ -1,11 +1,15 @@
+import { roughDuration } from '../util/format.ts';
 import { type Point, pointText } from './load.ts';
 import type { RunSpec } from './run-spec.ts';
+
+const REPEAT_EVERY_MS = 60_000;
 
 /** Numbers the runs of one call, whose total is known only roughly. */
 export class Progress {
   readonly log: (line: string) => void;
   #started = 0;
   #expected = 0;
+  #timer: NodeJS.Timeout | undefined;
 
   constructor(log: (line: string) => void = () => undefined) {
     this.log = log;
@@ -16,7 +20,8 @@ export class Progress {
     this.#expected = this.#started + runs;
   }
 
-  start(spec: Point & Partial<RunSpec>, sample = 1): void {
+  /** With `endMs`, a time of `performance.now`, the line has the time left, and is repeated until `end`. */
+  start(spec: Point & Partial<RunSpec>, sample = 1, endMs = Infinity): void {
     const labels = [
       spec.kind === 'catch-up' && 'catch-up of a new member',
       spec.kind === 'confirmation' && 'confirmation',
@@ -27,6 +32,15 @@ export class Progress {
     ].filter(Boolean);
     const what = pointText(spec) + (labels.length > 0 ? ` (${labels.join(', ')})` : '');
     this.#started++;
-    this.log(`run ${this.#started} of about ${Math.max(this.#started, this.#expected)}: ${what}`);
+    const line = `run ${this.#started} of about ${Math.max(this.#started, this.#expected)}: ${what}`;
+    const show = (): void =>
+      this.log(endMs === Infinity ? line : `${line}; at most ${roughDuration(endMs - performance.now())} left`);
+    this.end();
+    show();
+    if (endMs < Infinity) this.#timer = setInterval(show, REPEAT_EVERY_MS).unref();
+  }
+
+  end(): void {
+    clearInterval(this.#timer);
   }
 }

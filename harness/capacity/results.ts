@@ -5,6 +5,7 @@ import type { Terminal } from '../../reports/terminal/layout.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
 import type { Slo } from '../slo/slo-file.ts';
 import { mask } from '../util/mask.ts';
+import { costPartsOf } from './cost-parts.ts';
 import { capacityCsv } from './csv.ts';
 import { CPU, HEADLINE_METRICS, MEAN, MEMORY, PEAK, payloadOf } from './estimates.ts';
 import { largestCluster, type SloAnswer } from './largest-cluster.ts';
@@ -71,7 +72,8 @@ export function capacityJson(study: Study, slo: SloAnswer | undefined, summary?:
       }
       const event = scope === '' && figure.startsWith('peak_') ? estimates.peakEvent(members, figure) : undefined;
       const validation = verdictOn(request, estimates, estimate)?.status;
-      return { ...estimate, ...estimates.load, phase: event ?? phaseOf(estimate), event, validation };
+      const phase = event ?? phaseOf(estimate);
+      return { ...estimate, ...costPartsOf(estimates, estimate), ...estimates.load, phase, event, validation };
     }),
   );
   const answers = all.filter((estimate) => 'value' in estimate);

@@ -21,6 +21,8 @@ export interface LoadLimit {
 }
 
 export interface CapacityRun extends Measurements {
+  /** The bandwidth and the CPU of the idle phase, by metric name, if the run has one. */
+  readonly idle?: Readonly<Record<string, number>> | undefined;
   /** The number of keys that clients wrote, if it was counted. */
   readonly writtenKeys?: number | undefined;
   /** Where a system ran. */
@@ -98,6 +100,8 @@ export interface CapacityRow extends MetricAtSize {
    * none.
    */
   readonly censored?: readonly RowStatistic[];
+  /** The mean of the runs' idle phases. Only bandwidth and CPU have it. */
+  readonly idle?: number;
   /** The theoretical value, or null if there is no closed form. */
   readonly expected: number | null;
 }
@@ -119,6 +123,7 @@ export interface SentAtSize {
   readonly members: number;
   readonly value: number;
   readonly values: readonly number[];
+  readonly idle?: number;
 }
 
 export interface Capacity {
@@ -236,7 +241,8 @@ export function aggregateCapacity(
           const readings = samples.flatMap((run) => readMetric(run, scopedName(scope, figure)) ?? []);
           if (readings.length === 0) continue;
           const at = { members, scope, figure };
-          rows.push({ ...at, unit, basis, ...summarize(readings), expected: expected.get(keyOf(at)) ?? null });
+          const idle = idleOf(bySize.get(members) ?? [], scopedName(scope, figure));
+          rows.push({ ...at, unit, basis, ...summarize(readings), ...idle, expected: expected.get(keyOf(at)) ?? null });
         }
       }
     }
@@ -258,6 +264,11 @@ export const scopedName = (scope: string, figure: string): string => (scope === 
 
 export const rowsOf = ({ rows }: Pick<Capacity, 'rows'>, figure: string, scope = ''): CapacityRow[] =>
   rows.filter((row) => row.figure === figure && row.scope === scope);
+
+function idleOf(runs: readonly CapacityRun[], name: string, ifAbsent?: number): { idle?: number } {
+  const values = runs.flatMap(({ idle }) => (idle && (idle[name] ?? ifAbsent)) ?? []);
+  return values.length > 0 ? { idle: meanOf(values) } : {};
+}
 
 function summarize(readings: readonly Reading[]) {
   const values = readings.map(({ value }) => value);
@@ -284,7 +295,7 @@ function bandwidthByMessageType(sizes: readonly [number, CapacityRun[]][], suffi
       sizes.map(([members, runs]) => {
         // A run without this message type sent 0 bytes of it.
         const values = runs.map((run) => readMetric(run, name)?.value ?? 0);
-        return { members, value: meanOf(values), values };
+        return { members, value: meanOf(values), values, ...idleOf(runs, name, 0) };
       }),
     ]),
   );

@@ -22,6 +22,8 @@ export interface SystemSetup {
   >;
   /** An SLO needs the propagation of writes, even if the system's writes are not read back by default. */
   readonly timesWrites?: boolean | undefined;
+  /** False in a directory of version 1 or 2, whose runs have no idle phase. */
+  readonly measuresIdle?: boolean | undefined;
   /** Set if the command resumes such a directory. */
   readonly legacyDirectory?: LegacyDirectory | undefined;
 }
@@ -40,6 +42,8 @@ export interface RunSpec extends Point {
    * - `catch-up`: a member restarts without its state, and there is no load.
    */
   readonly kind: 'crash' | 'steady' | 'confirmation' | 'catch-up';
+  /** The run ends with a phase without load. */
+  readonly endsIdle?: boolean | undefined;
   /** The members send strictly in turns, which measures the use of uplinks exactly, but understates latency. */
   readonly isInTurns?: boolean | undefined;
   /** The warm-up lasts until every timer has fired. */

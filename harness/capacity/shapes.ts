@@ -9,12 +9,8 @@ export interface Known {
   readonly largest: number;
   /** See `fanoutsOf`. */
   readonly fanouts: readonly Shape[];
-  readonly variesRate: boolean;
-  readonly variesBytes: boolean;
   /** For messages that carry full-state syncs: the factor by which these are less frequent at a size. */
   readonly syncScale?: BySize | undefined;
-  /** The system has no other kind of message, so these also carry the gossip that the load causes. */
-  readonly carriesLoad?: boolean;
 }
 
 const bySize =
@@ -23,7 +19,6 @@ const bySize =
     of(members);
 const shape = (name: string, prior: number, ...terms: Term[]): Shape => ({ name, prior, terms });
 const curve = (name: string, prior: number, of: BySize): Shape => shape(name, prior, bySize(of));
-const times = (terms: readonly Term[], factor: Term): Term[] => terms.map((term) => (at) => term(at) * factor(at));
 
 const one: Term = () => 1;
 const others = bySize((n) => n - 1);
@@ -33,8 +28,6 @@ const inverse = bySize((n) => 1 / n);
 const log = bySize(Math.log);
 /** Beside a constant, this also gives curves that are steeper than log n. */
 const steepLog = bySize((n) => Math.log(n / 3));
-const rate: Term = ({ ratePerSecond = 1 }) => ratePerSecond;
-const bytes: Term = ({ messageBytes = 0 }) => messageBytes;
 
 export const isFullMesh = ({ members, values }: Sample): boolean => Math.max(...values) >= 0.9 * (members - 1);
 
@@ -103,38 +96,37 @@ const IDLE = [
   shape('quadratic', 0.05, others, pairs),
 ];
 
-/** An idle part, plus the copies times the rate times a header and the message. */
+/** What the operations add to a member's cost. In a sharded service, all members share the cost of each. */
+export const operationShapes = (known: Known): Shape[] => [
+  ...copyShapes(known),
+  // The member that gets a request passes it to the owner of its key, unless it is the owner.
+  curve('inverse', 0.2, (n) => (n - 1) / n ** 2),
+  // An operation takes more hops in a larger cluster, or has fewer others in its batch.
+  shape('log n, shared', 0.3, inverse, (at) => steepLog(at) * inverse(at)),
+];
+
+/** For an idle cluster, or one whose idle part was not measured. */
 export function costShapes(known: Known): Shape[] {
-  const { variesRate, variesBytes, syncScale, carriesLoad } = known;
+  const { syncScale } = known;
   const syncs = syncScale ? [bySize((n) => 1 / syncScale(n)), bySize((n) => n / syncScale(n))] : [];
   // These messages are known to carry syncs, so a shape without them needs the evidence.
   const withSyncs = syncScale
     ? [
         shape('whole states', 100, ...syncs),
         shape('whole states', 100, ...syncs.slice(1)),
+        // The state is mostly data, which does not grow with the cluster.
+        shape('whole states', 20, ...syncs.slice(0, 1)),
         shape('inverse and linear', 20, inverse, ...syncs),
         shape('inverse and linear', 1, inverse, ...syncs.slice(1)),
       ]
     : [];
-  // Beside gossip, the state may be mostly data, which does not grow with the cluster.
-  const beside =
-    carriesLoad && syncScale ? syncs.map((term, at) => shape('whole states', at === 0 ? 8 : 2, term)) : withSyncs;
-  const loaded = copyShapes(known).flatMap(({ name, prior, terms }) => {
-    const perMessage = times(terms, rate);
-    const perByte = times(perMessage, bytes);
-    const parts = variesBytes ? [perMessage, perByte, [...perMessage, ...perByte.slice(0, 1)]] : [perMessage];
-    // Batching makes a part of the copies independent of the rate.
-    const batches = variesRate ? [shape('', 0.5, ...terms)] : [];
-    const idle = [...IDLE, ...(variesRate || carriesLoad ? beside : []), ...batches];
-    return [
-      ...parts.flatMap((part) =>
-        idle.map((each) => shape(each.name || name, prior * each.prior, ...each.terms, ...part)),
-      ),
-      ...(variesRate ? [shape(name, 0.3 * prior, ...terms)] : []),
-    ];
-  });
-  const alone = beside.map((each): Shape => (carriesLoad ? { ...each, prior: 1 } : { ...each, isKnown: true }));
-  return [...loaded, ...alone, ...IDLE.slice(-1)];
+  return [
+    ...copyShapes(known).flatMap(({ name, prior, terms }) =>
+      IDLE.map((each) => shape(each.name || name, prior * each.prior, ...each.terms, ...terms)),
+    ),
+    ...withSyncs.map((each): Shape => ({ ...each, isKnown: true })),
+    ...IDLE.slice(-1),
+  ];
 }
 
 /** The fraction of the traffic that crosses regions: with random peers, with a quota, or through a few gateways. */
@@ -145,29 +137,17 @@ export const CROSSING_SHAPES = [
   shape('inverse', 0.5, one, inverse),
 ];
 
-/** Lets each shape also grow with the load. */
-function withLoad({ variesRate, variesBytes }: Known, shapes: readonly Shape[]): Shape[] {
-  const factors = [...(variesRate ? [rate] : []), ...(variesBytes ? [bytes, ...times([rate], bytes)] : [])];
-  return shapes.flatMap((each) => [
-    each,
-    ...factors.flatMap((factor) =>
-      [one, ...each.terms.slice(-1)].map((term) => ({ ...each, terms: [...each.terms, ...times([term], factor)] })),
-    ),
-  ]);
-}
-
 /** The hops times the time of one, which includes the time that a member's uplink needs for its copies. */
-export const latencyShapes = (known: Known): Shape[] =>
-  withLoad(known, [
-    shape('constant', 0.5, one),
-    shape('log n', 1, log),
-    shape('log n', 3, one, steepLog),
-    // An unbalanced tree is deeper than log n.
-    shape('square root', 0.1, bySize(Math.sqrt)),
-    // One member serves all others in turn, or the overlay is a ring.
-    shape('linear', 0.1, others),
-    shape('linear', 0.1, one, others),
-  ]);
+export const latencyShapes = (): Shape[] => [
+  shape('constant', 0.5, one),
+  shape('log n', 1, log),
+  shape('log n', 3, one, steepLog),
+  // An unbalanced tree is deeper than log n.
+  shape('square root', 0.1, bySize(Math.sqrt)),
+  // One member serves all others in turn, or the overlay is a ring.
+  shape('linear', 0.1, others),
+  shape('linear', 0.1, one, others),
+];
 
 /** A timeout, and the time to spread the news. `isStepped` is for a timeout of a whole number of protocol periods. */
 export const detectionShapes = (isStepped: boolean): Shape[] => [
@@ -178,11 +158,10 @@ export const detectionShapes = (isStepped: boolean): Shape[] => [
 ];
 
 /** A member keeps something about every other one, and exchanges that when it restarts. */
-export const stateShapes = (known: Known): Shape[] =>
-  withLoad(known, [
-    shape('linear', 2, one, others),
-    shape('linear', 1, others),
-    shape('log n', 1, one, steepLog),
-    shape('constant', 0.5, one),
-    ...known.fanouts.flatMap((each) => [each, { ...each, terms: [one, ...each.terms] }]),
-  ]);
+export const stateShapes = (known: Known): Shape[] => [
+  shape('linear', 2, one, others),
+  shape('linear', 1, others),
+  shape('log n', 1, one, steepLog),
+  shape('constant', 0.5, one),
+  ...known.fanouts.flatMap((each) => [each, { ...each, terms: [one, ...each.terms] }]),
+];

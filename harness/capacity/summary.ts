@@ -8,8 +8,9 @@ import { expectedPhrase } from '../model/results/expectation.ts';
 import { configPhrase } from '../model/systems/omitted-keys.ts';
 import { formatNumber, listed, plural } from '../util/format.ts';
 import { answerTable, headlinesOf, mainHeadlines, omittedOf } from './answer.ts';
-import { caveatsOf, failuresOf, nextStepOf, stateOf, uplinkExcessOf } from './caveats.ts';
+import { caveatsOf, coverageOf, failuresOf, nextStepOf, stateOf, uplinkExcessOf } from './caveats.ts';
 import { type CapacityTable, type Caveat, cellOf, DECLINED } from './cells.ts';
+import { costPartsText } from './cost-parts.ts';
 import { type Estimates, MEAN } from './estimates.ts';
 import type { SloAnswer } from './largest-cluster.ts';
 import { pointText, rateText, roundTo, valuesOf } from './load.ts';
@@ -158,6 +159,8 @@ export function summarizeCapacity(study: Study, answer?: SloAnswer): CapacitySum
       ...(answer ? [sloText(answer, estimates)] : []),
       ...headroomTexts(study, members),
       ...(excess ? [excess] : []),
+      ...costPartsText(estimates, members),
+      ...coverageOf(estimates, members),
       ...stateOf(study),
       ...(table.labels === undefined ? [] : omittedOf(estimates, members)),
     ],

@@ -1,18 +1,19 @@
 /** The limits within which a real system's runs are chosen: those of the options, the backend, the host and the time. */
-import { availableParallelism } from 'node:os';
 import { entryOf } from '../../impl/primitives/entries.ts';
 import { maxMembersOn } from '../app/cluster-registry.ts';
 import type { RunTarget } from '../app/execution/run-once.ts';
+import { usableCores } from '../clusters/usage/cpu-quota.ts';
 import { UserError } from '../model/errors.ts';
 import { type Design, STEPS } from './design.ts';
-import { loadOf, valuesOf } from './load.ts';
+import { isLoaded, loadOf, valuesOf } from './load.ts';
 import { type CapacityOptions, climbs } from './options.ts';
 import { type CapacityRequest, loadsOf, MAX_SIMULATED_SIZE } from './request.ts';
 import type { RunSpec, SystemSetup } from './run-spec.ts';
 import { systemPlan } from './system-plan.ts';
 
-/** With the end of the last run and the report, an answer takes less than 15 minutes. */
-const BUDGET_MS = 840_000;
+const DEFAULT_LIMIT_MS = 900_000;
+/** The rest of a time limit is for the end of the last run, and for the report. */
+const budgetOf = (limitMs: number): number => limitMs - Math.min(60_000, 5000 + limitMs / 15);
 /** A long `--time` extends the budget by this many steady states. */
 const USUAL_RUNS = 8;
 /** Nothing is known of the room on other machines, which may be shared. */
@@ -51,6 +52,7 @@ export function designOf(
   const target = request.asked.at(-1) ?? Infinity;
   const isOnHost = cluster !== 'sim' && !isRemote && setup.legacyDirectory === undefined;
   const runs = request.seeds.length;
+  const limitMs = options.timeLimit ?? (isClimb ? DEFAULT_LIMIT_MS + USUAL_RUNS * (options.time ?? 0) : Infinity);
   return {
     sizes: isClimb ? valuesOf([...request.asked, request.asked.at(-1) ?? maxMembers], (size) => size) : request.members,
     target,
@@ -60,12 +62,28 @@ export function designOf(
     firstSize: Math.max(smallest, FIRST_SIZE[setup.subject.startMs === undefined ? 'usual' : 'heavy']),
     maxMembers,
     host: {
-      cores: isOnHost ? availableParallelism() : Infinity,
+      cores: isOnHost ? usableCores() : Infinity,
       memoryBytes: isOnHost ? process.availableMemory() : Infinity,
     },
-    budgetMs: isClimb ? BUDGET_MS + USUAL_RUNS * (options.time ?? 0) : Infinity,
+    budgetMs: budgetOf(limitMs),
+    isLimited: options.timeLimit !== undefined,
+    endsIdle: (setup.measuresIdle && request.ratePerSecond !== undefined && isLoaded(request.workloads)) || undefined,
     runs: { min: options.runs ?? 1, max: runs },
     laterRuns,
     plannedMs: (spec) => (cluster === 'sim' ? 0 : plannedMs({ ...spec, members: Math.min(spec.members, maxMembers) })),
   };
+}
+
+/** Throws a UserError if the user's time limit does not allow even the shortest run. */
+export function checkTimeLimit(
+  { plannedMs, firstSize, sizes, loads, endsIdle, budgetMs }: Design,
+  limitMs: number,
+): void {
+  const members = Math.min(firstSize, ...sizes);
+  const neededMs = 1.1 * plannedMs({ ...loads.at(-1), members, kind: 'steady', endsIdle });
+  if (neededMs <= budgetMs) return;
+  let minutes = 1;
+  while (budgetOf(60_000 * minutes) < 2 * neededMs) minutes++;
+  const hint = `give at least ${minutes}m, or shorten --time`;
+  throw new UserError('--time-limit is too short for one run', `${limitMs / 1000}s`, hint);
 }

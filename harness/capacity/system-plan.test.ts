@@ -7,6 +7,7 @@ import { planText } from '../model/plan.ts';
 import { prepareSystem } from './measure-system.ts';
 import type { CapacityOptions } from './options.ts';
 import { writtenKeysOf } from './store-load.ts';
+import { designOf } from './system-design.ts';
 import { systemPlan } from './system-plan.ts';
 
 const prepare = (system: string, options: CapacityOptions) =>
@@ -56,4 +57,28 @@ test('a store has the same state and about as many writes in every steady state'
     expect(Math.abs(writes.length - 24)).toBeLessThanOrEqual(1);
     expect(writtenKeysOf(plan)).toBe(20);
   }
+});
+
+test.each(['steady', 'crash'] as const)('the idle phase follows all load and faults: %s', async (kind) => {
+  const { setup } = await prepare('redis', { workload: ['register'], profile: 'quick' });
+  const { plan, windows, phases } = systemPlan(setup, { members: 3, ratePerSecond: 50, kind, endsIdle: true }, 's', 1);
+  const [fromMs = 0, untilMs = 0] = windows.idle ?? [];
+  const lastMs = plan.operations.findLast(({ workload }) => workload === 'register')?.atMs ?? 0;
+  expect(lastMs).toBeGreaterThan(((windows.restart ?? windows.steady)?.[1] ?? 0) - 1000);
+  expect(fromMs - lastMs).toBeGreaterThanOrEqual(5000);
+  expect([untilMs - fromMs, untilMs]).toEqual([phases.steadyMs, plan.closing.healAtMs]);
+});
+
+test('a directory of version 2 resumes without idle phases, which its runs lack', async () => {
+  enterProject({ 'old/capacity-seed.txt': 'x', 'old/capacity-version.txt': '2\n' });
+  const endsIdle = async (out: string) => {
+    const { request, setup, target } = await prepare('serf', { rate: [5], out });
+    return designOf({}, request, setup, target, 0).endsIdle;
+  };
+  expect([await endsIdle('old'), await endsIdle('new')]).toEqual([undefined, true]);
+});
+
+test('a time limit that allows no run is refused, with one that does', async () => {
+  await expect(prepare('serf', { timeLimit: 20_000 })).rejects.toThrow('at least 5m');
+  await expect(prepare('serf', { timeLimit: 300_000 })).resolves.toBeDefined();
 });

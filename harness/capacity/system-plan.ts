@@ -1,10 +1,11 @@
 /**
  * The plan of one run of `capacity --system`. Its phases follow each other like this:
  *
- *     warm-up | steady state | (read-back) | gap and shift | down | restart
+ *     warm-up | steady state | (read-back) | gap and shift | down | restart | (drain | idle)
  *
  * Costs are measured in the steady state. Reading writes back costs CPU time, and may cost traffic, so a system whose
- * writes are timed gets a second phase of the same length for that. A run without a crash ends after the gap.
+ * writes are timed gets a second phase of the same length for that. A run without a crash has no phases from
+ * the shift to the restart. The idle phase comes last, when the state is written and the code is warm.
  */
 import type { Plan } from '../model/plan.ts';
 import { PRELOAD_VALUE_BYTES } from '../model/plans/preload.ts';
@@ -12,12 +13,14 @@ import { withDeadline } from '../plan/make-plan.ts';
 import { withCatchUp } from './catch-up.ts';
 import { withCrash } from './crash.ts';
 import { legacyPlan } from './legacy-plan.ts';
-import { loadPlan } from './load-plan.ts';
+import { loadPlan, withoutLoadFrom } from './load-plan.ts';
 import { withEvenLoad } from './network.ts';
 import type { PhasedPlan, RunSpec, SystemPhases, SystemSetup } from './run-spec.ts';
 import { GAP_MS, phasesOf, shiftOf, timersOf } from './system-phases.ts';
 
 const MAX_TRANSFER_MS = 60_000;
+/** From the last operation to the idle phase, for retransmissions to end. */
+const DRAIN_MS = 5000;
 
 /** What the two kinds of run are planned from. */
 interface Draft {
@@ -52,7 +55,10 @@ function loadRun({ phases, sample, loadFor }: Draft, spec: RunSpec, shiftMs: num
   const hasCrash = spec.kind === 'crash';
   const endMs = hasCrash ? restartAtMs + phases.restartMs : timedUntilMs + GAP_MS;
 
-  let plan = withEvenLoad(loadFor(endMs), spec.isInTurns ? [0, 0] : [steadyFromMs, steadyUntilMs]);
+  const idle = spec.endsIdle ? ([endMs + DRAIN_MS, endMs + DRAIN_MS + phases.steadyMs] as const) : undefined;
+
+  const loaded = idle ? withoutLoadFrom(endMs, loadFor(idle[1])) : loadFor(endMs);
+  let plan = withEvenLoad(loaded, spec.isInTurns ? [0, 0] : [steadyFromMs, steadyUntilMs]);
   if (readsBack && plan.systemData) plan = { ...plan, systemData: { ...plan.systemData, readsFromMs: steadyUntilMs } };
   if (hasCrash) plan = withCrash(plan, crashAtMs, restartAtMs);
 
@@ -60,7 +66,7 @@ function loadRun({ phases, sample, loadFor }: Draft, spec: RunSpec, shiftMs: num
   return {
     plan,
     phases,
-    windows: { steady: [steadyFromMs, steadyUntilMs], ...events },
+    windows: { steady: [steadyFromMs, steadyUntilMs], ...events, ...(idle && { idle }) },
     latencyWindows: { steady: [steadyFromMs, timedUntilMs], ...events },
   };
 }

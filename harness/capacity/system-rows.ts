@@ -106,7 +106,7 @@ export function whyUnusable(
     : undefined;
 }
 
-/** A size that ran under two other loads needs no further sizes. */
+/** A size that ran needs no further sizes, if some run had another load. */
 export const canFit = (points: readonly Point[], size: number): boolean =>
   valuesOf(points, ({ members }) => members).length >= MIN_SIZES ||
-  distinctLoads(points.filter(({ members }) => members === size)).length > 1;
+  (points.some(({ members }) => members === size) && distinctLoads(points).length > 1);

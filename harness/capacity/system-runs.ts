@@ -61,6 +61,8 @@ export class SystemRuns implements Executor {
   readonly measured = new Map<string, TimedRun>();
   readonly failed = new Map<string, FailedRun>();
   spentMs = 0;
+  /** Of the whole call, for the progress. */
+  budgetMs = Infinity;
   readonly #execution: SystemExecution;
   /** By the directory of a first run. A build that cannot be identified gets another digest each time it is asked. */
   readonly #builds = new Map<string, Promise<Build>>();
@@ -115,6 +117,7 @@ export class SystemRuns implements Executor {
       spec.messageBytes && `${spec.messageBytes}-bytes`,
       spec.preloadKeys && `${spec.preloadKeys}-keys`,
       spec.kind !== 'crash' && spec.kind,
+      spec.endsIdle && 'idle',
       spec.awaitsTimers && 'warm',
       spec.isInTurns && 'turns',
       spec.isRepeat && 'repeat',
@@ -131,12 +134,13 @@ export class SystemRuns implements Executor {
   async #execute(spec: RunSpec, runs: number, withinMs: number): Promise<string | undefined> {
     const { setup, target, parallel, signal, progress } = this.#execution;
     const identify = () => identifyBuild(setup.subject, this.planOf(spec).plan);
+    const endMs = performance.now() + this.budgetMs - this.spentMs;
     const arm: Arm = {
       target,
       build: (await entryOf(this.#builds, this.#directoryOf(spec, 1), identify)).digest,
       planOf: (run) => this.planOf(spec, run).plan,
       directoryOf: (run) => this.#directoryOf(spec, run),
-      progressOf: (run) => void progress.start(spec, run),
+      progressOf: (run) => void progress.start(spec, run, endMs),
     };
     const onError = (error: unknown): void => {
       if (!isStartFailure(error)) throw error;
@@ -165,7 +169,10 @@ export class SystemRuns implements Executor {
       },
     })
       .catch(onError)
-      .finally(() => interrupt?.end());
+      .finally(() => {
+        interrupt?.end();
+        progress.end();
+      });
     if (signal?.aborted || interrupt?.wasInterrupted()) throw new InterruptedError();
     return timeout?.aborted ? undefined : reason;
   }

@@ -109,7 +109,7 @@ export function holdOutTables(estimates: Estimates, headlines: readonly Headline
     });
     const columns = [
       column('predicted', ({ figure, value }) => `~${exact(figure, value)}`),
-      column('interval', (test) => formatReading(test.figure, test)),
+      column('range', (test) => formatReading(test.figure, test)),
       column(estimates.runBasis, ({ figure, actual }) => exact(figure, actual)),
       column('error', ({ error }) => (Number.isFinite(error) ? formatChange(error) : '-')),
     ];

@@ -11,7 +11,7 @@ function flatten({ title, rows, columns, caveats }: CapacityTable) {
   const flat = columns.flatMap(({ head, cells, isMain }) => [
     { head, texts: cells.map((cell) => cell?.text ?? NONE) },
     ...(isMain && cells.some((cell) => cell?.interval)
-      ? [{ head: 'interval', texts: cells.map((cell) => cell?.interval ?? NONE) }]
+      ? [{ head: 'range', texts: cells.map((cell) => cell?.interval ?? NONE) }]
       : []),
   ]);
   const width = Math.max(...rows.map(({ label }) => label.length));

@@ -25,6 +25,7 @@ const OWN_NAMES = [
   'messageSize',
   'preload',
   'find',
+  'timeLimit',
 ] as const;
 const NAMES = [...SHARED_WITH_RUN, ...OWN_NAMES, 'slo', 'out'] satisfies (keyof CapacityOptions)[];
 
@@ -33,7 +34,7 @@ const parsed = <T>(value: unknown, parse: (text: string) => T): T | undefined =>
 
 /** Rejects with a UserError. */
 export async function readCapacityOptions(given: CapacityOptions) {
-  const { members, fit, loss, runs, cluster, exact, rate, messageSize, preload, find, protocol, ...shared } =
+  const { members, fit, loss, runs, cluster, exact, rate, messageSize, preload, find, timeLimit, protocol, ...shared } =
     checkedOptions(given, 'capacity', NAMES);
   const { protocols, names } = await loadProtocols([protocol ?? []].flat().map(String), process.env);
   const options = {
@@ -44,6 +45,7 @@ export async function readCapacityOptions(given: CapacityOptions) {
     messageSize: parsed(messageSize, PARSERS.messageSize),
     preload: parsed(preload, PARSERS.preload),
     find: parsed(find, PARSERS.find),
+    timeLimit: parsed(timeLimit, PARSERS.timeLimit),
     loss: parsed(loss, PARSERS.loss),
     runs: parsed(runs, PARSERS.runs),
     cluster: parsed(cluster, PARSERS.cluster),
@@ -74,6 +76,7 @@ export async function executeCapacity(given: CapacityOptions, signal: AbortSigna
       interval: between,
       basis,
       validation,
+      ...(load.perOperation !== undefined && { idle: load.idle, perOperation: load.perOperation }),
     })),
     declined: declined
       .filter(({ scope }) => scope === '')

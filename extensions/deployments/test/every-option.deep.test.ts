@@ -281,6 +281,7 @@ const CAPACITY: Samples<CapacityOptions> = {
   messageSize: '1kB',
   preload: 200,
   find: 'rate',
+  timeLimit: '1h',
   context: 'other',
   dockerHost: otherEngine.host,
   loss: 0.1,

@@ -121,7 +121,7 @@ describe('capacity', () => {
       With 5 members, a new one caught up with 100 keys (50 kB) within #, and received 472 kB.
       A p99 of only 4 samples is their maximum, and may be too low; raise --time.
       Model not validated: bandwidth, propagation and peak.
-      Costs are per member, in the steady state; intervals are in brackets.
+      Costs are per member, in the steady state; ranges are in brackets.
       A simulation measures no CPU or memory; a real cluster does (--system).
       report <tmp>/push/capacity.html, capacity.csv
       valid: 5 members, bandwidth #, propagation p99 #; model not validated; exit code 0"
@@ -276,6 +276,8 @@ describe('a usage error', () => {
     [['--json', '--markdown'], 'summary.md'],
     [['--max-detection', '5s', '--markdown'], '--markdown'],
     [['--fit', '5,10'], 'at least 3'],
+    [['--time-limit', '5m'], 'needs --system'],
+    [['--system', 'redis', '--find', 'rate', '--time-limit', '5m'], 'cannot be combined'],
     [['--slo', pathTo('none.yaml')], 'SLO file'],
     [['--slo', 'slo.yaml', '--max-detection', '5s'], '--max-detection'],
     [['--config', 'redis.conf'], '--system'],

@@ -2,13 +2,12 @@
 
 import type { Command } from '@commander-js/extra-typings';
 import { publishDirectory } from '../../app/execution/latest-link.ts';
-import { parseRuns, parseSeed } from '../../app/options/parse-options.ts';
+import { parseRuns, parseSeed, parseTimeLimit } from '../../app/options/parse-options.ts';
 import { uncomparedRelease } from '../../app/revisions/previous-release.ts';
 import { withBuilds } from '../../gates/suite/builds.ts';
 import { checkSlos } from '../../gates/suite/check-slos.ts';
 import { checkSteps } from '../../gates/suite/check-steps.ts';
 import { combineSuite, inputsOf } from '../../gates/suite/combine.ts';
-import { parseTimeLimit } from '../../gates/suite/file/gate-keys.ts';
 import { readSuite } from '../../gates/suite/file/read-suite.ts';
 import { writeSuiteFiles } from '../../gates/suite/output/suite-files.ts';
 import { DEFAULT_RUNS } from '../../gates/suite/plan-scenario.ts';

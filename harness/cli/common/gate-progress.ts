@@ -5,7 +5,7 @@ import { MAX_COLUMNS } from '../../../reports/summary/result.ts';
 import type { GateStatus } from '../../gates/budget/gate-status.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
 import { explainingViolation, titleOf } from '../../model/results/harm.ts';
-import { names, plural } from '../../util/format.ts';
+import { names, plural, roughDuration } from '../../util/format.ts';
 import { type CliIo, isInteractive, widthOf } from './io.ts';
 import { ERASE_LINE, LOG_INTERVAL_MS } from './progress.ts';
 import { suiteProgress } from './suite-progress.ts';
@@ -22,10 +22,6 @@ function clockText(ms: number): string {
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`.padStart(5);
 }
 
-/** Rounds up, so that a bound stays true. */
-const roughly = (ms: number): string =>
-  ms > 50_000 ? `${Math.ceil(ms / 60_000)} min` : `${10 * Math.max(1, Math.ceil(ms / 10_000))} s`;
-
 /** Returns `at most 7 min left; deciding: convergence in partition and 2 more`. */
 function statusText({ leftMs, hasTimeLimit, scenarios, covered, running }: GateStatus): string {
   const questions = [...groupBy(running, ({ question }) => question)].flatMap(([question, all]) =>
@@ -33,7 +29,7 @@ function statusText({ leftMs, hasTimeLimit, scenarios, covered, running }: GateS
   );
   const others = [...new Set(running.map(({ scenario }) => scenario))];
   return [
-    leftMs !== undefined && `${hasTimeLimit ? 'at most' : 'about'} ${roughly(leftMs)} left`,
+    leftMs !== undefined && `${hasTimeLimit ? 'at most' : 'about'} ${roughDuration(leftMs)} left`,
     covered < scenarios && `${covered} of ${plural(scenarios, 'scenario')} run`,
     questions.length > 0
       ? `deciding: ${names(questions, covered < scenarios ? 1 : 2)}`

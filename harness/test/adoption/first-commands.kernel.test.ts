@@ -1,5 +1,6 @@
 /** `doctor`, `init` and `capacity` measure a real service, through the command line and a user's adapter. */
 import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { commit, enterProject } from '../../app/subjects/project.testkit.ts';
@@ -8,6 +9,7 @@ import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 import { hearsay } from './adoption.testkit.ts';
 
 const fixture = (name: string): string => readFileSync(new URL(`../recoveries/${name}`, import.meta.url), 'utf8');
+const RELAY = fileURLToPath(new URL('../load/adapter.mjs', import.meta.url));
 const SYSTEM = ['--system', './adapter.mjs'];
 
 /** Returns the first heading of the report that a command's output names. */
@@ -41,17 +43,17 @@ describe.skipIf(await netnsSkipReason('root'))('with a small real service', () =
     expect(await hearsay('test', '--list')).toMatchObject({ code: 0, output: expect.stringContaining('crash') });
   });
 
-  test('capacity measures the bandwidth', async (context) => {
+  test('capacity measures an idle member and an operation, within its time limit', async (context) => {
     const skipIfOverloaded = watchHostLoad(context);
-    const { code, output } = await hearsay(
-      'capacity',
-      ...SYSTEM,
-      ...'--members 3 --exact --runs 1 --time 10s'.split(' '),
-    );
+    const flags = '--members 3 --rate 20/s --message-size 1kB --runs 1 --time 5s --time-limit 5m';
+    const { code, output } = await hearsay('capacity', '--system', RELAY, ...flags.split(' '));
     skipIfOverloaded(code !== 0);
     expect([code, headingIn(output)], output).toEqual([0, expect.stringContaining('MEASURED')]);
-    // Each member sends 9 bytes, and 28 of headers, to two peers ten times a second.
-    const bytesPerSecond = Number(/bandwidth sent per member +(\d+) B\/s/.exec(output)?.[1]);
-    expect(Math.abs(bytesPerSecond / 740 - 1), output).toBeLessThan(0.2);
+    expect(output).toContain('at most 5 min left');
+    const [, idle, kilobytes] = /idle member sends ([\d.]+) B\/s.*?whole cluster\s+([\d.]+)\s+kB/s.exec(output) ?? [];
+    // A message of 1,025 bytes goes to two peers, each time with 52 bytes of headers and an acknowledgement.
+    expect(Math.abs(Number(kilobytes) / 2.258 - 1), output).toBeLessThan(0.1);
+    // A member sends five heartbeats a second to each peer.
+    expect(Math.abs(Number(idle) / 290 - 1), output).toBeLessThan(0.1);
   });
 });

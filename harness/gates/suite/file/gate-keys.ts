@@ -1,4 +1,5 @@
 /** Reads the keys `primary`, `sloBudget` and `timeLimit`. */
+import { parseTimeLimit } from '../../../app/options/parse-options.ts';
 import { UserError, unknownName } from '../../../model/errors.ts';
 import { PLAN_LIMITS } from '../../../model/plans/plan-limits.ts';
 import { parseDuration } from '../../../model/units.ts';
@@ -23,10 +24,6 @@ export function sloBudgetOf(entry: Entry | undefined): number | undefined {
   const text = textOf(entry, '15m');
   return atEntry(entry, () => parseDuration(text, entry.key, { suggestedUnit: 's', min: 0, max: PLAN_LIMITS.timeMs }));
 }
-
-/** Throws a UserError. */
-export const parseTimeLimit = (text: string, name: string): number =>
-  parseDuration(text, name, { suggestedUnit: 's', min: 1000, max: PLAN_LIMITS.timeMs });
 
 export function timeLimitOf(entry: Entry | undefined): number | undefined {
   if (entry === undefined || isOff(entry.value)) return undefined;

@@ -14,11 +14,11 @@ import { ZERO_COMMENT } from './propose-amounts.ts';
 import type { ProposedSlo } from './propose-slos.ts';
 import type { Options } from './standard-scenarios.ts';
 
-/** Small enough for two cores. `members` is among the sizes that run, so that no value is declined. */
+/** Small enough for two cores. */
 function firstEstimate({ image, rate = '10/s', messageSize }: Options, workloads: readonly string[]) {
   const workload = workloads.filter((name) => name !== 'membership');
   return {
-    ...(image === undefined ? { members: 12, fit: [3, 6, 9, 12] } : { members: 8, fit: [3, 4, 6, 8] }),
+    members: image === undefined ? 12 : 8,
     ...(workload.length > 0 && { workload, rate, messageSize }),
     runs: 1,
   };
@@ -78,11 +78,7 @@ export function newSuiteText({ options, build, scenarios, workloads = [], packag
     ],
     capacity: [
       `Estimate a larger cluster: ${installedPrefix()} capacity --file hearsay.yaml`,
-      ...(options.system === undefined
-        ? []
-        : [
-            'Write your own members, rate and messageSize; each takes a list. More members than in fit are extrapolated.',
-          ]),
+      ...(options.system === undefined ? [] : ['Write your own members, rate and messageSize; each takes a list.']),
     ],
   };
   for (const { key, value } of (document.contents as YAMLMap<Scalar<string>>).items) {
