@@ -1,14 +1,14 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { ANALYZER_DEPENDENCIES } from '../../app/registry.testkit.ts';
 import { MemberFiles } from '../../host/member-files.ts';
 import { Scratch } from '../../host/scratch.ts';
+import { createAnalyzer } from '../../run/analyzer.ts';
 import { planOfSteps } from '../../test/steps/steps.testkit.ts';
 import { addSecrets } from '../../util/mask.ts';
 import type { CheckedRun } from '../runner/arm.ts';
 import { type SeriesArm, seriesRules } from './repeat-series.ts';
-
-vi.mock(import('./output-files.ts'), async (original) => ({ ...(await original()), eventLines: () => '' }));
 
 it('a series attributes messages to recoveries, although masking changes the size of the log', async () => {
   const secret = 'zqxjkvbwpfgm'.repeat(9);
@@ -33,7 +33,8 @@ it('a series attributes messages to recoveries, although masking changes the siz
   vi.useRealTimers();
   const recoveries = [1000, 3000, 4000].map((atMs) => ({ atMs, checkedAtMs: atMs + 500, victims: [], times: {} }));
   const plan = planOfSteps([{ pause: 'one', for: '1s' }]);
-  const checked = { plan, verdict: { runDir: results.path, recoveries } } as unknown as CheckedRun;
+  const { context } = createAnalyzer(plan, 'sim', ANALYZER_DEPENDENCIES);
+  const checked = { plan, context, verdict: { runDir: results.path, recoveries } } as unknown as CheckedRun;
   const { logs } = await seriesRules([]).measure(checked, {} as SeriesArm, 1);
   expect(logs?.messages.map((each) => [each.template, each.recoveries])).toEqual([
     ['start', undefined],
