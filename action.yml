@@ -66,7 +66,7 @@ runs:
         FAIL_ON_FLAKY: ${{ inputs.fail-on-flaky }}
         MATRIX: ${{ toJSON(matrix) }}
       run: |
-        (cd "$GITHUB_ACTION_PATH" && npm ci --include=dev) || exit
+        (cd "$GITHUB_ACTION_PATH" && npm ci --include=dev && node entry/cli.js --version) || exit
         exec node "$GITHUB_ACTION_PATH/dist/action.js" prepare
 
     # Adding or removing a label changes no code, so the commit's runs are evaluated again. "Re-run jobs" makes new ones.

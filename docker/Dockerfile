@@ -8,7 +8,7 @@
 # Nothing here depends on the architecture: for Kubernetes, build with `docker buildx build --platform linux/amd64,linux/arm64`.
 #
 # BASE: an image with node in /usr/local/bin and, unless it has nft, tc and libfaketime already, apt-get.
-ARG BASE=node:24-bookworm-slim
+ARG BASE=node:26-bookworm-slim
 FROM ${BASE}
 ARG HEARSAY_VERSION=0.9.0
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env node
-import { checkBuilt } from './check-built.cjs';
+import { checkInstall } from './check-install.cjs';
 
 const EXIT_UNAVAILABLE = 69;
 
-const problem = checkBuilt('cli.js');
+const problem = checkInstall('cli.js');
 if (problem === undefined) await import('../dist/cli.js');
 else {
   console.error(problem);

@@ -1,4 +1,4 @@
-const problem = require('./check-built.cjs').checkBuilt('index.cjs');
+const problem = require('./check-install.cjs').checkInstall('index.cjs');
 if (problem !== undefined) {
   const error = new Error(problem);
   error.stack = problem;

@@ -28,7 +28,7 @@ const path = join(scratch.path, 'members', 'n1.log');
 mkdirSync(join(scratch.path, 'members'));
 for (const [shape, textOf] of Object.entries(SHAPES)) {
   writeFileSync(path, '');
-  for (let index = 0; statSync(path).size < bytes; )
+  for (let index = 0; statSync(path).size < bytes;)
     appendFileSync(path, Array.from({ length: 1000 }, () => textOf(index++)).join(''), 'latin1');
   appendFileSync(path, '\nERROR bad checksum');
   const [delay, before] = [monitorEventLoopDelay({ resolution: 1 }), process.cpuUsage()];

@@ -21,7 +21,7 @@ jobs:
     # The tests need root, Debian 12's packages, namespaces and cgroups. Their Docker engines keep images in /tmp, which
     # must not be an overlay itself.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init --volume /tmp
     env:
       SCOPE: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '--all' || '' }}

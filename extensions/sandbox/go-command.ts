@@ -12,7 +12,7 @@ import { isTruncated } from './wasm/binary.ts';
 
 export const SIMULATOR_TARGET = { GOOS: 'wasip1', GOARCH: 'wasm' } as const;
 /** The Go that messages recommend, and that CI tests. */
-export const INSTALL_GO = 'install Go 1.26 from go.dev/dl';
+export const INSTALL_GO = 'install Go 1.27 from go.dev/dl';
 
 export interface GoCall {
   /** The program as the user named it, for error messages. */

@@ -1,6 +1,6 @@
 /** What changes how far a reader can rely on capacity's answer, and what to run for a value that it lacks. */
 
-import { addTo, groupBy } from '../../impl/primitives/entries.ts';
+import { addTo } from '../../impl/primitives/entries.ts';
 import { isTooFewFor } from '../../reports/summary/values.ts';
 import { maxMembersOn } from '../app/cluster-registry.ts';
 import { describePreload } from '../model/plans/preload.ts';
@@ -68,7 +68,7 @@ export function coverageOf({ sampled, load, largestRun }: Estimates, members: nu
   if (sampled === undefined) return [];
   const specs = sampled.runs.map(({ spec }) => spec).sort((a, b) => (b.ratePerSecond ?? 0) - (a.ratePerSecond ?? 0));
   const ran = Array.from(
-    groupBy(specs, (spec) => spec.ratePerSecond),
+    Map.groupBy(specs, (spec) => spec.ratePerSecond),
     ([rate, some]) =>
       `${listed(valuesOf(some, (spec) => spec.members).map(String))} members${rate ? ` at ${rateText(rate)}` : ''}`,
   );

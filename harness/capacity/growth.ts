@@ -1,5 +1,5 @@
 /** The model: chooses the runs and the shapes for each metric, and tests its fit on the largest size. */
-import { entryOf, groupBy } from '../../impl/primitives/entries.ts';
+import { entryOf } from '../../impl/primitives/entries.ts';
 import { BYTE_COUNTS } from '../facts/bandwidth.ts';
 import { meanKey } from '../facts/metrics/declarations/bandwidth.ts';
 import { channelOf } from '../facts/traffic.ts';
@@ -69,7 +69,7 @@ export class Model {
     this.#scales = scales;
     this.#isSimulated = isSimulated;
     const rows = this.#runs.flatMap(({ load, capacity }) => capacity.rows.map((row) => ({ ...row, ...load })));
-    this.#series = groupBy(rows, ({ scope, figure }) => scopedName(scope, figure));
+    this.#series = Map.groupBy(rows, ({ scope, figure }) => scopedName(scope, figure));
     const peers = this.rowsOf(PEERS);
     this.#peers = nearestSamples(peers, load);
   }

@@ -2,7 +2,6 @@
  * How a metric changes with the rate and the message size. The effect is measured where one cluster ran under two
  * loads, so it includes batching, and it is assumed to be the same at every size.
  */
-import { groupBy } from '../../impl/primitives/entries.ts';
 import { meanOf } from '../util/statistics.ts';
 import type { Prediction, Sample } from './fit.ts';
 import { type Load, loadOf, valuesOf } from './load.ts';
@@ -38,7 +37,7 @@ export function loadEffectOf(samples: readonly Sample[], isProportional: boolean
 /** Chains the ratios between consecutive values of an axis. Each is from the largest cluster that shows it. */
 function lineOf(samples: readonly Sample[], axis: Axis, power: number): Line {
   const largestFirst = samples.filter(({ values }) => meanOf(values) > 0).sort((a, b) => b.members - a.members);
-  const groups = groupBy(largestFirst, (each) => JSON.stringify([each.members, loadOf({ ...each, [axis]: 0 })]));
+  const groups = Map.groupBy(largestFirst, (each) => JSON.stringify([each.members, loadOf({ ...each, [axis]: 0 })]));
   const series = Array.from(groups.values(), (group) =>
     group.map((each) => [each[axis] ?? 0, meanOf(each.values)] as const).sort(([a], [b]) => a - b),
   );

@@ -1,6 +1,5 @@
 /** Aggregates runs of several sizes and seeds into a row per metric, scope and size, with the theoretical value. */
 
-import { groupBy } from '../../impl/primitives/entries.ts';
 import type { Plan } from '../model/plan.ts';
 import { CROSS_REGION } from '../model/results/cross-region.ts';
 import { type ExpectationResult, sumExpectationResults } from '../model/results/expectation.ts';
@@ -215,7 +214,7 @@ export function aggregateCapacity(
   wanted: readonly string[] = [],
   preformed: readonly PreformedRun[] = [],
 ): Capacity {
-  const bySize = groupBy(runs, (run) => run.plan.members.length);
+  const bySize = Map.groupBy(runs, (run) => run.plan.members.length);
   const sizes = [...bySize].sort(([a], [b]) => a - b);
   const expected = new Map(expectations.map((each) => [keyOf(each), each.value]));
   const systems = runs[0]?.plan.channels.filter(({ system }) => system === true) ?? [];
@@ -233,7 +232,7 @@ export function aggregateCapacity(
     const samplesOf = (run: CapacityRun) => (metric === 'detection_ms' && run.crashes) || run;
     const sampled = [
       ...sizes.map(([members, sizeRuns]) => [members, sizeRuns.flatMap(samplesOf)] as const),
-      ...groupBy(preformed, ({ members }) => members),
+      ...Map.groupBy(preformed, ({ members }) => members),
     ];
     for (const scope of scopes) {
       for (const figure of figures) {

@@ -141,7 +141,7 @@ export function trialText({ settings, detectionMs, bytes }: SettingsTrial): stri
 /** Doubles or halves the factor, starting at 1, until one passes and the next fails. Then bisects between the two. */
 async function bracket(passes: (factor: number) => Promise<boolean>, stepFactor: number): Promise<void> {
   let [passing, failing]: (number | undefined)[] = [];
-  for (let factor = 1; factor >= FACTORS.min && factor <= FACTORS.max; ) {
+  for (let factor = 1; factor >= FACTORS.min && factor <= FACTORS.max;) {
     if (await passes(factor)) passing = factor;
     else failing = factor;
     if (passing !== undefined && failing !== undefined) break;

@@ -1,6 +1,5 @@
 /** What `capacity` shows, independent of any format: the answer, its caveats, the details and a result line. */
 
-import { groupBy } from '../../impl/primitives/entries.ts';
 import type { Result } from '../../reports/summary/model.ts';
 import { type Detail, fitResult, withWarning, wordOf } from '../../reports/summary/result.ts';
 import { exitCodeFor } from '../model/results/exit-code.ts';
@@ -139,7 +138,7 @@ export function summarizeCapacity(study: Study, answer?: SloAnswer): CapacitySum
     answer?.limits.filter(({ largest, isEvaluated }) => !isEvaluated || largest === answer.largest) ?? [];
   const gaps = [
     ...limiting.map(({ metric, threshold, reason }) => `SLO ${metric} ${threshold}: ${reason}`),
-    ...[...groupBy(declines, (each) => each.declined)].map(
+    ...[...Map.groupBy(declines, (each) => each.declined)].map(
       ([reason, some]) =>
         `${some.length === headlines.length ? 'all' : listed(some.map(({ name }) => name))} ${DECLINED}: ${reason}`,
     ),

@@ -1,6 +1,5 @@
 /** The tables of `capacity`: estimates by cluster size, the test of the fits, and the SLOs. */
 
-import { groupBy } from '../../impl/primitives/entries.ts';
 import { formatReading } from '../facts/metrics/format-metric.ts';
 import { CROSS_REGION } from '../model/results/cross-region.ts';
 import { splitStatistic } from '../model/results/measurements.ts';
@@ -102,7 +101,7 @@ export function holdOutTables(estimates: Estimates, headlines: readonly Headline
     const test = estimates.growth(headline.figure)?.holdOut;
     return test ? { ...headline, ...test } : [];
   });
-  return Array.from(groupBy(all, pointText), ([point, tests]) => {
+  return Array.from(Map.groupBy(all, pointText), ([point, tests]) => {
     const column = (head: string, text: (test: (typeof tests)[number]) => string): Column => ({
       head,
       cells: tests.map((test) => ({ text: text(test) })),

@@ -1,5 +1,4 @@
 /** What each process acknowledged in a real system with Byzantine members, and how much of that was lost. */
-import { groupBy } from '../../impl/primitives/entries.ts';
 import type { CheckedChannel, FallbackClaim } from '../model/claims/channel-claims.ts';
 import { maxByzantineOf } from '../model/claims/tolerance.ts';
 import type { InvokeLine } from '../model/history.ts';
@@ -14,7 +13,7 @@ import { OK } from './operations.ts';
 /** Returns the `details` in which a checker says who acknowledged the writes that it found lost. */
 export function lostByProcess(plan: PlanWithoutOps, lost: readonly InvokeLine[]): PropertyResult['details'] {
   if (copiedMembers(plan).size === 0) return undefined;
-  return { lostBy: Object.fromEntries([...groupBy(lost, processOf)].map(([name, { length }]) => [name, length])) };
+  return { lostBy: Object.fromEntries([...Map.groupBy(lost, processOf)].map(([name, { length }]) => [name, length])) };
 }
 
 export function byzantineOutcome(

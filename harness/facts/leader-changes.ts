@@ -1,5 +1,4 @@
 /** Counts the changes of leader in each recovery. */
-import { groupBy } from '../../impl/primitives/entries.ts';
 import type { ObservedRole } from '../../impl/protocol.ts';
 import type { Recovery } from '../model/results/recoveries.ts';
 import { median } from '../util/statistics.ts';
@@ -15,7 +14,7 @@ export function withLeaderChanges<Window extends Readonly<Record<'from' | 'until
   { facts, timeline }: Pick<CheckContext, 'facts' | 'timeline'>,
 ): (Window & Pick<Recovery, 'leaders'>)[] {
   const all = [...facts.roleChanges.values()].flatMap((changes) => changes.periods(timeline));
-  const roles = [...groupBy(all, ({ role }) => role)].filter(([, periods]) => {
+  const roles = [...Map.groupBy(all, ({ role }) => role)].filter(([, periods]) => {
     const holders = median(windows.map(({ from }) => holdersAt(periods, from / NS_PER_MS).length));
     return holders > 0 && 2 * holders <= timeline.actualUptimes.size;
   });

@@ -3,7 +3,7 @@
  * do not reach.
  */
 
-import { entryOf, groupBy } from '../../impl/primitives/entries.ts';
+import { entryOf } from '../../impl/primitives/entries.ts';
 import { type ProbesLine, TIMEOUT_ERROR } from '../model/history.ts';
 import { probesStartMs } from '../model/plan.ts';
 import { isKeyValueWorkload } from '../model/workload.ts';
@@ -93,7 +93,7 @@ function* probeGaps(
   [start, end]: readonly [number, number],
 ): Generator<readonly [Gap, string]> {
   const { finalAt = Number.POSITIVE_INFINITY } = timeline;
-  const paths = groupBy(lines, (line) => `${line.member} ${line.key}`);
+  const paths = Map.groupBy(lines, (line) => `${line.member} ${line.key}`);
   for (const streaks of paths.values()) {
     const member = streaks[0]?.member ?? '';
     streaks.sort((a, b) => a.until - b.until || Number(a.served) - Number(b.served));

@@ -1,6 +1,5 @@
 /** Tells from probes whether a real system serves clients again after it had Byzantine members. Times are in ns. */
 
-import { groupBy } from '../../impl/primitives/entries.ts';
 import { isCopyFault } from '../../nemesis/copies.ts';
 import type { ProbesLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
@@ -75,7 +74,7 @@ export const unreadableMembers = (context: Source): readonly string[] =>
   resumedAtEnd(context).unserved.find(({ f }) => f === 'read')?.members ?? [];
 
 function probedPaths({ plan, facts, timeline: { finalAt = 0 } }: Source): ProbedPath[] {
-  return [...groupBy(facts.probes, ({ member, f, key }) => `${member} ${f} ${key}`).values()].map((lines) => {
+  return [...Map.groupBy(facts.probes, ({ member, f, key }) => `${member} ${f} ${key}`).values()].map((lines) => {
     const { member, f, served, from } = lines.at(-1) as ProbesLine;
     const successes = lines.filter((line) => line.served);
     const [firstSuccess = Infinity, lastSuccess = -Infinity] = [successes[0]?.from, successes.at(-1)?.until];

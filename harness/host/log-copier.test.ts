@@ -1,6 +1,6 @@
 import { appendFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, expect, test, vi } from 'vitest';
 import { addSecrets } from '../util/mask.ts';
 import { LogCopier } from './log-copier.ts';
@@ -28,7 +28,7 @@ function open() {
   return { raw, run, write, copier: new LogCopier(raw, join(run, 'members')), read: () => readTimedLogs(run).logs[0] };
 }
 
-test('a line has the time at which it was complete, or at most 15 ms later, however it is written and read', () => {
+test('a line has the time at which it was complete, or at most 15 ms later, however it is written and read', async () => {
   const piece = fc.constantFrom('a', 'äö', '\n', 'line\n', ` ${SECRET}\n`, 'x'.repeat(400_000));
   const writes = fc.array(fc.tuple(piece, fc.integer({ min: 0, max: 700 })), { minLength: 1, maxLength: 12 });
   const property = fc.property(writes, fc.double({ min: 0, max: 1, noNaN: true }), (all, cut) => {
@@ -50,7 +50,7 @@ test('a line has the time at which it was complete, or at most 15 ms later, howe
     );
     expect(lines.some(({ text }) => text.includes(SECRET))).toBe(false);
   });
-  fc.assert(property, { seed: 1, numRuns: 60 });
+  await fc.assert(property, { seed: 1, numRuns: 60 });
 });
 
 test('lines before time zero have negative times, and those after the end are left out', () => {

@@ -61,7 +61,7 @@ function timedLog(runDirectory: string, name: string, bytes: number, marks: read
       const read = readRange(join(runDirectory, path), first, Math.min(bytes, last + MAX_OVERHANG_BYTES));
       const endOfLine = (index: number): number => read.indexOf('\n', index) + 1 || read.length;
       const lines: TimedLine[] = [];
-      for (let index = from > 0 ? endOfLine(0) : 0; index < Math.min(read.length, last - first); ) {
+      for (let index = from > 0 ? endOfLine(0) : 0; index < Math.min(read.length, last - first);) {
         const [start, end] = [first + index, first + endOfLine(index)];
         lines.push({ ms: timeOf(end), text: read.toString('utf8', index, end - first).trimEnd(), start, end });
         index = end - first;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Data } from '../../impl/protocol.ts';
 import { canonicalJson, digestOf } from './canonical-json.ts';
@@ -16,8 +16,8 @@ function reversed(data: Data): Data {
 
 const data = fc.jsonValue({ maxDepth: 4 }).map((value) => JSON.parse(JSON.stringify(value)) as Data);
 
-test('canonical JSON is independent of key order, and round-trips', () => {
-  fc.assert(
+test('canonical JSON is independent of key order, and round-trips', async () => {
+  await fc.assert(
     fc.property(data, (value) => {
       const text = canonicalJson(value);
       expect(canonicalJson(reversed(value))).toBe(text);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { UserError } from './errors.ts';
 import { parseBandwidth, parseDuration, parseFraction, parseInteger, parseNumber, parseRate } from './units.ts';
@@ -52,11 +52,11 @@ const PARSERS: readonly [string, (text: string) => number][] = [
   ['number', (text) => parseNumber(text, 'x', 0, 10)],
 ];
 
-test.each(PARSERS)('%s: any invalid text throws a one-line UserError', (_name, parse) => {
+test.each(PARSERS)('%s: any invalid text throws a one-line UserError', async (_name, parse) => {
   for (const text of ['', ' ', 'NaN', 'Infinity', '1e3', '0x10', '1,5', '5 parsecs', '--1', '1_000', '１']) {
     expect(() => parse(text), text).toThrow(UserError);
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), (text) => {
       try {
         expect(Number.isFinite(parse(text))).toBe(true);

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { groupBy } from '../../impl/primitives/entries.ts';
 import type { BaseLink } from '../model/plan.ts';
 import { baseDelayOf, maxBaseLatencyMs } from '../model/plans/base-links.ts';
 import { describeNetwork } from '../model/plans/describe-network.ts';
@@ -8,7 +7,7 @@ import { regionOf } from '../util/member-names.ts';
 import { linksBetween, membersIn, parseBetween, parseRegions } from './regions.ts';
 
 const placed = (names: readonly string[]) =>
-  [...groupBy(names, (name) => regionOf(name) ?? '')].map(([name, members]) => ({ name, members }));
+  [...Map.groupBy(names, (name) => regionOf(name) ?? '')].map(([name, members]) => ({ name, members }));
 
 function delay(links: readonly BaseLink[], from: string, to: string): number {
   return baseDelayOf({ network: { latencyMs: 0, jitterMs: 0, links } }, from, to).meanMs;

@@ -3,7 +3,6 @@
  * resolved.
  */
 
-import { groupBy } from '../../impl/primitives/entries.ts';
 import { isCopyFault } from '../../nemesis/copies.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
 import { byzantineBehaviourOf, isGraceful, type PlannedFault } from '../../nemesis/registry.ts';
@@ -70,7 +69,7 @@ export class FaultSchedule {
     this.#chained.add(faults);
     for (const fault of faults) this.#unfinished.set(fault.id, fault);
     const timed = faults.filter(({ after }) => after === undefined);
-    const starting = groupBy(
+    const starting = Map.groupBy(
       timed.filter((fault) => fault.untilMs > fault.atMs && !hitsColdStart(fault)),
       ({ atMs }) => atMs,
     );

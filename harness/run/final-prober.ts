@@ -4,7 +4,6 @@
  */
 
 import { probeArgument } from '../../impl/member/dry-run.ts';
-import { groupBy } from '../../impl/primitives/entries.ts';
 import type { Data, Outcome } from '../../impl/protocol.ts';
 import type { NeedsProbes } from '../facts/checker.ts';
 import { FinalProbes } from '../facts/final-probes.ts';
@@ -138,7 +137,7 @@ export class FinalProber {
 /** Returns the planned operations of each kind of request that a member must serve. */
 export function probedKinds({ operations }: Plan): PlannedOperation[][] {
   const probed = operations.filter(({ f }) => PROBED.includes(f));
-  return [...groupBy(probed, ({ workload, f }) => `${workload} ${f}`).values()];
+  return [...Map.groupBy(probed, ({ workload, f }) => `${workload} ${f}`).values()];
 }
 
 function eventOf(outcome: Outcome, tookNs: number): FinalProbeLine['event'] {

@@ -3,7 +3,6 @@
  * as operations, so no checker and no other metric sees them.
  */
 
-import { groupBy } from '../../impl/primitives/entries.ts';
 import type { Outcome, Probe } from '../../impl/protocol.ts';
 import type { ProbedPath } from '../facts/resumed-service.ts';
 import { RESPONSE_TIMEOUT_NS, StreakEncoder } from '../facts/streaks.ts';
@@ -43,7 +42,7 @@ interface Target {
 /** Returns the IDs of the faults that a step injects after its first time. */
 function repeatedFaultsOf({ steps }: Plan): Set<string> {
   const injections = singleSteps(steps).filter((step) => step.type === 'inject');
-  const repetitions = [...groupBy(injections, ({ step }) => step).values()].flatMap((same) => same.slice(1));
+  const repetitions = [...Map.groupBy(injections, ({ step }) => step).values()].flatMap((same) => same.slice(1));
   return new Set(repetitions.flatMap(({ faults, repetition }) => (repetition === undefined ? [] : faults)));
 }
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { UserError } from '../model/errors.ts';
 import { COMPARED_METRICS, estimateOf, minRuns } from './compare.ts';
@@ -14,9 +14,9 @@ function* combinations<T>(items: readonly T[], count: number): Generator<T[]> {
   }
 }
 
-it('computes the exact Mann-Whitney p-value, with ties', () => {
+it('computes the exact Mann-Whitney p-value, with ties', async () => {
   const values = fc.array(fc.integer({ min: 0, max: 5 }), { minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(values, values, (a, b) => {
       const all = [...a, ...b];
       const rank = (value: number): number =>

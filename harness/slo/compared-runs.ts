@@ -1,5 +1,4 @@
 /** Selects the runs of two summaries that are compared. */
-import { groupBy } from '../../impl/primitives/entries.ts';
 import { countedRuns, type SummarizedRun, type Summary } from './summary.ts';
 
 type Side = Pick<Summary, 'runs' | 'pairing'>;
@@ -19,7 +18,7 @@ export function selectRuns(before: Side, after: Side): SelectedRuns {
   if (after.pairing === undefined || before.pairing?.id !== after.pairing.id)
     return { before: countedRuns(before.runs), after: countedRuns(after.runs), pairs: 0 };
   // The runs of a repeated plan all have its seed, and pair up in their order.
-  const bySeed = groupBy(after.runs, (run) => run.seed);
+  const bySeed = Map.groupBy(after.runs, (run) => run.seed);
   const partners = before.runs.map(({ seed }) => bySeed.get(seed)?.shift());
   const [old, next] = [before.runs.filter((_, index) => partners[index]), partners.filter((run) => run !== undefined)];
   return {

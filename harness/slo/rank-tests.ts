@@ -15,7 +15,7 @@ export function mannWhitneyP(a: readonly number[], b: readonly number[]): number
   const all = [...a, ...b].sort((x, y) => x - y);
   // Mid-ranks are doubled, so that ties also give integers.
   const rank = new Map<number, number>();
-  for (let i = 0; i < all.length; ) {
+  for (let i = 0; i < all.length;) {
     let end = i;
     while (end < all.length && all[end] === all[i]) end++;
     rank.set(all[i] ?? 0, i + end + 1);

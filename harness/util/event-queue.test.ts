@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { EventQueue } from './event-queue.ts';
 
 describe('EventQueue', () => {
-  it('pops in time order, FIFO for equal times, with pushes and pops interleaved', () => {
+  it('pops in time order, FIFO for equal times, with pushes and pops interleaved', async () => {
     // A negative step pops; any other pushes an event at that time. The small range produces many ties.
     const steps = fc.array(fc.integer({ min: -3, max: 7 }), { maxLength: 400 });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (script) => {
         const queue = new EventQueue<{ time: number; order: number }>();
         const model: { time: number; order: number }[] = [];

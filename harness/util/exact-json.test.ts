@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseExact, stringifyExact, withPlainNumbers } from './exact-json.ts';
 
@@ -10,12 +10,12 @@ const text = fc
   .array(fc.constantFrom('"', '\\', '\ufdd0', '1.0', '9007199254740993', 'e', '\n'))
   .map((parts) => JSON.stringify(parts.join('')));
 
-it('writes numbers and strings as they were read', () => {
+it('writes numbers and strings as they were read', async () => {
   const property = fc.property(text, fc.array(fc.oneof(number, text)), (key, items) => {
     const json = `{${key}:[${items.join(',')}]}`;
     expect(stringifyExact(parseExact(json))).toBe(json);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
 it('reads ordinary values as JSON.parse does, and rejects what it rejects', () => {

@@ -3,7 +3,7 @@
 /** Lists names, collapsing consecutive ones into ranges: `n1–n3, n5`. Long lists are truncated with a count. */
 export function nameList(names: readonly string[], maxParts = 8, ifTooLong?: string): string {
   const parts: string[] = [];
-  for (let i = 0; i < names.length; ) {
+  for (let i = 0; i < names.length;) {
     let j = i;
     while (j + 1 < names.length && areConsecutive(names[j], names[j + 1])) j++;
     if (j - i >= 2) parts.push(`${names[i]}–${names[j]}`);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   compareGossip,
@@ -74,8 +74,8 @@ const pair = fc.tuple(fc.array(step, { maxLength: 5 }), fc.array(step, { maxLeng
 });
 
 describe('merge', () => {
-  it('is commutative and idempotent, and clears the seen set', () => {
-    fc.assert(
+  it('is commutative and idempotent, and clears the seen set', async () => {
+    await fc.assert(
       fc.property(pair, ([a, b]) => {
         const merged = mergeGossip(a, b);
         expect(mergeGossip(b, a)).toEqual(merged);
@@ -85,8 +85,8 @@ describe('merge', () => {
     );
   });
 
-  it('dominates both inputs, keeps the higher status, and resurrects no removed member', () => {
-    fc.assert(
+  it('dominates both inputs, keeps the higher status, and resurrects no removed member', async () => {
+    await fc.assert(
       fc.property(pair, ([a, b]) => {
         const merged = mergeGossip(a, b);
         for (const side of [a, b]) {
@@ -157,8 +157,8 @@ describe('life cycle', () => {
   });
 });
 
-it('parseId round-trips ids with any name', () => {
-  fc.assert(
+it('parseId round-trips ids with any name', async () => {
+  await fc.assert(
     fc.property(fc.string({ minLength: 1, maxLength: 40 }), fc.nat(), fc.nat(), (name, life, uid) => {
       const text = `${name}/${life}.${uid}`;
       expect(isId(text)).toBe(true);

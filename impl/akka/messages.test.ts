@@ -1,5 +1,5 @@
 import { encode } from '@msgpack/msgpack';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodingConformance, expectSurvivesFuzzing } from '../wire/conformance.testkit.ts';
 import { akka } from './akka.ts';
@@ -56,7 +56,7 @@ describe('decode', () => {
 
   it.each(['off', 'keep-majority'] as const)(
     'decoded messages never make a member throw or send an invalid message, with downing %s',
-    (downing) => {
+    async (downing) => {
       const id = fc.constantFrom('n1/1.1', 'n1/1.2', 'n1/2.1', 'n2/1.1', 'n2/1.9', 'n3/1.1', 'x/1.1');
       const ids = fc.uniqueArray(id, { maxLength: 4 }).map((list) => [...list].sort());
       const rows = <T>(value: fc.Arbitrary<T>) =>
@@ -81,7 +81,7 @@ describe('decode', () => {
         }),
       );
       const settings = { downing };
-      expectSurvivesFuzzing({
+      await expectSurvivesFuzzing({
         protocol: akka,
         settings,
         messages: message,

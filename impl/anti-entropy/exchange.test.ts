@@ -1,5 +1,5 @@
 import { encode } from '@msgpack/msgpack';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeVersion } from '../primitives/hybrid-clock.ts';
 import { entriesOf } from '../primitives/map-entry.ts';
@@ -58,8 +58,8 @@ function mapOf(entries: readonly MapEntry[]): VersionedMap {
 const entries = fc.array(entry, { maxLength: 150 });
 
 describe('one exchange', () => {
-  it('in push-pull mode makes two maps equal', () => {
-    fc.assert(
+  it('in push-pull mode makes two maps equal', async () => {
+    await fc.assert(
       fc.property(entries, entries, (a, b) => {
         const [first, second, both] = [mapOf(a), mapOf(b), mapOf([...a, ...b])];
         exchange(first, second, PUSH_PULL);
@@ -69,8 +69,8 @@ describe('one exchange', () => {
     );
   });
 
-  it('in push or pull mode updates one side and leaves the other unchanged', () => {
-    fc.assert(
+  it('in push or pull mode updates one side and leaves the other unchanged', async () => {
+    await fc.assert(
       fc.property(entries, entries, fc.constantFrom<Flow>(PULL, PUSH), (a, b, flow) => {
         const [initiator, responder, both] = [mapOf(a), mapOf(b), mapOf([...a, ...b])];
         exchange(initiator, responder, flow);
@@ -118,8 +118,8 @@ describe('one exchange', () => {
 });
 
 describe('decode', () => {
-  it('accepts only the four message types, and never throws', () => {
-    fc.assert(
+  it('accepts only the four message types, and never throws', async () => {
+    await fc.assert(
       fc.property(fc.anything({ withNullPrototype: true, withBigInt: true }), (raw) => {
         expect(decodeMessage(raw)).toBeUndefined();
       }),
@@ -141,7 +141,7 @@ describe('decode', () => {
     }
   });
 
-  it('accepts mutated messages only if they are well-formed', () => {
+  it('accepts mutated messages only if they are well-formed', async () => {
     const messages: AntiEntropyMessage[] = [
       { type: 'probe', flow: 3, nodes: [0, 1, 2] },
       { type: 'digest', flow: 1, nodes: [0], items: ['k', version(1)] },
@@ -149,7 +149,7 @@ describe('decode', () => {
       { type: 'entries', items: ['k', version(1), null] },
     ];
     const field = fc.constantFrom('type', 'flow', 'nodes', 'items', 'keys');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...messages), field, fc.anything(), (message, name, value) => {
         const decoded = decodeMessage({ ...message, [name]: value });
         // Handling an accepted message must not throw.

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { frameBytes, MAX_DATAGRAM_BYTES, messageBytes } from '../wire/frame.ts';
 import { bracha } from './bracha.ts';
@@ -46,7 +46,7 @@ describe('decode', () => {
     for (const raw of bad) expect(decodeMessage(raw), JSON.stringify(raw)).toBeUndefined();
   });
 
-  it("never throws, and one sender's arbitrary messages cause no delivery", () => {
+  it("never throws, and one sender's arbitrary messages cause no delivery", async () => {
     const number = fc.oneof(fc.integer({ min: -1, max: 9 }), fc.constantFrom(0.5, 2 ** 32, 2 ** 53 - 1, Number.NaN));
     const vote = fc.oneof(
       fc.tuple(fc.integer({ min: 0, max: 2 }), fc.integer({ min: 0, max: 6 }), fc.constant(1), number, fc.string()),
@@ -62,7 +62,7 @@ describe('decode', () => {
     const { cluster } = createScenario(4);
     cluster.latency = () => undefined;
     let accepted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(raw, (value) => {
         if (decodeMessage(value) !== undefined) accepted++;
         // Every message comes from one Byzantine member, which is too few for any quorum.

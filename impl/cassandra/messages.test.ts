@@ -1,5 +1,5 @@
 import { encode } from '@msgpack/msgpack';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodingConformance, expectSurvivesFuzzing } from '../wire/conformance.testkit.ts';
 import { cassandra } from './cassandra.ts';
@@ -59,7 +59,7 @@ describe('decode', () => {
     ],
   });
 
-  it('decoded messages never make a member throw or send an invalid message', () => {
+  it('decoded messages never make a member throw or send an invalid message', async () => {
     const name = fc.constantFrom('n1', 'n2', 'n3', 'stranger');
     const number = fc.oneof(fc.nat(3), fc.constantFrom(MAX_NUMBER, 1_700_000_000));
     const generation = fc.oneof(number, fc.constantFrom(MAX_GENERATION));
@@ -79,17 +79,17 @@ describe('decode', () => {
       fc.record({ k: fc.constantFrom('echo', 'here'), g: generation }),
     );
     const waits = { beforeMs: 2000, afterMs: 2000 };
-    expectSurvivesFuzzing({ protocol: cassandra, messages: message, ...waits, runs: 200, minAccepted: 500 });
+    await expectSurvivesFuzzing({ protocol: cassandra, messages: message, ...waits, runs: 200, minAccepted: 500 });
   });
 });
 
-it('messageBytes is at least the encoded size', () => {
+it('messageBytes is at least the encoded size', async () => {
   const name = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 20 });
   const number = fc.nat(MAX_NUMBER);
   const generation = fc.integer({ min: 0, max: MAX_GENERATION });
   const digest = fc.tuple(name, number, generation, number);
   const delta = fc.tuple(name, number, generation, number, fc.array(fc.tuple(name, name, number), { maxLength: 5 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(digest), fc.array(delta), (w, deltas) => {
       for (const message of [
         { k: 'syn', d: w },

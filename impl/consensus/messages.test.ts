@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { frameBytes, MAX_DATAGRAM_BYTES } from '../wire/frame.ts';
 import { type ConsensusMessage, decodeMessage, kindOfMessage, MAX_INSTANCE, MAX_VALUE_BYTES } from './messages.ts';
@@ -70,7 +70,7 @@ describe('decode', () => {
     for (const raw of bad) expect(decodeMessage(raw), JSON.stringify(raw)).toBeUndefined();
   });
 
-  it('never throws, and decoded messages never make a member throw', () => {
+  it('never throws, and decoded messages never make a member throw', async () => {
     const number = fc.oneof(fc.integer({ min: 0, max: 9 }), fc.constantFrom(0.5, 2 ** 32 - 1, 2 ** 53, Number.NaN));
     const small = fc.integer({ min: 1, max: 6 });
     const ballot = fc.oneof(
@@ -102,7 +102,7 @@ describe('decode', () => {
     const { cluster } = createScenario(4);
     cluster.latency = () => undefined;
     let accepted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(raw, (value) => {
         if (decodeMessage(value) !== undefined) accepted++;
         cluster.inject('n1', 'n4', 1, value);

@@ -33,8 +33,15 @@ describe('decode', () => {
     ],
   });
 
-  it('mutated messages that decode never make a member throw or send an invalid message', () => {
+  it('mutated messages that decode never make a member throw or send an invalid message', async () => {
     const messages = mutated(good, ['k', 's', 'c', 'd', 't', 'n', 'l', 'j', 'q', 'i', 'u'], fieldValues());
-    expectSurvivesFuzzing({ protocol: consul, messages, beforeMs: 0, afterMs: 3000, runs: 300, minAccepted: 300 });
+    await expectSurvivesFuzzing({
+      protocol: consul,
+      messages,
+      beforeMs: 0,
+      afterMs: 3000,
+      runs: 300,
+      minAccepted: 300,
+    });
   });
 });

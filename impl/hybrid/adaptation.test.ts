@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { settingsOf } from '../protocol.ts';
 import { Adaptation, type Direction } from './adaptation.ts';
@@ -55,12 +55,12 @@ describe('the fanout', () => {
   });
 });
 
-it('stays within its limits for any exchanges, and reports whether it changed', () => {
+it('stays within its limits for any exchanges, and reports whether it changed', async () => {
   const exchange = fc.record({
     direction: fc.constantFrom<Direction>('push', 'pull'),
     usefulness: fc.double({ min: 0, max: 1, noNaN: true }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(exchange, { maxLength: 8 }), { maxLength: 60 }), (rounds) => {
       const adaptation = new Adaptation(SETTINGS);
       const snapshot = () => [adaptation.probability('push'), adaptation.probability('pull'), adaptation.fanout];

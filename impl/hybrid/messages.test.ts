@@ -1,5 +1,5 @@
 import { encode } from '@msgpack/msgpack';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeVersion } from '../primitives/hybrid-clock.ts';
 import { texts } from '../wire/texts.testkit.ts';
@@ -28,8 +28,8 @@ const item: fc.Arbitrary<PushItem> = fc
   }));
 
 describe('pushes', () => {
-  it('pack items in order into a bounded number of datagrams that fit', () => {
-    fc.assert(
+  it('pack items in order into a bounded number of datagrams that fit', async () => {
+    await fc.assert(
       fc.property(fc.array(item, { maxLength: 80 }), fc.integer({ min: 1, max: 20 }), (items, maxDatagrams) => {
         const groups = pushGroups(items, maxDatagrams);
         expect(groups.length).toBeLessThanOrEqual(maxDatagrams);
@@ -56,8 +56,8 @@ describe('pushes', () => {
 });
 
 describe('incoming messages', () => {
-  it('are rejected without throwing if malformed', () => {
-    fc.assert(fc.property(fc.anything(), (raw) => decodeMessage(raw) === undefined));
+  it('are rejected without throwing if malformed', async () => {
+    await fc.assert(fc.property(fc.anything(), (raw) => decodeMessage(raw) === undefined));
   });
 
   it.each<[HybridMessage, string]>([

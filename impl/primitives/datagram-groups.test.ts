@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { groupsThatFit } from './datagram-groups.ts';
 
 const size = (item: number) => item;
 
-it('preserves order, and only a single-item group may exceed the size limit', () => {
-  fc.assert(
+it('preserves order, and only a single-item group may exceed the size limit', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 50 })), fc.integer({ min: 1, max: 60 }), (items, maxBytes) => {
       const groups = groupsThatFit(items, size, maxBytes);
       expect(groups.flat()).toEqual(items);

@@ -16,13 +16,6 @@ export function addTo<K, V>(lists: Entries<K, V[]>, key: K, ...items: readonly V
   entryOf(lists, key, () => []).push(...items);
 }
 
-/** `Map.groupBy`, which Node 20 lacks. */
-export function groupBy<K, V>(items: Iterable<V>, keyOf: (item: V) => K): Map<K, V[]> {
-  const groups = new Map<K, V[]>();
-  for (const item of items) addTo(groups, keyOf(item), item);
-  return groups;
-}
-
 /** Orders a map's entries by their string keys, which are distinct. */
 export function byKey([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number {
   return a < b ? -1 : 1;

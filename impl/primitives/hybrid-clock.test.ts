@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeVersion, HybridClock, isVersion, parseVersion, WALL_LIMIT_MS } from './hybrid-clock.ts';
 
@@ -8,12 +8,12 @@ const writer = fc.stringMatching(/^[a-z][a-z0-9-]{0,20}$/);
 const life = fc.integer({ min: 1, max: 1000 });
 
 describe('HybridClock', () => {
-  it('is strictly monotonic for any wall clock and any observed times', () => {
+  it('is strictly monotonic for any wall clock and any observed times', async () => {
     const step = fc.oneof(
       fc.record({ kind: fc.constant('tick' as const), at: fc.oneof(wall, fc.double()) }),
       fc.record({ kind: fc.constant('observe' as const), wallMs: wall, counter }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 50 }), (steps) => {
         const clock = new HybridClock();
         let latest = '';
@@ -51,9 +51,9 @@ describe('HybridClock', () => {
 });
 
 describe('versions', () => {
-  it('sort as strings in timestamp order, and round-trip', () => {
+  it('sort as strings in timestamp order, and round-trip', async () => {
     const parts = fc.record({ wallMs: wall, counter, writer, life });
-    fc.assert(
+    await fc.assert(
       fc.property(parts, parts, (a, b) => {
         const first = encodeVersion(a, a.writer, a.life);
         const second = encodeVersion(b, b.writer, b.life);

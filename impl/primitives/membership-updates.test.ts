@@ -1,13 +1,13 @@
 import { encode } from '@msgpack/msgpack';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ALIVE, DEAD, SUSPECT, supersedes, type Update } from './membership-order.ts';
 import { isUpdateList, MAX_NUMBER, mergeRecords, updateBytes } from './membership-updates.ts';
 
-it('updateBytes is at least the encoded size', () => {
+it('updateBytes is at least the encoded size', async () => {
   const name = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 20 });
   const number = fc.nat(MAX_NUMBER);
-  fc.assert(
+  await fc.assert(
     fc.property(name, number, number, fc.option(name), (subject, life, incarnation, by) => {
       const update: Update =
         by === null ? [subject, life, incarnation, ALIVE] : [subject, life, incarnation, SUSPECT, by];

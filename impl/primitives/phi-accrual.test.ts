@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { deviationsAt, ExponentialPhi, exponentialSilence, logisticPhi, NormalPhi } from './phi-accrual.ts';
 
@@ -67,8 +67,8 @@ describe('the exponential form (Cassandra)', () => {
     expect(other.phi(1)).toBe(0);
   });
 
-  it('phi grows with silence and resets to 0 on each heartbeat', () => {
-    fc.assert(
+  it('phi grows with silence and resets to 0 on each heartbeat', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(3000), { minLength: 1, maxLength: 50 }), fc.nat(50_000), (gaps, silence) => {
         const phi = new ExponentialPhi(CASSANDRA);
         let now = 0;
@@ -127,8 +127,8 @@ describe('the normal form (Akka)', () => {
     }
   });
 
-  it('fires exactly where phi reaches the threshold', () => {
-    fc.assert(
+  it('fires exactly where phi reaches the threshold', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 0.5, max: 14, noNaN: true }), (threshold) => {
         const y = deviationsAt(threshold);
         expect(logisticPhi(y + 1e-6)).toBeGreaterThanOrEqual(threshold - 1e-9);

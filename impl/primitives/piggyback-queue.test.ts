@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ListSizeCache, messageBytes } from '../wire/data.ts';
 import { PiggybackQueue } from './piggyback-queue.ts';
@@ -45,12 +45,12 @@ describe('PiggybackQueue', () => {
     }
   });
 
-  it('matches a reference list sorted by transmission count', () => {
+  it('matches a reference list sorted by transmission count', async () => {
     const step = fc.oneof(
       fc.record({ subject: fc.constantFrom(...'abcdefgh') }),
       fc.record({ entries: fc.integer({ min: 0, max: 9 }), maxTransmissions: fc.integer({ min: 1, max: 5 }) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
         const queue = new PiggybackQueue<number>();
         let list: { subject: string; update: number; sent: number }[] = [];
@@ -70,12 +70,12 @@ describe('PiggybackQueue', () => {
     );
   });
 
-  it('respects the entry, byte and transmission limits', () => {
+  it('respects the entry, byte and transmission limits', async () => {
     const step = fc.oneof(
       fc.record({ put: fc.constantFrom('a', 'b', 'c', 'd', 'e'), bytes: fc.integer({ min: 1, max: 9 }) }),
       fc.record({ entries: fc.nat(4), room: fc.nat(20) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const queue = new PiggybackQueue<string>();
         const sizes = new Map<string, number>();

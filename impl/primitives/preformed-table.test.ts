@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ListSizeCache, messageBytes } from '../wire/data.ts';
 import { aliveUpdateFactory, rosterIndexes } from './member-table.ts';
@@ -54,9 +54,9 @@ describe('FormedTable', () => {
     expect(table.byName('n2', alive('n2', 1, 0)).map(([name]) => name)).toEqual([...NAMES].sort());
   });
 
-  it('snapshots its full state and encoded size, unaffected by later changes', () => {
+  it('snapshots its full state and encoded size, unaffected by later changes', async () => {
     const change = fc.record({ who: fc.nat(39), incarnation: fc.nat(70_000), isSent: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 30 }), (changes) => {
         const table = new PreformedTable(all, 'n2');
         const current = [...all.updates];

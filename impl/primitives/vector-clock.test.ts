@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   compareClocks,
@@ -53,8 +53,8 @@ describe('compare', () => {
     expect(compareClocks(a, b)).toBe(expected);
   });
 
-  it('matches the definition, and swapping the arguments reverses the result', () => {
-    fc.assert(
+  it('matches the definition, and swapping the arguments reverses the result', async () => {
+    await fc.assert(
       fc.property(clock, clock, (a, b) => {
         expect(compareClocks(a, b)).toBe(relation(a, b));
         expect(compareClocks(b, a)).toBe(REVERSED[compareClocks(a, b)]);
@@ -62,8 +62,8 @@ describe('compare', () => {
     );
   });
 
-  it('before is transitive', () => {
-    fc.assert(
+  it('before is transitive', async () => {
+    await fc.assert(
       fc.property(clock, clock, clock, (a, b, c) => {
         if (compareClocks(a, b) === 'before' && compareClocks(b, c) === 'before') {
           expect(compareClocks(a, c)).toBe('before');
@@ -74,8 +74,8 @@ describe('compare', () => {
 });
 
 describe('merge', () => {
-  it('is idempotent, commutative and associative', () => {
-    fc.assert(
+  it('is idempotent, commutative and associative', async () => {
+    await fc.assert(
       fc.property(clock, clock, clock, (a, b, c) => {
         expect(mergeClocks(a, a)).toEqual(a);
         expect(mergeClocks(a, b)).toEqual(mergeClocks(b, a));
@@ -84,8 +84,8 @@ describe('merge', () => {
     );
   });
 
-  it('is the least upper bound', () => {
-    fc.assert(
+  it('is the least upper bound', async () => {
+    await fc.assert(
       fc.property(clock, clock, clock, (a, b, other) => {
         const merged = mergeClocks(a, b);
         expect(['before', 'same']).toContain(compareClocks(a, merged));
@@ -98,8 +98,8 @@ describe('merge', () => {
 });
 
 describe('increment', () => {
-  it("advances one node's counter by one, without mutating its argument", () => {
-    fc.assert(
+  it("advances one node's counter by one, without mutating its argument", async () => {
+    await fc.assert(
       fc.property(clock, node, (a, name) => {
         const copy = structuredClone(a);
         const next = incrementClock(a, name);
@@ -111,8 +111,8 @@ describe('increment', () => {
     );
   });
 
-  it('at two different nodes gives concurrent clocks, which merge to include both', () => {
-    fc.assert(
+  it('at two different nodes gives concurrent clocks, which merge to include both', async () => {
+    await fc.assert(
       fc.property(clock, node, node, (a, left, right) => {
         fc.pre(left !== right);
         const x = incrementClock(a, left);
@@ -123,9 +123,9 @@ describe('increment', () => {
     );
   });
 
-  it('captures causality: after random exchanges, clock order equals inclusion of known events', () => {
+  it('captures causality: after random exchanges, clock order equals inclusion of known events', async () => {
     const step = fc.tuple(node, fc.option(node, { nil: undefined }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         const clocks = new Map<string, VectorClock>();
         const known = new Map<string, Set<number>>();
@@ -147,8 +147,8 @@ describe('increment', () => {
 });
 
 describe('prune', () => {
-  it('removes one node, and preserves the order if both clocks are pruned', () => {
-    fc.assert(
+  it('removes one node, and preserves the order if both clocks are pruned', async () => {
+    await fc.assert(
       fc.property(clock, clock, node, (a, b, name) => {
         const x = pruneClock(a, name);
         const y = pruneClock(b, name);
@@ -188,9 +188,9 @@ describe('isVectorClock', () => {
     expect(isVectorClock(value, 4)).toBe(false);
   });
 
-  it('never throws, and accepts the results of the other functions', () => {
-    fc.assert(fc.property(fc.anything(), (value) => void isVectorClock(value, 4)));
-    fc.assert(
+  it('never throws, and accepts the results of the other functions', async () => {
+    await fc.assert(fc.property(fc.anything(), (value) => void isVectorClock(value, 4)));
+    await fc.assert(
       fc.property(clock, clock, (a, b) => {
         expect(isVectorClock(mergeClocks(a, b), 4)).toBe(true);
       }),

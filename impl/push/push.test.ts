@@ -1,5 +1,5 @@
 import { encode } from '@msgpack/msgpack';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeVersion } from '../primitives/hybrid-clock.ts';
 import {
@@ -80,8 +80,8 @@ describe('push gossip', () => {
 mapConformance(createCluster, BOUND_MS);
 
 describe('messages', () => {
-  it('are rejected without throwing if malformed', () => {
-    fc.assert(fc.property(fc.anything(), (raw) => decodeMessage(raw) === undefined));
+  it('are rejected without throwing if malformed', async () => {
+    await fc.assert(fc.property(fc.anything(), (raw) => decodeMessage(raw) === undefined));
     const version = encodeVersion({ wallMs: 1, counter: 0 }, 'n2', 1);
     const valid = { type: 'state', items: ['k', version, 'v'] };
     expect(decodeMessage(valid)).toEqual(valid);
@@ -101,9 +101,9 @@ describe('messages', () => {
     expect(cluster.seen.filter((seen) => seen.observation.kind === 'apply').length).toBe(1);
   });
 
-  it('carry all entries in order, and each fits in a datagram', () => {
+  it('carry all entries in order, and each fits in a datagram', async () => {
     const text = texts(60, 1);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(text, { maxLength: 100 }), (texts) => {
         const version = encodeVersion({ wallMs: 1, counter: 0 }, 'n2', 1);
         const entries = texts.map((value, i) => ({ key: `k${i}`, version, value }));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   faultFreeConditions,
@@ -303,13 +303,13 @@ describe('injected messages', () => {
     expect(deliveriesOf(cluster).duplicates).toBe(0);
   });
 
-  it('are rejected without throwing if malformed', () => {
-    fc.assert(fc.property(fc.anything(), (raw) => decodeMessage(raw) === undefined));
+  it('are rejected without throwing if malformed', async () => {
+    await fc.assert(fc.property(fc.anything(), (raw) => decodeMessage(raw) === undefined));
     const valid: RumorMessage = { type: 'answer', contact: 1, feedback: true, rumors: [['n1', 1, 1, 'v']] };
     expect(decodeMessage(valid)).toEqual(valid);
     const field = fc.constantFrom('type', 'contact', 'feedback', 'pull', 'rumors', 'known');
     const cluster = createCluster({ latency: () => undefined });
-    fc.assert(
+    await fc.assert(
       fc.property(field, fc.anything(), (name, value) => {
         cluster.inject('n1', 'n2', 1, { ...valid, [name]: value });
       }),

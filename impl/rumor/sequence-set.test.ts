@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MAX_GAPS, SequenceSet } from './sequence-set.ts';
 
 describe('sequence sets', () => {
-  it('behave as sets', () => {
-    fc.assert(
+  it('behave as sets', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 60 }), { maxLength: 100 }), (numbers) => {
         const model = new Set<number>();
         const set = new SequenceSet();

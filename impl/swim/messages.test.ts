@@ -27,8 +27,8 @@ describe('decode', () => {
     bad: [...malformedMessages('news'), ['a target that is not a name', { k: 'req', s: 1, t: 3, i: 0, u: [] }]],
   });
 
-  it('mutated messages that decode never make a member throw or send an invalid message', () => {
+  it('mutated messages that decode never make a member throw or send an invalid message', async () => {
     const messages = mutated(good, ['k', 's', 't', 'l', 'j', 'q', 'i', 'u'], fieldValues());
-    expectSurvivesFuzzing({ protocol: swim, messages, beforeMs: 0, afterMs: 3000, runs: 300, minAccepted: 300 });
+    await expectSurvivesFuzzing({ protocol: swim, messages, beforeMs: 0, afterMs: 3000, runs: 300, minAccepted: 300 });
   });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   ALIVE,
@@ -40,9 +40,9 @@ function viewAfter(updates: readonly Update[]): string {
 }
 
 describe('merging', () => {
-  it('is independent of the order and duplication of updates', () => {
-    fc.assert(
-      fc.property(updateLists, fc.infiniteStream(fc.nat()), (updates, keys) => {
+  it('is independent of the order and duplication of updates', async () => {
+    await fc.assert(
+      fc.property(updateLists, fc.iterator(fc.nat()), (updates, keys) => {
         const order = updates.map((update) => ({ one: update, key: keys.next().value as number }));
         const shuffled = order.sort((a, b) => a.key - b.key).map(({ one: update }) => update);
         const expected = viewAfter(updates);
@@ -53,8 +53,8 @@ describe('merging', () => {
     );
   });
 
-  it('keeps the update with the highest precedence for each member', () => {
-    fc.assert(
+  it('keeps the update with the highest precedence for each member', async () => {
+    await fc.assert(
       fc.property(updateLists, (updates) => {
         const text = viewAfter(updates);
         for (const update of updates) {

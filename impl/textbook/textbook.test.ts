@@ -1,5 +1,5 @@
 import { encode } from '@msgpack/msgpack';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { faultFreeConditions, type ProtocolCluster, type ProtocolClusterOptions } from '../protocol.testkit.ts';
 import { type AnyProtocol, type Data, type ProtocolRole, settingsOf } from '../protocol.ts';
@@ -46,8 +46,8 @@ function valueAt(cluster: ProtocolCluster, member: string, key: string): Data | 
 }
 
 describe.each(ALL)('$name', (protocol) => {
-  it('rejects arbitrary input, and survives mutated messages', () => {
-    fc.assert(fc.property(fc.anything(), (raw) => protocol.decode(raw) === undefined));
+  it('rejects arbitrary input, and survives mutated messages', async () => {
+    await fc.assert(fc.property(fc.anything(), (raw) => protocol.decode(raw) === undefined));
     const source = createCluster(protocol);
     const [f, value] = OPERATIONS.get(protocol.role) ?? ['broadcast', 'v'];
     source.operate('n1', 'it', 1, f, value);
@@ -60,7 +60,7 @@ describe.each(ALL)('$name', (protocol) => {
     }
     const cluster = createCluster(protocol, { latency: DROP_ALL });
     const field = fc.constantFrom(...new Set(real.flatMap((message) => Object.keys(message))));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...real), field, fc.anything(), (message, name, value) => {
         cluster.inject('n1', 'n2', 1, { ...message, [name]: value });
       }),

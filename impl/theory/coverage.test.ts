@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type DisseminationModel, meanFieldMissing, meanFieldResult } from './coverage.ts';
 
@@ -26,8 +26,8 @@ const models: fc.Arbitrary<DisseminationModel> = fc.record({
 });
 
 describe('mean field', () => {
-  it('coverage starts at one member, never decreases and never exceeds 1', () => {
-    fc.assert(
+  it('coverage starts at one member, never decreases and never exceeds 1', async () => {
+    await fc.assert(
       fc.property(models, (model) => {
         const coverage = meanFieldCoverage(model, 40);
         expect(coverage[0]).toBeCloseTo(1 / model.n, 12);
@@ -39,8 +39,8 @@ describe('mean field', () => {
     );
   });
 
-  it('loss and down members never increase coverage', () => {
-    fc.assert(
+  it('loss and down members never increase coverage', async () => {
+    await fc.assert(
       fc.property(models, fc.double({ min: 0, max: 0.09, noNaN: true }), (model, more) => {
         // Lost feedback keeps a rumor hot for longer, which can offset lost pushes, so compare only members that never
         // stop.

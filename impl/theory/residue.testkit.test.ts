@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { pushResidue } from './dissemination.ts';
 import {
@@ -24,8 +24,8 @@ describe('residue', () => {
     expect(Math.abs(exact / residueOfCounter(2) - 1)).toBeLessThan(0.01);
   });
 
-  it('solves s = e^-c(1-s) for any c, with a root below 1 once c exceeds 1', () => {
-    fc.assert(
+  it('solves s = e^-c(1-s) for any c, with a root below 1 once c exceeds 1', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 0, max: 40, noNaN: true }), (c) => {
         const s = solveResidue(c);
         expect(s).toBeGreaterThan(0);

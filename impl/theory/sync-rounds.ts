@@ -30,7 +30,7 @@ function roundsDistribution(n: number, epsilon: number): number[] {
   const done: number[] = [0];
   let distribution: number[] = new Array(n + 1).fill(0);
   distribution[1] = 1;
-  for (let missing = 1; missing >= epsilon; ) {
+  for (let missing = 1; missing >= epsilon;) {
     const next: number[] = new Array(n + 1).fill(0);
     for (let informed = 1; informed < n; informed++) {
       const weight = distribution[informed] ?? 0;

@@ -1,6 +1,6 @@
 /** The conformance tests for every protocol's message decoder. */
 import { encode, decode as unpack } from '@msgpack/msgpack';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ProtocolCluster } from '../protocol.testkit.ts';
 import { type Data, type Protocol, settingsOf } from '../protocol.ts';
@@ -26,8 +26,8 @@ export function decodingConformance<Message>({ decode, kindOf, good, bad }: Deco
     expect(decode(raw)).toBeUndefined();
   });
 
-  it('never throws, for any input', () => {
-    fc.assert(
+  it('never throws, for any input', async () => {
+    await fc.assert(
       fc.property(
         fc.anything({ withNullPrototype: true, withBigInt: true, withDate: true }),
         (raw) => decode(raw) === undefined,
@@ -52,14 +52,14 @@ export interface FuzzOptions<State, Message, View extends Data, Settings> {
 }
 
 /** Fuzzes a member: no accepted message may make it throw or send a message that `decode` rejects. */
-export function expectSurvivesFuzzing<State, Message, View extends Data, Settings>(
+export async function expectSurvivesFuzzing<State, Message, View extends Data, Settings>(
   options: FuzzOptions<State, Message, View, Settings>,
-): void {
+): Promise<void> {
   const { protocol, beforeMs, afterMs } = options;
   const settings = { ...settingsOf(protocol.settings, 'quick'), ...options.settings };
   const batch = fc.array(fc.tuple(fc.constantFrom('n2', 'n3'), options.messages), { minLength: 1, maxLength: 20 });
   let accepted = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(batch, fc.nat(beforeMs), (messages, waitMs) => {
       const cluster = new ProtocolCluster({ names: ['n1', 'n2', 'n3'], channels: [{ protocol, settings }] });
       cluster.startAll();

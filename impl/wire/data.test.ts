@@ -1,5 +1,5 @@
 import { Encoder } from '@msgpack/msgpack';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isWellFormed, ListSizeCache, MAX_DEPTH, messageBytes } from './data.ts';
 import { texts } from './texts.testkit.ts';
@@ -35,8 +35,8 @@ const { data } = fc.letrec((tie) => ({
 }));
 
 describe('messageBytes', () => {
-  it('equals the encoded length, and encoded data is well-formed', () => {
-    fc.assert(
+  it('equals the encoded length, and encoded data is well-formed', async () => {
+    await fc.assert(
       fc.property(data, (value) => {
         const bytes = encoder.encode(value);
         expect(messageBytes(value)).toBe(bytes.length);
@@ -55,10 +55,10 @@ describe('messageBytes', () => {
     }
   });
 
-  it("gives the same size when computed incrementally from the sender's previous list", () => {
+  it("gives the same size when computed incrementally from the sender's previous list", async () => {
     const item = fc.oneof(data, fc.constant(undefined));
     const change = fc.record({ at: fc.nat(80), length: fc.integer({ min: 25, max: 80 }), item });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 20 }), (changes) => {
         const lastLists = new ListSizeCache();
         const list: unknown[] = Array.from({ length: 40 }, (_, i) => ['n', i]);

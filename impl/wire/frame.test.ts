@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { split } from '../../harness/util/rng.ts';
 import {
@@ -58,9 +58,9 @@ describe('crc32', () => {
 });
 
 describe('frames', () => {
-  it('round-trip, and have exactly the predicted length', () => {
+  it('round-trip, and have exactly the predicted length', async () => {
     const message = fc.jsonValue({ maxDepth: 4 }).filter((value) => !JSON.stringify(value).includes('__proto__'));
-    fc.assert(
+    await fc.assert(
       fc.property(message, fc.string({ minLength: 1, maxLength: 20 }), fc.integer({ min: 1 }), (value, from, life) => {
         const original = frame(value, { from, life });
         fc.pre(frameBytes(from, 'swim', value, 0) <= MAX_DATAGRAM_BYTES);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** A code point of one, two, three or four bytes in UTF-8. */
 const character = fc.oneof(

@@ -3,7 +3,6 @@ import type { Recoveries } from '../../harness/facts/recovery/recoveries.ts';
 import type { StepRun } from '../../harness/facts/steps.ts';
 import { describeStep } from '../../harness/model/plans/steps.ts';
 import { formatDuration } from '../../harness/util/format.ts';
-import { groupBy } from '../../impl/primitives/entries.ts';
 import type { Chart } from '../chart.ts';
 import type { LegendEntry } from '../chart-registry.ts';
 import { sanitize } from '../html.ts';
@@ -25,7 +24,7 @@ export function recoveryChart(
   recoveries: Pick<Recoveries, 'durationMs' | 'slowestOf'>,
 ): RecoveryChart | undefined {
   const ended = checks.filter(({ end }) => end !== undefined);
-  const series = [...groupBy(ended, ({ step }) => step.step)];
+  const series = [...Map.groupBy(ended, ({ step }) => step.step)];
   if (series.length === ended.length) return undefined;
   const checksPerDot = Math.ceil(ended.length / MAX_DOTS);
   const repetitions = ended.map(({ step: { repetition = [] } }) => (repetition.length === 1 ? repetition[0] : 0) ?? 0);

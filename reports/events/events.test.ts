@@ -24,7 +24,7 @@ it('the terminal has the kinds of line that no member logged while the run was h
   expect(newLogLines(plan, verdict, logs, TERMINAL).join('\n')).toMatchInlineSnapshot(`
     "Logs  (lines up to the violation that are unlike any before 0.5 s)
       11.000 s  n2  INFO backing off for 4s
-      12.000 s  n1  ERROR lost the link to n2  (2 like it)"
+      12.000 s  n1  ERROR lost the link to n2\\u0007  (2 like it)"
   `);
   expect(newLogLines(plan, { ...verdict, properties: [] }, logs, TERMINAL)).toEqual([]);
 });

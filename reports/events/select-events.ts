@@ -20,7 +20,7 @@ export interface Selection {
 /** Takes items from the middle outwards, and two before it for each after it, until they fill `bytes`. */
 function nearest<Item>(length: number, middle: number, bytes: number, itemAt: (index: number) => Item) {
   const taken = new Map<number, Item>();
-  for (let [before, after, left] = [middle - 1, middle, bytes]; before >= 0 || after < length; ) {
+  for (let [before, after, left] = [middle - 1, middle, bytes]; before >= 0 || after < length;) {
     const index = before >= 0 && (after >= length || taken.size % 3 !== 0) ? before-- : after++;
     const item = itemAt(index);
     left -= Buffer.byteLength(inertJson(item));

@@ -2,7 +2,6 @@
 import { CPU, HELD_RESOURCES } from '../../harness/facts/metrics/declarations/resources.ts';
 import type { UsageSeries } from '../../harness/facts/usage.ts';
 import { capitalize } from '../../harness/util/format.ts';
-import { groupBy } from '../../impl/primitives/entries.ts';
 import { TimeGrid } from '../chart-data/time-grid.ts';
 import type { ChartRegistry } from '../chart-registry.ts';
 import { background, round, timeAxis } from '../charts/frame.ts';
@@ -35,9 +34,9 @@ const MAX_BINS = 240;
 /** Joins the processes of each member, and keeps the highest value in each bin. */
 export function peaksByMember(processes: readonly ProcessLine[], endS: number): ProcessLine[] {
   const grid = new TimeGrid(endS * 1e9, MAX_BINS);
-  return [...groupBy(processes, ({ member }) => member)].map(([member, own]) => {
+  return [...Map.groupBy(processes, ({ member }) => member)].map(([member, own]) => {
     const all = own.flatMap(({ points }) => points).filter(({ t }) => t <= endS);
-    const bins = [...groupBy(all, ({ t }) => grid.bin(t * 1e9)).values()];
+    const bins = [...Map.groupBy(all, ({ t }) => grid.bin(t * 1e9)).values()];
     return { member, points: bins.map((points) => points.reduce((a, b) => (b.y > a.y ? b : a))) };
   });
 }

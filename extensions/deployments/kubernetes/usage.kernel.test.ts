@@ -10,7 +10,7 @@ import { skipLoudly } from '../../../harness/clusters/docker/engine.testkit.ts';
 import { expectUsage } from '../../../harness/clusters/usage/usage.testkit.ts';
 
 const image = process.env.HEARSAY_TEST_KUBERNETES;
-const systemImage = process.env.HEARSAY_TEST_NODE_IMAGE ?? 'node:22-slim';
+const systemImage = process.env.HEARSAY_TEST_NODE_IMAGE ?? 'node:26-slim';
 const isSkipped = skipLoudly('Kubernetes', image === undefined ? 'HEARSAY_TEST_KUBERNETES is not set' : undefined);
 
 /** Reads the working set of a process's container from the host's hierarchy, as the kubelet does. */

@@ -31,7 +31,7 @@ export function buildScript(
       write: false,
       platform: 'node',
       format: 'cjs',
-      target: 'node20',
+      target: 'node26',
       logLevel: 'silent',
       define,
       // Transpile async functions, so that they create promises with the sandbox's Promise class (prelude.cjs).

@@ -14,7 +14,7 @@ import { excerpt, UnavailableError, UserError } from '../../../harness/model/err
 import { cachedBuild } from '../build-cache.ts';
 import { BLOCKING_CALLS } from './wasi.ts';
 
-/** WebAssembly features that compilers emit and Node 20 supports. */
+/** WebAssembly features that compilers emit and Node.js supports. */
 const FEATURES = [
   'bulk-memory',
   'sign-ext',

@@ -26,7 +26,7 @@ export function isTruncated(bytes: Uint8Array): boolean {
 
 export function sectionsOf(bytes: Uint8Array): Section[] {
   const sections: Section[] = [];
-  for (let from = HEADER_BYTES; from < bytes.length; ) {
+  for (let from = HEADER_BYTES; from < bytes.length;) {
     const [size, start] = readLeb128(bytes, from + 1);
     const end = start + size;
     sections.push({ id: bytes[from] as number, from, start, end });

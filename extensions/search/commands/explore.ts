@@ -38,7 +38,7 @@ import { exploreAndShow } from './explore-trials.ts';
 
 const MAX_PODS = 10_000;
 /** Default image for the pods of `--job`. */
-const NODE_IMAGE = 'node:22-slim';
+const NODE_IMAGE = 'node:26-slim';
 
 /** With `--against`, each plan runs at least twice, and few regressions need more members. */
 const DIFFERENTIAL_MEMBERS = [3, 5] as const;

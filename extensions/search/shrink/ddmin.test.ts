@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ddmin } from './ddmin.ts';
 
-it('finds exactly the needed items, in order, among any other items', () => {
-  fc.assert(
+it('finds exactly the needed items, in order, among any other items', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.nat(200), { maxLength: 60 }), fc.nat(5), fc.nat(), (items, count, turn) => {
       const needed = items.filter((_, i) => (i * 7 + turn) % 11 < count);
       const test = (part: readonly number[]): boolean => needed.every((item) => part.includes(item));

@@ -218,7 +218,7 @@ class Shrinker {
   }
 
   #shorterLoad(): void {
-    for (let isShorter = true; isShorter; ) {
+    for (let isShorter = true; isShorter;) {
       const { healAtMs } = this.plan.closing;
       const lastMs = Math.max(
         0,
@@ -239,7 +239,7 @@ class Shrinker {
   #dropMembers(): void {
     // Start with the last member, because the first ones are the seeds that others join through.
     for (const { name } of this.plan.members.toReversed()) this.#tryWithout([name]);
-    for (let isFewer = true; isFewer; ) isFewer = groupsToDrop(this.plan).some((group) => this.#tryWithout(group));
+    for (let isFewer = true; isFewer;) isFewer = groupsToDrop(this.plan).some((group) => this.#tryWithout(group));
   }
 
   /** Tries removing the members with their operations, and then with the operations reassigned to another member. */
@@ -261,7 +261,7 @@ class Shrinker {
 
   #smallerValues(): void {
     this.plan.operations.forEach((_, at) => {
-      for (let isSmaller = true; isSmaller; ) {
+      for (let isSmaller = true; isSmaller;) {
         const { operations } = this.plan;
         const operation = operations[at];
         const candidates = operation === undefined ? [] : [...withSmallerValue(operation), ...smallerCalls(operation)];
@@ -312,7 +312,7 @@ class Shrinker {
   }
 
   #mergeFaults(): void {
-    for (let isFewer = true; isFewer && this.plan.faults.length > READABLE.faults; ) {
+    for (let isFewer = true; isFewer && this.plan.faults.length > READABLE.faults;) {
       const { plan } = this;
       isFewer = plan.faults.some((fault, at) =>
         plan.faults.slice(at + 1).some((other) =>
@@ -328,7 +328,7 @@ class Shrinker {
   #simplifyFaults(): void {
     const names = this.plan.members.map(({ name }) => name);
     for (const { id } of this.plan.faults) {
-      for (let isSimpler = true; isSimpler; ) {
+      for (let isSimpler = true; isSimpler;) {
         const at = this.plan.faults.findIndex((fault) => fault.id === id);
         const fault = this.plan.faults[at];
         if (fault === undefined) break;

@@ -71,7 +71,7 @@ export async function triage(finding: SearchFinding, context: TriageContext): Pr
   const omitted = faultToOmit(small);
   const control = withoutFaults(small, omitted === undefined ? [] : [omitted.id]);
   const missing = (plan: Plan): number => Math.max(0, runsToExclude(failureRateOf(rateOf(small))) - rateOf(plan).runs);
-  for (let hasProgress = true; hasProgress && !env.isOver(); ) {
+  for (let hasProgress = true; hasProgress && !env.isOver();) {
     // Run both concurrently, so that host load affects them equally.
     const [measured, controls] = await Promise.all([
       rerun(small, missing(small), Number.POSITIVE_INFINITY, 'measuring the failure rate:'),

@@ -55,7 +55,7 @@ async function choose(
   const ancestors = new Set(await tagsWith(repository, `--merged=${own}`, ...since));
   let latest: string | undefined;
   // Each step moves to the highest tag among the descendants of the last, so a series in order needs one.
-  for (let later = candidates.filter((each) => hasSamePattern(each, current) && ancestors.has(each.tag)); ; ) {
+  for (let later = candidates.filter((each) => hasSamePattern(each, current) && ancestors.has(each.tag)); ;) {
     const next = later.pop()?.tag;
     if (next === undefined) return latest ?? highest;
     latest = next;

@@ -63,7 +63,7 @@ test('a built-in protocol is not mistaken for the system of the same name', asyn
   await expect(chooseSubject({ plan, binary: program })).rejects.toThrowErrorMatchingInlineSnapshot(
     `[UserError: --binary needs a plan of a real system (given: a plan of consul); leave the flag out]`,
   );
-  expect((await chooseSubject({ plan, image: 'node:22-slim' })).flags).toEqual(['--image', 'node:22-slim']);
+  expect((await chooseSubject({ plan, image: 'node:26-slim' })).flags).toEqual(['--image', 'node:26-slim']);
 });
 
 test('--context is rejected, not ignored, if Kubernetes is not used', async () => {

@@ -74,7 +74,7 @@ export function missingImage({ kind, clusters, repeat }: Subject, cluster: strin
   const [needed, image] =
     kind === 'system'
       ? ['that contains the system, unless --attach names running ones', 'NAME']
-      : ['with Node.js', 'node:22-slim'];
+      : ['with Node.js', 'node:26-slim'];
   const reason = `members in Kubernetes need an image ${needed}`;
   return [{ reason, given: '--cluster kubernetes', fix: `add --image ${image}` }];
 }

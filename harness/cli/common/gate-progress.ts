@@ -1,5 +1,4 @@
 /** The progress of `test` on stderr: the time left, what is being decided, and each finding at once. */
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import { shorten } from '../../../reports/html.ts';
 import { MAX_COLUMNS } from '../../../reports/summary/result.ts';
 import type { GateStatus } from '../../gates/budget/gate-status.ts';
@@ -24,7 +23,7 @@ function clockText(ms: number): string {
 
 /** Returns `at most 7 min left; deciding: convergence in partition and 2 more`. */
 function statusText({ leftMs, hasTimeLimit, scenarios, covered, running }: GateStatus): string {
-  const questions = [...groupBy(running, ({ question }) => question)].flatMap(([question, all]) =>
+  const questions = [...Map.groupBy(running, ({ question }) => question)].flatMap(([question, all]) =>
     question ? `${question} in ${names([...new Set(all.map(({ scenario }) => scenario))], 2)}` : [],
   );
   const others = [...new Set(running.map(({ scenario }) => scenario))];

@@ -56,8 +56,7 @@ function guardStream(stream: Stream) {
 }
 
 /**
- * At exit Node restores the modes of its terminals, and Node 20 aborts if one has hung up. It skips a closed
- * descriptor.
+ * At exit Node restores the modes of its terminals, and may abort if one has hung up. It skips a closed descriptor.
  */
 function closeLostTerminalsAtExit(): void {
   const terminals = [0, 1, 2].filter(isatty);

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { junit } from '../../../reports/junit.ts';
 import { testPlan } from '../../facts/metrics/metrics.testkit.ts';
@@ -92,7 +92,7 @@ const experiment = fc.record({
 
 test('the files of random series and comparisons agree with their exit codes', { tags: ['slow'] }, async () => {
   const codes = new Set<number>();
-  const property = fc.asyncProperty(experiment, async ({ before, after, lines, ...context }) => {
+  const property = fc.property(experiment, async ({ before, after, lines, ...context }) => {
     const dir = mkdtempSync(at('random-'));
     const slos =
       lines.length === 0 ? undefined : parseSloFile(lines.join('\n'), 'slo.yaml', { workloads: [], channels: [] });

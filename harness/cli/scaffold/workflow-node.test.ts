@@ -2,14 +2,12 @@ import { expect, test } from 'vitest';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
 import { workflowNode } from './workflow-node.ts';
 
-test('the workflow replaces a version of Node.js that has reached its end of life', () => {
+test('the workflow replaces a version of Node.js that is older than hearsay supports', () => {
   enterProject({ 'package.json': '{}' });
-  expect([20, 21, 22, 23, 24, 25, 26, 28].map((major) => workflowNode(major))).toEqual([
-    24, 24, 22, 24, 24, 26, 26, 28,
-  ]);
+  expect([22, 24, 26, 28].map((major) => workflowNode(major))).toEqual([26, 26, 26, 28]);
 });
 
 test('a project that names its engines keeps the version that it runs on', () => {
-  enterProject({ 'package.json': '{ "engines": { "node": "20.x" } }' });
-  expect(workflowNode(20)).toBe(20);
+  enterProject({ 'package.json': '{ "engines": { "node": "24.x" } }' });
+  expect(workflowNode(24)).toBe(24);
 });

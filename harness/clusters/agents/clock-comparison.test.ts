@@ -1,5 +1,5 @@
 /** The measured offset of a remote clock is within its stated uncertainty for any network delays. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { EngineClocks } from '../docker/hosts/engine-clocks.ts';
 import { compareClocks, type HostClockReading, isOtherClock } from './clock-comparison.ts';
@@ -26,7 +26,7 @@ function fakeClocks(aheadNs: bigint, trips: readonly (readonly [number, number])
 test('the offset error never exceeds the uncertainty, which is half the shortest round trip', async () => {
   const delays = fc.tuple(fc.nat(200_000), fc.nat(200_000));
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.bigInt(-(10n ** 15n), 10n ** 15n),
       fc.array(delays, { minLength: 1, maxLength: 20 }),
       async (ahead, trips) => {

@@ -13,7 +13,8 @@ export async function bundleAdapter(path: string): Promise<string> {
       logLevel: 'silent',
       format: 'esm',
       platform: 'node',
-      target: 'node20',
+      // The adapter may run in the user's image.
+      target: 'node22',
       // CommonJS packages call `require`, which an ES module does not have.
       banner: {
         js: "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);",

@@ -29,7 +29,7 @@ export function killInNetworks(networks: ReadonlySet<string>, isSpared?: (pid: s
   if (networks.size === 0) return;
   const killed = new Set<string>();
   // A server that is daemonizing may fork after the processes were listed, so repeat until there is no new one.
-  for (let before = -1; killed.size > before; ) {
+  for (let before = -1; killed.size > before;) {
     before = killed.size;
     for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name) && !killed.has(name))) {
       try {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Data } from '../../../impl/protocol.ts';
 import { durableCopy } from './durable.ts';
@@ -6,8 +6,8 @@ import { durableCopy } from './durable.ts';
 const throughJson = (data: Data): unknown => JSON.parse(JSON.stringify(data));
 
 describe('durableCopy', () => {
-  it('equals a JSON round trip for all plain data', () => {
-    fc.assert(
+  it('equals a JSON round trip for all plain data', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         expect(durableCopy(value as Data)).toStrictEqual(throughJson(value as Data));
       }),

@@ -1,4 +1,4 @@
-/** The cores that this process and its children may use. Node.js 20 does not count a cgroup's quota. */
+/** The cores that this process and its children may use. Node.js counts only whole cores of a quota. */
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { cpuMounts, groupOf } from '../../../nemesis/linux/cpu.ts';

@@ -1,5 +1,4 @@
 /** Reduces a message to its template: the words that stay the same from run to run, and from build to build. */
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import { kindKey, type LogKind } from '../../model/recorded/run-logs.ts';
 
 const MAX_TEMPLATE_LENGTH = 160;
@@ -52,7 +51,7 @@ export function commonTemplates<Kind extends LogKind>(kinds: readonly Kind[], mi
     if (2 * words.filter((word) => isShared.get(word)).length < words.length) return [];
     return { kind, template: kind.template.replace(WORD, (word) => (isShared.get(word) ? word : '#')) };
   });
-  const groups = groupBy(general, ({ kind: { level, frame }, template }) => kindKey({ level, frame, template }));
+  const groups = Map.groupBy(general, ({ kind: { level, frame }, template }) => kindKey({ level, frame, template }));
   const variants = [...groups.values()].filter(({ length }) => length >= minVariants).flat();
   return new Map(variants.map(({ kind, template }) => [kind, template]));
 }

@@ -1,4 +1,4 @@
-import { addTo, groupBy } from '../../../impl/primitives/entries.ts';
+import { addTo } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { ProbesLine } from '../../model/history.ts';
 import type { ClientSummary, Failures, Outage } from '../../model/verdict.ts';
@@ -47,7 +47,7 @@ function measureShare(sink: MetricSink, context: CheckContext): void {
   } = context;
   const isConclusive = (line: ProbesLine): boolean => !isExplained(line, timeline.stalls);
   if (probes.length === 0) sink.notDue('outage_share', 'no key was probed');
-  const byType = groupBy(probes, (line) => `${line.channel} ${line.f}`);
+  const byType = Map.groupBy(probes, (line) => `${line.channel} ${line.f}`);
   const running = new Map(
     [...timeline.actualUptimes.keys()].map((name) => [name, runningIntervals(timeline, name, Infinity)]),
   );

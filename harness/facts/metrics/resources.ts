@@ -3,7 +3,7 @@
  * the worst process. No two processes are compared, so the drop at a restart counts for nothing.
  */
 
-import { addTo, groupBy } from '../../../impl/primitives/entries.ts';
+import { addTo } from '../../../impl/primitives/entries.ts';
 import { lengthHint } from '../../model/plans/steps.ts';
 import { names } from '../../util/format.ts';
 import { NS_PER_SECOND } from '../../util/time-units.ts';
@@ -86,7 +86,7 @@ const spansOf = (timeline: Timeline, processes: readonly UsageSeries[]) =>
   );
 
 function busiestCores(spans: readonly (CpuSpan & { readonly member: string })[]): number {
-  const byMember = groupBy(spans, (span) => span.member);
+  const byMember = Map.groupBy(spans, (span) => span.member);
   return highest(longLived([...byMember.values()], durationOfSpans).map(coresOf));
 }
 

@@ -1,5 +1,4 @@
 /** Shows every recovery of one build or two as a dot, with the threshold of its SLO, and a table by shape. */
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import type { Chart, Layers } from '../../../reports/chart.ts';
 import { html, htmlTable, type Markup, sanitize } from '../../../reports/html.ts';
 import { formatReading, specOfName } from '../../facts/metrics/format-metric.ts';
@@ -115,7 +114,7 @@ export function recoveryCharts(
     return html`<div><h3>${title}</h3>${charts.compactFigure(chart, legend, caption)}</div>`;
   });
   const rows = shown.flatMap(({ metric, title, sides }) => {
-    const byShape = sides.map(({ dots }) => groupBy(dots, ({ shape }) => shape));
+    const byShape = sides.map(({ dots }) => Map.groupBy(dots, ({ shape }) => shape));
     return [...(byShape.at(-1) ?? [])].map(([shape, { length }]) => ({
       title: shape === '' ? title : `${title} after ${shape}`,
       cells: [String(length), ...byShape.flatMap((all) => timesOf(metric, all.get(shape) ?? []))],

@@ -5,7 +5,6 @@
 
 import { renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import type { OutputDirectory } from '../../app/execution/files.ts';
 import { removeResults } from '../../app/execution/remove-results.ts';
 import { type BatchRunOptions, type RunTarget, runOnce } from '../../app/execution/run-once.ts';
@@ -225,7 +224,7 @@ export class Runner<A extends Arm, Result> {
   async writeReports(): Promise<void> {
     // A gate's result links to the first run that had a failure.
     const inOrder = [...this.#unreported].sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
-    for (const runs of groupBy(inOrder, ([directory]) => dirname(directory)).values()) {
+    for (const runs of Map.groupBy(inOrder, ([directory]) => dirname(directory)).values()) {
       const shownFailures = this.#cutOff && new Set<string>();
       for (const [directory, target] of runs) await completeStoredRun(target, directory, shownFailures);
     }

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { StartError } from '../../model/errors.ts';
 import { advanceUntilSettled } from '../../util/fake-timers.testkit.ts';
@@ -156,7 +156,7 @@ it('reports each run once and in order, executes none that is reused, and keeps 
     minLength: 12,
   });
   const all = [1, 2, 3, 4, 5].flatMap((run) => arms.map((arm) => `${arm}${run}`));
-  const property = fc.asyncProperty(
+  const property = fc.property(
     attempts,
     fc.integer({ min: 1, max: 7 }),
     fc.subarray(all),

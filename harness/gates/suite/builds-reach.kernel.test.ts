@@ -212,7 +212,7 @@ describe.skipIf(whyNoClients !== undefined && skipLoudly('builds in containers',
     await enter(`if grep -q OLD source; then ${wait}; fi; ${INSTALL}`);
     const compared = compare();
     let id = '';
-    for (; id === '' && (await Promise.race([compared, sleep(100)])) === undefined; )
+    for (; id === '' && (await Promise.race([compared, sleep(100)])) === undefined;)
       id = await shell('docker ps -qf name=wait');
     await shell(`docker tag tools mine; docker exec ${id} mkdir /go`);
     await compared;

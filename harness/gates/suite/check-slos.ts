@@ -1,6 +1,5 @@
 /** Refuses the SLOs of hearsay.yaml that no scenario can measure. Nothing is built, started or contacted. */
 
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import { planRuns } from '../../app/options/plan-from-options.ts';
 import { slosForPlan } from '../../app/options/read-slo.ts';
 import { namesWith } from '../../app/options/run-options.ts';
@@ -29,7 +28,7 @@ export async function checkSlos({ scenarios: all }: Suite, { scenarios: selected
   const written = scenarios
     .filter((each) => selected.includes(each))
     .flatMap((each) => [...each.sharedSlos, ...each.slos]);
-  const open = new Map([...groupBy(written, lineOf)].map(([line, [slo]]) => [line, slo as Slo]));
+  const open = new Map([...Map.groupBy(written, lineOf)].map(([line, [slo]]) => [line, slo as Slo]));
   const found = new Map<string, { readonly gap: Gap; readonly names: readonly string[] }>();
   for (const scenario of scenarios) {
     const own = new Set(scenario.slos.map(lineOf));

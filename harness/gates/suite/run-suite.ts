@@ -71,7 +71,7 @@ export async function runSuite(suite: Suite, options: SuiteOptions): Promise<Sui
   };
   return inDirectoryOf(out, setup, async ({ path: dir, seal }) => {
     const scenarios: Outcome[] = [];
-    for (let next = planned; next.length > 0; ) {
+    for (let next = planned; next.length > 0;) {
       options.onPlanned?.(
         next.filter((each) => 'runs' in each),
         { all: next.length, seed },

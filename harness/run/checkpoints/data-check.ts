@@ -1,5 +1,5 @@
 /** The data of checkpoints: every member must still have the earlier values, and get new ones from every other. */
-import { entryOf, groupBy } from '../../../impl/primitives/entries.ts';
+import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { plannedStoredKeys, storedKeyNames } from '../../model/plans/stored-keys.ts';
 import type { Form } from '../../model/properties/catalogue.ts';
@@ -61,7 +61,7 @@ export class DataCheck {
     );
     let progressAt = run.now();
     const stop = keepReading(this.#parts, lookups, () => (progressAt = run.now()));
-    for (let isWaiting = lookups.length > 0; isWaiting; ) {
+    for (let isWaiting = lookups.length > 0; isWaiting;) {
       yield* sleep(run, POLL_MS);
       const held = new Set(lookups.flatMap((one) => (one.isFound && !isBroadcast(one) ? one.written : [])));
       const limitOf = (one: Lookup) =>
@@ -128,7 +128,7 @@ export class DataCheck {
   /** A member that never had a key also returns null, so a delete shows nothing about a route. */
   #onSilentRoutes(lookups: readonly Lookup[]): Lookup[] {
     const written = lookups.filter((one) => one.written.value !== null);
-    return [...groupBy(written, routeOf)].flatMap(([route, own]) =>
+    return [...Map.groupBy(written, routeOf)].flatMap(([route, own]) =>
       this.#working.has(route) && own.every(isMissing) ? own : [],
     );
   }
@@ -198,7 +198,7 @@ function failuresOf(
   formOf: (lookup: Lookup) => Form,
   describe: typeof describeLost,
 ): CheckpointFailure[] {
-  return [...groupBy(lookups, formOf)].flatMap(([form, all]) => {
+  return [...Map.groupBy(lookups, formOf)].flatMap(([form, all]) => {
     // A deleted key counts only if it is back. Otherwise a member that has lost everything would seem to have some.
     const own = all.filter((one) => isMissing(one) || one.written.value !== null);
     const fraction = own.filter(isMissing).length / own.length;

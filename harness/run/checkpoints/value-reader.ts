@@ -1,5 +1,4 @@
 /** Looks for values at members. Its reads are not in the history, so they count in no metric. */
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { fieldsOf } from '../../facts/data-fields.ts';
 import { HAS_BROADCAST, HAS_NUMBER } from '../../model/recorded/checkpoint.ts';
@@ -54,7 +53,7 @@ export function keepReading(parts: Parts, lookups: readonly Lookup[], onProgress
       readNext(queue, retries);
     });
   };
-  for (const queue of groupBy(lookups, ({ reader }) => reader).values())
+  for (const queue of Map.groupBy(lookups, ({ reader }) => reader).values())
     for (let reader = 0; reader < READS_IN_FLIGHT; reader++) readNext(queue, []);
   return () => {
     isStopped = true;

@@ -1,5 +1,4 @@
 /** Says who lacks what from whom, with the members' versions. */
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import { formatNumber, listed, names, plural } from '../../util/format.ts';
 import { isMissing, type Lookup, type Side } from './values.ts';
 
@@ -8,7 +7,7 @@ const MAX_NAMES = 4;
 
 /** Such as `n1 (old), n2 and n3 (new)`. */
 export function describeSides(sides: readonly Side[]): string {
-  const groups = [...groupBy(sides, ({ version }) => version)].map(([version, own]) => {
+  const groups = [...Map.groupBy(sides, ({ version }) => version)].map(([version, own]) => {
     const all = [...new Set(own.map(({ name }) => name))].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
     return `${all.length > MAX_NAMES ? names(all, MAX_NAMES) : listed(all)}${version ? ` (${version})` : ''}`;
   });
@@ -17,7 +16,7 @@ export function describeSides(sides: readonly Side[]): string {
 
 /** Members with the same predicate share a clause. */
 export function describeEach(predicates: readonly (readonly [Side, string])[]): string {
-  const groups = [...groupBy(predicates, ([, predicate]) => predicate)];
+  const groups = [...Map.groupBy(predicates, ([, predicate]) => predicate)];
   const clauses = groups.map(([predicate, own]) => `${describeSides(own.map(([side]) => side))} ${predicate}`);
   const more = groups.slice(MAX_CLAUSES).flatMap(([, own]) => own).length;
   return [...clauses.slice(0, MAX_CLAUSES), ...(more > 0 ? [`likewise ${plural(more, 'more member')}`] : [])].join(
@@ -29,7 +28,7 @@ const foundOf = (lookups: readonly Lookup[], noun: string): string =>
   `${formatNumber(lookups.filter(({ isFound }) => isFound).length)} of ${plural(lookups.length, noun)}`;
 
 function byReader(lookups: readonly Lookup[], predicateOf: (own: readonly Lookup[]) => string): string {
-  const lacking = [...groupBy(lookups, ({ reader }) => reader)].filter(([, own]) => own.some(isMissing));
+  const lacking = [...Map.groupBy(lookups, ({ reader }) => reader)].filter(([, own]) => own.some(isMissing));
   return describeEach(lacking.map(([reader, own]) => [reader, predicateOf(own)]));
 }
 

@@ -52,7 +52,7 @@ export class HistoryWriter {
     // Hash the whole chunk: hashing line by line takes as long as serializing.
     if (isHashed) this.#hash.addBytes(bytes);
     this.#guardIo(() => {
-      for (let at = 0; at < bytes.length; ) at += writeSync(this.#fd, bytes, at);
+      for (let at = 0; at < bytes.length;) at += writeSync(this.#fd, bytes, at);
     });
   }
 

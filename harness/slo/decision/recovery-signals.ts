@@ -1,5 +1,4 @@
 /** The signals of the recoveries of runs that repeat their fault. */
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import { LEAST_RECOVERY_MS } from '../../facts/metrics/declaration.ts';
 import { specOfName } from '../../facts/metrics/format-metric.ts';
 import { type LeaderChange, type Recovery, type RecoveryMetric, shapeLabel } from '../../model/results/recoveries.ts';
@@ -35,7 +34,7 @@ export function typicalSignal(metric: RecoveryMetric, selected: SelectedRuns, sc
     }),
   );
   if ([...all.before, ...all.after].flat().length === 0) return undefined;
-  const shapes = [...groupBy(all.before.flat(), ({ shape }) => shape)]
+  const shapes = [...Map.groupBy(all.before.flat(), ({ shape }) => shape)]
     .filter(([, old]) => old.filter((sample) => censored.has(sample)).length < MAX_CENSORED * old.length)
     .map(([shape]) => shape);
   const doc = `typical ${specOfName(metric)?.title ?? metric}`;
@@ -59,7 +58,7 @@ export function meanSignal(parent: Signal): Signal {
 /** Counts the slow recoveries, and the clusters whose typical recovery is slow. */
 export function slowSignals(parent: Signal): [recoveries: Signal, clusters: Signal] {
   // The median is that of both builds, so that neither is favoured.
-  const byShape = [...groupBy([...parent.before, ...parent.after].flat(), ({ shape }) => shape)];
+  const byShape = [...Map.groupBy([...parent.before, ...parent.after].flat(), ({ shape }) => shape)];
   const usual = new Map(byShape.map(([shape, all]) => [shape, median(all.map(({ value }) => value))]));
   const excess = ({ value, shape }: Sample): number =>
     Math.log((value + 1) / (SLOW_FACTOR * Math.max(MIN_USUAL_MS, usual.get(shape) ?? 0)));

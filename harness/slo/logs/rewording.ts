@@ -4,7 +4,6 @@
  * known failure has them too.
  */
 
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import { loggerOf } from '../../facts/logs/log-formats.ts';
 import { wordsOf } from '../../facts/logs/templates.ts';
 import { LOG_LEVELS, type LogKind, type LogMessage } from '../../model/recorded/run-logs.ts';
@@ -98,7 +97,7 @@ export function findRewordings(
  * old one, by Kuhn's algorithm. `matches` has the best first.
  */
 function largestMatching(matches: readonly { old: Profile; added: Profile }[]): Map<Profile, Profile> {
-  const [options, partners] = [groupBy(matches, ({ added }) => added), new Map<Profile, Profile>()];
+  const [options, partners] = [Map.groupBy(matches, ({ added }) => added), new Map<Profile, Profile>()];
   const assign = (added: Profile, tried: Set<Profile>): boolean => {
     const olds = (options.get(added) ?? []).map(({ old }) => old);
     const choice =

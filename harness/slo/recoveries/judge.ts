@@ -1,5 +1,4 @@
 /** Judges an SLO such as `< 2s in 95% of recoveries`. Each run is one cluster. */
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import {
   partMetric,
   type Recovery,
@@ -49,7 +48,7 @@ export interface JudgedCluster {
 const recoveriesText = (count: number): string => plural(count, 'recovery', 'recoveries');
 const missesIn = (samples: readonly Sample[]): number => samples.filter(({ isMissed }) => isMissed).length;
 
-const byCluster = (samples: readonly Sample[]) => [...groupBy(samples, ({ cluster }) => cluster).values()];
+const byCluster = (samples: readonly Sample[]) => [...Map.groupBy(samples, ({ cluster }) => cluster).values()];
 const sizesOf = (samples: readonly Sample[]): number[] => byCluster(samples).map(({ length }) => length);
 
 function samplesOf({ metric, threshold }: Slo, clusters: readonly JudgedCluster[]): Sample[] {
@@ -87,7 +86,7 @@ function observedCorrelation(samples: readonly Sample[], limit: number): number 
   // Clusters that differ only far below the threshold do not differ in their misses.
   if (samples.every(({ high }) => high < NEAR_THRESHOLD * limit)) return ofMisses;
   const logOf = ({ high }: Sample): number => Math.log(Math.min(high, limit) + limit / 20);
-  const shapes = [...groupBy(samples, ({ shape }) => shape)];
+  const shapes = [...Map.groupBy(samples, ({ shape }) => shape)];
   const means = new Map(shapes.map(([shape, each]) => [shape, meanOf(each.map(logOf))]));
   // The correlation of the times is an upper limit of that of their tails, and shows before any miss does.
   const ofTimes = of((sample) => logOf(sample) - (means.get(sample.shape) ?? 0));
@@ -102,7 +101,7 @@ function worstGroups(samples: readonly Sample[], rate: number) {
       sample,
     })),
   );
-  return [...groupBy(labelled, ({ label }) => label)]
+  return [...Map.groupBy(labelled, ({ label }) => label)]
     .map(([label, each]) => ({ label, size: each.length, misses: missesIn(each.map(({ sample }) => sample)) }))
     .filter(({ size, misses }) => size < samples.length && misses / size >= Math.max(0.5, 1.5 * rate))
     .map((group) => ({ ...group, p: binomialTail(group.misses, group.size, rate) }))

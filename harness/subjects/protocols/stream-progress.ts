@@ -40,7 +40,7 @@ export class ProgressMonitor {
   constructor(socket: Socket, onStall: () => void) {
     this.#socket = socket;
     this.#onStall = onStall;
-    socket.on('data', (chunk) => this.#onAck(chunk));
+    socket.on('data', (chunk: Buffer) => this.#onAck(chunk));
     socket.on('close', () => this.#disarm());
   }
 

@@ -1,7 +1,4 @@
-/**
- * Module loader hooks for a user's TypeScript (dist/typescript.js). They are synchronous, which suits both
- * `registerHooks` of node:module and `register` in older Node versions.
- */
+/** Module loader hooks for a user's TypeScript (dist/typescript.js). */
 import { readFileSync, statSync } from 'node:fs';
 import type { LoadHookContext, ResolveHookContext } from 'node:module';
 import { fileURLToPath } from 'node:url';
@@ -28,7 +25,8 @@ export function resolve<T>(specifier: string, context: ResolveHookContext, next:
 export function load<T>(url: string, context: LoadHookContext, next: NextHook<LoadHookContext, T>) {
   if (!TYPESCRIPT.test(url)) return next(url, context);
   const sourcefile = fileURLToPath(url);
-  const options = { loader: 'ts', format: 'esm', target: 'node20', sourcemap: 'inline', sourcefile } as const;
+  const target = `node${process.versions.node}`;
+  const options = { loader: 'ts', format: 'esm', target, sourcemap: 'inline', sourcefile } as const;
   const { code } = transformSync(readFileSync(sourcefile, 'utf8'), options);
   return { format: 'module', source: code, shortCircuit: true };
 }

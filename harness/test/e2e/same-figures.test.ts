@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { addTo } from '../../../impl/primitives/entries.ts';
@@ -330,7 +330,7 @@ test.each(Array.from({ length: seedCount(1, 4) }, (_, index) => index + 1))(
   'no figure of suite %i differs between the formats, or within one',
   async (seed) => {
     const scenarios = Object.fromEntries(
-      fc.sample(SUITES, { seed, numRuns: 1, unbiased: true }).flatMap(Object.entries),
+      (await fc.sample(fc.noBias(SUITES), { seed, numRuns: 1 })).flatMap(Object.entries),
     );
     enterProject({ 'hearsay.yaml': stringify({ cluster: 'sim', scenarios: JSON.parse(JSON.stringify(scenarios)) }) });
     for (const { protocol } of Object.values(scenarios)) {

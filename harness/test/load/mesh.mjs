@@ -12,7 +12,7 @@ gossip.bind(7001, SELF);
 
 const cpuMs = () => (process.cpuUsage().user + process.cpuUsage().system) / 1000;
 function burn() {
-  for (const until = cpuMs() + Number(BUSY_MS); cpuMs() < until; );
+  for (const until = cpuMs() + Number(BUSY_MS); cpuMs() < until;);
 }
 if (Number(BUSY_MS) > 0) setInterval(burn, 100);
 

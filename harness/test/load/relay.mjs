@@ -29,7 +29,7 @@ setInterval(() => {
   if (FLAW === 'descriptors') for (let i = 0; i < 4; i++) openSync('/dev/null');
   if (FLAW === 'restart') appendFileSync('log', Buffer.alloc(20_000, 1));
   if (FLAW === 'memory') leaked.push(Buffer.alloc(400_000, 1));
-  if (FLAW === 'cpu') for (const end = performance.now() + 30; performance.now() < end; );
+  if (FLAW === 'cpu') for (const end = performance.now() + 30; performance.now() < end;);
 }, 200);
 
 function dial(peer) {

@@ -63,7 +63,7 @@ async function asUser(account: Account, command: string): Promise<Engine> {
   const engine = account.shell(script, { env }, [...isolated, prepare, 'sh']);
   const stop = async (): Promise<void> => void (await Promise.all([engine.stdin.end(), engine]));
   for (const deadline = Date.now() + READY_TIMEOUT_MS; await probeEngine(engineAt(host)); await delay(200)) {
-    if (Date.now() < deadline && engine.exitCode === null) continue;
+    if (Date.now() < deadline && engine.nodeChildProcess.exitCode === null) continue;
     await stop();
     throw new Error(`the engine did not start:\n${(await engine).all}`);
   }

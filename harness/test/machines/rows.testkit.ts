@@ -26,11 +26,9 @@ export const ROWS: Readonly<Record<string, Row>> = {
   root,
   sudo: { account: { hasSudo: true } },
   'docker-group': docker,
-  'node-20.19': { ...root, node: '20.19' },
-  'node-24': { ...root, node: '24' },
   'node-26': { ...root, node: '26' },
   // Its Node is copied into hearsay's image.
-  conda: { ...docker, node: '22.11' },
+  conda: { ...docker, node: '26' },
   'npm-10': { ...root, installer: ['npm@10', 'npm install --save-dev'] },
   'npm-12': { ...root, node: '26', installer: ['npm@12', 'npm install --save-dev'] },
   'npm-12-git': {

@@ -1,5 +1,6 @@
 /** The versions of Node that the README names are those that the locked packages accept. */
 import { readFileSync, realpathSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect, test } from 'vitest';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
@@ -11,11 +12,9 @@ const FILES = ['package.json', 'package-lock.json', '.npmrc'].map((file) => [
 ]);
 
 test.each([
-  ['20.19.0', '--engine-strict', 0],
-  ['22.13.0', '--engine-strict', 0],
-  ['24.0.0', '--engine-strict', 0],
-  ['22.11.0', '--engine-strict', 1],
-  ['22.11.0', '', 0],
+  ['26.0.0', '--engine-strict', 0],
+  ['24.15.0', '--engine-strict', 1],
+  ['24.15.0', '', 0],
 ])('on Node %s, npm ci %s exits with %d', async (version, flag, expected) => {
   enterProject({
     ...Object.fromEntries(FILES),
@@ -35,4 +34,15 @@ test.each([
   ];
   const { exitCode, stderr } = await execa(process.execPath, args, { reject: false });
   expect([exitCode, stderr.includes('code EBADENGINE')], stderr).toEqual([expected, expected === 1]);
+});
+
+test.each([
+  ['the command', 'cli.js', 69],
+  ['the library', 'index.cjs', 1],
+])('%s refuses a Node.js that cannot run it', async (_, file, expected) => {
+  const asOld = ['--import', 'data:text/javascript,delete process.threadCpuUsage'];
+  const entry = fileURLToPath(new URL(`../../../entry/${file}`, import.meta.url));
+  const { exitCode, stderr } = await execa(process.execPath, [...asOld, entry], { reject: false });
+  expect(exitCode).toBe(expected);
+  expect(stderr).toContain(`hearsay needs Node.js 26, but this is ${process.version}`);
 });

@@ -2,7 +2,7 @@
  * `test --against` leaves a repository as it was, whoever calls it and however it ends.
  * `HEARSAY_SEEDS` sets the number of draws, and runs a gate from every hook.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { git } from '../../app/subjects/project.testkit.ts';
 import { EXIT } from '../../model/verdict.ts';
@@ -68,8 +68,8 @@ function allowedStatuses(ending: Ending): unknown[] {
   return ending.after.endsWith('build') ? [EXIT.interrupted] : [EXIT.interrupted, ending.signal, EXIT.ok];
 }
 
-describe.runIf(process.platform === 'linux')('test --against', () => {
-  const sample = fc.sample(draws, { seed: SEED, numRuns: DRAWS, unbiased: true });
+describe.runIf(process.platform === 'linux')('test --against', async () => {
+  const sample = await fc.sample(fc.noBias(draws), { seed: SEED, numRuns: DRAWS });
   test.each(sample.map((draw) => [JSON.stringify(draw), draw] as const))(
     'leaves no trace: %s',
     { tags: ['slow'] },

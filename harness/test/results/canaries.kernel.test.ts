@@ -66,7 +66,7 @@ test.skipIf(skipLoudly('canaries in containers')).concurrent('so does one in con
 
 /** hearsay's image, as the nodes of the current context know it. */
 const image = process.env.HEARSAY_TEST_KUBERNETES ?? '';
-const systemImage = process.env.HEARSAY_TEST_NODE_IMAGE ?? 'node:22-slim';
+const systemImage = process.env.HEARSAY_TEST_NODE_IMAGE ?? 'node:26-slim';
 
 test.skipIf(image === '')('so does one in pods', { tags: ['host'] }, async (context) => {
   await checkCrash(context, ['--cluster', 'kubernetes', '--image', systemImage], { HEARSAY_IMAGE: image });

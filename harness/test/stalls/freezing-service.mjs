@@ -63,5 +63,5 @@ function serve() {
 }
 
 if (parentPort) parentPort.once('message', work);
-else if (UNTIL) work(Number(UNTIL));
+else if (UNTIL) void work(Number(UNTIL));
 else serve();

@@ -21,7 +21,7 @@ export default {
 
 function hang(flaw) {
   if (flaw === 'block') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 6000);
-  else for (const until = performance.now() + 6000; performance.now() < until; );
+  else for (const until = performance.now() + 6000; performance.now() < until;);
 }
 
 function serve([name, address, ...peers], { DEAD_MS = 1500, WALL_CLOCK, FLAW }) {

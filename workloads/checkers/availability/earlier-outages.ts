@@ -8,7 +8,6 @@ import { targetsOf } from '../../../harness/model/fault.ts';
 import { initialSize } from '../../../harness/model/plans/added-members.ts';
 import { plural, seconds } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { claimOf, conclude, declaredClaim, NOTHING_CHECKED, unconditionalClaim } from '../common/claims.ts';
 import { failedJoinExemptions } from '../common/disconnected-members.ts';
@@ -48,7 +47,7 @@ export function checkEarlierOutages(context: CheckContext, channel: CheckedChann
   const isDecided = atEnd?.verdict === 'valid' || atEnd?.verdict === 'invalid';
   const judgedAtEnd = (final: readonly ProbedMember[]): string[] =>
     final.flatMap(({ member, state }) => (isDecided && state !== 'ok' ? member : []));
-  const outages = [...groupBy(probed, ({ workload, f }) => `${workload} ${f}`).values()]
+  const outages = [...Map.groupBy(probed, ({ workload, f }) => `${workload} ${f}`).values()]
     .flatMap((ofKind) => new OutageFinder(context, ofKind).find(groups, judgedAtEnd(ofKind)))
     .filter((outage) => !isAllowed(context, channel, outage));
   const stallOf = ({ from, until, group }: Outage) => context.timeline.delays.explainDelay(from, until, group.boundMs);

@@ -8,7 +8,6 @@ import type { ProbedMember } from '../../../harness/facts/final-probes.ts';
 import { OK } from '../../../harness/facts/operations.ts';
 import { RESPONSE_TIMEOUT_NS } from '../../../harness/facts/streaks.ts';
 import { MEMBER_DOWN } from '../../../harness/model/history.ts';
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import { addedBy } from '../../../nemesis/registry.ts';
 
 /** An operation, or a streak of probes. */
@@ -120,7 +119,7 @@ export function answersOf({ facts: { operations, probes } }: CheckContext, { wor
       until: operations.endedAt.get(op),
     });
   }
-  return groupBy(
+  return Map.groupBy(
     all.sort((a, b) => a.from - b.from),
     ({ member }) => member,
   );

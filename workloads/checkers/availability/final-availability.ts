@@ -14,7 +14,6 @@ import type { HistoryLine } from '../../../harness/model/history.ts';
 import { withoutCopied } from '../../../harness/model/plans/copied-members.ts';
 import type { Form } from '../../../harness/model/properties/catalogue.ts';
 import { formatDuration, formatTimestamp, listed, names, plural } from '../../../harness/util/format.ts';
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import { explainWrongState } from '../common/bound-clock.ts';
 import { claimOf, conclude, faultFreeSince, unconditionalClaim, whyIncomplete } from '../common/claims.ts';
 import { lastErrors } from '../common/forms.ts';
@@ -167,7 +166,7 @@ function failingProbes(
 
 function unresumed({ serving, unserved }: ResumedService): Outage | undefined {
   if (unserved.length === 0) return undefined;
-  const byMembers = groupBy(unserved, ({ members }) => names(members));
+  const byMembers = Map.groupBy(unserved, ({ members }) => names(members));
   return {
     form: serving.length > 0 ? 'partial-outage' : 'full-outage',
     text: listed(

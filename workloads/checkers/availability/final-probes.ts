@@ -9,7 +9,6 @@ import { initialSize } from '../../../harness/model/plans/added-members.ts';
 import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
 import { formatDuration, formatTimestamp, listed, names, plural } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import {
   claimOf,
   conclude,
@@ -45,7 +44,7 @@ export const boundOf = (context: CheckContext, channel: CheckedChannel): number 
 
 function outagesOf(context: CheckContext, channel: CheckedChannel, all: readonly ProbedMember[]): Outage[] {
   const own = all.filter((one) => one.channel === channel.name);
-  return [...groupBy(own, ({ workload, f }) => `${workload} ${f}`).values()].flatMap((probed) => {
+  return [...Map.groupBy(own, ({ workload, f }) => `${workload} ${f}`).values()].flatMap((probed) => {
     const isFull = probed.every(({ state }) => state !== 'ok');
     return unservedOf(context, probed).map((one): Outage => {
       const exemption = exemptionOf(context, channel, one, isFull);
@@ -150,7 +149,7 @@ const membersOf = (probed: readonly ProbedMember[]): string[] => [...new Set(pro
 /** Returns a text such as `reads and writes through n2`. */
 function describe(probed: readonly ProbedMember[]): string {
   const kinds = [...new Set(probed.map(({ f }) => f))].sort();
-  const byMembers = groupBy(kinds, (f) => names(membersOf(probed.filter((one) => one.f === f))));
+  const byMembers = Map.groupBy(kinds, (f) => names(membersOf(probed.filter((one) => one.f === f))));
   return listed(
     [...byMembers].map(([members, same]) => `${listed(same.map((f) => PLURALS[f] ?? `${f}s`))} through ${members}`),
   );

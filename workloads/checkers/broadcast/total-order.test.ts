@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { claim, TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
 import { evidenceOf } from '../../../harness/model/results/harm.ts';
@@ -73,7 +73,7 @@ describe('total-order', () => {
     expect(check(logs).verdict).not.toBe('invalid');
   });
 
-  it('passes any chain of overlapping parts of one order, and finds a fork in any of them', () => {
+  it('passes any chain of overlapping parts of one order, and finds a fork in any of them', async () => {
     const order = 'abcdefghijklmnopqrstuvw';
     const part = fc.record({ advance: fc.integer({ min: 1, max: 3 }), overlap: fc.integer({ min: 2, max: 4 }) });
     const property = fc.property(fc.array(part, { minLength: 2, maxLength: 6 }), fc.nat(), (parts, pick) => {
@@ -88,7 +88,7 @@ describe('total-order', () => {
       const forked = logs.map((log, at) => (at === index ? `${log[0]}z${log.slice(2)}` : log));
       expect(check(forked.join(' ')).verdict).toBe('invalid');
     });
-    fc.assert(property, { seed: 1, numRuns: 200 });
+    await fc.assert(property, { seed: 1, numRuns: 200 });
   });
 
   it('shows both sequences where they diverge', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { claim } from '../../../harness/facts/history.testkit.ts';
 import { Stalls } from '../../../harness/facts/timeline/stalls.ts';
@@ -13,7 +13,7 @@ const MS = 1e6;
 /** Each fault doubles the bound, and three together are severe. */
 const widening = ({ length }: readonly unknown[]): number => (length >= 3 ? Infinity : 2 ** length);
 
-it('agrees with a clock that advances in steps of 1/4 ms', () => {
+it('agrees with a clock that advances in steps of 1/4 ms', async () => {
   const windows = fc.array(fc.tuple(fc.nat(60), fc.integer({ min: 1, max: 40 })), { maxLength: 6 });
   const property = fc.property(windows, fc.nat(60), fc.integer({ min: 1, max: 30 }), (faults, fromMs, boundMs) => {
     const effects = faults.map(([atMs, forMs]) => ({ fault: 'f', atMs, untilMs: atMs + forMs, targets: [] }));
@@ -25,7 +25,7 @@ it('agrees with a clock that advances in steps of 1/4 ms', () => {
     const impairments = effects.map((effect) => ({ from: effect.atMs * MS, until: effect.untilMs * MS, effect }));
     expect(new BoundClock(impairments, widening).windowFrom(fromMs * MS, boundMs).deadline).toBe(nowMs * MS);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
 it.each<[FaultEffect[], boolean]>([

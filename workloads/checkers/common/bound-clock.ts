@@ -98,7 +98,7 @@ export class BoundClock {
   /** Returns the stall that can explain why no window from `from` on was met by `until` (ns), if there is one. */
   explainMiss(stalls: Stalls, from: number, until: number, boundMs: number): string | undefined {
     let stall: string | undefined;
-    for (let window = this.windowFrom(from, boundMs); window.deadline <= until; ) {
+    for (let window = this.windowFrom(from, boundMs); window.deadline <= until;) {
       const { start, deadline } = window;
       const [end = Infinity, next = Infinity] = this.#restarts.find(([restartFrom]) => restartFrom >= deadline) ?? [];
       stall = stalls.explainDelay(start, Math.min(until, end), (deadline - start) / NS_PER_MS);

@@ -4,7 +4,7 @@ import { type Intervals, mergeIntervals, overlaps } from '../../../harness/facts
 import type { ExemptionCause, ExemptionRecord } from '../../../harness/model/results/exemption.ts';
 import { names, seconds } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { entryOf, groupBy } from '../../../impl/primitives/entries.ts';
+import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
 
 export interface AppliedExemption extends Exemption {
@@ -58,7 +58,7 @@ export class Exemptions {
 
   /** Returns them for a result, with adjoining intervals of the same kind merged. */
   records(): ExemptionRecord[] {
-    const alike = groupBy(this.list, ({ cause, why, members, writes }) =>
+    const alike = Map.groupBy(this.list, ({ cause, why, members, writes }) =>
       JSON.stringify([cause, why, members, writes?.key]),
     );
     return [...alike.values()].flatMap((list) => {
@@ -76,7 +76,7 @@ export class Exemptions {
 
   /** Cites the reasons, each with its members and intervals. Undefined if nothing is exempt. */
   describe(): string | undefined {
-    const byReason = groupBy(this.list, (one) => one.why);
+    const byReason = Map.groupBy(this.list, (one) => one.why);
     const cited = [...byReason].map(([why, list]) =>
       list.some(isWholeRun) ? why : `${why}; exempt: ${firstFew(describeScopes(list), ' and ')}`,
     );

@@ -8,7 +8,6 @@ import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { truncate } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { RecoveryGroup } from '../common/recovery-intervals.ts';
@@ -35,7 +34,7 @@ export function keptValues(
       .filter(
         ({ key, source }) => source.time < until && runs(source.member) && (!channel.hasKeyPerMember || runs(key)),
       );
-    return [...groupBy(within, ({ key }) => key).values()].flatMap((ofKey) =>
+    return [...Map.groupBy(within, ({ key }) => key).values()].flatMap((ofKey) =>
       equalReads(ofKey).flatMap(([first, last]) => {
         if (first === last) return [];
         const endedAt = byKey.get(first.key)?.writtenUntil(first.value, last.source.time) ?? -Infinity;
@@ -61,7 +60,7 @@ const countUntil = (reads: readonly KeyRead[], time: number): number =>
 /** Returns the first and the last read of each series in which one member returned one value. */
 function equalReads(reads: readonly KeyRead[]): [first: KeyRead, last: KeyRead][] {
   const series: [KeyRead, KeyRead][] = [];
-  for (const read of [...groupBy(reads, ({ source }) => source.member).values()].flat()) {
+  for (const read of [...Map.groupBy(reads, ({ source }) => source.member).values()].flat()) {
     const current = series.at(-1);
     if (current?.[0].source.member === read.source.member && idOf(current[0]) === idOf(read)) current[1] = read;
     else series.push([read, read]);

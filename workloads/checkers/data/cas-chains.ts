@@ -3,7 +3,6 @@
  * value one after the other form a chain. In any valid order, a chain's updates and reads are contiguous, and follow
  * the order of the chain.
  */
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { KeyOperation } from './key-operation.ts';
 
@@ -21,11 +20,11 @@ export function findNonAtomicCas<Operation extends KeyOperation>(
   reads: readonly Operation[],
 ): readonly Operation[] | undefined {
   const successors = new Map<Data, Operation>();
-  const readsByValue = groupBy(reads, (read) => read.value);
+  const readsByValue = Map.groupBy(reads, (read) => read.value);
   for (const write of writes.values()) {
     // An indeterminate compare-and-set took effect if its value was read, or replaced by one that took effect.
     if (write.end === Infinity && !readsByValue.has(write.value)) continue;
-    for (let cas = write; cas.replaces !== undefined && successors.get(cas.replaces) !== cas; ) {
+    for (let cas = write; cas.replaces !== undefined && successors.get(cas.replaces) !== cas;) {
       const [replaced, rival] = [writes.get(cas.replaces), successors.get(cas.replaces)];
       if (replaced === undefined) return [cas];
       if (rival !== undefined) return [rival, cas];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { alertmanager } from '../../../harness/app/subjects/builtin-systems.testkit.ts';
 import type { TestChannel } from '../../../harness/facts/history.testkit.ts';
@@ -172,11 +172,11 @@ describe('unversioned keys', () => {
   });
 });
 
-it('an unversioned key has a lost write if and only if its final value predates the last acknowledged write', () => {
+it('an unversioned key has a lost write if and only if its final value predates the last acknowledged write', async () => {
   const ms = fc.integer({ min: 0, max: 60 });
   const outcome = fc.constantFrom<Outcome>('ok', 'ok', 'ok', 'fail', 'info');
   const change = fc.tuple(fc.boolean(), ms, ms, outcome);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { minLength: 1, maxLength: 8 }), fc.nat(8), (generated, pick) => {
       const steps = generated
         .map(([isWrite, from, length, ended]) => ({ isWrite, from, until: from + length, ended }))

@@ -23,7 +23,6 @@ import {
   plural,
   truncate,
 } from '../../../harness/util/format.ts';
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import type { Data, Words } from '../../../impl/protocol.ts';
 import type { Findings } from '../common/claims.ts';
 import {
@@ -172,7 +171,7 @@ class FinalValuesChecker {
    */
   #finalKeys({ facts, timeline }: CheckContext, exemptions: Exemptions): FinalKey[] {
     const exempt = new DataExemptions(exemptions);
-    const read = groupBy(this.#finalValues, ({ key }) => key);
+    const read = Map.groupBy(this.#finalValues, ({ key }) => key);
     const running = upAtEnd(timeline);
     const ofClients = [...updatesByKey(this.#notFailed())].flatMap(([key, updates]): FinalKey | [] => {
       const [all, last] = [preferCorrect(read.get(key) ?? [], this.#byzantine), updates.lastRequired(exempt)];

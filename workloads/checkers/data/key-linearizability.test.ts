@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { findOrderViolation, findOtherForms, formOfViolation } from './key-linearizability.ts';
 import type { KeyOperation } from './key-operation.ts';
@@ -114,9 +114,9 @@ describe('linearizability of a single key', () => {
       return operations.sort((a, b) => a.start - b.start);
     });
 
-  it('agrees with brute force, and returns a minimal witness', () => {
+  it('agrees with brute force, and returns a minimal witness', async () => {
     let violations = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(histories, (operations) => {
         const found = findOrderViolation(operations);
         expect(found === undefined).toBe(isLinearizable(operations));
@@ -149,9 +149,9 @@ describe('linearizability of a single key', () => {
     expect(violations).toBeGreaterThan(100);
   });
 
-  it('never flags a linearizable history with compare-and-sets', () => {
+  it('never flags a linearizable history with compare-and-sets', async () => {
     let violations = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(histories, fc.array(fc.nat(3), { minLength: 7, maxLength: 7 }), (operations, chosen) => {
         const written = operations.filter(({ f }) => f === 'write').map(({ value }) => value);
         const steps = operations.map((operation, index): Step => {

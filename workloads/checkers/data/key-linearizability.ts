@@ -239,7 +239,7 @@ function findTooFewDeletions<Operation extends KeyOperation>(
   let needed: readonly Operation[] = sortedByStart([...written, ...emptyReads]);
   if (haveEnoughDeletions(needed, deletions)) return undefined;
   for (let size = needed.length; size > 0; size >>= 1) {
-    for (let at = 0; at < needed.length; ) {
+    for (let at = 0; at < needed.length;) {
       const fewer = needed.filter((_, index) => index < at || index >= at + size);
       if (haveEnoughDeletions(fewer, deletions)) at += size;
       else needed = fewer;

@@ -1,6 +1,5 @@
 /** The updates of one unversioned key, ordered by real time. */
 import type { CompletionLine, InvokeLine } from '../../../harness/model/history.ts';
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { DataExemptions } from './data-exemptions.ts';
@@ -75,4 +74,4 @@ export class KeyUpdates {
 }
 
 export const updatesByKey = (updates: readonly KeyUpdate[]): ReadonlyMap<string, KeyUpdates> =>
-  new Map([...groupBy(updates, ({ key }) => key)].map(([key, ofKey]) => [key, new KeyUpdates(ofKey)]));
+  new Map([...Map.groupBy(updates, ({ key }) => key)].map(([key, ofKey]) => [key, new KeyUpdates(ofKey)]));

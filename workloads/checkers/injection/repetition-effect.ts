@@ -5,7 +5,6 @@ import { linksOf } from '../../../harness/model/fault.ts';
 import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
 import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { stepsByFault } from '../../../harness/model/plans/steps.ts';
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import { kindOf, type PlannedFault } from '../../../nemesis/registry.ts';
 
 /** Returns the repetitions that affected nothing, where more than half of their series did. */
@@ -24,7 +23,7 @@ export function idleRepetitions({ plan, facts }: CheckContext): PlannedFault[] {
   };
   // step-effect.ts and role-effect.ts have the rules for the others.
   const counted = plan.faults.filter((fault) => !isOperatorFault(fault) && fault.found?.members.length !== 0);
-  return [...groupBy(counted, seriesOf).values()].flatMap((series) => {
+  return [...Map.groupBy(counted, seriesOf).values()].flatMap((series) => {
     const idle = series.filter(({ id }) => (facts.effects?.[id]?.[1] ?? 0) === 0);
     return 2 * idle.length < series.length ? idle : [];
   });

@@ -1,7 +1,6 @@
 /** A repeated fault on a role may begin while no member has it, as in the election that the last repetition caused. */
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
-import { groupBy } from '../../../impl/primitives/entries.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 
 const foundNobody = ({ found }: PlannedFault): boolean => found?.members.length === 0;
@@ -15,7 +14,7 @@ export function skippedRepetitions({ plan, facts, timeline }: CheckContext): Pla
   const periods = [...facts.roleChanges.values()].flatMap((changes) => changes.periods(timeline));
   const wasHeldLater = ({ found, untilMs }: PlannedFault): boolean =>
     periods.some((period) => period.role === found?.role && period.untilMs > untilMs);
-  const repetitions = groupBy(
+  const repetitions = Map.groupBy(
     plan.faults,
     (fault) => `${fault.type} ${isOperatorFault(fault) ? fault.step : ''} ${fault.found?.role}`,
   );

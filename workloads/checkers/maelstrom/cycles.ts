@@ -24,7 +24,7 @@ export function cyclesIn<Node>(edges: ReadonlyMap<Node, ReadonlySet<Node>>): Nod
  */
 function prune<Node>(edges: ReadonlyMap<Node, ReadonlySet<Node>>, removed: Set<Node>): void {
   const reversed = [...edges].reverse();
-  for (let before = -1; before !== removed.size; ) {
+  for (let before = -1; before !== removed.size;) {
     before = removed.size;
     for (const [node, next] of reversed) {
       if (!removed.has(node) && [...next].every((other) => removed.has(other) || !edges.has(other))) removed.add(node);
@@ -43,7 +43,7 @@ function shortestCycleFrom<Node>(
     for (const next of edges.get(node) ?? []) {
       if (next === start) {
         const cycle = [node];
-        for (let at = node; at !== start; ) {
+        for (let at = node; at !== start;) {
           at = cameFrom.get(at) as Node;
           cycle.unshift(at);
         }

@@ -25,7 +25,7 @@ export function applyPatches(
   patches: Patches,
 ): readonly string[] {
   const seen = new Set<string>();
-  for (let mayHaveMore = true; mayHaveMore; ) {
+  for (let mayHaveMore = true; mayHaveMore;) {
     mayHaveMore = false;
     const packages = seen.size === 0 ? original : list();
     const listed = new Set(packages.map(({ ImportPath }) => ImportPath));

@@ -84,7 +84,7 @@ export function compileService(source: GoSource, directory: string, output: stri
   const first = attempt(source, [], directory, output);
   if (!('error' in first)) return first;
   const pinned: ModuleVersion[] = [];
-  for (let { downgrades } = first; downgrades.length > 0; ) {
+  for (let { downgrades } = first; downgrades.length > 0;) {
     pinned.push(...downgrades);
     const next = attempt(source, pinned, directory, output);
     if (!('error' in next)) return next;

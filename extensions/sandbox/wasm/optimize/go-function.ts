@@ -60,7 +60,7 @@ export function parseGoFunction(body: Uint8Array): GoFunction | undefined {
   const { hasLoop, count, blockOf } = dispatcher;
   const end = body.length - (unwinds ? UNWIND_EXIT : PLAIN_EXIT).length - Number(hasLoop);
   const blocks: BasicBlock[] = [];
-  for (let start = dispatcher.end, selector = 0; blocks.length < count; ) {
+  for (let start = dispatcher.end, selector = 0; blocks.length < count;) {
     const index = blocks.length;
     while ((blockOf[selector] as number) < index) selector++;
     if (blockOf[selector] !== index) return undefined;

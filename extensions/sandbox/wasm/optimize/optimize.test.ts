@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { assemble, I32, I64, name, sized } from '../assemble.testkit.ts';
 import { encodeConstant, encodeLeb128, SECTION, withContents } from '../binary.ts';
@@ -115,11 +115,11 @@ const blocksOf = (maxLength: number, callees: readonly number[]): fc.Arbitrary<B
     return fc.array(block, { minLength: length, maxLength: length });
   });
 
-it('preserves what a function does, from its start and from after each call', () => {
+it('preserves what a function does, from its start and from after each call', async () => {
   // Above 127 blocks, labels take two bytes.
   const callers = fc.oneof(blocksOf(12, [2, 3, 4]), blocksOf(150, [2, 3, 4]));
   const decisions = fc.array(fc.boolean(), { minLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(callers, blocksOf(3, []), blocksOf(6, [2, 4]), decisions, (caller, leaf, middle, decided) => {
       const bodies = [bodyOf(caller), bodyOf(leaf, 1), bodyOf(middle, 2), YIELD];
       const [before, after] = [moduleOf(bodies), optimized(bodies)];

@@ -8,7 +8,6 @@ import {
   wrapped,
 } from '../../../../harness/app/text/terminal-text.ts';
 import { formatDuration, formatInOneUnit, formatNumber, names, plural } from '../../../../harness/util/format.ts';
-import { groupBy } from '../../../../impl/primitives/entries.ts';
 import { joinSections, table } from '../../../../reports/terminal/layout.ts';
 import type { NewFailure } from '../../differential/failure-rates.ts';
 import type { Finding } from '../../differential/pair.ts';
@@ -131,7 +130,7 @@ function unconfirmedSection(failure: NewFailure, report: DifferentialReport): st
 
 /** Returns one section for the regressions that the same pair shows. */
 function regressionSections(report: DifferentialReport): string[][] {
-  const byPair = groupBy(report.regressions, (each) => each.example.plans.new.seed);
+  const byPair = Map.groupBy(report.regressions, (each) => each.example.plans.new.seed);
   return [...byPair.values()].map((findings) => {
     const { example } = findings[0] as Finding;
     const commands = findings.flatMap((each) => {

@@ -47,7 +47,7 @@ const list = async <Item>(call: Call, member: Member, what: string): Promise<Ite
   );
 
 async function eventually(what: string, holds: () => Promise<boolean>): Promise<void> {
-  for (const deadline = Date.now() + LIFETIME_MS; !(await holds()); ) {
+  for (const deadline = Date.now() + LIFETIME_MS; !(await holds());) {
     if (Date.now() > deadline) throw new Error(`${what}: not within ${LIFETIME_MS} ms`);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }

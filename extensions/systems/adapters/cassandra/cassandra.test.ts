@@ -83,7 +83,7 @@ it('distinguishes rejected writes from indeterminate ones', async () => {
   ];
   let requestCount = 0;
   const server = createServer((socket) => {
-    socket.on('data', (bytes) => {
+    socket.on('data', (bytes: Buffer) => {
       const [opcode, body] = responses[requestCount++] ?? [8, VOID];
       const reply = frame(bytes.readInt16BE(2), opcode, body);
       // A response may arrive in several chunks.
@@ -148,7 +148,7 @@ it("forms the cluster although a member's first request fails", async () => {
     else response.end(reply);
   }).listen(8778, '127.0.0.7');
   const cqlServer = createServer((socket) => {
-    socket.on('data', (bytes) => socket.write(frame(bytes.readInt16BE(2), 8, VOID)));
+    socket.on('data', (bytes: Buffer) => socket.write(frame(bytes.readInt16BE(2), 8, VOID)));
   }).listen(9042, '127.0.0.7');
   await Promise.all([once(jolokiaServer, 'listening'), once(cqlServer, 'listening')]);
   const member = { name: 'n1', place: 0, address: '127.0.0.7', others: [], settings, isBack: false };
@@ -214,7 +214,7 @@ it('does not count the refused start of a member that lost its files as a crash'
 it('sends the user name and password if the member asks for them', async () => {
   const tokens: string[] = [];
   const server = createServer((socket) => {
-    socket.on('data', (bytes) => {
+    socket.on('data', (bytes: Buffer) => {
       const [stream, opcode] = [bytes.readInt16BE(2), bytes.readUInt8(4)];
       if (opcode === 15) tokens.push(bytes.toString('utf8', 13));
       if (opcode === 1) socket.write(frame(stream, 3, error('', 'org.apache.cassandra.auth.PasswordAuthenticator')));

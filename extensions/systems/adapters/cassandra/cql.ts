@@ -116,7 +116,7 @@ export class CqlConnection {
     if (this.#opened !== undefined) return this.#opened;
     const socket = connect(this.#port, this.#address);
     this.#socket = socket;
-    socket.on('data', (bytes) => this.#receive(bytes));
+    socket.on('data', (bytes: Buffer) => this.#receive(bytes));
     const end = (error: Error): void => {
       if (this.#socket === socket) this.#fail(error);
     };

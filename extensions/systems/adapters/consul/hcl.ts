@@ -78,7 +78,7 @@ class Parser {
   /** Parses the rest of a string. Interpolations stay as they are, and may contain quotes. */
   #string(): string {
     let value = '';
-    for (let depth = 0; depth > 0 || !this.#match(/"/y); ) {
+    for (let depth = 0; depth > 0 || !this.#match(/"/y);) {
       const [escaped, letter, octal, hex = ''] = (depth === 0 && this.#match(ESCAPE)) || [];
       if (letter !== undefined) value += CONTROLS[letter] ?? letter;
       else if (escaped !== undefined) value += String.fromCodePoint(Number(octal ? `0o${octal}` : `0x${hex.slice(1)}`));

@@ -39,7 +39,7 @@ export function buildLines(command: string, dir: string, { trees, names }: Sourc
     ...new Set([...names, 'go.work']),
     ...['config', 'config.toml'].map((name) => join(homedir(), '.cargo', name)),
   ];
-  for (let lines = own; ; ) {
+  for (let lines = own; ;) {
     const text = lines.map((line) => line.text).join('\n');
     const words = new Set(text.match(/[\w.-]+/g));
     const scripts = new Set(text.match(SCRIPT)?.map((word) => basename(word)));

@@ -47,7 +47,7 @@ function withoutStamps(part: LocatedPart, { commits = [], lockFiles }: Ignored):
 /** Returns the name, CRC and size of each entry in the central directory (PKWARE's APPNOTE.TXT, 4.3.12 and 4.3.16). */
 function entriesOf(zip: Buffer): string {
   const entries: string[] = [];
-  for (let at = zip.readUInt32LE(zip.lastIndexOf('PK\x05\x06') + 16); zip.readUInt32LE(at) === 0x02014b50; ) {
+  for (let at = zip.readUInt32LE(zip.lastIndexOf('PK\x05\x06') + 16); zip.readUInt32LE(at) === 0x02014b50;) {
     const end = at + 46 + zip.readUInt16LE(at + 28);
     const name = zip.toString('utf8', at + 46, end);
     // Maven writes the date into this file.

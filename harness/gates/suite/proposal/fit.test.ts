@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { RunVerdict } from '../../../model/verdict.ts';
 import { timesOf } from './costs.ts';
@@ -62,9 +62,9 @@ test('the estimate counts the runs of both builds, and one finding', () => {
   expect(fitToLimit([cost]).requiredMs).toBe((2 + 8) * 10_000);
 });
 
-test('a pass always fits, and repetitions are added only within three quarters of the limit', () => {
+test('a pass always fits, and repetitions are added only within three quarters of the limit', async () => {
   const [seconds, atOnce, minutes] = [fc.integer({ min: 1, max: 200 }), fc.integer({ min: 1, max: 20 }), fc.nat(60)];
-  fc.assert(
+  await fc.assert(
     fc.property(seconds, atOnce, minutes, (seconds, atOnce, minutes) => {
       const [costs, wantedMs] = [costsOf(seconds, atOnce), (1 + minutes) * MINUTE];
       const { limitMs, requiredMs, longestRunMs, repetitions } = fitToLimit(costs, wantedMs);

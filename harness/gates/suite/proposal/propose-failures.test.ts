@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Plan } from '../../../model/plan.ts';
 import type { PropertyName } from '../../../model/properties/catalogue.ts';
@@ -30,9 +30,9 @@ function run(ms: number, ...violations: PropertyResult[]): RunVerdict {
   } as unknown as RunVerdict;
 }
 
-test('no proposed threshold is met if most runs miss it', () => {
+test('no proposed threshold is met if most runs miss it', async () => {
   const times = fc.array(fc.integer({ min: 1, max: 60_000 }), { minLength: 3, maxLength: 10 });
-  fc.assert(
+  await fc.assert(
     fc.property(times, (measured) => {
       const { slos } = propose(
         measured.map((ms) => run(ms)),

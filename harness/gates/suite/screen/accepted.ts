@@ -1,5 +1,4 @@
 /** What a gate has found, and lets pass. */
-import { groupBy } from '../../../../impl/primitives/entries.ts';
 import { frequenciesText, ownExpectations } from '../../../../reports/summary/recurrence.ts';
 import { uncheckedName } from '../../../model/properties/catalogue.ts';
 import { describeExpectation } from '../../../model/results/expectation.ts';
@@ -15,7 +14,7 @@ const alsoIn = (scenarios: readonly string[]): string =>
 
 function failureItems(findings: readonly SuiteFinding[], status: JudgedFailure['status'], label: string): Item[] {
   const all = findings.filter(({ own }) => own.failure?.status === status);
-  return [...groupBy(all, ({ own }) => own.failure?.text).values()].map((group) => {
+  return [...Map.groupBy(all, ({ own }) => own.failure?.text).values()].map((group) => {
     const [{ scenario, own, runReport }] = group as [SuiteFinding];
     const [failure, others] = [own.failure as JudgedFailure, scenariosOf(group).slice(1)];
     return {
@@ -48,7 +47,7 @@ function expectedItems(rows: readonly ScenarioRow[]): Item[] {
   );
   const titleOf = ({ property }: (typeof all)[number]): string =>
     describeViolation(uncheckedName(property.split('/').at(-1) ?? property));
-  return [...groupBy(all, titleOf)].map(([title, group]) => {
+  return [...Map.groupBy(all, titleOf)].map(([title, group]) => {
     const [{ name, occurred, checked, reason }] = group as [(typeof all)[number]];
     const others = [...new Set(group.map((each) => each.name))].slice(1);
     const text = `expected failure in ${name}: ${title} in ${occurred} of ${plural(checked, 'run')}${alsoIn(others)}`;
@@ -58,7 +57,7 @@ function expectedItems(rows: readonly ScenarioRow[]): Item[] {
 
 /** One line for each kind of note, with the first in full. */
 function firstOf(label: string, all: readonly { readonly name: string; readonly text: string }[]): Item[] {
-  const [first, ...others] = groupBy(all, ({ text }) => text);
+  const [first, ...others] = Map.groupBy(all, ({ text }) => text);
   if (first === undefined) return [];
   const where = names([...new Set(first[1].map(({ name }) => name))], MAX_NAMED);
   const more = others.length === 0 ? '' : `; and ${others.length} more`;

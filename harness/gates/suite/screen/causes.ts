@@ -1,5 +1,4 @@
 /** What keeps a gate from passing, with one item for each cause. */
-import { groupBy } from '../../../../impl/primitives/entries.ts';
 import { frequenciesText } from '../../../../reports/summary/recurrence.ts';
 import { specOfName } from '../../../facts/metrics/format-metric.ts';
 import { splitStatistic } from '../../../model/results/measurements.ts';
@@ -31,7 +30,7 @@ export function byCause(findings: readonly SuiteFinding[]): SuiteFinding[][] {
       causes[Math.max(...both)] = Math.min(...both);
       firstWith.set(topic, index);
     }
-  return [...groupBy([...findings.entries()], ([index]) => causeOf(index)).values()].map((group) =>
+  return [...Map.groupBy([...findings.entries()], ([index]) => causeOf(index)).values()].map((group) =>
     group.map(([, finding]) => finding),
   );
 }
@@ -52,11 +51,11 @@ const titleOf = ({ own: { metric, brief, text } }: SuiteFinding): string =>
 
 /** Returns `also in host-failure; recovery at a check, rejoin in crash`. */
 function alsoText(lead: SuiteFinding, group: readonly SuiteFinding[]): string[] {
-  const [[, same = []] = [], ...others] = groupBy(
+  const [[, same = []] = [], ...others] = Map.groupBy(
     [lead, ...group.toSorted((a, b) => isEvent(b) - isEvent(a))],
     titleOf,
   );
-  const byPlace = groupBy(others, ([, all]) => names(scenariosOf(all), MAX_NAMED));
+  const byPlace = Map.groupBy(others, ([, all]) => names(scenariosOf(all), MAX_NAMED));
   const elsewhere = scenariosOf(same).slice(1);
   const parts = [
     ...(elsewhere.length === 0 ? [] : [`in ${names(elsewhere, MAX_NAMED)}`]),
@@ -102,7 +101,7 @@ function failureItem(group: readonly SuiteFinding[]): Item {
 
 /** The reason that most scenarios share leads, such as the end of the time limit. The others are what it left open. */
 function doubtItem(group: readonly SuiteFinding[]): Item {
-  const [shared] = [...groupBy(group, ({ own }) => own.text).values()].sort((a, b) => b.length - a.length) as [
+  const [shared] = [...Map.groupBy(group, ({ own }) => own.text).values()].sort((a, b) => b.length - a.length) as [
     [SuiteFinding, ...SuiteFinding[]],
   ];
   const [{ scenario, own, report, runReport }] = shared;

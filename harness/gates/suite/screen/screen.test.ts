@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { showSuite } from '../../../cli/common/show-suite.ts';
 import { fromMarkdown, fromMarkup } from '../../../test/e2e/surfaces.testkit.ts';
@@ -114,7 +114,7 @@ const countIn = (line: string, noun: string): number => Number(new RegExp(`(\\d+
 test('exit code, terminal, page, Markdown, JUnit and JSON agree, and the screen fits', async () => {
   const kind = fc.oneof(fc.constant<Kind>('none'), fc.constantFrom(...(Object.keys(CHANGES) as Kind[])));
   const exitCodes = new Set<number>();
-  const property = fc.asyncProperty(fc.array(kind, { minLength: 5, maxLength: 5 }), async (kinds) => {
+  const property = fc.property(fc.array(kind, { minLength: 5, maxLength: 5 }), async (kinds) => {
     const suite = await gateWith(kinds);
     const { exitCode } = suite;
     exitCodes.add(exitCode);

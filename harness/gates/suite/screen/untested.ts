@@ -1,5 +1,4 @@
 /** What a gate did not test, or not well enough to say anything. */
-import { groupBy } from '../../../../impl/primitives/entries.ts';
 import { RUNS } from '../../../slo/decision/levels.ts';
 import { names } from '../../../util/format.ts';
 import { type ScenarioRow, type SuiteFinding, sameBuildPhrase } from '../output/suite-summary.ts';
@@ -12,7 +11,7 @@ const line = (text: string, all: readonly string[], max = MAX_NAMED): string[] =
 /** Names the scenarios that share a text. */
 const byText = (rows: readonly ScenarioRow[], textsOf: (row: ScenarioRow) => readonly (string | undefined)[]) =>
   [
-    ...groupBy(
+    ...Map.groupBy(
       rows.flatMap((row) => textsOf(row).flatMap((text) => (text ? { name: row.name, text } : []))),
       ({ text }) => text,
     ),
@@ -21,7 +20,7 @@ const byText = (rows: readonly ScenarioRow[], textsOf: (row: ScenarioRow) => rea
 function upgradeGaps({ upgrade }: ScenarioRow): string[] {
   const { phases = [], gaps = [] } = upgrade ?? {};
   const open = phases.filter(({ status }) => status === 'skipped' || status === 'not tested');
-  const ofPhases = [...groupBy(open, ({ reason }) => reason)].map(
+  const ofPhases = [...Map.groupBy(open, ({ reason }) => reason)].map(
     ([reason, all]) => `${names(all.map(({ phase }) => phase))}, since ${reason}`,
   );
   const more = gaps.length > 1 ? `; and ${gaps.length - 1} more` : '';
@@ -36,7 +35,7 @@ export function untestedLines(
 ): string[] {
   const series = rows.flatMap(({ name, series }) => (series ? { name, ...series } : []));
   const unchecked = series.flatMap(({ model }) => (model.properties ? [model.properties.unchecked] : []));
-  const slos = groupBy(
+  const slos = Map.groupBy(
     series.flatMap(({ model }) => model.slos),
     ({ id }) => id,
   );

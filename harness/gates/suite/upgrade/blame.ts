@@ -2,7 +2,6 @@
  * Counts the upgrades and the controls that have each failure of a path, for the rule on recurrence. The controls run
  * the same plans from the old build to itself.
  */
-import { groupBy } from '../../../../impl/primitives/entries.ts';
 import { PRIORITIES, type Priority, RUNS } from '../../../slo/decision/levels.ts';
 import { judgeRecurrence, type Recurrence } from '../../../slo/decision/recurrence.ts';
 import { type Failure, isAboutMetric, isFatal, type PathRun, type PathRuns } from './failure.ts';
@@ -35,7 +34,7 @@ export function judge(given: PathRuns, failsOnFlaky: boolean): Judged[] {
   );
   // One break may end one run with a crash, and the next a step later with split views.
   const fatal = all.filter(({ failure, isOld, controls }) => isFatal(failure) && !isOld && controls.length > 0);
-  const groups = groupBy(all, ({ failure, isOld, isExcess }) => {
+  const groups = Map.groupBy(all, ({ failure, isOld, isExcess }) => {
     const phase = failure.source === 'property' ? !failure.phase : failure.phase;
     return [failure.form, phase, isExcess || (isOld && placeOf(failure))].join();
   });

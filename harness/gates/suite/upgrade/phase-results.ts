@@ -1,5 +1,4 @@
 /** Gives each phase of a path its result, with the evidence. */
-import { groupBy } from '../../../../impl/primitives/entries.ts';
 import { PHASES, type Phase } from '../../../model/plans/upgrade-phases.ts';
 import { kindKey, LOG_LEVELS, type LogMessage } from '../../../model/recorded/run-logs.ts';
 import { FILES } from '../../../run/store/store.ts';
@@ -172,7 +171,9 @@ function newMessages(failed: readonly number[], { upgrade, control }: PathRuns):
   const known = new Set(control.flatMap(({ logs }) => logs?.messages.map(kindKey) ?? []));
   const all = failed.flatMap((run) => upgrade[run]?.logs?.messages ?? []).filter((one) => !known.has(kindKey(one)));
   const bySeverity = all.sort((a, b) => LOG_LEVELS.indexOf(a.level) - LOG_LEVELS.indexOf(b.level));
-  return [...groupBy(bySeverity, kindKey).values()].sort((a, b) => b.length - a.length).flatMap(([one]) => one ?? []);
+  return [...Map.groupBy(bySeverity, kindKey).values()]
+    .sort((a, b) => b.length - a.length)
+    .flatMap(([one]) => one ?? []);
 }
 
 function notesOf(judged: readonly Judged[], upgrades: number): string[] {
