@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage, request, type ServerResponse } from
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Duplex } from 'node:stream';
-import { text } from 'node:stream/consumers';
+import { buffer, text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { messageOf, statusOf } from '../../../../clusters/docker/engine/engine.ts';
 
@@ -143,6 +143,7 @@ async function forward(
 }
 
 async function takeOver(from: IncomingMessage, client: Duplex, head: Buffer, handler: Handler): Promise<void> {
+  client.on('error', () => undefined);
   const decision = await decide(from, handler);
   const reply = ({ status, json }: Reply): void => {
     const body = handler.shown(JSON.stringify(json ?? {}));
@@ -153,12 +154,17 @@ async function takeOver(from: IncomingMessage, client: Duplex, head: Buffer, han
   const { url, upgrade } = decision;
   if (upgrade === undefined) return reply({ status: 400, json: { message: 'this request cannot be upgraded' } });
   try {
+    // Node.js parses the request's body, and `client` has only what follows it.
+    const body = await buffer(from);
+    if (client.destroyed) return;
+    const framing = body.length > 0 && { 'transfer-encoding': [], 'content-length': [body.length] };
     const engine = handler.dial();
     // If the engine does not upgrade, it must not read a further request, which nothing has checked.
-    const headers = Object.entries({ ...from.headersDistinct, connection: ['Upgrade, close'] }).flatMap(
+    const headers = Object.entries({ ...from.headersDistinct, ...framing, connection: ['Upgrade, close'] }).flatMap(
       ([name, values = []]) => values.map((value) => `${name}: ${value}\r\n`),
     );
     engine.write(`${from.method} ${url} HTTP/1.1\r\n${headers.join('')}\r\n`);
+    engine.write(body);
     client.unshift(head);
     client.on('close', () => engine.destroy());
     engine.on('error', () => client.destroy()).on('close', () => client.end());
