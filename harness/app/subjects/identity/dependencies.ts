@@ -111,8 +111,8 @@ function dataFilesOf(module: string): string[] {
 
 /** Leaves out the libraries of the operating system. */
 async function sharedLibrariesOf(program: string): Promise<string[]> {
-  const { librariesOf } = await import('../../../clusters/docker/image/image-files.ts');
-  return (await librariesOf([], [program])).filter((path) => !/^(\/usr)?\/lib/.test(path));
+  const { isSystemLibrary, librariesOf } = await import('../../../clusters/docker/image/image-files.ts');
+  return (await librariesOf([], [program])).filter((path) => !isSystemLibrary(path));
 }
 
 /** Returns the code that a script of any language seems to load: `import gossip`, `. ./common.sh`, `exec serf`. */

@@ -12,7 +12,7 @@ import { ROOT } from '../../common/context.testkit.ts';
 import { NODE_PATH } from '../../common/image-layout.ts';
 import { putFiles } from '../system-container.ts';
 import { awaitProgress, ensureImported } from './image.ts';
-import { collectImageFiles, librariesOf, packImage } from './image-files.ts';
+import { collectImageFiles, librariesOf, packImage, withLoaderCache } from './image-files.ts';
 import { type TarEntry, tarOf } from './tar.ts';
 
 async function unpack(entries: readonly TarEntry[]): Promise<{ folder: string; names: string[] }> {
@@ -139,4 +139,10 @@ it('lists each path once if a program is below /tmp, /run or /state', () => {
   const { entries } = packImage(new Map(files));
   expect(new Set(entries.map(({ path }) => path)).size).toBe(entries.length);
   expect(entries.find(({ path }) => path === 'tmp')).toMatchObject({ mode: 0o1777 });
+});
+
+it.runIf(process.platform === 'linux')("an image has the loader's cache only if a library may need it", () => {
+  const system = ['/lib64/ld-linux-x86-64.so.2', '/usr/lib/libm.so.6'];
+  expect(withLoaderCache(system)).toEqual(system);
+  expect(withLoaderCache([...system, '/usr/local/lib/libzmq.so.5'])).toContain('/etc/ld.so.cache');
 });

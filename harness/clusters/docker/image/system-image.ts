@@ -14,7 +14,7 @@ import { type EnvironmentVariables, findProgram } from '../../requirements.ts';
 import { throwStartFailure } from '../engine/engine.ts';
 import { labelsOf } from '../engine/labels.ts';
 import { ensureImported, inspectImage } from './image.ts';
-import { librariesOf, packImage } from './image-files.ts';
+import { librariesOf, packImage, withLoaderCache } from './image-files.ts';
 
 export interface SystemImageRequest {
   readonly system: SystemPackage;
@@ -64,7 +64,7 @@ export async function ensureSystemImage(
   const entries = new Map([[program, program]]);
   const dataFiles = system.dataFolders.flatMap(filesBelow);
   const plugins = dataFiles.filter((file) => /\.so(\.\d+)*$/.test(file));
-  const libraries = await librariesOf([program], plugins);
+  const libraries = withLoaderCache(await librariesOf([program], plugins));
   for (const file of [...localFilesOf(system, plan), ...dataFiles, ...libraries]) entries.set(file, realpathSync(file));
   const command = basename(system.program);
   const content = { repository: `hearsay-${system.name}`, entrypoint: [command], ...packImage(entries, links) };
