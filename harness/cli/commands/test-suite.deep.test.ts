@@ -1,4 +1,4 @@
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -55,7 +55,7 @@ test('SLOs that are due nowhere do not pass, unless scenarios were left out', as
 
 test('a gate takes enough runs to show a regression', async () => {
   const slower = [`set: { swim.probeIntervalMs: 600 }\n${BOTH}`, 'crash', '--against', 'probeIntervalMs=200'] as const;
-  const { code, out, stdout, stderr } = await runTest(...slower);
+  const { code, out, stdout } = await runTest(...slower);
   expect(stdout.replace(/ \\\n +/g, ' ')).toMatch(/ test crash --file \S+ --against \S+ --seed 1\n/);
   expect(readFileSync(join(out, 'report.html'), 'utf8')).toMatch(
     /Regressions in .*?probeIntervalMs 200 → 600.*?detection_ms.*id="scenario-crash"/s,
@@ -74,7 +74,7 @@ test('a gate takes enough runs to show a regression', async () => {
   expect(linkedRuns()).toEqual([]);
   // Only one of the file's scenarios ran.
   expect(JSON.parse(readFileSync(join(out, 'crash/comparison/summary.json'), 'utf8')).pairing.comparisons).toBe(2);
-  expect(stderr).toContain('crash: 10 runs of each build');
+  expect(readdirSync(join(out, 'crash/after')).filter((name) => name.startsWith('run-'))).toHaveLength(10);
   expect(code).toBe(3);
   expect((await runTest(...slower, '--allow-regression')).code).toBe(0);
 });

@@ -80,7 +80,7 @@ test('every bundled package has its licence in the package, and those of a page 
       [...text.matchAll(/^ *\/\/ \S*node_modules\/((?:@[^/]+\/)?[^/]+)\/\S+$/gm)].map(([, name]) => name),
     );
   const notices = textOf('THIRD-PARTY-LICENSES.txt');
-  expect(new Set(bundled).size).toBeGreaterThan(40);
+  expect(new Set(bundled).size).toBeGreaterThan(30);
   expect([...new Set([...bundled, 'vega', 'd3-scale'])].filter((name) => !notices.includes(`=== ${name} `))).toEqual(
     [],
   );

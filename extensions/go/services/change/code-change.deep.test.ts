@@ -49,10 +49,17 @@ function blocksOf(text: string) {
     return execFileSync('go', ['tool', 'cover', '-mode=set', '-var=x', join(path, 'list.go')], { encoding: 'utf8' });
   });
   const blocks = blocksIn(annotated.split('\nvar x = struct')[1] ?? '');
-  return { blocks, names: blocks.map(([line]) => /\/\/ (\w+)/.exec(text.split('\n')[line - 1] ?? '')?.[1]) };
+  const lines = text.split('\n');
+  const names = blocks.map(([line, column]) => {
+    const [previous = '', own = ''] = [lines[line - 2], lines[line - 1]];
+    // Since Go 1.27, a block starts at its first statement, and not at its brace.
+    const isOpened = own.slice(0, column - 1).trim() === '' && /[{:] \/\//.test(previous);
+    return /\/\/ (\w+)/.exec(isOpened ? previous : own)?.[1];
+  });
+  return { blocks, names };
 }
 
-/** Names each block by the comment on the line where it starts. */
+/** Names each block by the comment on the line that opens it. */
 function changeTo(text: string, { others = {}, isBuilt = true, from = SOURCE } = {}) {
   const file = { package: 'example.org/list', name: 'list.go', isBuilt };
   const [old, next] = [blocksOf(from), blocksOf(text)];
