@@ -1,7 +1,7 @@
 #!/bin/sh
 # install.sh [DIRECTORY] [VERSION]: downloads Cassandra from Maven Central (67 MB) and writes its start script, DIRECTORY/member.
 # install.sh --agent: downloads only Jolokia (0.7 MB), which is needed with an image that already has Cassandra.
-# Needs mvn and java 17: apt-get install maven
+# Needs mvn, and Java 17 in JAVA_HOME or on the PATH, since Cassandra 5.0 runs on no later version.
 set -e
 here=$(cd "$(dirname "$0")" && pwd)
 if [ "$1" = --agent ]; then
@@ -13,6 +13,7 @@ if [ "$1" = --agent ]; then
   exit
 fi
 folder=${1:-$HOME/.hearsay/cassandra}
+java=${JAVA_HOME:+$JAVA_HOME/bin/}java
 mkdir -p "$folder/agents"
 folder=$(cd "$folder" && pwd)
 mvn -q -B -f "$here/pom.xml" dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory="$folder/lib" \
@@ -26,7 +27,7 @@ version=$(basename "$folder"/lib/cassandra-all-*.jar .jar | sed 's/.*-//')
 cat > "$folder/member" <<END
 #!/bin/sh
 [ "\$1" != --version ] || exec echo 'Cassandra $version'
-exec java @'$folder/jvm.options' -XX:+UnlockDiagnosticVMOptions -XX:+AllowArchivingWithJavaAgent -XX:SharedArchiveFile='$folder/classes.jsa' \\
+exec '$java' @'$folder/jvm.options' -XX:+UnlockDiagnosticVMOptions -XX:+AllowArchivingWithJavaAgent -XX:SharedArchiveFile='$folder/classes.jsa' \\
   -Xlog:disable -Dlogback.configurationFile='file://$folder/logback.xml' -Dcassandra.config="file://\$PWD/cassandra.yaml" \\
   -Dcassandra.storagedir="\$PWD/data" -javaagent:'$folder/agents/jamm.jar' \\
   -javaagent:'$folder/agents/jolokia.jar=config=jolokia.properties' "\$@" -cp '$folder/lib/*' org.apache.cassandra.service.CassandraDaemon
@@ -63,7 +64,7 @@ kill $practice 2> /dev/null || true
 wait $practice || true
 if ! grep -q 'Startup complete' log; then
   why=$(grep -m 1 -E 'ERROR|^Error|^Unrecognized|^Exception' log | cut -c 1-300)
-  echo "Cassandra $version does not start with $(java -version 2>&1 | head -n 1): ${why:-no reason in its log}; Java 17 runs 4.0, 4.1 and 5.0" >&2
+  echo "Cassandra $version does not start with $("$java" -version 2>&1 | head -n 1): ${why:-no reason in its log}; set JAVA_HOME to Java 17, which runs 4.0, 4.1 and 5.0" >&2
   exit 1
 fi
 echo "ready: $folder/member"

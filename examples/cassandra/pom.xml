@@ -6,7 +6,7 @@
   <version>1</version>
   <properties>
     <cassandra.version>5.0.9</cassandra.version>
-    <jolokia.version>2.2.9</jolokia.version>
+    <jolokia.version>2.6.5</jolokia.version>
   </properties>
   <dependencies>
     <dependency>

@@ -192,7 +192,7 @@ class CassandraClient implements ObservingClient {
     const response = await fetch(`http://${this.#member.address}:${VIEW_PORT}/jolokia/`, {
       method: 'POST',
       signal: AbortSignal.any([this.#abort.signal, AbortSignal.timeout(timeoutMs)]),
-      headers: basicAuthHeaders(this.#member),
+      headers: { ...basicAuthHeaders(this.#member), 'content-type': 'application/json' },
       body: JSON.stringify(requests),
     });
     if (!response.ok) throw new Error(`cassandra answered ${response.status} at its Jolokia agent`);
