@@ -1,6 +1,6 @@
 module example.com/gossipsub
 
-go 1.26.8
+go 1.27
 
 require (
 	github.com/libp2p/go-libp2p v0.51.0

@@ -1,6 +1,6 @@
 #!/bin/sh
 # install.sh [DIRECTORY]: downloads Pekko from Maven Central (38 MB), compiles the member, and writes its start script, DIRECTORY/member.
-# Needs mvn, javac and jar: apt-get install maven default-jdk-headless
+# Needs mvn, and javac and jar of Java 25.
 set -e
 here=$(cd "$(dirname "$0")" && pwd)
 folder=${1:-$HOME/.hearsay/pekko}

@@ -27,7 +27,7 @@
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-management-cluster-http_2.13</artifactId>
-      <version>1.1.1</version>
+      <version>1.2.1</version>
     </dependency>
   </dependencies>
 </project>

@@ -1,6 +1,6 @@
 module hearsay.example/ckit
 
-go 1.26
+go 1.27
 
 require github.com/grafana/ckit v0.0.0-20260226120531-bbed30d6364e
 

@@ -1,6 +1,6 @@
 module hearsay.example/discv5
 
-go 1.26
+go 1.27
 
 require github.com/ethereum/go-ethereum v1.17.10
 

@@ -1,6 +1,6 @@
 module hearsay.example/kad-dht
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/libp2p/go-libp2p v0.52.0

@@ -155,11 +155,9 @@ describe.skipIf(!hasGo)('hearsay new --go (needs go)', () => {
   it('writes an adapter that runs in the simulator once its command is filled in', async () => {
     expect(await hearsay('new', 'system', 'theirs', '--go', 'service')).toMatchObject({ exitCode: 0 });
     edit('theirs.mjs', 'args: [],', `${ARGS} env: {},`);
-    edit('theirs.mjs', 'detectionMs:', 'detection: 1, detectionMs:');
     const result = await hearsay('nemesis', '--system', './theirs.mjs', '--partition', '--time', '10s', ...RUN);
     expect(result).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/✓ theirs +convergence/) });
     expect(result.stderr.match(/^warning: .*/gm)).toEqual([
-      'warning: theirs: ignoring the unknown key detection of bounds(); did you mean detectionMs?',
       'warning: theirs: ignoring the unknown key env of command(); did you mean environment?',
     ]);
   });

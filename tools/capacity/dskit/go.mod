@@ -1,6 +1,6 @@
 module dskit-store
 
-go 1.26.8
+go 1.27
 
 require (
 	github.com/go-kit/log v0.2.1

@@ -1,6 +1,6 @@
 module hearsay.example/greeter
 
-go 1.26.0
+go 1.27
 
 require hearsay.example/sim v0.0.0
 
