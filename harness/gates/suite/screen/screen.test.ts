@@ -108,6 +108,13 @@ test('a pass names its flaky failures and known defects, and the scenarios with 
   expect(untested.items.map(({ text }) => text)).toEqual([expect.stringMatching(/^small regressions.*: bridge/)]);
 });
 
+test('a gate without other gaps names the scenarios that it ran', async () => {
+  const { untested } = await screenWith([]);
+  expect(untested.items).toMatchObject([
+    { text: expect.stringMatching(/^anything beyond these scenarios: partition, /) },
+  ]);
+});
+
 const squeezed = (text: string): string => text.replace(/\s+/g, ' ');
 const countIn = (line: string, noun: string): number => Number(new RegExp(`(\\d+) ${noun}`).exec(line)?.[1] ?? 0);
 

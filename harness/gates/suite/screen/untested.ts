@@ -43,7 +43,7 @@ export function untestedLines(
   const isThin = ({ compared }: (typeof series)[number]): boolean =>
     compared !== undefined && Math.min(compared.before.runs.length, compared.after.runs.length) < RUNS.toPass;
   const thin = series.filter(isThin).map(({ name }) => name);
-  return [
+  const gaps = [
     ...(ranFor?.notes ?? []),
     ...(against === undefined && ranFor === undefined
       ? [notCompared ?? 'regressions, since there is no --against']
@@ -58,4 +58,7 @@ export function untestedLines(
     ...byText(rows, upgradeGaps),
     ...byText(rows, ({ series }) => series?.model.notes.map(({ kind, text }) => (kind === 'setup' ? text : '')) ?? []),
   ];
+  // A reader takes a missing section for a missing answer.
+  const ran = rows.map(({ name }) => name);
+  return gaps.length > 0 ? gaps : line('anything beyond these scenarios', ran);
 }
