@@ -4,22 +4,18 @@
  */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Reporter, TestCase, TestModule, TestSuite, Vitest } from 'vitest/node';
+import type { Reporter, TestCase, TestModule, Vitest } from 'vitest/node';
 import { outcomeOf, type TestOutcome } from './outcomes.ts';
 
 const SLOWEST_FILES = 15;
 
-/** Returns the name that `--testNamePattern` is matched against. */
-const nameOf = ({ parent, name }: TestCase | TestSuite): string =>
-  parent.type === 'module' ? name : `${nameOf(parent)} ${name}`;
-
 function testsOf(file: TestModule): TestOutcome[] {
   const pattern = file.project.globalConfig.testNamePattern;
-  const selected = [...file.children.allTests()].filter((test) => pattern?.test(nameOf(test)) ?? true);
+  const selected = [...file.children.allTests()].filter((test) => pattern?.test(test.fullName) ?? true);
   const tests = selected.map((test): TestOutcome => {
     const result = test.result();
     const message = result.state === 'skipped' ? result.note : result.errors?.[0]?.message;
-    const escaped = nameOf(test).replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+    const escaped = test.fullName.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
     const selector = test.meta().isSkippedForOverload && `${file.relativeModuleId}\t^${escaped}$`;
     const title = `${file.relativeModuleId}: ${test.fullName}`;
     return { title, state: result.state, tags: test.tags, message, selector };

@@ -1,5 +1,4 @@
 /** `.ci/suite` on a small suite, with a fake measurement of the host's load. */
-// @module-tag slow
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
