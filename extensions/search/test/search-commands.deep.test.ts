@@ -172,7 +172,8 @@ describe('usage errors print one line', () => {
     [['replay', '/nonexistent.json'], []],
   ];
 
-  it.each(CALLS)('%o', async (call, message) => {
+  // vitest shortens long values in a title, so two calls could share a snapshot's name.
+  it.each(CALLS.map(([call, message]) => [call.join(' '), call, message] as const))('%s', async (_, call, message) => {
     const { code, stdout, stderr } = await callCli(...call);
     expect(code).toBe(64);
     expect(stdout).toBe('');
