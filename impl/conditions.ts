@@ -36,6 +36,10 @@ export interface FaultEffect {
   readonly connection?: 'reset' | 'silenced' | undefined;
   /** The only transport that it affects. Undefined if it affects both. */
   readonly transport?: 'tcp' | 'udp' | undefined;
+  /** The only ports that it affects. Undefined if it affects all. */
+  readonly ports?: readonly number[] | undefined;
+  /** The server of `dependsOn` that it acts on. Its targets are the members that it affects that way. */
+  readonly server?: string | undefined;
   /** It changes only how members notice other faults, and impairs nobody. */
   readonly isPassive?: true | undefined;
   /** The fault caps a resource. Its loss or stall occurs only if members reach the cap. */

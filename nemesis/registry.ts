@@ -3,7 +3,7 @@
  * here.
  */
 
-import { type FaultBase, originOf, targetsOf } from '../harness/model/fault.ts';
+import { type FaultBase, isSelective, originOf, targetsOf } from '../harness/model/fault.ts';
 import type { FaultKind, Nemesis, ProcessEnd, ProcessFault, RequestedNemesis } from '../harness/model/nemesis.ts';
 import type { Capability } from '../harness/model/support/capabilities.ts';
 import type { PlannedEffect } from '../impl/protocol.ts';
@@ -17,6 +17,7 @@ import { COPY_KINDS } from './copies.ts';
 import { corrupt } from './corrupt.ts';
 import { cpu } from './cpu.ts';
 import { delay } from './delay.ts';
+import { dependencyKind, isDependencyFault, serverActionOf, unwrapped } from './dependency.ts';
 import { discovery, disturbsLookups, isDiscovery } from './discovery.ts';
 import { diskFull } from './disk-full.ts';
 import { duplicate } from './duplicate.ts';
@@ -47,12 +48,16 @@ export const PROTOCOL_FAULT_KINDS = [...LINK_KINDS, ...MEMBER_KINDS, leave, byza
 /** Fault kinds that deployments consist of. */
 export const DEPLOYMENT_KINDS = [restart, add, remove, discovery] as const;
 
+/** What can happen to a server that members depend on. */
+export const DEPENDENCY_KINDS: readonly FaultKind[] = [kill, pause, slow, ...LINK_KINDS];
+export const dependency = dependencyKind(DEPENDENCY_KINDS);
+
 /** Fault kinds of the kernel on which Go services run in the simulator. */
 export const SYSTEM_CALL_KINDS = [syscallError, rejectRoutes] as const;
 
 /**
- * All fault kinds that a plan can contain. `replace`, copies and TCP faults apply only to real systems, `operator` to
- * subjects that define steps.
+ * All fault kinds that a plan can contain. `replace`, copies, TCP faults and those of dependencies apply only to real
+ * systems, `operator` to subjects that define steps.
  */
 export const FAULT_KINDS = [
   ...PROTOCOL_FAULT_KINDS,
@@ -64,6 +69,7 @@ export const FAULT_KINDS = [
   operator,
   ...COPY_KINDS,
   tcpFault,
+  dependency,
 ] as const;
 
 /** The nemeses that can be sampled for any protocol. */
@@ -120,14 +126,15 @@ export function needsOf(fault: FaultBase): readonly Capability[] {
   if (Object.keys(start?.addressOf ?? {}).length > 0) needs.add('reused-address');
   if (disturbsLookups(fault)) needs.add('seed-lookups');
   if (fault.transport !== undefined) needs.add('transport');
+  if (fault.ports !== undefined) needs.add('ports');
   if (fault.transport === 'tcp' && !isPartitionFault(fault)) needs.add('tcp-packets');
   return [...needs];
 }
 
 /** Returns what the fault does, when and to whom. */
 export function effectOf(fault: FaultBase): PlannedEffect {
-  const { id, atMs, untilMs, transport } = fault;
-  const effect = { ...kindOf(fault).effect(fault), ...(transport && { transport }) };
+  const { id, atMs, untilMs, transport, ports } = fault;
+  const effect = { ...kindOf(fault).effect(fault), ...(transport && { transport }), ...(ports && { ports }) };
   return { fault: id, atMs, untilMs, targets: targetsOf(fault), ...effect };
 }
 
@@ -140,20 +147,33 @@ export function lossRateOf(fault: FaultBase): number {
   return limit === undefined && connection === undefined ? lossRate : 0;
 }
 
-/** Returns whether the fault blocks its links, for all traffic or for one transport. */
+/** Returns whether the fault blocks its links, for all traffic or for some. */
 export function isPartitionFault(fault: Pick<FaultBase, 'type'>): boolean {
   return kindOf(fault).link?.isPartition === true;
 }
 
 /** Returns whether the fault blocks all traffic on its links, so that their ends cannot hear each other. */
 export function isFullPartition(fault: FaultBase): boolean {
-  return isPartitionFault(fault) && fault.transport === undefined;
+  return isPartitionFault(fault) && !isSelective(fault);
 }
 
-/** Describes the fault's intensity and its transport, such as `10 %, UDP only`. Empty if it has neither. */
+/** Describes the fault's intensity and its packets, such as `10 %, UDP port 7946 only`. Empty if it has neither. */
 export function strengthOf(fault: FaultBase, intensity = kindOf(fault).strength(fault)): string {
-  return [intensity, fault.transport && `${fault.transport.toUpperCase()} only`].filter(Boolean).join(', ');
+  const { transport, ports } = fault;
+  const packets = [transport?.toUpperCase(), ports && `port${ports.length > 1 ? 's' : ''} ${ports.join(', ')}`];
+  return [intensity, isSelective(fault) && `${packets.filter(Boolean).join(' ')} only`].filter(Boolean).join(', ');
 }
+
+/** Returns the faults as a backend gets them. The director crashes and pauses dependencies by calls of their own. */
+export function asInjected(faults: readonly PlannedFault[]): PlannedFault[] {
+  return faults.flatMap((fault) => {
+    if (!isDependencyFault(fault)) return fault;
+    return serverActionOf(fault) === undefined ? (unwrapped(fault) as PlannedFault) : [];
+  });
+}
+
+/** Returns the unit of the fault's effect counts. */
+export const unitOf = (fault: FaultBase): string => (serverActionOf(fault) ? 'servers' : kindOf(fault).counts);
 
 /** Returns the operator action that the fault runs, by its name in the subject's `operatorSteps`. */
 export function operatorStepOf(fault: FaultBase): string | undefined {

@@ -5,6 +5,7 @@
 
 import { UserError, unknownName } from '../harness/model/errors.ts';
 import type { FaultWithoutId, NemesisContext, RequestedNemesis, Version } from '../harness/model/nemesis.ts';
+import { inGroupOrder } from '../harness/model/plans/groups.ts';
 import { parseDuration } from '../harness/model/units.ts';
 import { addressesFrom } from './addresses.ts';
 import { faultId, namer } from './arguments.ts';
@@ -18,7 +19,7 @@ const SWITCHES = ['ungated', 'hold', 'rollback', 'same-address', 'new-names', 'r
 export interface RolloutArgument {
   /** How many members restart at a time. */
   readonly batch: number;
-  /** The members, in order. If empty: all, from the last to the first. */
+  /** The members, in order. If empty: all, group by group, each from the last to the first. */
   readonly names: readonly string[];
   readonly switches: readonly (typeof SWITCHES)[number][];
   readonly minReadyMs: number;
@@ -91,7 +92,7 @@ function planRollout(argument: RolloutArgument, context: NemesisContext) {
   const unknown = names.find((name) => !members.includes(name));
   if (unknown !== undefined)
     throw unknownName('--rollout has an unknown option or member', unknown, [...SWITCHES, ...members], USAGE);
-  const order = names.length > 0 ? names : members.toReversed();
+  const order = names.length > 0 ? names : inGroupOrder(context.groups, members.toReversed());
   /** The member that currently has each place in the order. */
   const places = order.slice(0, reached(order.length, switches));
   const restart = context.withoutState || context.isVolatile === true ? 'without-state' : 'with-state';

@@ -38,6 +38,8 @@ import {
 /** The targets are planned members, which do not run before this fault starts. */
 export interface AddFault extends MemberFault, TakesAddresses {
   readonly type: 'add';
+  /** The group of the new members, if the step names one. */
+  readonly joins?: string | undefined;
   readonly version?: Version | undefined;
 }
 
@@ -52,12 +54,13 @@ export const add: FaultKind<AddFault> = {
   counts: 'members',
   fields: (schemas) => ({
     targets: schemas.targets,
+    joins: schemas.name.optional(),
     version: versionField(schemas),
     addressOf: addressOfField(schemas),
   }),
   strength: (fault) =>
     [
-      'first start',
+      fault.joins === undefined ? 'first start' : `first start as ${fault.joins}`,
       ...(fault.version === undefined ? [] : [`${fault.version} version`]),
       ...describeAddresses(fault),
     ].join(', '),

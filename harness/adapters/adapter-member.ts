@@ -21,9 +21,9 @@ export function toAdapterMember(
   return { name, place: index, address, port, prefix, ifRefused, among, others, settings, ...access, isBack: true };
 }
 
-/** Adds the regions of the member and of the others, if the run has any. */
-export function withRegions(member: Member, regions: ReadonlyMap<string, string>): Member {
-  if (regions.size === 0) return member;
-  const others = member.others.map((other) => ({ ...other, region: regions.get(other.name) }));
-  return { ...member, region: regions.get(member.name), others };
+/** Adds the regions or the groups of the member and of the others, if the run has any. */
+export function withEach(field: 'region' | 'group', member: Member, values: ReadonlyMap<string, string>): Member {
+  if (values.size === 0) return member;
+  const others = member.others.map((other) => ({ ...other, [field]: values.get(other.name) }));
+  return { ...member, [field]: values.get(member.name), others };
 }

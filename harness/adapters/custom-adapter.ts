@@ -4,6 +4,7 @@ import { UserError } from '../model/errors.ts';
 import { PROTOCOL_PATTERN } from '../model/plans/plan-limits.ts';
 import type { AnySystem } from '../model/system.ts';
 import { checkBroadcastGuarantee, withBroadcastDefaults } from './broadcast-defaults.ts';
+import { checkGroups } from './check-groups.ts';
 import { checkPreparation } from './check-preparation.ts';
 import { flattenAdapter, withOverrides } from './flat-adapter.ts';
 import { DEFAULT_BOUNDS, withImpliedClaims } from './implied-claims.ts';
@@ -66,6 +67,7 @@ export function completeAdapter(exported: unknown, path: string): AnySystem {
   if (adapter.maxByzantine !== undefined) missing.push(['tolerates', [toleranceOf(adapter)]]);
   checkSkippedDataChecks(adapter, path);
   checkPreparation(adapter, path);
+  checkGroups(adapter, path);
   const filled = withOverrides(adapter, Object.fromEntries(missing));
   checkBroadcastGuarantee(filled);
   const hasBounds = 'bounds' in adapter;

@@ -1,6 +1,8 @@
 /** Loads a user's adapter. */
+
 import { existsSync } from 'node:fs';
 import { UserError } from '../model/errors.ts';
+import { outOfScope } from '../model/support/out-of-scope.ts';
 import type { AnySystem } from '../model/system.ts';
 import { importAgain, importHint, importModule } from '../subjects/protocols/import-module.ts';
 import { completeAdapter } from './custom-adapter.ts';
@@ -16,7 +18,7 @@ export async function loadAdapter(path: string, isAgain = false): Promise<AnySys
   }
   if (!/\.[cm]?[jt]s$/.test(path)) {
     const fileHint = 'specify a .mjs or .js file, such as ./my-system.mjs';
-    throw new UserError('the --system file is not a JavaScript module', path, fileHint);
+    throw outOfScope(path) ?? new UserError('the --system file is not a JavaScript module', path, fileHint);
   }
   let loaded: { readonly default?: unknown };
   try {

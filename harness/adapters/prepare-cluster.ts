@@ -47,16 +47,24 @@ async function prepareVersion(system: Preparing, plan: Plan): Promise<Prepared> 
   const shared = { settings, config: config?.lines, program: system.program };
   const added = new Set(addedMembers(plan).map(({ name }) => name));
   const regions = regionByMember(plan);
-  const members = plan.members.map(({ name }, place) => ({
+  const members = plan.members.map(({ name, group }, place) => ({
     name,
     place,
+    ...(group && { group }),
     ...(regions.has(name) && { region: regions.get(name) }),
     ...(added.has(name) && { isAdded: true as const }),
   }));
   const own = await prepare(system, { ...shared, members });
   const foreign = new Map<string, unknown>();
   for (const name of foreignNamesOf(plan))
-    foreign.set(name, await prepare(system, { ...shared, members: [{ name, place: 0 }], isForeign: true }));
+    foreign.set(
+      name,
+      await prepare(system, {
+        ...shared,
+        members: [{ name, place: 0, ...(plan.groups && { group: plan.groups[0]?.name }) }],
+        isForeign: true,
+      }),
+    );
   return { own, foreign };
 }
 

@@ -1,6 +1,7 @@
 /** The one table that answers what was asked. */
 
 import { specOfName } from '../facts/metrics/format-metric.ts';
+import { groupScope } from '../model/plans/groups.ts';
 import { CROSS_REGION } from '../model/results/cross-region.ts';
 import { displayUnit, formatNumber } from '../util/format.ts';
 import { type CapacityTable, type Cell, cellOf, DECLINED, markOf, totalCell } from './cells.ts';
@@ -22,6 +23,7 @@ const LATENCIES = [
 ] as const;
 const CLIENT_LATENCY = ['operation_ms', 'response', 'client latency'] as const;
 const MAX_COLUMNS = 4;
+const BY_GROUP = [MEAN.sent, CPU, MEMORY];
 const WITHOUT_COLUMN = [COPIES, CROSS_REGION.wireBytes];
 
 /** Returns the metrics of the answer that were measured. */
@@ -48,29 +50,42 @@ export const mainHeadlines = (all: readonly Headline[]): Headline[] =>
   all.filter(({ figure }) => !figure.endsWith('.p50') && !WITHOUT_COLUMN.includes(figure)).slice(0, MAX_COLUMNS);
 
 /** A single run has no range, so it gets the interval of the fit. What is declined has none worth reading. */
-function estimateAt(estimates: Estimates, members: number, figure: string) {
-  const estimate = estimates.at(members, figure);
+function estimateAt(estimates: Estimates, members: number, figure: string, scope = '') {
+  const estimate = estimates.at(members, figure, scope);
   if (estimate === undefined) return undefined;
-  if ('declined' in estimate) return { members, figure, scope: '', declined: estimate.declined };
+  if ('declined' in estimate) return { members, figure, scope, declined: estimate.declined };
   const isSingle = estimate.basis !== 'extrapolated' && estimates.capacity.sizes.every(({ runs }) => runs === 1);
-  const fitted = isSingle ? estimates.fitted(members, figure) : undefined;
+  const fitted = isSingle ? estimates.fitted(members, figure, scope) : undefined;
   const ends = [...estimate.between, ...(fitted ? [fitted.low, fitted.high] : [])];
   return { ...estimate, between: [Math.min(...ends), Math.max(...ends)] as const };
 }
 
-const metricRows = (estimates: Estimates, members: number) =>
-  headlinesOf(estimates, members).map(({ label, figure }) => {
+/** Each cost is followed by that of each group. */
+function metricRows(estimates: Estimates, members: number) {
+  const { groups = [] } = estimates.capacity.runs[0]?.plan ?? {};
+  return headlinesOf(estimates, members).flatMap(({ label, figure }) => {
     const format = figure === CROSS_REGION.wireBytes ? totalCell : cellOf;
-    return { label, figure, cell: format(estimateAt(estimates, members, figure)) };
+    const ofGroups = (BY_GROUP.includes(figure) ? groups : []).map(({ name }) => ({
+      label: label.replace('member', name),
+      scope: groupScope(name),
+    }));
+    return [{ label, scope: '' }, ...ofGroups].map((row) => ({
+      ...row,
+      figure,
+      cell: format(estimateAt(estimates, members, figure, row.scope)),
+    }));
   });
+}
 
 function singleAnswer(estimates: Estimates, members: number): CapacityTable {
   const rows = metricRows(estimates, members);
-  const words = (head: string, read: (figure: string) => string | undefined) =>
+  const words = (head: string, read: (figure: string, scope: string) => string | undefined) =>
     ({
       head,
       isText: true,
-      cells: rows.map(({ figure }) => read(figure)).map((text) => (text === undefined ? undefined : { text })),
+      cells: rows
+        .map(({ figure, scope }) => read(figure, scope))
+        .map((text) => (text === undefined ? undefined : { text })),
     }) as const;
   const phases = words('phase', (figure) => {
     const phase = phaseOf({ figure, scope: '' }) ?? estimates.peakEvent(members, figure);
@@ -84,7 +99,7 @@ function singleAnswer(estimates: Estimates, members: number): CapacityTable {
       { head: 'value', isMain: true, cells: rows.map(({ cell }) => cell && { text: cell.text }) },
       ...(intervals.some(Boolean) ? [{ head: 'range', cells: intervals }] : []),
       phases,
-      words('basis', (figure) => estimates.valueAt(members, figure)?.basis),
+      words('basis', (figure, scope) => estimates.valueAt(members, figure, scope)?.basis),
     ],
     caveats: [],
   };
@@ -125,7 +140,9 @@ function severalAnswers(study: Study, sizes: readonly number[]): CapacityTable {
 
 /** Gives, for one point, what a table of several has no room for. */
 export function omittedOf(estimates: Estimates, members: number): string[] {
-  const rows = metricRows(estimates, members).filter(({ figure }) => WITHOUT_COLUMN.includes(figure));
+  const rows = metricRows(estimates, members).filter(
+    ({ figure, scope }) => scope !== '' || WITHOUT_COLUMN.includes(figure),
+  );
   const values = rows.map(({ label, cell }) => `${label} ${cell?.text}`).join(', ');
   return values === '' ? [] : [`with ${pointText({ ...estimates.load, members })}: ${values}`];
 }

@@ -145,8 +145,8 @@ export class Estimates {
   }
 
   /** Returns what a real system's tested fit gives at a size, also at one that ran. */
-  fitted(members: number, figure: string): Prediction | undefined {
-    const growth = this.sampled && this.growth(figure);
+  fitted(members: number, figure: string, scope = ''): Prediction | undefined {
+    const growth = this.sampled && this.growth(figure, scope);
     return growth?.holdOut?.isWithinTolerance ? growth.at(members) : undefined;
   }
 

@@ -80,7 +80,7 @@ export async function prepareSystem(name: string, given: CapacityOptions, { prot
   const seed = options.seed ?? earlierSeed ?? generateSeed();
   const request = requestOf(options, seed, subject, legacyDirectory !== undefined);
   const target = await resolvePlacement(subject, { cluster, dockerHost }, Math.max(...request.members), log);
-  const { profile, set, workload, time, expect, regions, rtt, uplink, congestionControl } = options;
+  const { profile, set, workload, time, expect, groups, regions, rtt, uplink, congestionControl } = options;
   const network = { regions, rtt, uplink, congestionControl, members: request.asked[0] };
   const setup = {
     subject,
@@ -88,7 +88,7 @@ export async function prepareSystem(name: string, given: CapacityOptions, { prot
     expect,
     legacyDirectory,
     measuresIdle: version >= VERSION,
-    options: { profile, set, workload, time, ...network, faults: lossFaults(request.loss) },
+    options: { profile, set, workload, time, groups, ...network, faults: lossFaults(request.loss) },
   };
   const planAt = (members = 0) =>
     systemPlan(setup, { ...loadOf(request), members, kind: 'crash' }, `${seed}-1`, 1).plan;

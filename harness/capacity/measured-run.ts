@@ -86,7 +86,7 @@ export function measureStored(
   const run = withTraffic(withExpectedFailures(analyzer.end(), plan, expect), traffic.phases());
   // The cluster formed before the run began.
   const { forming_ms: _, ...metrics } = run.metrics;
-  const { seed, members, channels, workloads } = plan;
+  const { seed, members, groups, channels, workloads } = plan;
   const evidence = {
     ...run,
     ...traffic.steadyLoad(),
@@ -105,7 +105,7 @@ export function measureStored(
     idle: isJoining ? undefined : run.idle,
     writtenKeys: writtenKeysOf(plan),
     catchUp: run.properties.some(isPreloaded) ? catchUp?.result() : undefined,
-    plan: { members, channels, workloads },
+    plan: { members, ...(groups && { groups }), channels, workloads },
     verdict: combineVerdicts(run.properties),
     limit: loadLimitOf(evidence),
     isSteady: isLevel(bytesBySecond, isLoaded(options.workload) ? MIN_ERRORS : 0),

@@ -3,6 +3,7 @@
 import type { PlanOptions } from '../app/options/plan-from-options.ts';
 import { fieldsOf } from '../facts/data-fields.ts';
 import type { Plan, PlannedOperation } from '../model/plan.ts';
+import { servingMembers } from '../model/plans/groups.ts';
 import { carriedValue } from '../model/plans/message-size.ts';
 import { membersIn, scaledTo } from '../plan/regions.ts';
 import type { RequestedUplink } from '../plan/uplinks.ts';
@@ -32,7 +33,7 @@ export function networkAt({ regions: given, uplink }: Network, members: number, 
  * uplink is full. The turns in the window are shuffled, so that its latencies include the queues that bursts cause.
  */
 export function withEvenLoad(plan: Plan, [fromMs, untilMs]: readonly [number, number]): Plan {
-  const { network, operations, members, seed } = plan;
+  const [{ network, operations, seed }, members] = [plan, servingMembers(plan)];
   if (network.uplinks === undefined) return plan;
   const startedMs = Math.max(...members.map(({ startAtMs }) => startAtMs));
   // A member's own key can be written only there.

@@ -10,6 +10,7 @@ import { UserError } from '../model/errors.ts';
 import type { Plan } from '../model/plan.ts';
 import { SIZED_WORKLOADS } from '../model/plans/message-size.ts';
 import { SEED_PATTERN } from '../model/plans/plan-limits.ts';
+import { groupSizesText } from '../plan/plan-groups.ts';
 import { checkBetween, sizeOf } from '../plan/regions.ts';
 import type { Slo } from '../slo/slo-file.ts';
 import type { Threshold } from '../slo/threshold.ts';
@@ -31,7 +32,17 @@ export const DEFAULTS = {
 
 type LoadOptions = Pick<
   PlanOptions,
-  'time' | 'protocol' | 'profile' | 'set' | 'workload' | 'seed' | 'regions' | 'rtt' | 'uplink' | 'congestionControl'
+  | 'time'
+  | 'protocol'
+  | 'profile'
+  | 'set'
+  | 'workload'
+  | 'seed'
+  | 'groups'
+  | 'regions'
+  | 'rtt'
+  | 'uplink'
+  | 'congestionControl'
 >;
 
 export interface CapacityOptions extends LoadOptions, Pick<BackendOptions, 'cluster' | 'dockerHost'> {
@@ -103,6 +114,7 @@ export function checkConflicts(options: CapacityOptions): void {
     'dockerHost',
     'cluster',
     'congestionControl',
+    'groups',
     'timeLimit',
   ] as const;
   const unused = isGiven('system') ? undefined : ofSystems.find((key) => isGiven(key) && options[key] !== 'sim');
@@ -199,6 +211,7 @@ export function requestOf(
     '--context': system?.flags.includes('--context') ? undefined : options.context,
     '--find': options.find,
     '--config': options.config,
+    '--groups': options.groups && groupSizesText(options.groups),
     '--slo': typeof options.slo === 'string' ? options.slo : undefined,
     '--fit': options.fit?.join(','),
     '--time-limit': options.timeLimit === undefined ? undefined : `${options.timeLimit / 1000}s`,

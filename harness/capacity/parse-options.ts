@@ -106,6 +106,7 @@ export const SHARED_WITH_RUN = [
   'workload',
   'context',
   'dockerHost',
+  'groups',
   'regions',
   'rtt',
   'uplink',

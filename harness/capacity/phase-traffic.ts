@@ -9,6 +9,7 @@ import { busiestKey, meanKey, peakKey } from '../facts/metrics/declarations/band
 import { LATENCY_METRICS } from '../facts/metrics/declarations/load.ts';
 import { resourcesBetween } from '../facts/metrics/resources.ts';
 import type { HistorySink } from '../model/history.ts';
+import { groupByMember } from '../model/plans/groups.ts';
 import { CROSS_REGION } from '../model/results/cross-region.ts';
 import { type Bounds, type Measurements, splitStatistic } from '../model/results/measurements.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
@@ -64,7 +65,7 @@ export class PhaseTraffic {
     this.#steady = this.#windows.steady && new SteadyState(context, this.#windows.steady);
     const channels = context.channels.map(({ name }) => name);
     this.#logs = Object.entries(this.#windows).map(([phase, [fromMs, untilMs]]) => {
-      const log = new BandwidthLog(context.timeline, channels, () => 0);
+      const log = new BandwidthLog(context.timeline, channels, () => 0, { groupOf: groupByMember(context.plan) });
       return { phase: phase as Phase, log, from: fromMs * NS_PER_MS, until: untilMs * NS_PER_MS };
     });
     const timed = Object.entries(this.#latencyWindows);
@@ -150,7 +151,7 @@ export function withTraffic<Run extends Measurements>(run: Run, { idle, ...phase
     const scope = PHASE_SCOPES[phase as Phase];
     for (const key of BYTE_COUNTS.map(peakKey)) if (peaks[key]) setPeak(scopedName(scope, key), peaks[key]);
     for (const [key, value] of Object.entries(resources))
-      metrics[scopedName(phase === 'steady' ? '' : scope, key)] = value;
+      if (phase === 'steady' || !key.includes('/')) metrics[scopedName(phase === 'steady' ? '' : scope, key)] = value;
   }
   const late = run.fromPlan;
   const fromPlan = late && { ...late, metrics: byPhase(late.metrics), metricBounds: byPhase(late.metricBounds) };

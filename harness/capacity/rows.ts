@@ -1,6 +1,7 @@
 /** Aggregates runs of several sizes and seeds into a row per metric, scope and size, with the theoretical value. */
 
 import type { Plan } from '../model/plan.ts';
+import { groupScope } from '../model/plans/groups.ts';
 import { CROSS_REGION } from '../model/results/cross-region.ts';
 import { type ExpectationResult, sumExpectationResults } from '../model/results/expectation.ts';
 import {
@@ -29,7 +30,7 @@ export interface CapacityRun extends Measurements {
   readonly seed: string;
   /** Set if the steady state did not carry its load. */
   readonly limit?: LoadLimit | undefined;
-  readonly plan: Pick<Plan, 'members' | 'channels' | 'workloads'>;
+  readonly plan: Pick<Plan, 'members' | 'groups' | 'channels' | 'workloads'>;
   readonly verdict: 'valid' | 'invalid' | 'unknown';
   readonly properties?: readonly PropertyResult[] | undefined;
   /** Undefined if the run is not stored. */
@@ -64,7 +65,7 @@ export type PeakEvent = (typeof PEAK_EVENTS)[number];
 
 export interface MetricAtSize {
   readonly members: number;
-  /** A protocol or workload name; empty for the whole run. */
+  /** A protocol, a workload or a group; empty for the whole run. */
   readonly scope: string;
   /** A metric key, such as `delivery_ms.p99` or `bytes_per_member_second`. */
   readonly figure: string;
@@ -225,6 +226,7 @@ export function aggregateCapacity(
       '',
       ...new Set(runs.flatMap((run) => scopesOf(run.plan, kind))),
       ...systems.flatMap(({ name }) => [`${name}.udp`, `${name}.tcp`]),
+      ...(runs[0]?.plan.groups?.map(({ name }) => groupScope(name)) ?? []),
       ...(isByPhase(metric) ? Object.values(PHASE_SCOPES) : []),
     ];
     const usual = quantiles.length === 0 ? [metric] : quantiles.map((quantile) => `${metric}.${quantile}`);

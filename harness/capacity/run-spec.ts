@@ -18,7 +18,17 @@ export interface SystemSetup {
    */
   readonly options: Pick<
     PlanOptions,
-    'profile' | 'set' | 'workload' | 'time' | 'faults' | 'members' | 'regions' | 'rtt' | 'uplink' | 'congestionControl'
+    | 'profile'
+    | 'set'
+    | 'workload'
+    | 'time'
+    | 'faults'
+    | 'members'
+    | 'groups'
+    | 'regions'
+    | 'rtt'
+    | 'uplink'
+    | 'congestionControl'
   >;
   /** An SLO needs the propagation of writes, even if the system's writes are not read back by default. */
   readonly timesWrites?: boolean | undefined;

@@ -24,17 +24,17 @@ const PROCESSES = [...MANAGED, ...IN_PROCESS, 'cpu', 'new-build'] as const;
 const SIMULATED = [...PROCESSES, 'tcp-packets', 'host-failure', ...ADDRESSES] as const;
 /** What the kernel can deny to any process. */
 const RESOURCES = ['cpu', 'blocked-io', 'disk'] as const;
+/** What needs a real system's own network on this machine. */
+const OWN_NETWORK = ['copies', 'ports', 'tcp-connections', 'congestion-control', 'dependencies'] as const;
 const SYSTEM_IN_DOCKER = [
   ...MANAGED,
   ...RESOURCES,
+  ...OWN_NETWORK,
   'host-failure',
   'wall-clock',
   'new-build',
   'new-address',
-  'copies',
   'tcp-packets',
-  'tcp-connections',
-  'congestion-control',
 ] as const;
 const SYSTEM = [...MANAGED, 'tcp-packets', 'host-failure', 'wall-clock', 'new-build', ...ADDRESSES, ...SEEDS] as const;
 /** What the simulator adds for Go services. */
@@ -48,11 +48,11 @@ const BACKENDS = {
     protocols: [...MANAGED, ...IN_PROCESS, 'cpu', 'tcp-packets', 'host-failure', 'congestion-control'],
     system: SYSTEM_IN_DOCKER,
     image: SYSTEM_IN_DOCKER,
-    attached: [...BASIC, 'tcp-packets'],
+    attached: [...BASIC, 'tcp-packets', 'ports'],
   },
   netns: {
     protocols: [...PROCESSES, 'tcp-packets', 'host-failure', 'congestion-control'],
-    system: [...SYSTEM, ...RESOURCES, 'copies', 'tcp-connections', 'congestion-control'],
+    system: [...SYSTEM, ...RESOURCES, ...OWN_NETWORK],
   },
   local: {
     protocols: PROCESSES,
@@ -65,8 +65,8 @@ const BACKENDS = {
   },
   kubernetes: {
     protocols: [...MANAGED, ...IN_PROCESS],
-    image: [...MANAGED, 'tcp-packets', 'host-failure', 'congestion-control'],
-    attached: [...BASIC, 'tcp-packets', 'new-address'],
+    image: [...MANAGED, 'tcp-packets', 'ports', 'host-failure', 'congestion-control'],
+    attached: [...BASIC, 'tcp-packets', 'ports', 'new-address'],
     unavailable: ['cpu', 'wall-clock', 'new-address'],
   },
 } satisfies Record<string, BackendCapabilities>;

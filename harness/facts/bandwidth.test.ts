@@ -97,7 +97,7 @@ describe('the log of a run with bootstrap until 2 s, packet loss from 4 to 6 s, 
     history.fault(4000, 'f', 'loss', 'start').fault(5000, 'g', 'loss', 'start').fault(5200, 'f', 'loss', 'end');
     const { facts, timeline, plan } = history.fault(6000, 'g', 'loss', 'end').phase(12_000, 'heal').context();
     for (const line of history.lines) facts.line(line);
-    const log = new BandwidthLog(timeline, channels, () => 2 * S, { ...plan, ...change });
+    const log = new BandwidthLog(timeline, channels, () => 2 * S, { plan: { ...plan, ...change } });
     for (const line of [{ ...read(1), f: 'members' }, read(8), read(9)]) log.invoke(line);
     return log;
   }

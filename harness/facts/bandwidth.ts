@@ -7,6 +7,7 @@ import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { InvokeLine, MessageCount, StreamCount, TrafficLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
+import { groupScope } from '../model/plans/groups.ts';
 import { regionByMember } from '../model/plans/network.ts';
 import { nonMembersOf } from '../model/plans/non-members.ts';
 import { headerBytes, packetHeaderBytes } from '../model/recorded/packet-headers.ts';
@@ -130,13 +131,21 @@ export class ScopeTraffic {
 /** One message in the few milliseconds before a crash must not count as a high rate. */
 const perSecond = (bytes: number, seconds: number): number => bytes / Math.max(1, seconds);
 
+interface BandwidthOptions {
+  readonly plan?: Pick<Plan, 'closing' | 'systemData' | 'network' | 'faults' | 'steps'> | undefined;
+  readonly steps?: NamedSteps | undefined;
+  /** By member. */
+  readonly groupOf?: ReadonlyMap<string, string>;
+}
+
 export class BandwidthLog {
   /** When a client first read or changed data, in ns. Reads of the member list cause no traffic between members. */
   firstDataOperationAt = Number.POSITIVE_INFINITY;
-  /** By scope: empty for the whole load, a protocol, `during:FAULT`, `after:STEP`, `idle` or `load`. None is without lines. */
+  /** By scope: empty for the whole load, a protocol, a group, `during:FAULT`, `after:STEP`, `idle` or `load`. None is without lines. */
   readonly scopes = new Map<string, ScopeTraffic>();
-  /** By the same scopes except protocols, where traffic was counted by pair. Empty without a plan. */
+  /** By the same scopes except protocols and groups, where traffic was counted by pair. Empty without a plan. */
   readonly pairs = new Map<string, PairTraffic>();
+  readonly #groupOf: ReadonlyMap<string, string>;
   readonly #regionOf: ReadonlyMap<string, string> | undefined;
   /** What was sent during the load, by `channel.kind`. */
   readonly kinds = new Map<string, TrafficTotal & { wireBytes: number }>();
@@ -166,9 +175,9 @@ export class BandwidthLog {
     timeline: Timeline,
     channels: readonly string[],
     findBootstrapEnd: () => number | undefined,
-    plan?: Pick<Plan, 'closing' | 'systemData' | 'network' | 'faults' | 'steps'>,
-    steps?: NamedSteps,
+    { plan, steps, groupOf = new Map() }: BandwidthOptions = {},
   ) {
+    this.#groupOf = groupOf;
     this.#steps = steps;
     this.#batchLines = plan?.steps === undefined ? BATCH_LINES : BATCH_LINES_WITH_STEPS;
     this.#regionOf = plan && regionByReceiver(plan);
@@ -244,6 +253,8 @@ export class BandwidthLog {
     this.#count('received', line.received, line.streamed?.received);
     const seconds = (line.time - line.since) / NS_PER_SECOND;
     for (const scope of scopes) this.#scope(scope).add(member, seconds, this.#total);
+    const group = this.#groupOf.get(line.member);
+    if (group !== undefined) this.#scope(groupScope(group)).add(member, seconds, this.#total);
     this.#total.clear();
     for (const [channel, amounts] of this.#byChannel) {
       this.#scope(channel).add(member, seconds, amounts);

@@ -1,9 +1,11 @@
 /** What each process acknowledged in a real system with Byzantine members, and how much of that was lost. */
+
 import type { CheckedChannel, FallbackClaim } from '../model/claims/channel-claims.ts';
 import { maxByzantineOf } from '../model/claims/tolerance.ts';
 import type { InvokeLine } from '../model/history.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
 import { copiedMembers } from '../model/plans/copied-members.ts';
+import { servingAmong } from '../model/plans/groups.ts';
 import type { ByzantineOutcome, ProcessOutcome, PropertyResult } from '../model/verdict.ts';
 import type { CheckContext } from './checker.ts';
 import { type CopyLog, processOf } from './copy-log.ts';
@@ -27,7 +29,9 @@ export function byzantineOutcome(
     details?.lostBy === undefined || judged === 0 ? [] : [fieldsOf(details.lostBy)],
   );
   const isObserved = timeline.finalAt !== undefined && ofWrites.length + facts.broadcasts.size > 0;
-  const undelivered = undeliveredOperations(context, (channel) => facts.correctAtEnd(channel).keys());
+  const undelivered = undeliveredOperations(context, (channel) =>
+    servingAmong(context.plan, facts.correctAtEnd(channel).keys()),
+  );
   const processes = [...log.sent].map(([name, sent]): ProcessOutcome => {
     const acknowledged = sent.filter((op) => facts.operations.outcome.get(op) === OK);
     const lostWrites = ofWrites.reduce((sum, lostBy) => sum + Number(lostBy[name] ?? 0), 0);

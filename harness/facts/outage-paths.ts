@@ -6,6 +6,7 @@
 import { entryOf } from '../../impl/primitives/entries.ts';
 import { type ProbesLine, TIMEOUT_ERROR } from '../model/history.ts';
 import { probesStartMs } from '../model/plan.ts';
+import { servingMembers } from '../model/plans/groups.ts';
 import { isKeyValueWorkload } from '../model/workload.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import type { CheckContext } from './checker.ts';
@@ -40,7 +41,7 @@ export function outagesOf<Cause>(
     const probed = [...dense, ...sparseGaps(gapsIn(probes.filter((line) => !isDense(line))), dense)];
     for (const [gap, member] of probed) tally.add(gap, member);
     const coversAll =
-      planned?.members === context.plan.members.length &&
+      planned?.members === servingMembers(context.plan).length &&
       planned.channels.some((one) => one.channel === channel && one.coversShards === true);
     const hasProbes = probes.some(({ served }) => served);
     if (hasProbes && coversAll && start === 0) continue;

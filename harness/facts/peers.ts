@@ -2,7 +2,10 @@
  * When members had each other as peers. Only then do protocols that pick peers from membership know all members. A
  * suspected member is still a peer.
  */
+
 import { entryOf } from '../../impl/primitives/entries.ts';
+import { LISTS_ALL, type Listing } from '../model/plans/groups.ts';
+import { sumOf } from '../util/statistics.ts';
 import type { Timeline } from './timeline.ts';
 import type { ViewHistory } from './views.ts';
 
@@ -21,11 +24,13 @@ export class PeerHistory {
   readonly #gaps: { from: number; until: number }[] = [{ from: Number.NEGATIVE_INFINITY, until: Infinity }];
   /** By pair: when the peer was gained or lost, in ns. The first change is a gain, then they alternate. */
   readonly #changes = new Map<number, number[]>();
+  #lists: Listing = LISTS_ALL;
 
   constructor(timeline: Timeline, channels: Iterable<ViewHistory>) {
     this.#index = new Map([...timeline.uptimes.keys()].map((name, i) => [name, i]));
     const changes: PeerChange[] = [];
-    for (const { logs } of channels) {
+    for (const { logs, lists } of channels) {
+      this.#lists = lists;
       for (const { observer, subject, uptimeIndex, recalled, entries } of logs) {
         const pair = this.#pairOf(observer, subject);
         if (pair === undefined) continue;
@@ -52,9 +57,13 @@ export class PeerHistory {
   }
 
   #applyChanges(changes: readonly PeerChange[]): void {
-    const { size } = this.#index;
+    const names = [...this.#index.keys()];
+    const listedBy = (observer: string): number =>
+      this.#lists === LISTS_ALL
+        ? names.length - 1
+        : names.filter((one) => one !== observer && this.#lists(observer, one)).length;
+    const all = sumOf(names.map(listedBy));
     let pairsUp = 0;
-    const all = size * (size - 1);
     if (all === 0) this.#gaps.length = 0;
     for (const { time, pair, isUp } of changes) {
       const times = entryOf(this.#changes, pair, () => []);
@@ -84,7 +93,12 @@ export class PeerHistory {
   completeAmong(members: readonly string[], from: number, until: number): boolean {
     if (this.completeThroughout(from, until)) return true;
     return members.every((observer) =>
-      members.every((subject) => observer === subject || this.#knownThroughout(observer, subject, from, until)),
+      members.every(
+        (subject) =>
+          observer === subject ||
+          !this.#lists(observer, subject) ||
+          this.#knownThroughout(observer, subject, from, until),
+      ),
     );
   }
 

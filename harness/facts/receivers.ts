@@ -6,6 +6,7 @@
 
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
+import { nonServingOf } from '../model/plans/groups.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import { downAt } from './membership/durations.ts';
 import { type UptimeInterval, upAtEnd } from './timeline/uptimes.ts';
@@ -21,16 +22,17 @@ export class Receivers {
   readonly #timeline: Timeline;
   readonly #names: readonly string[];
   readonly #uptimes: readonly (readonly UptimeInterval[])[];
-  /** When the plan starts each member; Infinity for a faulty one. */
+  /** When the plan starts each member; Infinity for one that is faulty, or serves no clients. */
   readonly #startsAt: Float64Array;
   readonly #sortedStarts: Float64Array;
 
-  constructor({ members }: PlanWithoutOps, timeline: Timeline, faulty: ReadonlySet<string>) {
+  constructor(plan: PlanWithoutOps, timeline: Timeline, faulty: ReadonlySet<string>) {
+    const [{ members }, idle] = [plan, nonServingOf(plan)];
     this.#timeline = timeline;
     this.#names = members.map(({ name }) => name);
     this.#uptimes = members.map(({ name }) => timeline.actualUptimes.get(name) ?? []);
     this.#startsAt = Float64Array.from(members, ({ name, startAtMs }) =>
-      faulty.has(name) ? Number.POSITIVE_INFINITY : startAtMs * NS_PER_MS,
+      faulty.has(name) || idle.has(name) ? Number.POSITIVE_INFINITY : startAtMs * NS_PER_MS,
     );
     this.#sortedStarts = this.#startsAt.toSorted();
   }

@@ -151,7 +151,7 @@ function addWrongEntries(
 ): void {
   for (const name of names) {
     const subject = subjects.get(name);
-    if (subject === undefined || name === observer) continue;
+    if (subject === undefined || name === observer || !views.lists(observer, name)) continue;
     const log = views.of(observer, name, index);
     const entries = log?.entries ?? [];
     // Only the last run of wrong entries before `since` can reach beyond it.

@@ -7,6 +7,7 @@
 import { entryOf } from '../../impl/primitives/entries.ts';
 import type { Data, MemberStatus } from '../../impl/protocol.ts';
 import type { ObserveLine } from '../model/history.ts';
+import { LISTS_ALL, type Listing } from '../model/plans/groups.ts';
 import { type Crash, crashesOf, type UptimeInterval } from './timeline/uptimes.ts';
 import type { Timeline } from './timeline.ts';
 
@@ -93,11 +94,14 @@ export class ViewHistory {
    * The cluster started pre-formed: all members know each other in their first lives, although no history line says so.
    */
   readonly isPreformed: boolean;
+  /** With groups, a view has no entry for some members. */
+  readonly lists: Listing;
   #reportsLives: boolean;
   /** Cache for `suspicionPeriods`, cleared by each new line. */
   #suspicionPeriods: readonly SuspicionPeriod[] | undefined;
 
-  constructor(timeline: Timeline, isPreformed = false) {
+  constructor(timeline: Timeline, isPreformed = false, lists = LISTS_ALL) {
+    this.lists = lists;
     this.#timeline = timeline;
     this.isPreformed = isPreformed;
     this.#reportsLives = isPreformed;

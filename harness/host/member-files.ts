@@ -2,7 +2,7 @@
  * Members write their data and logs to a private directory outside the results, so that even a run that is killed leaves
  * neither in what CI uploads. The results get a masked copy of the logs.
  */
-import { accessSync, constants, lstatSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
+import { accessSync, constants, lstatSync, mkdirSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { UserError } from '../model/errors.ts';
@@ -60,11 +60,29 @@ export class MemberFiles {
 
   /** Moves the members' data out of the way of `remove`. Returns a note on where it is, if there is any. */
   keepState(limits = KEPT): string | undefined {
-    const [state, parent] = [join(this.path, 'state'), dirname(this.path)];
+    const state = join(this.path, 'state');
     const bytes = bytesIn(state);
     if (bytes === 0) return undefined;
     const hint = 'HEARSAY_KEEP_STATE=1 stores it in the results.\n';
     if (bytes > limits.bytes) return `The members' data was too large to keep. ${hint}`;
+    const kept = this.#makeRoom(bytes, limits);
+    renameSync(state, kept);
+    return `${kept}\nThis directory has the members' data, until that of later failures replaces it. ${hint}`;
+  }
+
+  /** Keeps a masked copy of the logs in `source`, for a run that ends without results. Returns its directory. */
+  keepLogs(source: string): string | undefined {
+    const bytes = bytesIn(source);
+    if (bytes === 0) return undefined;
+    const kept = this.#makeRoom(bytes, KEPT);
+    mkdirSync(kept, { mode: 0o700 });
+    new LogCopier(source, kept).close();
+    return kept;
+  }
+
+  /** Removes what the oldest failures have left, as far as the limits require. Returns a path for this one. */
+  #makeRoom(bytes: number, limits: typeof KEPT): string {
+    const parent = dirname(this.path);
     const earlier = readdirSync(parent).filter((name) => KEPT_NAME.test(name));
     const total = { runs: 1, bytes };
     for (const path of earlier
@@ -80,9 +98,7 @@ export class MemberFiles {
         removeDirectory(path);
       });
     }
-    const kept = join(parent, `hearsay-state-${Date.now()}-${basename(this.path).slice(-6)}`);
-    renameSync(state, kept);
-    return `${kept}\nThis directory has the members' data, until that of later failures replaces it. ${hint}`;
+    return join(parent, `hearsay-state-${Date.now()}-${basename(this.path).slice(-6)}`);
   }
 }
 

@@ -8,7 +8,9 @@ import { measureCapacity } from '../capacity/measure.ts';
 import { checkConflicts } from '../capacity/options.ts';
 import { CAPACITY_PARSERS as PARSERS, SHARED_WITH_RUN } from '../capacity/parse-options.ts';
 import { storeCapacity } from '../capacity/results.ts';
+import { scopedName } from '../capacity/rows.ts';
 import { InterruptedError } from '../model/errors.ts';
+import { groupInScope } from '../model/plans/groups.ts';
 import { EXIT } from '../model/verdict.ts';
 import { HEARSAY_VERSION } from '../model/version.ts';
 import { checkedOptions, readBoolean, readOptions } from './read-options.ts';
@@ -60,7 +62,8 @@ export async function executeCapacity(given: CapacityOptions, signal: AbortSigna
   const results = await measureCapacity(options, { protocols, signal, log: () => undefined });
   if (results === undefined) throw new InterruptedError();
   const { exitCode, directory, text, json } = await storeCapacity(results);
-  const { answers, declined, slo, rateSearch } = json();
+  const { answers, answersByScope, declined, slo, rateSearch } = json();
+  const isShown = ({ scope }: { readonly scope: string }): boolean => scope === '' || groupInScope(scope) !== undefined;
   return {
     hearsay: HEARSAY_VERSION,
     passed: exitCode === EXIT.ok,
@@ -68,19 +71,24 @@ export async function executeCapacity(given: CapacityOptions, signal: AbortSigna
     report: text({ paint: (_style, plain) => plain, columns: MAX_COLUMNS }),
     // `runs/latest` would point elsewhere after the next call.
     folder: options.out ?? realpathSync(directory),
-    estimates: answers.map(({ members, figure, value, between, basis, isCensored, validation, ...load }) => ({
+    estimates: [...answers, ...answersByScope.filter(isShown)].map(
+      ({ members, scope, figure, value, between, basis, isCensored, validation, ...load }) => ({
+        members,
+        ...loadOf(load),
+        metric: scopedName(scope, figure),
+        value: isCensored ? Number.POSITIVE_INFINITY : value,
+        interval: between,
+        basis,
+        validation,
+        ...(load.perOperation !== undefined && { idle: load.idle, perOperation: load.perOperation }),
+      }),
+    ),
+    declined: declined.filter(isShown).map(({ members, scope, figure, declined: reason, ...load }) => ({
       members,
       ...loadOf(load),
-      metric: figure,
-      value: isCensored ? Number.POSITIVE_INFINITY : value,
-      interval: between,
-      basis,
-      validation,
-      ...(load.perOperation !== undefined && { idle: load.idle, perOperation: load.perOperation }),
+      metric: scopedName(scope, figure),
+      reason,
     })),
-    declined: declined
-      .filter(({ scope }) => scope === '')
-      .map(({ members, figure, declined: reason, ...load }) => ({ members, ...loadOf(load), metric: figure, reason })),
     catchUp: results.catchUp,
     largestCluster: slo?.largest,
     highestRatePerSecond: rateSearch?.highestRatePerSecond,

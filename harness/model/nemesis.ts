@@ -190,6 +190,8 @@ export interface NemesisContext {
   readonly members: readonly string[];
   /** Each member's region. By default, the prefix of a name such as `eu-3`. */
   readonly regions?: ReadonlyMap<string, string> | undefined;
+  /** Each member's group. The first members have the groups in their declared order. */
+  readonly groups?: ReadonlyMap<string, string> | undefined;
   /** The channel of the real system that members run, if any. */
   readonly system?: string | undefined;
   /** End of load, ms. */

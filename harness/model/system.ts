@@ -15,6 +15,7 @@ export type { Directive, Endpoint } from './adapter/attachment.ts';
 export type { Capabilities } from './adapter/capabilities.ts';
 export type { ConfigFiles, ConfigTaken } from './adapter/config-import.ts';
 export type { MemberCommand } from './adapter/core.ts';
+export type { MemberGroup } from './adapter/formation.ts';
 export type { SkippedDataChecks } from './adapter/guarantees.ts';
 export type * from './adapter/member.ts';
 export type * from './adapter/member-client.ts';

@@ -16,6 +16,7 @@ import { split } from '../util/rng.ts';
 import { mayPreventCopy } from './check-copies.ts';
 import { faultWindows, type PlannedWindow } from './fault-windows.ts';
 import { sharedContext, unplannable } from './nemesis-context.ts';
+import { groupsAfter } from './plan-groups.ts';
 import { regionsFor } from './plan-network.ts';
 import type { PlanRequest, RequestedFault } from './plan-request.ts';
 import { withPresentVictims } from './present-victims.ts';
@@ -50,6 +51,7 @@ export function planFaults(
           ? [...everyone]
           : initial,
       regions,
+      groups: groupsAfter(members, steps),
       takenNames: everyone,
       starts,
       timeMs: request.timeMs,

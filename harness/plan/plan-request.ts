@@ -4,6 +4,7 @@ import type { PlannedFault } from '../../nemesis/registry.ts';
 import type { NemesisContext } from '../model/nemesis.ts';
 import type { Scenario } from '../model/plans/scenario.ts';
 import type { Stratum } from './fault-shift.ts';
+import type { GroupSizes } from './plan-groups.ts';
 import type { Region, RegionLatencies } from './regions.ts';
 import type { RequestedFault } from './requested-fault.ts';
 import type { RequestedStep } from './steps/requested-steps.ts';
@@ -28,6 +29,8 @@ export type { RequestedFault };
 export interface PlanRequest {
   readonly seed: string;
   readonly nodes: number;
+  /** The sizes that the user has fixed, for a system that has groups. */
+  readonly groups?: GroupSizes | undefined;
   readonly timeMs: number;
   readonly protocols: readonly string[];
   readonly profile: Profile;

@@ -4,7 +4,7 @@
  */
 
 import type * as Zod from 'zod';
-import { FAULT_KINDS } from '../../nemesis/registry.ts';
+import { dependency, FAULT_KINDS } from '../../nemesis/registry.ts';
 import { TRANSPORTS } from '../model/fault.ts';
 import { PLAN_FORMAT, PLAN_VERSION } from '../model/plan.ts';
 import { MAX_MESSAGE_BYTES, MIN_MESSAGE_BYTES } from '../model/plans/message-size.ts';
@@ -47,9 +47,15 @@ export function createPlanSchema(z: typeof Zod) {
     extendMs: timeMs.optional(),
   };
   const shapes = { z, probability: fraction, name, channel: protocol, links, blocks, targets: names };
-  const onLinks = { transport: z.enum(TRANSPORTS).optional() };
+  const ports = z.array(z.int().min(1).max(65_535)).min(1).max(PLAN_LIMITS.ports);
+  const onLinks = { transport: z.enum(TRANSPORTS).optional(), ports: ports.optional() };
   const [first, ...others] = FAULT_KINDS.map((kind) =>
-    z.strictObject({ type: z.literal(kind.type), ...window, ...(kind.link && onLinks), ...kind.fields(shapes) }),
+    z.strictObject({
+      type: z.literal(kind.type),
+      ...window,
+      ...((kind.link || kind === dependency) && onLinks),
+      ...kind.fields(shapes),
+    }),
   );
   const fault = z.discriminatedUnion('type', [first as NonNullable<typeof first>, ...others]);
 
@@ -126,10 +132,16 @@ export function createPlanSchema(z: typeof Zod) {
       z.strictObject({
         name,
         startAtMs: timeMs,
+        group: name.optional(),
         version: z.literal('new').optional(),
         publicKey: publicKey.optional(),
       }),
     ),
+    groups: z
+      .array(z.strictObject({ name, lists: z.array(name).max(PLAN_LIMITS.groups), servesClients: z.boolean() }))
+      .min(1)
+      .max(PLAN_LIMITS.groups)
+      .optional(),
     channels: z.array(channel).min(1).max(PLAN_LIMITS.channels),
     workloads: z.array(workload).max(PLAN_LIMITS.workloads),
     operations: z.array(operation).max(PLAN_LIMITS.operations),

@@ -1,9 +1,11 @@
 /** Adds availability probes to a plan. Searches and capacity estimates do without them. */
+
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { keyCountOf } from '../../workloads/register.ts';
 import { declarationOf } from '../model/claims/declarations.ts';
 import type { Plan, PlannedProbes } from '../model/plan.ts';
 import { initialSize } from '../model/plans/added-members.ts';
+import { servingMembers } from '../model/plans/groups.ts';
 
 const EVERY_MS = 100;
 /** Probes that cause traffic count as load, so they begin only shortly before the first fault. */
@@ -19,7 +21,7 @@ const MIN_DRY_RUN_KEYS = 8;
  * writes.
  */
 export function withProbes(plan: Plan, protocols: readonly AnyDeclaration[]): Plan {
-  const members = Math.min(MAX_MEMBERS, plan.members.length);
+  const members = Math.min(MAX_MEMBERS, servingMembers(plan).length);
   // Together the members probe every key that clients use, so no shard with clients is missed.
   const dryRunKeys = Math.max(MIN_DRY_RUN_KEYS, Math.ceil(keyCountOf(plan.operations.length) / members));
   const channels = plan.channels.flatMap((planned): PlannedProbes['channels'] => {

@@ -49,6 +49,7 @@ export class EventRouter implements ClusterEvents {
     if (nonMembers.has(member)) {
       nonMembers.up(member, time);
       if (foreign.has(member)) foreign.up(member, time);
+      else if (nonMembers.originalOf(member) === undefined) this.#faults.schedule.exited();
       return;
     }
     members.up(member, life, boot, time);
@@ -71,6 +72,7 @@ export class EventRouter implements ClusterEvents {
     const { nonMembers, members } = this.#run;
     if (nonMembers.has(member)) {
       this.#load.clients?.memberDown(member, time);
+      this.#run.dependencies.hit(member, 'kill');
       nonMembers.down(member, time, reason);
       return;
     }
@@ -156,7 +158,8 @@ export class EventRouter implements ClusterEvents {
   }
 
   paused(member: string, time: number): void {
-    this.#run.members.paused(member, time);
+    if (this.#run.nonMembers.has(member)) this.#run.dependencies.hit(member, 'pause');
+    else this.#run.members.paused(member, time);
   }
 
   lateness(line: LatenessLine): void {

@@ -2,7 +2,7 @@
 
 import type { Observation } from '../../impl/protocol.ts';
 import { isDiscovery } from '../../nemesis/discovery.ts';
-import { drainMs, type PlannedFault, processOf } from '../../nemesis/registry.ts';
+import { asInjected, drainMs, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import { delayedBy } from '../facts/timeline/fault-windows.ts';
 import type { Declarations } from '../model/claims/channel-claims.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
@@ -39,6 +39,7 @@ export class FaultInjector {
       stalls: run.stalls,
       isOpen: () => run.phase === 'load',
       isUndecided: (crash) => this.#crashes.isUndecided(crash, members.namesIn('up')),
+      release: (fault) => run.dependencies.release(fault),
       apply: (expiring, starting) => {
         this.#apply(expiring, starting);
         onInjected(starting);
@@ -85,14 +86,16 @@ export class FaultInjector {
   }
 
   #apply(expiring: Faults, starting: Faults): void {
-    const { cluster, activeFaults, members, copies } = this.#run;
+    const { cluster, activeFaults, members, copies, dependencies } = this.#run;
     for (const fault of expiring) {
       const untilNs = this.#run.now() + drainMs(fault) * NS_PER_MS;
       for (const member of delayedBy(fault))
         this.#delayedUntil.set(member, Math.max(untilNs, this.#delayedUntil.get(member) ?? 0));
     }
-    if ([...expiring, ...starting].some(isClusterFault))
-      cluster?.setFaults([...activeFaults.values()].filter(isClusterFault));
+    if (asInjected([...expiring, ...starting]).some(isClusterFault))
+      cluster?.setFaults(asInjected([...activeFaults.values()]).filter(isClusterFault));
+    for (const fault of starting) dependencies.start(fault);
+    for (const fault of expiring) dependencies.release(fault);
     copies.changeFaults(expiring, starting);
     this.#discovery.changeFaults(expiring, starting);
     this.publishDiscovery();

@@ -4,6 +4,7 @@
  */
 
 import { isCopyFault } from '../../nemesis/copies.ts';
+import { serverActionOf } from '../../nemesis/dependency.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
 import { byzantineBehaviourOf, isGraceful, type PlannedFault } from '../../nemesis/registry.ts';
 import type { Stalls } from '../facts/timeline/stalls.ts';
@@ -32,6 +33,8 @@ export interface FaultScheduleOptions {
   isOpen(): boolean;
   /** Whether a running member has yet to detect this crash, or to see its failover. */
   isUndecided(crash: PlannedFault): boolean;
+  /** Called when a fault's time is over. Returns false while a dependency that it crashed has yet to return. */
+  release?(fault: PlannedFault): boolean;
   /** Carries out a change, which is already in `active` and in the history. */
   apply(expiring: Faults, starting: Faults): void;
 }
@@ -39,7 +42,7 @@ export interface FaultScheduleOptions {
 export class FaultSchedule {
   readonly #options: FaultScheduleOptions;
   readonly #chained: ChainedFaults;
-  /** Graceful stops whose time is over, but whose processes have not all exited. */
+  /** Their time is over, but a process has yet to exit after a graceful stop, or a dependency to return. */
   readonly #overdue = new Set<PlannedFault>();
   /** Crashes that go on past their planned end. */
   readonly #extended = new Set<PlannedFault>();
@@ -90,8 +93,8 @@ export class FaultSchedule {
   }
 
   /**
-   * Call at the planned end of the load. Calls `heal` once no crash is extended, and the chained faults are over or out
-   * of time.
+   * Call at the planned end of the load. Calls `heal` once no crash is extended, every dependency is back, and the
+   * chained faults are over or out of time.
    */
   finish(heal: () => void): void {
     const { plan, active, isOpen } = this.#options;
@@ -100,7 +103,8 @@ export class FaultSchedule {
       [...this.#unfinished.values()].some(({ after }) => after !== undefined) &&
       plan.closing.extendMs !== undefined &&
       this.#now() < latestHealNs(plan);
-    if (!awaitsSteps && ![...active.values()].some((fault) => this.#mustExtend(fault))) {
+    const delaysHeal = (fault: PlannedFault): boolean => this.#mustExtend(fault) || serverActionOf(fault) === 'kill';
+    if (!awaitsSteps && ![...active.values()].some(delaysHeal)) {
       heal();
       return;
     }
@@ -108,7 +112,7 @@ export class FaultSchedule {
     this.#clock?.at(this.#now() + EXTENSION_STEP_MS * NS_PER_MS, () => this.finish(heal));
   }
 
-  /** Call after a process has exited. */
+  /** Call after a member's process has exited, or a dependency has returned. */
   exited(): void {
     if (this.#options.isOpen() && this.#overdue.size > 0) this.end([...this.#overdue]);
     else if (this.#options.members.canLoseReadiness) this.releaseChained();
@@ -176,9 +180,10 @@ export class FaultSchedule {
 
   /** Ends faults whose time is over, and starts others. A graceful stop lasts until its processes have exited. */
   end(due: Faults, starting: Faults = []): void {
-    const { members } = this.#options;
+    const { members, release } = this.#options;
     for (const fault of due) {
-      if (isGraceful(fault) && targetsOf(fault).some((name) => members.isTerminating(name))) this.#overdue.add(fault);
+      const isStopping = isGraceful(fault) && targetsOf(fault).some((name) => members.isTerminating(name));
+      if (isStopping || release?.(fault) === false) this.#overdue.add(fault);
       else this.#overdue.delete(fault);
     }
     const expiring = due.filter((fault) => !this.#overdue.has(fault) && !this.#extend(fault));

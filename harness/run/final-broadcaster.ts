@@ -11,6 +11,7 @@ import type { CheckedChannel } from '../model/claims/channel-claims.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { ObserveLine } from '../model/history.ts';
 import { copiedMembers, withoutCopied } from '../model/plans/copied-members.ts';
+import { servingMembers } from '../model/plans/groups.ts';
 import { hasFeature } from '../model/plans/plan-features.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 
@@ -59,7 +60,7 @@ export class FinalBroadcaster {
     const claim = claims.find(({ property }) => property === 'coverage');
     const rate = claim?.strength === 'probable' ? (claim.rate?.(plan.settings, context.conditions) ?? 0) : 0;
     const isSuspect = (): boolean => {
-      const expected = rate * this.#sent * (context.plan.members.length - 1);
+      const expected = rate * this.#sent * (servingMembers(context.plan).length - 1);
       const missed = [...this.#missing.values()].reduce((sum, { size }) => sum + size, 0);
       // A single miss is no reason to go on if the claim allows for one in 1% of the runs.
       return missed > 2 * expected + (expected > 0.01 ? 1 : 0);
@@ -76,7 +77,7 @@ export class FinalBroadcaster {
   /** Sends `count` broadcasts, but none after `endAt`, and waits until they are delivered or overdue. */
   #round(count: number, endAt: number, done: () => void): void {
     const { cluster, context, send } = this.#ports;
-    const { members, closing } = context.plan;
+    const [members, { closing }] = [servingMembers(context.plan), context.plan];
     if (count === 0 || cluster.now() >= endAt) {
       const boundMs = (this.#channel.bounds.deliveryMs ?? closing.deadlineMs) + context.conditions.schedulingMs;
       this.#wait(cluster.now() + boundMs * NS_PER_MS, () => this.#missing.size === 0, done);
@@ -109,7 +110,7 @@ export function finalBroadcastChannels(context: CheckContext, upCount: number): 
   const copied = copiedMembers(plan).size;
   // A protocol's Byzantine members remain so after the heal.
   if (!hasFeature(plan, 'final-broadcasts') || conditions.byzantine.length > copied) return [];
-  if (upCount < Math.max(2, plan.members.length - copied)) return [];
+  if (upCount < plan.members.length - copied || servingMembers(plan).length < 2 || upCount < 2) return [];
   return channels.filter(
     ({ name, claims }) =>
       context.planned.get(name)?.has('broadcast') &&

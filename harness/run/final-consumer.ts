@@ -9,6 +9,7 @@ import { fieldsOf } from '../facts/data-fields.ts';
 import { MAELSTROM_PROTOCOL } from '../model/claims/declarations.ts';
 import type { HistorySink } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
+import { servingAmong } from '../model/plans/groups.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import type { Load } from './load.ts';
 import type { Coroutine } from './phases/coroutine.ts';
@@ -59,7 +60,7 @@ export class FinalConsumer {
     while (clients !== undefined && run.now() < (healAtMs + deadlineMs) * NS_PER_MS) {
       const value = [...this.#logs].filter(([, log]) => [...log.values()].includes(false)).map(([key]) => key);
       if (value.length === 0) return;
-      for (const member of run.members.namesIn('up').filter((name) => !busy.has(name))) {
+      for (const member of servingAmong(run.plan, run.members.namesIn('up')).filter((name) => !busy.has(name))) {
         busy.add(member);
         const poll = { member, workload: 'kafka', channel: this.#channel, f: 'poll', value };
         clients.send({ ...poll, atMs: run.now() / NS_PER_MS, isCheck: true }, () => busy.delete(member));

@@ -13,6 +13,7 @@ import { declarationOf } from '../model/claims/declarations.ts';
 import type { FinalProbeLine } from '../model/history.ts';
 import type { Plan, PlannedOperation } from '../model/plan.ts';
 import { copiedMembers } from '../model/plans/copied-members.ts';
+import { servingAmong } from '../model/plans/groups.ts';
 import { hasFeature } from '../model/plans/plan-features.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import type { AdminOperations } from './admin-operations.ts';
@@ -57,9 +58,9 @@ export class FinalProber {
     const run = this.#run;
     const { plan } = run;
     const up = upAtEnd(run.quiescence.context.timeline);
-    const members = run
-      .healedMembers()
-      .filter((name) => up.has(name) && run.members.processes?.silentSince(name) === undefined);
+    const members = servingAmong(plan, run.healedMembers()).filter(
+      (name) => up.has(name) && run.members.processes?.silentSince(name) === undefined,
+    );
     const { probing, hasKeyPerMember } =
       (plan.channels[0] && declarationOf(plan.channels[0], protocols.values())) ?? {};
     this.#done = done;

@@ -2,6 +2,7 @@
  * Starts and stops the processes outside the roster (model/plans/non-members.ts), and records that. Their events never
  * become lines of members, so the rest of the run and its analysis do not see them.
  */
+import { serverActionOf } from '../../nemesis/dependency.ts';
 import type { Cluster, StartOptions } from '../model/cluster.ts';
 import { invariant } from '../model/errors.ts';
 import type { HistorySink, NonMemberLine } from '../model/history.ts';
@@ -22,12 +23,16 @@ export class NonMembers {
   #cluster: Cluster | undefined;
 
   constructor(plan: PlanOfNonMembers, record: HistorySink) {
-    this.#processes = new Map(nonMembersOf(plan).map((one) => [one.name, { ...one, state: 'down', boot: 0 }]));
+    const servers = plan.faults.filter(serverActionOf).map(({ server = '' }) => ({ name: server }));
+    const all = nonMembersOf(plan, servers);
+    this.#processes = new Map(all.map((one) => [one.name, { ...one, state: 'down', boot: 0 }]));
     this.#record = record;
   }
 
+  /** A dependency runs already. If a fault is to stop it, its process becomes one of the run. */
   begin(cluster: Cluster): void {
     this.#cluster = cluster;
+    for (const { name, kind } of this.#processes.values()) if (kind === 'dependency') this.start(name);
   }
 
   has(name: string): boolean {
@@ -48,7 +53,8 @@ export class NonMembers {
     if (process.state !== 'down' || this.#cluster === undefined) return;
     process.state = 'starting';
     this.#write(process, this.#cluster.now(), 'start');
-    this.#cluster.start(name, life, ++process.boot, false, { seeds: [], version: 'old', ...options });
+    const hasState = process.kind === 'dependency' && process.boot > 0;
+    this.#cluster.start(name, life, ++process.boot, hasState, { seeds: [], version: 'old', ...options });
   }
 
   stop(name: string): void {
@@ -59,8 +65,9 @@ export class NonMembers {
     this.#cluster?.kill(name);
   }
 
+  /** Dependencies outlive the members, which could fail without them. */
   stopAll(): void {
-    for (const name of this.#processes.keys()) this.stop(name);
+    for (const { name, kind } of this.#processes.values()) if (kind !== 'dependency') this.stop(name);
     this.#cluster = undefined;
   }
 

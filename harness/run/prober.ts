@@ -9,6 +9,7 @@ import { RESPONSE_TIMEOUT_NS, StreakEncoder } from '../facts/streaks.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { HistorySink } from '../model/history.ts';
 import { type Plan, type PlannedProbes, probesStartMs } from '../model/plan.ts';
+import { servingMembers } from '../model/plans/groups.ts';
 import { singleSteps } from '../model/plans/steps.ts';
 import { isMutation } from '../model/workload.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
@@ -76,11 +77,9 @@ export class Prober {
     const written = probes.channels.filter(({ channel }) =>
       plan.operations.some((operation) => operation.channel === channel && isMutation(operation.f)),
     );
-    const count = Math.min(probes.members, plan.members.length);
-    const members = Array.from(
-      { length: count },
-      (_, i) => plan.members[Math.floor((i * plan.members.length) / count)],
-    );
+    const serving = servingMembers(plan);
+    const count = Math.min(probes.members, serving.length);
+    const members = Array.from({ length: count }, (_, i) => serving[Math.floor((i * serving.length) / count)]);
     // Steps decide the times of their faults only during the run.
     this.#density = new ProbeDensity(plan.steps === undefined ? plan.faults.map(({ atMs }) => atMs) : []);
     this.#repeatedFaults = repeatedFaultsOf(plan);

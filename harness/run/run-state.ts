@@ -7,6 +7,7 @@ import type { HistorySink } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
 import { uplinkByMember } from '../model/plans/network.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
+import { DependencyFaults } from './dependency-faults.ts';
 import { ForeignClusters } from './foreign-clusters.ts';
 import { MemberCopies } from './member-copies.ts';
 import { MemberLives } from './member-lifecycle.ts';
@@ -36,6 +37,7 @@ export class RunState {
   readonly uplinks: ReadonlyMap<string, number>;
   readonly members: MemberLives;
   readonly nonMembers: NonMembers;
+  readonly dependencies: DependencyFaults;
   readonly copies: MemberCopies;
   readonly foreign: ForeignClusters;
 
@@ -45,6 +47,7 @@ export class RunState {
     this.record = record;
     this.quiescence = quiescence;
     this.nonMembers = new NonMembers(plan, record);
+    this.dependencies = new DependencyFaults(this.nonMembers);
     this.foreign = new ForeignClusters(plan, record, this.nonMembers);
     this.members = new MemberLives(plan, record, this.activeFaults, (address) => this.foreign.start(address));
     this.copies = new MemberCopies(this.nonMembers, this.members);

@@ -2,6 +2,7 @@
  * The load and the faults of a plan, without what a seed or the run's number decides. Runs are comparable only if these
  * are equal.
  */
+
 import { addTo } from '../../impl/primitives/entries.ts';
 import { type PlannedFault, strengthOf } from '../../nemesis/registry.ts';
 import { UserError } from '../model/errors.ts';
@@ -10,6 +11,7 @@ import { nominalTimes, type Plan, type PlanWithoutOps } from '../model/plan.ts';
 import { describeNetwork, networkHeading } from '../model/plans/describe-network.ts';
 import { describePreload } from '../model/plans/preload.ts';
 import { describeRoleTargets } from '../model/plans/role-targets.ts';
+import { groupSizesOf, groupSizesText } from '../plan/plan-groups.ts';
 import { plural } from '../util/format.ts';
 import { describeConditions, hasChurn, type Summary } from './summary.ts';
 
@@ -29,6 +31,7 @@ export function loadAndFaultsOf(plan: PlanWithoutOps): Record<string, string> {
     load: load.sort().join(' + ') || 'none',
     ...(plan.outline === undefined ? Object.fromEntries(faults) : { steps: plan.outline }),
     ...(plan.preload && { preload: describePreload(plan.preload.keys) }),
+    ...(plan.groups && { groups: groupSizesText(groupSizesOf(plan) ?? []) }),
     ...describeNetwork(plan),
     ...(latencies.size > 0 && { 'link latency': `${[...latencies].sort((a, b) => a - b).join(', ')} ms` }),
   };

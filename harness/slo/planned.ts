@@ -30,6 +30,8 @@ export function unplanned(slo: Slo, plan: Plan, isExact = false): Gap | undefine
   const windows = plan.faults.filter((fault) => fault.type === faultType);
   if (faultType !== undefined && windows.length === 0)
     return { reason: `no ${faultType} is planned`, fix: 'add that fault' };
+  if (scope?.kind === 'group' && plan.groups?.some(({ name }) => name === scope.name) !== true)
+    return { reason: `no group is named ${scope.name}`, fix: "use a name from the adapter's groups", isUnknown: true };
   const part = scope?.kind === 'part' ? scope : undefined;
   if (operations === undefined) {
     const isRunning = [...plan.channels, ...plan.workloads].some(({ name }) => name === part?.name);

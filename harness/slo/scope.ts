@@ -1,7 +1,9 @@
 /** The scope of an SLO: what stands before the slash in `during:partition/delivery_ms.p99`. */
+
 import { FAULT_KINDS } from '../../nemesis/registry.ts';
 import type { MetricSpec } from '../facts/metrics/declaration.ts';
 import type { Plan } from '../model/plan.ts';
+import { groupInScope } from '../model/plans/groups.ts';
 import { NAME_PATTERN } from '../model/plans/plan-limits.ts';
 
 export const PHASES = ['idle', 'load'];
@@ -17,11 +19,13 @@ type Scope =
   /** `fault` is undefined for `after:load`. */
   | { readonly kind: 'during' | 'after'; readonly fault: string | undefined }
   | { readonly kind: 'phase' }
+  | { readonly kind: 'group'; readonly name: string }
   /** A workload or a protocol, without the kind of message. */
   | { readonly kind: 'part'; readonly name: string };
 
 export function parseScope(text: string): Scope {
-  const [kind, fault] = text.split(':');
+  const [[kind, fault], group] = [text.split(':'), groupInScope(text)];
+  if (group !== undefined) return { kind: 'group', name: group };
   if (fault !== undefined && (kind === 'during' || kind === 'after')) {
     return { kind, fault: text === AFTER_LOAD ? undefined : fault };
   }
@@ -34,7 +38,7 @@ export function stepOf({ scope, spec }: { readonly scope: string | undefined; re
   return name !== undefined && NAME_PATTERN.test(name) ? name : undefined;
 }
 
-/** Lists the scopes of a metric, except kinds of messages and steps, which only the protocols and the plan know. */
+/** Lists the scopes of a metric, except kinds of messages, steps and groups, which only the protocols and the plan know. */
 export function scopesOf({ scopes }: MetricSpec, { workloads, channels }: SloScopes): string[] {
   const faults = (prefix: string): string[] => FAULT_KINDS.map(({ type }) => `${prefix}:${type}`);
   const byKind = {
@@ -42,6 +46,7 @@ export function scopesOf({ scopes }: MetricSpec, { workloads, channels }: SloSco
     channel: channels,
     kind: [],
     step: [],
+    group: [],
     phase: PHASES,
     during: faults('during'),
     after: [AFTER_LOAD, ...faults('after')],

@@ -38,7 +38,7 @@ async function member() {
   return { shell, run, isReached };
 }
 
-const PARTITION = [{ id: 'cut', rule: { verdict: 'drop', share: 1 }, pairs: ['198.18.7.2 . 198.18.7.1'] }] as const;
+const PARTITION = [{ id: 'cut', rule: { verdict: 'drop', share: 1 }, pairs: [['198.18.7.2', '198.18.7.1']] }] as const;
 const HOUR_MS = 3_600_000;
 
 describe.skipIf(missing !== undefined)('faults in a network namespace that hearsay does not own', () => {

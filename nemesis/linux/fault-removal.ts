@@ -1,6 +1,6 @@
 /** Removes everything that hearsay adds to a network namespace that it does not own, and reads back what remains. */
 import { ROOT } from './link-qdiscs.ts';
-import { QUEUE_RULE_REMOVAL, QUEUED } from './packet-filter.ts';
+import { QUEUE_RULE, QUEUED, removalOf } from './packet-filter.ts';
 
 export interface NamespaceCommandResult {
   /** Undefined if the command failed to start or was killed. */
@@ -43,7 +43,7 @@ export async function removeFaults(run: RunInNamespace): Promise<void> {
   const { tables, queueRules, devices } = await findObjects(run);
   for (const table of tables) await run(['nft', 'delete', 'table', 'ip', table]);
   for (const device of devices) await run(['tc', 'qdisc', 'del', 'dev', device, 'root']);
-  for (let rule = 0; rule < queueRules; rule++) await run(['iptables', ...QUEUE_RULE_REMOVAL]);
+  for (let rule = 0; rule < queueRules; rule++) await run(['iptables', ...removalOf(QUEUE_RULE)]);
   if (queueRules > 0) await removeEmptyMangleTable(run);
 }
 

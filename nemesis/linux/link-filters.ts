@@ -8,6 +8,7 @@ import { entryOf } from '../../impl/primitives/entries.ts';
 /** The kernel gives the root table the next number, 0x800. */
 export const MAX_TABLES = 0x7ff;
 
+/** An address may be a range, with the length of its prefix. */
 export type Destinations = readonly (readonly [address: string, classId: string])[];
 
 export class LinkFilters {
@@ -25,7 +26,10 @@ export class LinkFilters {
         const table = `${(this.#tables.size + 1).toString(16)}:`;
         additions.push(['add', `handle ${table} u32 divisor 1`]);
         for (const [address, classId] of destinations)
-          additions.push(['add', `u32 ht ${table} match ip dst ${address}/32 flowid ${classId}`]);
+          additions.push([
+            'add',
+            `u32 ht ${table} match ip dst ${address.includes('/') ? address : `${address}/32`} flowid ${classId}`,
+          ]);
         return table;
       });
     for (const address of new Set([...this.#sources.keys(), ...bySource.keys()])) {

@@ -98,7 +98,11 @@ test('reuses the counters of faults that have ended, and credits each packet to 
     for (const name of counting) packets.set(name, (packets.get(name) ?? 0) + count);
   };
   for (const ids of ['a', 'b', 'bc', 'c', 'd', '', 'e', '', '']) {
-    const faults = [...ids].map((id) => ({ id, rule: { verdict: 'drop', share: 1 } as const, pairs: ['x . y'] }));
+    const faults = [...ids].map((id) => ({
+      id,
+      rule: { verdict: 'drop', share: 1 } as const,
+      pairs: [['x', 'y'] as const],
+    }));
     const batch = filter.batch(faults, []);
     effects.add(filter.read([...packets].map(([name, count]) => `counter ${name} { packets ${count} }`).join()));
     // One packet passes between the listing and the commit.

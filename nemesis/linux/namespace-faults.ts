@@ -5,20 +5,38 @@
  * end with the run; for the others, see `HUB_CLEANUP` and fault-removal.ts.
  */
 
+import { UnavailableError } from '../../harness/model/errors.ts';
 import { containsLink, linksOf, targetsOf } from '../../harness/model/fault.ts';
 import { type EffectCounts, Effects } from '../../harness/model/recorded/effects.ts';
 import { type InjectorReport, NO_COUNTS } from '../../harness/model/recorded/injector.ts';
 import { blocksIo, kindOf, type PlannedFault } from '../registry.ts';
-import type { KernelCapabilities, KernelFeature } from './capabilities.ts';
+import { FEATURE_HINTS, type KernelCapabilities, type KernelFeature } from './capabilities.ts';
 import { DETOUR, DETOUR_REMOVAL, DETOUR_SETUP } from './detour.ts';
 import { FilterLease } from './filter-lease.ts';
 import { LinkQdiscs } from './link-qdiscs.ts';
+import { MULTICAST_RANGE } from './multicast.ts';
 import type { KernelNetwork } from './network.ts';
-import { FILTER_TABLE, PacketFilter, QUEUE_RULE, QUEUE_RULE_REMOVAL } from './packet-filter.ts';
+import {
+  FILTER_TABLE,
+  HUB_QUEUE_RULE,
+  MULTICAST_COUNTER,
+  type MulticastPath,
+  PacketFilter,
+  QUEUE_RULE,
+  removalOf,
+} from './packet-filter.ts';
+import type { AddressLinks, Pairs } from './packet-matches.ts';
 import { QueueProgram } from './queue-client.ts';
 import { shapedLinks, uplinkOf } from './shaped-links.ts';
 import type { NamespaceShell } from './shell.ts';
-import { kernelFeatureFor } from './unsupported.ts';
+import { kernelFeatureFor, queuesMulticast } from './unsupported.ts';
+
+export interface MulticastOptions {
+  /** The broadcast address of the members' subnet, for their uplinks. */
+  readonly broadcast?: string | undefined;
+  /** For the hub: the host behind each of its devices, by the device's index. */
+  readonly devices?: { readonly [index: number]: string } | undefined;
+}
 
 export interface NamespaceOptions {
   readonly shell: NamespaceShell;
@@ -29,6 +47,10 @@ export interface NamespaceOptions {
    * affects them.
    */
   readonly companions?: ReadonlyMap<string, readonly string[]> | undefined;
+  /** The addresses of the servers that members depend on, by name. Only a fault that names one affects its links. */
+  readonly servers?: ReadonlyMap<string, readonly string[]> | undefined;
+  /** Set if the members may send multicast, so that faults must act on each receiver's copy. */
+  readonly multicast?: MulticastOptions | undefined;
   /** Members whose incoming packets cross this namespace. */
   readonly receivers: readonly string[];
   /** The member whose outgoing packets all leave this namespace, through these devices. */
@@ -47,6 +69,8 @@ export interface NamespaceOptions {
   readonly onReport?: ((report: InjectorReport) => void) | undefined;
 }
 
+type Faults = readonly PlannedFault[];
+
 export class NamespaceFaults {
   readonly #options: NamespaceOptions;
   readonly #filter: PacketFilter;
@@ -58,8 +82,11 @@ export class NamespaceFaults {
   /** The faults in the qdiscs. */
   #shaped: readonly PlannedFault[] = [];
   /** The installed filter rules as JSON, to skip updates that change nothing. */
-  #installedRules = '[[],[]]';
+  #installedRules = '[[],[],[]]';
   #queue: QueueProgram | undefined;
+  /** Otherwise a queue holds only multicast. */
+  #queuesUnicast = false;
+  #hasQueuedMulticast = false;
   /** Those of the queue and the filter. */
   readonly #effects = new Effects();
 
@@ -75,7 +102,10 @@ export class NamespaceFaults {
   /** Applies the network, and prepares the features that the run uses, so that its faults can begin without delay. */
   async open(used: ReadonlySet<KernelFeature>): Promise<void> {
     const { shell, receivers, sender, capabilities, network } = this.#options;
-    if (used.has('queue') && receivers.length > 0) await this.#startQueue();
+    this.#queuesUnicast = used.has('queue');
+    const forMulticast =
+      this.#multicastPath !== undefined && queuesMulticast(used) && capabilities.features.has('queue');
+    if ((this.#queuesUnicast || forMulticast) && receivers.length > 0) await this.#startQueue();
     if (used.has('netem') || used.has('htb')) await this.#prepareDetour();
     if (capabilities.ownsDevices && sender !== undefined && (network !== undefined || used.has('htb'))) {
       // With segmentation offload, a rate limit would release up to 64 kB at once.
@@ -94,6 +124,7 @@ export class NamespaceFaults {
   async #startQueue(): Promise<void> {
     const { shell, queueCommand, onFailure } = this.#options;
     await shell.run(['iptables', ...QUEUE_RULE], '');
+    if (this.#multicastPath !== undefined && this.#isHub) await shell.run(['iptables', ...HUB_QUEUE_RULE], '');
     this.#queue = new QueueProgram(shell, queueCommand, onFailure, this.#options.onReport);
   }
 
@@ -104,14 +135,24 @@ export class NamespaceFaults {
     const faultsUsing = (...wanted: KernelFeature[]): PlannedFault[] =>
       active.filter((fault) => wanted.some((feature) => feature === features.get(fault)));
     if (faultsUsing('netem', 'htb').length > 0) await this.#prepareDetour();
-    await this.#updateQueue(faultsUsing('queue'), nowMs);
-    await this.#filterPackets(faultsUsing('drop', 'copy'), faultsUsing('queue'));
+    const forMulticast = this.#multicastPath === undefined ? [] : faultsUsing('netem', 'htb');
+    await this.#updateQueue(faultsUsing('queue'), forMulticast, nowMs);
+    await this.#filterPackets(faultsUsing('drop', 'copy'), faultsUsing('queue'), forMulticast);
     await this.#shape(faultsUsing('netem', 'htb'));
   }
 
   /** Updates the counts of the network's qdiscs. Those of a fault are read when it heals. */
   async readNetwork(): Promise<void> {
     if (this.#options.network !== undefined) await this.#readQdiscs();
+  }
+
+  /** Rejects with UnavailableError if multicast has passed a fault or a delay for want of NFQUEUE. */
+  async checkMulticast(): Promise<void> {
+    if (this.#queue !== undefined || !this.#hasQueuedMulticast) return;
+    const listing = await this.#options.shell.run(['nft', `list counter ${FILTER_TABLE} ${MULTICAST_COUNTER}`], '');
+    if (!/packets [1-9]/.test(listing)) return;
+    const what = 'members send multicast, which this machine can partition, but not delay or shape';
+    throw new UnavailableError(what, undefined, FEATURE_HINTS.queue);
   }
 
   /** netem does not say when it was full, so its drops are reported for all the time since the previous reading. */
@@ -137,53 +178,73 @@ export class NamespaceFaults {
     await this.#queue?.stop();
   }
 
-  async #updateQueue(faults: readonly PlannedFault[], nowMs: number): Promise<void> {
-    const { seed, addresses, receivers, network } = this.#options;
+  /** A client's namespace has no multicast of members to filter, and that of an uplink on `netns` has no receivers. */
+  get #multicastPath(): MulticastPath | undefined {
+    const { multicast, sender, receivers, addresses } = this.#options;
+    if (multicast === undefined || this.#isHub)
+      return multicast && { hosts: [...addresses.values()].flatMap((own) => own.slice(0, 1)) };
+    return sender && receivers.length > 0 ? { own: addresses.get(sender.name) ?? [] } : undefined;
+  }
+
+  async #updateQueue(faults: Faults, multicastFaults: Faults, nowMs: number): Promise<void> {
+    const { seed, addresses, receivers, network, multicast, sender, servers = [] } = this.#options;
     if (this.#queue === undefined) return;
     const delaysFrom = (from: string) =>
       Object.fromEntries(receivers.map((to) => [to, network?.delayMs(from, to) ?? 0]));
     const delaysMs = network ? Object.fromEntries([...addresses.keys()].map((from) => [from, delaysFrom(from)])) : {};
-    const names = Object.fromEntries([...addresses].flatMap(([name, ips]) => ips.map((ip) => [ip, name])));
-    this.#effects.add(await this.#queue.request({ seed, names, faults, nowMs, delaysMs }));
+    const hosts = [...addresses, ...servers];
+    const names = Object.fromEntries(hosts.flatMap(([name, ips]) => ips.map((ip) => [ip, name])));
+    const copies = this.#multicastPath && { multicastFaults, receivers: sender ? [sender.name] : multicast?.devices };
+    this.#effects.add(
+      await this.#queue.request({
+        seed,
+        names,
+        servers: [...servers].map(([name]) => name),
+        faults,
+        nowMs,
+        delaysMs,
+        ...copies,
+      }),
+    );
   }
 
-  async #filterPackets(faults: readonly PlannedFault[], queued: readonly PlannedFault[]): Promise<void> {
+  async #filterPackets(faults: Faults, queued: Faults, multicastFaults: Faults): Promise<void> {
     const filtered = faults.flatMap((fault) => {
       const rule = kindOf(fault).link?.filter?.(fault);
       const pairs = this.#pairsOf([fault]);
-      return rule === undefined || pairs.length === 0
-        ? []
-        : [{ id: fault.id, rule, pairs, transport: fault.transport }];
+      const { id, transport, ports } = fault;
+      return rule === undefined || pairs.length === 0 ? [] : [{ id, rule, pairs, transport, ports }];
     });
-    const matches = this.#queueMatches(queued);
-    const rulesJson = JSON.stringify([filtered, matches]);
+    const multicast = this.#multicastPath;
+    const links = this.#queuesUnicast ? this.#queuedLinks(queued) : [];
+    const queuedMulticast = multicast ? this.#queuedLinks([...queued, ...multicastFaults]) : [];
+    const rulesJson = JSON.stringify([filtered, links, queuedMulticast]);
     if (rulesJson === this.#installedRules) return;
-    if (filtered.length + matches.length > 0) this.#lease?.start();
+    if (filtered.length + links.length + queuedMulticast.length > 0) this.#lease?.start();
     else this.#lease?.stop();
-    const output = await this.#options.shell.run(
-      ['nft', '-f', '-'],
-      this.#filter.batch(filtered, matches, { hasDetour: this.#hasDetour, restamped: this.#restamped }),
-    );
+    const path = { hasDetour: this.#hasDetour, restamped: this.#restamped, multicast, queuedMulticast };
+    const output = await this.#options.shell.run(['nft', '-f', '-'], this.#filter.batch(filtered, links, path));
     this.#effects.add(this.#filter.read(output));
     this.#installedRules = rulesJson;
+    this.#hasQueuedMulticast ||= queuedMulticast.length > 0;
   }
 
-  /** Returns nft matches for the links of these faults, and for those that the network delays in NFQUEUE. */
-  #queueMatches(faults: readonly PlannedFault[]): string[] {
+  /** Returns the links of these faults, and those that the network delays. */
+  #queuedLinks(faults: Faults): AddressLinks[] {
     const { addresses, receivers, network } = this.#options;
-    const listOf = (names: readonly string[]): string => names.flatMap((name) => addresses.get(name) ?? []).join(', ');
-    const delayed = ((this.#queue && network?.delayed) ?? []).flatMap(({ from, to }) => {
-      const [sources, targets] = [listOf(from), listOf(to.filter((name) => receivers.includes(name)))];
-      return sources === '' || targets === '' ? [] : `ip saddr { ${sources} } ip daddr { ${targets} }`;
+    const listOf = (names: readonly string[]): string[] => names.flatMap((name) => addresses.get(name) ?? []);
+    const delayed = (network?.delayed ?? []).flatMap(({ from, to }) => {
+      const [sources, destinations] = [listOf(from), listOf(to.filter((name) => receivers.includes(name)))];
+      return sources.length === 0 || destinations.length === 0 ? [] : { sources, destinations };
     });
     const pairs = this.#pairsOf(faults);
-    return pairs.length === 0 ? delayed : [...delayed, `ip saddr . ip daddr { ${pairs.join(', ')} }`];
+    return pairs.length === 0 ? delayed : [...delayed, pairs];
   }
 
   /** A packet that the hub has delayed gets its timestamp afterwards, from the receiver's device. */
   get #restamped(): string[] {
     const { addresses, capabilities, network } = this.#options;
-    const isNeeded = network !== undefined && this.#queue !== undefined && !this.#isHub;
+    const isNeeded = network !== undefined && this.#queuesUnicast && this.#queue !== undefined && !this.#isHub;
     return isNeeded && capabilities.features.has('copy') ? [...addresses.values()].flat() : [];
   }
 
@@ -193,9 +254,10 @@ export class NamespaceFaults {
   }
 
   async #shape(faults: readonly PlannedFault[]): Promise<void> {
-    const { sender, addresses, capabilities, network } = this.#options;
+    const { sender, addresses, capabilities, network, multicast } = this.#options;
+    const groups = multicast && [MULTICAST_RANGE, multicast.broadcast ?? []].flat();
     if (sender !== undefined && this.#uplink !== undefined)
-      return this.#qdiscs.apply([uplinkOf(addresses, sender.name, this.#uplink)]);
+      return this.#qdiscs.apply([uplinkOf(addresses, sender.name, this.#uplink, groups)]);
     if (sender === undefined && !this.#isHub) return;
     const links = shapedLinks(
       addresses,
@@ -210,11 +272,14 @@ export class NamespaceFaults {
   }
 
   /**
-   * Returns the directed links that the faults affect and whose packets arrive here, as nft `source . destination`
-   * pairs. Partitions (faults with `cuts`) also cover the members' sidecars (`companions`).
+   * Returns the directed links that the faults affect and whose packets arrive here. Partitions (faults with `cuts`)
+   * also cover the members' sidecars (`companions`).
    */
-  #pairsOf(faults: readonly PlannedFault[]): string[] {
-    const { addresses, companions, receivers } = this.#options;
+  #pairsOf(faults: Faults): Pairs {
+    const { companions, receivers, servers = new Map() } = this.#options;
+    const addresses = new Map([...this.#options.addresses, ...servers]);
+    const actsOn = (fault: PlannedFault, from: string, to: string): boolean =>
+      [from, to].every((host) => host === fault.server || !servers.has(host)) && actsOnLink(fault, from, to);
     const arePartitions = faults.every(({ cuts }) => cuts !== undefined);
     const addressesOf = (name: string): string[] => [
       ...(addresses.get(name) ?? []),
@@ -222,8 +287,8 @@ export class NamespaceFaults {
     ];
     return [...addresses.keys()].flatMap((from) =>
       receivers
-        .filter((to) => faults.some((fault) => actsOnLink(fault, from, to)))
-        .flatMap((to) => addressesOf(from).flatMap((src) => addressesOf(to).map((dst) => `${src} . ${dst}`))),
+        .filter((to) => faults.some((fault) => actsOn(fault, from, to)))
+        .flatMap((to) => addressesOf(from).flatMap((src) => addressesOf(to).map((dst) => [src, dst] as const))),
     );
   }
 }
@@ -236,7 +301,7 @@ function actsOnLink(fault: PlannedFault, from: string, to: string): boolean {
 /** A shell script that removes the previous run's faults from a reused hub. */
 export const HUB_CLEANUP = `exec 2> /dev/null
 nft delete table ${FILTER_TABLE}
-while iptables ${QUEUE_RULE_REMOVAL.join(' ')}; do :; done
+${[QUEUE_RULE, HUB_QUEUE_RULE].map((rule) => `while iptables ${removalOf(rule).join(' ')}; do :; done`).join('\n')}
 ${DETOUR_REMOVAL}
 exit 0
 `;

@@ -1,16 +1,26 @@
 /**
  * Builds one atomic `nft -f -` batch that injects faults at ingress. It drops packets, duplicates them, or marks them
- * for NFQUEUE, where a program gives the verdict (queue.ts). Nothing is dropped at `output` or `postrouting`: the
- * sender would see EPERM.
+ * for NFQUEUE, where a program gives the verdict (queue.ts). A drop at `output` or `postrouting` would show the sender
+ * EPERM, so only the hub's copies of multicast, which have no socket, are dropped there.
  *
  * All rules are in one dedicated table, which is flushed and rewritten. The table and its chains stay, because deleting
  * a hook drops every queued packet.
  */
 
-import type { Transport } from '../../harness/model/fault.ts';
 import type { FilterRule } from '../../harness/model/nemesis.ts';
 import { type EffectCounts, Effects } from '../../harness/model/recorded/effects.ts';
 import { DETOUR } from './detour.ts';
+import { COPY_RECEIVER, IGMP, IS_MULTICAST } from './multicast.ts';
+import {
+  type AddressLinks,
+  arrivingMulticast,
+  elementsOf,
+  linkMatch,
+  type PacketSelection,
+  type Pairs,
+  packetMatches,
+  setOf,
+} from './packet-matches.ts';
 
 /** Packet mark: send to NFQUEUE. */
 export const QUEUED = 0x4ea5;
@@ -26,12 +36,13 @@ const QUEUE_TARGET = `NFQUEUE --queue-num ${QUEUE_NUMBER} --queue-bypass`;
  */
 export const QUEUE_RULE = `-w -t mangle -A PREROUTING -m mark --mark ${QUEUED} -j ${QUEUE_TARGET}`.split(' ');
 
-export const QUEUE_RULE_REMOVAL = QUEUE_RULE.map((arg) => (arg === '-A' ? '-D' : arg));
+/** The same for the hub's copies of multicast. */
+export const HUB_QUEUE_RULE = QUEUE_RULE.map((arg) => (arg === 'PREROUTING' ? 'POSTROUTING' : arg));
 
-/** Chain priorities at `prerouting`. The NFQUEUE rule (mangle, -150) runs between the last two. */
+export const removalOf = (rule: readonly string[]): string[] => rule.map((arg) => (arg === '-A' ? '-D' : arg));
+
+/** Chain priorities. The NFQUEUE rule (mangle, -150) runs between the last two. */
 export const PRIORITY = { arrive: -300, passed: -299, copy: -140 } as const;
-
-export const IP_PROTOCOLS = { tcp: 6, udp: 17 } as const;
 
 export const FILTER_TABLE = 'ip hearsay';
 /** The modulus of nft's random numbers: a probability is scaled to an integer below this. */
@@ -44,8 +55,14 @@ const DETOUR_RULES = [
   `copy iifname != "${DETOUR.in}" accept`,
 ];
 
+/** Where multicast is filtered: in the hub, which has an address of each host, or in a member's own namespace. */
+export type MulticastPath = { readonly hosts: readonly string[] } | { readonly own: readonly string[] };
+
 interface PacketPath {
   readonly hasDetour?: boolean;
+  readonly multicast?: MulticastPath | undefined;
+  /** The links whose multicast goes to NFQUEUE. */
+  readonly queuedMulticast?: readonly AddressLinks[];
   /** The senders whose packets get a new receive timestamp. */
   readonly restamped?: readonly string[];
 }
@@ -66,12 +83,71 @@ function restampRules(senders: readonly string[]): string[] {
   ];
 }
 
-export interface FilterFault {
+export interface FilterFault extends PacketSelection {
   readonly id: string;
   readonly rule: FilterRule;
-  /** Directed links, as nft `source . destination` pairs. */
-  readonly pairs: readonly string[];
-  readonly transport?: Transport | undefined;
+  readonly pairs: Pairs;
+}
+
+/** The hub's copies pass chains of their own, which do for them what those of the same name do for unicast. */
+const hubChain = (chain: string): string => `${chain}_multicast`;
+const HUB_CHAINS = ['arrive', 'passed'] as const;
+
+const DUPLICATE = 'dup to ip daddr';
+const ENQUEUE = `meta mark set ${QUEUED}`;
+/** Counts the multicast that was meant for NFQUEUE. */
+export const MULTICAST_COUNTER = 'multicast';
+
+/** Where the packets of a fault are seen, what happens to them, and where they are counted again. */
+interface Branch {
+  readonly chain: string;
+  readonly links: string;
+  readonly action: string;
+}
+
+interface Branches {
+  readonly acting: readonly Branch[];
+  readonly after: Omit<Branch, 'action'>;
+}
+
+function unicastBranches({ rule }: FilterFault, set: string): Branches {
+  const links = `ip saddr . ip daddr ${set}`;
+  if (rule.verdict === 'drop')
+    return { acting: [{ chain: 'arrive', links, action: 'drop' }], after: { chain: 'passed', links } };
+  return { acting: [{ chain: 'copy', links, action: DUPLICATE }], after: { chain: 'copied', links } };
+}
+
+function multicastBranches({ rule, pairs }: FilterFault, set: string, path: MulticastPath): Branches {
+  if ('own' in path) {
+    const links = arrivingMulticast(pairs, path.own);
+    if (rule.verdict === 'drop')
+      return { acting: [{ chain: 'arrive', links, action: 'drop' }], after: { chain: 'passed', links } };
+    // A duplicate that is routed to its group would go out to all members.
+    return { acting: [{ chain: 'copy', links, action: 'dup to 127.0.0.1' }], after: { chain: 'copied', links } };
+  }
+  const links = `ip saddr . ${COPY_RECEIVER} ${set}`;
+  if (rule.verdict === 'drop')
+    return {
+      acting: [{ chain: hubChain('arrive'), links, action: 'drop' }],
+      after: { chain: hubChain('passed'), links },
+    };
+  // The kernel does not copy a copy, so a duplicate is made from the original, and meets the other faults by itself.
+  const acting = path.hosts.flatMap((host) => {
+    const senders = pairs.flatMap(([from, to]) => (to === host ? from : []));
+    const sent = `${IS_MULTICAST} ip protocol != ${IGMP} ip saddr ${setOf(senders)}`;
+    return senders.length === 0
+      ? []
+      : { chain: 'arrive', links: sent, action: `meta mark set ${COPIED} dup to ${host} meta mark set 0` };
+  });
+  return { acting, after: { chain: 'copied', links: `${IS_MULTICAST} meta mark ${COPIED} ${links}` } };
+}
+
+function multicastQueueRule(path: MulticastPath, links: AddressLinks): string {
+  const match =
+    'own' in path
+      ? `arrive ${arrivingMulticast(links, path.own)}`
+      : `${hubChain('arrive')} ${linkMatch(links, COPY_RECEIVER)}`;
+  return `add rule ${FILTER_TABLE} ${match} counter name ${MULTICAST_COUNTER} ${ENQUEUE}`;
 }
 
 /**
@@ -79,7 +155,7 @@ export interface FilterFault {
  * applies.
  */
 export function copyRule(match: string): string {
-  return `${match} dup to ip daddr`;
+  return `${match} ${DUPLICATE}`;
 }
 
 /**
@@ -117,47 +193,59 @@ export class PacketFilter {
 
   /**
    * Returns the nft commands that replace the active faults, each for its fraction (`share`) of the packets. The last
-   * one prints the counters so far, for `read`. `queued` has nft matches for the packets that go to NFQUEUE.
+   * one prints the counters so far, for `read`. Multicast needs NFQUEUE in place of qdiscs.
    */
   batch(
     faults: readonly FilterFault[],
-    queued: readonly string[],
-    { hasDetour = false, restamped = [] }: PacketPath = {},
+    queued: readonly AddressLinks[],
+    { hasDetour = false, restamped = [], multicast, queuedMulticast = [] }: PacketPath = {},
   ): string {
     const setup: string[] = [];
     const rules: string[] = [];
+    const hubChains = multicast !== undefined && 'hosts' in multicast ? HUB_CHAINS : [];
     this.#next = [];
-    for (const { id, rule, pairs, transport } of faults) {
+    for (const fault of faults) {
+      const { id, rule, pairs } = fault;
       const n = this.#slotOf(id);
       this.#next[n] = { id, rule };
-      const match = `ip saddr . ip daddr @pairs${n}${transport ? ` ip protocol ${IP_PROTOCOLS[transport]}` : ''}`;
-      const sampled =
-        rule.share >= 1
-          ? match
-          : `${match} numgen random mod ${RANDOM_MODULUS} < ${Math.ceil(rule.share * RANDOM_MODULUS)}`;
-      const [chain, afterChain] = rule.verdict === 'drop' ? ['arrive', 'passed'] : ['copy', 'copied'];
-      // Count seen packets before any rule drops. Count again after the rules, which exposes a rule that has no effect.
       setup.push(
         `add set ${FILTER_TABLE} pairs${n} { type ipv4_addr . ipv4_addr; }`,
         // An address may have gone to another member since the last batch.
         `flush set ${FILTER_TABLE} pairs${n}`,
-        `add element ${FILTER_TABLE} pairs${n} { ${pairs.join(', ')} }`,
+        `add element ${FILTER_TABLE} pairs${n} ${elementsOf(pairs)}`,
         `add counter ${FILTER_TABLE} met${n}`,
         `add counter ${FILTER_TABLE} after${n}`,
-        `add rule ${FILTER_TABLE} ${chain} ${match} counter name met${n}`,
       );
-      rules.push(
-        `add rule ${FILTER_TABLE} ${chain} ${rule.verdict === 'drop' ? `${sampled} drop` : copyRule(sampled)}`,
-        `add rule ${FILTER_TABLE} ${afterChain} ${match} counter name after${n}`,
-      );
+      const sample =
+        rule.share >= 1 ? '' : ` numgen random mod ${RANDOM_MODULUS} < ${Math.ceil(rule.share * RANDOM_MODULUS)}`;
+      const set = `@pairs${n}`;
+      const all = [unicastBranches(fault, set), ...(multicast ? [multicastBranches(fault, set, multicast)] : [])];
+      for (const packets of packetMatches(fault)) {
+        const ruleAt = ({ chain, links }: Branches['after']) =>
+          `add rule ${FILTER_TABLE} ${chain} ${links} ${packets}`.trim();
+        // Count seen packets before any rule drops, and again afterwards, which exposes a rule that has no effect.
+        for (const { acting, after } of all) {
+          setup.push(...acting.map((branch) => `${ruleAt(branch)} counter name met${n}`));
+          rules.push(
+            ...acting.map((branch) => `${ruleAt(branch)}${sample} ${branch.action}`),
+            `${ruleAt(after)} counter name after${n}`,
+          );
+        }
+      }
     }
-    for (const match of queued) rules.push(`add rule ${FILTER_TABLE} arrive ${match} meta mark set ${QUEUED}`);
+    rules.push(...queued.map((links) => `add rule ${FILTER_TABLE} arrive ${linkMatch(links)} ${ENQUEUE}`));
+    if (multicast !== undefined && queuedMulticast.length > 0) {
+      setup.push(`add counter ${FILTER_TABLE} ${MULTICAST_COUNTER}`);
+      rules.push(...queuedMulticast.map((links) => multicastQueueRule(multicast, links)));
+    }
     const lines = [
       `add table ${FILTER_TABLE}`,
       ...Object.entries(PRIORITY).map(([chain, priority]) => chainOf(chain, 'prerouting', priority)),
       // Only duplicates pass `output` with another host's source address.
       chainOf('copied', 'output', 0),
+      ...hubChains.map((chain) => chainOf(hubChain(chain), 'postrouting', PRIORITY[chain])),
       `flush table ${FILTER_TABLE}`,
+      ...hubChains.map((chain) => `add rule ${FILTER_TABLE} ${hubChain(chain)} meta pkttype host accept`),
       ...Object.keys(PRIORITY).map((chain) => `add rule ${FILTER_TABLE} ${chain} iif lo accept`),
       ...(hasDetour ? DETOUR_RULES.map((rule) => `add rule ${FILTER_TABLE} ${rule}`) : []),
       ...restampRules(restamped),

@@ -3,11 +3,12 @@ import { readFileSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { attempt } from '../../harness/util/attempt.ts';
 import { COPIED, QUEUE_NUMBER } from './packet-filter.ts';
+import { IP_PROTOCOLS } from './packet-matches.ts';
 
 const HOST_ORDER = endianness() === 'LE';
 const HEADER_BYTES = 20;
 const MESSAGE = { packet: 0x300, verdict: 0x301 } as const;
-const ATTRIBUTE = { packet: 1, verdict: 2, mark: 3, timestamp: 4, payload: 10 } as const;
+const ATTRIBUTE = { packet: 1, verdict: 2, mark: 3, timestamp: 4, outDevice: 6, payload: 10 } as const;
 const NLM_F_REQUEST = 1;
 
 const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -25,20 +26,34 @@ export interface QueuedPacket {
   payloadBytes: number;
   /** The protocol number of its IP header. */
   protocol: number;
+  /** Both are 0 unless it has the header of TCP or UDP. */
+  sourcePort: number;
+  destinationPort: number;
+  /** The index of the device to which it was routed. 0 before routing. */
+  device: number;
 }
 
 export const addressKey = (address: string): number =>
   address.split('.').reduce((key, part) => (key << 8) | Number(part), 0);
 
-const [UDP_HEADER_BYTES, UDP] = [8, 17];
+const UDP_HEADER_BYTES = 8;
+const PORTS_BYTES = 4;
 
 /** `copied` bytes of the packet begin at `start`. */
-function payloadBytesAt(view: DataView, start: number, copied: number): number {
+function readHeaders(packet: QueuedPacket, view: DataView, start: number, copied: number): void {
   const headerBytes = 4 * (view.getUint8(start) & 0xf);
   const isFirstFragment = (view.getUint16(start + 6) & 0x1fff) === 0;
-  const hasLength = view.getUint8(start + 9) === UDP && isFirstFragment && copied >= headerBytes + UDP_HEADER_BYTES;
-  const udpBytes = hasLength ? view.getUint16(start + headerBytes + 4) : view.getUint16(start + 2) - headerBytes;
-  return udpBytes - UDP_HEADER_BYTES;
+  const [protocol, transportBytes] = [view.getUint8(start + 9), isFirstFragment ? copied - headerBytes : 0];
+  const hasLength = protocol === IP_PROTOCOLS.udp && transportBytes >= UDP_HEADER_BYTES;
+  const hasPorts = (protocol === IP_PROTOCOLS.udp || protocol === IP_PROTOCOLS.tcp) && transportBytes >= PORTS_BYTES;
+  packet.bytes = view.getUint16(start + 2);
+  packet.payloadBytes =
+    (hasLength ? view.getUint16(start + headerBytes + 4) : packet.bytes - headerBytes) - UDP_HEADER_BYTES;
+  packet.protocol = protocol;
+  packet.source = view.getInt32(start + 12);
+  packet.destination = view.getInt32(start + 16);
+  packet.sourcePort = hasPorts ? view.getUint16(start + headerBytes) : 0;
+  packet.destinationPort = hasPorts ? view.getUint16(start + headerBytes + 2) : 0;
 }
 
 export class PacketReader {
@@ -50,6 +65,9 @@ export class PacketReader {
     bytes: 0,
     payloadBytes: 0,
     protocol: 0,
+    sourcePort: 0,
+    destinationPort: 0,
+    device: 0,
   };
   #remainder = Buffer.alloc(0);
   #skippedIds = 0;
@@ -83,6 +101,7 @@ export class PacketReader {
   #parse(view: DataView, start: number, end: number): QueuedPacket {
     const packet = this.#packet;
     packet.wallMs = Infinity;
+    packet.device = 0;
     for (let at = start; at < end; at += aligned(view.getUint16(at, HOST_ORDER))) {
       const type = view.getUint16(at + 2, HOST_ORDER);
       const value = at + 4;
@@ -92,12 +111,10 @@ export class PacketReader {
         packet.id = id;
       } else if (type === ATTRIBUTE.timestamp) {
         packet.wallMs = view.getUint32(value + 4) * 1000 + view.getUint32(value + 12) / 1000;
+      } else if (type === ATTRIBUTE.outDevice) {
+        packet.device = view.getUint32(value);
       } else if (type === ATTRIBUTE.payload) {
-        packet.bytes = view.getUint16(value + 2);
-        packet.payloadBytes = payloadBytesAt(view, value, view.getUint16(at, HOST_ORDER) - 4);
-        packet.protocol = view.getUint8(value + 9);
-        packet.source = view.getInt32(value + 12);
-        packet.destination = view.getInt32(value + 16);
+        readHeaders(packet, view, value, view.getUint16(at, HOST_ORDER) - 4);
       }
     }
     return packet;

@@ -16,11 +16,19 @@ function blockMatcher(links: Links): (from: string, to: string) => boolean {
   return (from, to) => sides.some((side) => side.from.has(from) && side.to.has(to));
 }
 
-/** All that a member sends to its peers shares one queue. Clients and dependencies are not among `addresses`. */
-export function uplinkOf(addresses: Addresses, sender: string, bitsPerSecond: number): ShapedLink {
+/**
+ * All that a member sends to its peers shares one queue, also by way of the `multicast` addresses. Clients and
+ * dependencies are not among `addresses`.
+ */
+export function uplinkOf(
+  addresses: Addresses,
+  sender: string,
+  bitsPerSecond: number,
+  multicast: readonly string[] = [],
+): ShapedLink {
   return {
     sources: addresses.get(sender) ?? [],
-    destinations: [...addresses.values()].flat(),
+    destinations: [...addresses.values(), multicast].flat(),
     shaping: { id: uplinkKeyOf(sender), rate: { bitsPerSecond, queueMs: UPLINK_QUEUE_MS }, role: 'uplink' },
     group: sender,
   };

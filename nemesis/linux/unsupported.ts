@@ -3,7 +3,8 @@
  * inject.
  */
 import { UnavailableError } from '../../harness/model/errors.ts';
-import { blocksIo, kindOf, type PlannedFault, processEndOf } from '../registry.ts';
+import { isSelective } from '../../harness/model/fault.ts';
+import { asInjected, blocksIo, kindOf, type PlannedFault, processEndOf } from '../registry.ts';
 import { FEATURE_HINTS, type KernelCapabilities, type KernelFeature } from './capabilities.ts';
 import type { KernelNetwork } from './network.ts';
 import { whyQdiscsDiffer } from './qdisc-choice.ts';
@@ -14,8 +15,9 @@ function kernelFeaturesFor(fault: PlannedFault): readonly KernelFeature[] {
   if (blocksIo(fault)) return ['queue'];
   const { link } = kindOf(fault);
   if (link === undefined) return [];
-  // The filters of qdiscs match only addresses.
-  const qdiscs = fault.transport === undefined ? ([link.netem && 'netem', link.rate && 'htb'] as const) : [];
+  // The filters of qdiscs match only the addresses of members.
+  const qdiscs =
+    isSelective(fault) || fault.server !== undefined ? [] : ([link.netem && 'netem', link.rate && 'htb'] as const);
   const features = [link.filter?.(fault).verdict, ...qdiscs, 'queue' as const];
   return features.filter((feature) => feature !== undefined);
 }
@@ -27,7 +29,7 @@ export function isPacketFault(fault: PlannedFault): boolean {
 
 /** Leaves out blocked I/O unless members run a real system: hearsay's member program blocks its own. */
 export function leftToKernel(faults: readonly PlannedFault[], hasSystem: boolean): PlannedFault[] {
-  return faults.filter((fault) => hasSystem || !blocksIo(fault));
+  return asInjected(faults).filter((fault) => hasSystem || !blocksIo(fault));
 }
 
 /** Returns the best available kernel feature for the fault, or undefined if there is none. */
@@ -49,6 +51,10 @@ export function featuresUsed(
   const used = new Set(faults.flatMap((fault) => kernelFeatureFor(fault, capabilities) ?? []));
   return network?.delayed.length ? used.add(capabilities.features.has('netem') ? 'netem' : 'queue') : used;
 }
+
+/** Returns whether multicast needs NFQUEUE in a run that uses these features. Drops and duplicates work without it. */
+export const queuesMulticast = (used: ReadonlySet<KernelFeature>): boolean =>
+  [...used].some((each) => each !== 'drop' && each !== 'copy');
 
 /** Returns the capabilities without those that can be used only if the whole plan allows it. */
 export function withoutQdiscs(probed: KernelCapabilities, reason: string): KernelCapabilities {

@@ -75,7 +75,7 @@ function theoryOf(model: ReportModel, coverage: ChannelCoverage, groups: readonl
   const what = `theory: ${settings.mode}, fanout ${settings.fanout}, rounds of ${settings.roundMs} ms`;
   const out: TheoryCurve[] = [{ text: what, points: coverageCurve(settings, n, 1) }];
   const lossFault = model.plan.faults.find(
-    (fault) => linksOf(fault) === 'all' && fault.transport !== 'tcp' && lossRateOf(fault) > 0,
+    (fault) => linksOf(fault) === 'all' && fault.transport !== 'tcp' && !fault.ports && lossRateOf(fault) > 0,
   );
   if (lossFault !== undefined && groups.some((group) => group.faults.includes(lossFault.type))) {
     const lossRate = lossRateOf(lossFault);

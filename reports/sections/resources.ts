@@ -49,7 +49,7 @@ export function resourcesSection(model: ReportModel, charts: ChartRegistry): Mar
     figure(model, charts, CPU, usage.of('cpuMs').map(cpuLine)),
     ...HELD_RESOURCES.map(({ field, level }) => figure(model, charts, level, usage.of(field).map(levelLine))),
   ];
-  return html`<section id="resources"><h2>Resources per member</h2><p>${capitalize(text)}.</p>
+  return html`<section id="resources"><h2>Resources per member</h2><p>${capitalize(text.replaceAll('\n', '. Group '))}.</p>
 <p class="note">CPU is the mean of the running members during the load. The others are the most of any member, with any steady growth in brackets.</p>${figures}</section>`;
 }
 

@@ -1,10 +1,11 @@
-/** The bandwidth table: what a member sent and received, in total, by protocol and by phase. */
+/** The bandwidth table: what a member sent and received, in total, by protocol, by group and by phase. */
 
 import { busiestKey, meanKey, peakKey } from '../../harness/facts/metrics/declarations/bandwidth.ts';
+import { groupScope } from '../../harness/model/plans/groups.ts';
 import { CROSS_REGION } from '../../harness/model/results/cross-region.ts';
 import type { Measurements } from '../../harness/model/results/measurements.ts';
 import type { BandwidthRow } from './model.ts';
-import { readValue } from './values.ts';
+import { groupsIn, readValue } from './values.ts';
 
 const MEAN = meanKey('bytes');
 
@@ -45,6 +46,15 @@ export function bandwidthRows(measurements: Measurements, protocols: readonly st
     .filter((key) => key.startsWith('during:') && key.slice(key.indexOf('/') + 1) === MEAN)
     .map((key) => key.slice(0, -MEAN.length - 1));
   const byPhase = ['idle', 'load', ...faultScopes].map((scope) => row(scope.replace(':', ' '), `${scope}/`, false));
-  const rows = [total, ...byProtocol, busiest, crossRegion, row('on the wire', '', true, 'wire_bytes'), ...byPhase];
+  const byGroup = groupsIn(measurements).map((group) => row(`group ${group}`, `${groupScope(group)}/`, true));
+  const rows = [
+    total,
+    ...byProtocol,
+    ...byGroup,
+    busiest,
+    crossRegion,
+    row('on the wire', '', true, 'wire_bytes'),
+    ...byPhase,
+  ];
   return rows.filter(({ sentMean }) => sentMean !== undefined);
 }

@@ -1,7 +1,9 @@
-/** What a member costs, in one line. */
+/** What a member costs: one line, and another for each group. */
+import { meanKey } from '../../harness/facts/metrics/declarations/bandwidth.ts';
 import { CPU, HELD_RESOURCES } from '../../harness/facts/metrics/declarations/resources.ts';
+import { groupScope } from '../../harness/model/plans/groups.ts';
 import type { Measurements } from '../../harness/model/results/measurements.ts';
-import { readValue } from './values.ts';
+import { groupsIn, readValue } from './values.ts';
 
 /** Growth is shown from the size at which a comparison counts it. */
 export function resourcesText(measurements: Measurements): string | undefined {
@@ -13,5 +15,22 @@ export function resourcesText(measurements: Measurements): string | undefined {
   });
   const parts = [...(cpu ? [`${CPU.title} ${cpu.text}`] : []), ...held.map(({ text }) => text)];
   const isTooShort = held.length > 0 && held.every(({ rate }) => rate === undefined);
-  return parts.length === 0 ? undefined : parts.join(', ') + (isTooShort ? '; too short to measure growth' : '');
+  const all = parts.join(', ') + (isTooShort ? '; too short to measure growth' : '');
+  return parts.length === 0
+    ? undefined
+    : [all, ...groupsIn(measurements).map((group) => groupText(measurements, group))].join('\n');
+}
+
+const OF_GROUPS = [
+  { name: meanKey('bytes'), title: 'sent' },
+  CPU,
+  ...HELD_RESOURCES.slice(0, 1).map(({ level }) => level),
+];
+
+function groupText(measurements: Measurements, group: string): string {
+  const parts = OF_GROUPS.flatMap(({ name, title }) => {
+    const value = readValue(measurements, `${groupScope(group)}/${name}`);
+    return value ? `${title} ${value.text}` : [];
+  });
+  return `${group}: ${parts.join(', ')}`;
 }

@@ -13,6 +13,7 @@ import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { formatDuration, formatNumber, percent, plural } from '../../harness/util/format.ts';
 import { nameList } from '../../harness/util/member-names.ts';
 import { runsCopies } from '../../nemesis/copies.ts';
+import { serverActionOf } from '../../nemesis/dependency.ts';
 import { isPartitionFault, type PlannedFault, strengthOf } from '../../nemesis/registry.ts';
 import { isTcpFault } from '../../nemesis/tcp-fault.ts';
 import { actualSystemName } from '../system-version.ts';
@@ -66,6 +67,7 @@ export function faultRows({ faults }: PlanWithoutOps, { properties }: Pick<RunVe
 export function faultParameters(fault: PlannedFault, roleHolders = describeRoleTargets(fault)): string {
   const targets =
     roleHolders ?? (linksOf(fault) === 'all' && !isTcpFault(fault) ? 'all links' : nameList(targetsOf(fault)));
+  if (serverActionOf(fault) !== undefined) return strengthOf(fault);
   if (runsCopies(fault)) return `${fault.type} of ${targets}, ${strengthOf(fault)}`;
   return [strengthOf(fault), targets].filter((part) => part !== '').join(' · ');
 }

@@ -1,5 +1,7 @@
 /** Reads the values that a summary shows. */
+
 import { formatReading } from '../../harness/facts/metrics/format-metric.ts';
+import { groupInScope } from '../../harness/model/plans/groups.ts';
 import { type Measurements, readMetric, type Statistic } from '../../harness/model/results/measurements.ts';
 import type { Value } from './model.ts';
 
@@ -20,3 +22,8 @@ export function readStatistic(measurements: Measurements, key: string, statistic
   const value = readValue(measurements, `${key}.${statistic}`);
   return isTooFewFor(statistic, value?.count ?? 0) ? undefined : value;
 }
+
+/** Returns the groups of members that have metrics of their own. */
+export const groupsIn = ({ metrics }: Measurements): string[] => [
+  ...new Set(Object.keys(metrics).flatMap((name) => groupInScope(name) ?? [])),
+];

@@ -89,6 +89,7 @@ export class AttachedBackend implements Backend {
       others.flatMap((client) => (client.pairedMember === member ? client.addresses : []));
     this.faults = new KernelFaults({
       addresses,
+      multicast: {},
       capabilities,
       hasSteps: plan.steps !== undefined,
       queueCommand: QUEUE_COMMAND,

@@ -101,6 +101,7 @@ export const kubernetesSystemBackend = (kubectl: Kubectl, { image, hearsayImage 
       const { seed, faults: expected } = plan;
       const kernel = new KernelFaults({
         addresses,
+        multicast: {},
         capabilities,
         network,
         seed,

@@ -84,6 +84,7 @@ const SHARED = {
   time: '91s',
   workload: 'register',
   rate: '0.5/s',
+  groups: 'server:3',
   regions: 2,
   rtt: '33ms',
   uplink: '7mbit',

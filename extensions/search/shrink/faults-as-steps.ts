@@ -69,6 +69,7 @@ function stepsOf(fault: PlannedFault): Fields[] | undefined {
     ...(restart === 'never' || WITHOUT_LENGTH.includes(fault.type) ? {} : { for: time(fault.untilMs - fault.atMs) }),
     ...(restart === 'without-state' && { restartWithoutState: true }),
     ...(fault.transport && { transport: fault.transport }),
+    ...(fault.ports && { port: fault.ports }),
   };
   // Without a grace period, a replaced member is killed.
   if (fault.type === 'replace' && fault.graceMs === undefined) Object.assign(rest, { grace: '0s' });

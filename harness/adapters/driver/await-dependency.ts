@@ -5,8 +5,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Dependency, DependencyHost } from '../../model/system.ts';
 import { adapterProblemOf } from '../adapter-errors.ts';
 
+type Host = DependencyHost & { readonly isBack?: boolean };
+
 export interface DependencyCommand {
-  readonly awaitDependency: DependencyHost;
+  readonly awaitDependency: Host;
 }
 
 export interface DependencyReport {
@@ -21,7 +23,7 @@ const CONNECT_TIMEOUT_MS = 1000;
 /** Tries until the dependency is ready. The controller has the deadline. */
 export async function awaitDependency(
   dependency: Dependency,
-  host: DependencyHost,
+  host: Host,
   send: (report: DependencyReport) => void,
 ): Promise<void> {
   const report = (problem: string): void => send({ dependency: host.name, problem });
@@ -30,7 +32,8 @@ export async function awaitDependency(
   report('its setUp() has not finished');
   for (let attempt = 1; ; attempt++) {
     try {
-      await dependency.setUp?.(host);
+      // After a restart it has its working directory, and the members may be using it already.
+      if (!host.isBack) await dependency.setUp?.(host);
       return send({ dependency: host.name });
     } catch (error) {
       report(adapterProblemOf('setUp()', error).what);

@@ -5,7 +5,7 @@
 
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 import { findProgram } from '../../clusters/requirements.ts';
-import { SystemStartError, UnavailableError, UserError } from '../../model/errors.ts';
+import { type StartError, SystemStartError, UnavailableError, UserError } from '../../model/errors.ts';
 import type { Plan, PlannedConfig } from '../../model/plan.ts';
 import { nonMemberNamesOf } from '../../model/plans/non-members.ts';
 import type { Upgradable } from '../../model/plans/upgrade.ts';
@@ -38,11 +38,21 @@ export function checkDependencies(plan: Plan, { dependsOn = {} }: SystemWith<'pr
 /** What kingpin, Go's flag package and mapstructure say about an option that the program lacks. */
 const UNKNOWN_OPTION = /unknown long flag|flag provided but not defined|has invalid keys/;
 
-export function startFailure({ name }: Pick<AnySystem, 'name'>, reason: string, knownHint?: string): UnavailableError {
+export const whereLogsAre = ({ logs }: Pick<StartError, 'logs'>): string => (logs ? `; the logs are in ${logs}` : '');
+
+export function startFailure(
+  { name }: Pick<AnySystem, 'name'>,
+  reason: string,
+  { hint: knownHint, logs }: Partial<Pick<StartError, 'hint' | 'logs'>> = {},
+): UnavailableError {
   const hint = UNKNOWN_OPTION.test(reason)
     ? 'this version lacks that option: choose another with --binary or --image, or remove the option'
     : 'fix that, then retry';
-  return new SystemStartError(`${name} failed to start: ${reason}`, undefined, knownHint ?? hint);
+  return new SystemStartError(
+    `${name} failed to start: ${reason}`,
+    undefined,
+    (knownHint ?? hint) + whereLogsAre({ logs }),
+  );
 }
 
 /** A plan may be untrusted, so its config lines must pass the same filter as a configuration file. */

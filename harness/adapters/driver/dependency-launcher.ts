@@ -1,4 +1,4 @@
-/** Starts the servers of an adapter's `dependsOn`. They have no client, and report only that they are ready. */
+/** Starts the servers of an adapter's `dependsOn`. They have no client, and report only that they are ready or up. */
 
 import { join } from 'node:path';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
@@ -9,8 +9,10 @@ import { DependencyError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Dependency, Member } from '../../model/system.ts';
 import { installationOf, type SystemWith } from '../../model/systems/system-capabilities.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { commandOf } from '../member-command.ts';
 import type { DependencyCommand, DependencyReport } from './await-dependency.ts';
+import { formTimeoutMs } from './timeouts.ts';
 
 const commandOfDependency = (name: string, dependency: Dependency, host: Member) =>
   commandOf({ name, command: (given) => dependency.command(given) }, { ...host, name }, 'dependency');
@@ -28,6 +30,7 @@ interface Context {
   readonly backend: Pick<Backend, 'start'>;
   readonly directory: string;
   readonly driver: Pick<RunningProgram, 'write'>;
+  readonly system: Parameters<typeof formTimeoutMs>[0];
 }
 
 export class DependencyLauncher {
@@ -42,15 +45,23 @@ export class DependencyLauncher {
     this.#listeners.get(report.dependency)?.(report);
   }
 
-  launch(launch: Launch, dependency: Dependency, host: Member, events: MemberEvents): MemberHandle {
+  launch(launch: Launch, dependency: Dependency, first: Member, events: MemberEvents): MemberHandle {
     const { backend, directory, driver } = this.#context;
+    const [host, launchedAtMs] = [{ ...first, isBack: launch.restore }, performance.now()];
     const { name } = host;
     const log = join(directory, 'members', `${name}.log`);
     const command = commandOfDependency(name, dependency, host);
     const system = { member: host, command, directory: join(directory, 'state', name) };
     let problem: string | undefined = 'the driver does not respond';
     let hasTimedOut = false;
+    const timeOut = (): void => {
+      hasTimedOut = true;
+      started.signal('SIGKILL');
+    };
+    // Only the first start has the cluster's deadline.
+    const timer = host.isBack ? setTimeout(timeOut, formTimeoutMs(this.#context.system)) : undefined;
     const ended: MemberEvents['ended'] = (status, details) => {
+      clearTimeout(timer);
       const what = hasTimedOut ? `did not become ready: ${problem}` : `exited with ${status}`;
       const failure = new DependencyError(name, `${what}; its log says: ${errorLineOfLog(log)}`);
       events.ended(status, { infraError: details?.infraError ?? failure });
@@ -58,7 +69,10 @@ export class DependencyLauncher {
     const started = backend.start({ ...launch, program: dependency.program, log, system }, { ...events, ended });
     this.#listeners.set(name, (report) => {
       problem = report.problem ?? problem;
-      if (report.problem === undefined) events.report({ type: 'ready', port: dependency.port });
+      if (report.problem !== undefined) return;
+      clearTimeout(timer);
+      // A container may listen before its namespace has the active faults.
+      void Promise.resolve(started.prepared).then(() => events.report({ type: 'ready', port: dependency.port }));
     });
     driver.write(JSON.stringify({ awaitDependency: host } satisfies DependencyCommand));
     return {
@@ -66,10 +80,11 @@ export class DependencyLauncher {
       ended: started.ended,
       signal: (signal) => started.signal(signal),
       isStopped: () => started.isStopped(),
-      send({ type }) {
-        if (type !== 'start-timeout') return;
-        hasTimedOut = true;
-        started.signal('SIGKILL');
+      send(command) {
+        if (command.type === 'start-timeout') timeOut();
+        if (command.type !== 'start') return;
+        const startupNs = host.isBack ? Math.round((performance.now() - launchedAtMs) * NS_PER_MS) : 0;
+        events.report({ type: 'up', time: (command.sinceNs ?? 0) + startupNs });
       },
     };
   }

@@ -4,6 +4,7 @@
  */
 
 import type { Observation } from '../../../impl/protocol.ts';
+import { LISTS_ALL, type Listing } from '../../model/plans/groups.ts';
 import type { ListedEntry, Member, MemberView } from '../../model/system.ts';
 
 type EntryObservation = Extract<Observation, { kind: 'entry' }>;
@@ -19,6 +20,8 @@ export interface EntryReporterOptions {
   readonly subjects: Map<string, string>;
   /** Members of other clusters, whose entries are left out. */
   readonly foreign?: ReadonlySet<string>;
+  /** Entries for the members that it need not list are left out too. */
+  readonly lists?: Listing;
 }
 
 export class EntryReporter {
@@ -31,7 +34,7 @@ export class EntryReporter {
 
   /** Returns the changes since the last call. Without `entries`, the view has one entry for each of its names. */
   changes(view: MemberView, entries: readonly ListedEntry[] | undefined): EntryObservation[] {
-    const { member, isAttached, subjects, foreign } = this.#options;
+    const { member, isAttached, subjects, foreign, lists = LISTS_ALL } = this.#options;
     const names = new Set([member.name, ...member.others.map(({ name }) => name)]);
     const host = (member.among ?? member).address;
     const current = new Map<string, EntryObservation>();
@@ -40,7 +43,7 @@ export class EntryReporter {
       if (foreign?.has(name) === true) continue;
       if (names.has(name)) subjects.set(id, name);
       const subject = subjects.get(id);
-      if (subject === undefined && isAttached) continue;
+      if (subject === undefined ? isAttached : !lists(member.name, subject)) continue;
       const entry = { kind: 'entry', id, subject, status, address } as const;
       const advertised = address ?? (isAttached ? undefined : host);
       current.set(id, subject === member.name ? { ...entry, address: advertised, host } : entry);

@@ -20,6 +20,8 @@ import { SET, type Write } from './write-tracker.ts';
 /** The poll at the heal may come a little before its planned time. */
 const HEAL_MARGIN_MS = 50;
 
+export const NOTHING_COMPARED: ComparedData = { differences: [], isUnread: false };
+
 type Fields = { readonly [field: string]: Data | undefined };
 
 interface PolledData {
@@ -78,6 +80,8 @@ interface MemberDataOptions {
   readonly member: string;
   readonly life?: number;
   readonly client: Pick<AnyClient, 'numbers' | 'holdsAllData'>;
+  /** Their digests can equal only those that cover differences, and no values. */
+  readonly hasMembersWithoutData?: boolean | undefined;
   readonly written: WrittenData;
   readonly keyPrefix: string;
   readonly checks?: DataChecks | undefined;
@@ -206,7 +210,7 @@ export class MemberData implements Replica {
   /** Reads the data for a comparison. */
   async compare(number: number, scope: ComparedKeys): Promise<ComparedData> {
     const { written, checks, watchSaturation } = this.#options;
-    if (checks?.comparisons === undefined) return { differences: [], isUnread: false };
+    if (checks?.comparisons === undefined) return NOTHING_COMPARED;
     const keys = {
       written: [...written.keys, ...(written.hasNumbers ? [SET] : [])],
       stored: () => written.stored?.names ?? [],
@@ -260,7 +264,10 @@ export class MemberData implements Replica {
     const isHealed = this.#isHealed;
     // No checker uses the polls of the load, and their reads can cost a real member more than the load itself.
     if (!isHealed && viewEveryMs !== undefined && watchSaturation !== undefined) return undefined;
-    const isWhole = client.holdsAllData === true && (checks === undefined || checks.rounds !== undefined);
+    const isWhole =
+      client.holdsAllData === true &&
+      !this.#options.hasMembersWithoutData &&
+      (checks === undefined || checks.rounds !== undefined);
     const isCompared = !isWhole && checks !== undefined && isHealed;
     const round = isCompared ? checks.rounds?.roundOf(number, keys, isFull, now()) : undefined;
     if (!isFull && !isWhole && round === undefined) return undefined;

@@ -23,7 +23,7 @@ export class MemberLists {
    */
   launched(member: Member, absent: Member['others'] = []): Member {
     if (member.isForeign !== true) this.#lastLaunch = { member, absent };
-    const { name, address, others } = member;
+    const { name, address, group, others } = member;
     if (member.isForeign === true) {
       this.foreign.add(name);
       // Its address keeps the name of the member that had it: an entry that only has that address is a stale one, and
@@ -38,7 +38,7 @@ export class MemberLists {
     for (const known of this.members.values()) {
       const isNew = known !== member && known.others.every((other) => other.name !== name);
       if (!isNew && known.others.every(exists)) continue;
-      const current = [...known.others.filter(exists), ...(isNew ? [{ name, address }] : [])];
+      const current = [...known.others.filter(exists), ...(isNew ? [{ name, address, ...(group && { group }) }] : [])];
       this.members.set(known.name, { ...known, others: current });
     }
     updateAddress(member, [...this.members.values(), ...this.#forClients.values()]);
@@ -51,7 +51,12 @@ export class MemberLists {
     const own = absent?.find((other) => other.name === name);
     if (member === undefined || own === undefined) return undefined;
     const { settings, prepared, dependencies, config } = member;
-    const others = [...this.members.values()].map(({ name, address, region }) => ({ name, address, region }));
+    const others = [...this.members.values()].map(({ name, address, region, group }) => ({
+      name,
+      address,
+      region,
+      ...(group && { group }),
+    }));
     return {
       ...own,
       place: others.length,

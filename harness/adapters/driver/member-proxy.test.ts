@@ -5,7 +5,8 @@ import type { MemberReport } from '../../clusters/common/control.ts';
 import { parseCounters } from '../../clusters/common/counter-table.ts';
 import { type MemberTraffic, TrafficCounter } from '../../clusters/common/member-traffic.ts';
 import type { MemberClient, MemberView } from '../../model/system.ts';
-import { changesBetween, comparableView, keyPrefixOf, MemberProxy, nameProblem } from './member-proxy.ts';
+import { keyPrefixOf, MemberProxy } from './member-proxy.ts';
+import { changesBetween, comparableView, nameProblem } from './member-views.ts';
 import { ProbeKeys } from './probe-keys.ts';
 
 describe('changes between two views', () => {

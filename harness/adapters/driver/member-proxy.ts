@@ -4,11 +4,10 @@
  */
 
 import { probeArgument } from '../../../impl/member/dry-run.ts';
-import type { Data, MemberStatus, Observation, Outcome, Probe } from '../../../impl/protocol.ts';
+import type { Data, Observation, Outcome, Probe } from '../../../impl/protocol.ts';
 import type { ControllerCommand, MemberReport } from '../../clusters/common/control.ts';
 import { type MemberTraffic, toHistoryCounts } from '../../clusters/common/member-traffic.ts';
 import { digestOf } from '../../model/canonical-json.ts';
-import { excerpt } from '../../model/errors.ts';
 import type { TrafficLine } from '../../model/history.ts';
 import { VIEW_EVERY_MS } from '../../model/plan.ts';
 import type { StepResult } from '../../model/plans/operator-steps.ts';
@@ -16,15 +15,17 @@ import { HAS_BROADCAST, HAS_NUMBER } from '../../model/recorded/checkpoint.ts';
 import { comparisonDigest } from '../../model/recorded/comparison-digest.ts';
 import type { AnyClient, MemberObservation, MemberView, ViewResult } from '../../model/system.ts';
 import { CALL_API, DESCRIBE_API } from '../../model/systems/api.ts';
-import { names } from '../../util/format.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
-import { OBSERVATION_DETAILS, observationOf } from '../observation.ts';
+import { observationOf } from '../observation.ts';
 import type { ApiCaller } from './api-caller.ts';
+import { observationProblem, outcomeProblem, STATUSES } from './check-results.ts';
 import type { DeliveryReporter } from './delivery-reporter.ts';
 import { describeCallError, describeMemberError, refusedPortOf } from './describe-error.ts';
 import type { ConfigObservation } from './effective-config.ts';
-import { areEntries, type EntryReporter } from './entry-reporter.ts';
-import { type DataChecks, MemberData, type WrittenData } from './member-data.ts';
+import type { EntryReporter } from './entry-reporter.ts';
+import type { GroupViews } from './group-views.ts';
+import { type DataChecks, MemberData, NOTHING_COMPARED, type WrittenData } from './member-data.ts';
+import { changesBetween, comparableView } from './member-views.ts';
 import type { PreloadResult } from './preload.ts';
 import type { ProbeKeys } from './probe-keys.ts';
 import type { WatchSaturation } from './read-keys.ts';
@@ -43,43 +44,6 @@ const PROBE_TIMEOUT_MS = 300;
 const MAX_ERROR_LENGTH = 200;
 const NO_PROBE_KEY: Outcome = { type: 'fail', error: 'no key that a probe may write', nothingToDo: true };
 const SAME_KEY: Outcome = { type: 'fail', error: 'one key stands for all', nothingToDo: true };
-const STATUSES: readonly MemberStatus[] = ['alive', 'suspect', 'dead', 'left'];
-
-export interface StatusChange {
-  readonly subject: string;
-  readonly status: MemberStatus;
-}
-
-/**
- * Lists the changes of status between two views. A member that is no longer listed counts as dead, unless it was dead
- * or had left.
- */
-export function changesBetween(before: MemberView, after: MemberView): StatusChange[] {
-  const changed = Object.entries(after).filter(([subject, status]) => before[subject] !== status);
-  const removed = Object.entries(before)
-    .filter(([subject, status]) => after[subject] === undefined && (status === 'alive' || status === 'suspect'))
-    .map(([subject]) => [subject, 'dead'] as const);
-  return [...changed, ...removed].map(([subject, status]) => ({ subject, status }));
-}
-
-/** Returns the part of a view that members must agree on: the sorted names of alive and of suspect members. */
-export function comparableView(view: MemberView): { readonly [key: string]: Data } {
-  const sorted = Object.keys(view).sort();
-  const named = (status: MemberStatus): string[] => sorted.filter((name) => view[name] === status);
-  return { alive: named('alive'), suspect: named('suspect') };
-}
-
-/**
- * Returns an error message if a view has an unknown name and lacks `members[0]`, which is usually its `owner`. Anything
- * else is acceptable: other members may appear later, and a view may list nodes outside the plan.
- */
-export function nameProblem(view: MemberView, members: readonly string[], owner = members[0]): string | undefined {
-  const unknownName = Object.keys(view).find((name) => !members.includes(name));
-  const missingName = members.find((name) => view[name] === undefined);
-  if (unknownName === undefined || missingName === undefined || missingName !== members[0]) return undefined;
-  const sorted = [...new Set(members)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
-  return `the view of ${owner} contains ${unknownName}, which is not a member: the adapter's view() must use the names passed to connect() (${names(sorted)})`;
-}
 
 /**
  * Returns the prefix that separates a run's keys from other data in the cluster. In an attached cluster it names
@@ -94,6 +58,8 @@ export interface MemberProxyOptions {
   readonly api?: ApiCaller | undefined;
   readonly member: string;
   readonly address: string;
+  /** It is reported as one of the member's roles. */
+  readonly group?: string | undefined;
   readonly life: number;
   readonly channel: string;
   readonly client: AnyClient;
@@ -117,6 +83,9 @@ export interface MemberProxyOptions {
   readonly keyPrefix: string;
   readonly probeKeys: ProbeKeys;
   readonly entries?: EntryReporter | undefined;
+  readonly groups?: GroupViews | undefined;
+  /** The name under which `groups` knows a twin or a clone. */
+  readonly original?: string | undefined;
   /** Set if the plan has broadcasts. */
   readonly deliveries?: DeliveryReporter | undefined;
   /** The process is outside the roster, so writes are not read back from it. */
@@ -136,7 +105,9 @@ export class MemberProxy {
   readonly member: string;
   readonly #options: MemberProxyOptions;
   readonly #data: MemberData;
-  /** The last view that was read. */
+  /** False if its group serves no clients, so that it has no data either. */
+  readonly #serves: boolean;
+  /** The last view that was read, without the groups that the member need not list. */
   view: MemberView | undefined;
   #lastResult: ViewResult = {};
   /** Why the last attempt to read a view failed. */
@@ -172,8 +143,10 @@ export class MemberProxy {
   constructor(options: MemberProxyOptions) {
     this.member = options.member;
     this.#options = options;
+    this.#serves = options.groups?.servesClients(options.original ?? options.member) !== false;
     this.#data = new MemberData({
       ...options,
+      hasMembersWithoutData: options.groups?.doAllServe === false,
       operate: (f, value) => runOperation(options, f, value),
       observe: (observation) => this.#observe(this.#now(), observation),
       now: () => this.#now(),
@@ -187,7 +160,8 @@ export class MemberProxy {
   }
 
   get #observation(): MemberObservation {
-    return observationOf(this.#options.client, this.#lastResult);
+    const observation = observationOf(this.#options.client, this.#lastResult);
+    return this.#serves ? observation : { ...observation, serves: undefined };
   }
 
   handleCommand(command: ControllerCommand): void {
@@ -199,7 +173,7 @@ export class MemberProxy {
         this.#options.report({ type: 'up', time: this.#countedUntil });
         this.#reportReadiness();
         this.#reportChanges();
-        if (this.#options.isNonMember !== true) this.#data.start();
+        if (this.#options.isNonMember !== true && this.#serves) this.#data.start();
         this.#options.deliveries?.start({
           now: () => this.#now(),
           observe: (time, observation) => this.#observe(time, observation),
@@ -323,7 +297,7 @@ export class MemberProxy {
         this.#reportChanges();
         this.#reportAvailability();
         this.#reportReadiness();
-        for (const request of requests) void this.#respond(request, comparableView(this.#ours(view)));
+        for (const request of requests) void this.#respond(request, view);
         this.#options.onView();
       }
       // Poll again immediately if requests are waiting, but back off after a failed read.
@@ -364,7 +338,7 @@ export class MemberProxy {
       const problem = observationProblem(observation);
       if (problem !== undefined) return void this.#options.onAdapterProblem(problem);
       this.#lastResult = result;
-      return observation.members;
+      return this.#options.groups?.reduce(this.member, observation.members) ?? observation.members;
     } catch (error) {
       // No response from a member can cause a ReferenceError, so it is a bug in the adapter.
       if (error instanceof ReferenceError) this.#options.onAdapterProblem(adapterProblemOf('view()', error));
@@ -389,7 +363,7 @@ export class MemberProxy {
   #reportChanges(): void {
     if (this.#reportedView === undefined || this.view === undefined) return;
     const time = this.#now();
-    const { incarnations, entries, owners, roles: unsorted } = this.#observation;
+    const [{ incarnations, entries, owners, roles: own = [] }, { group }] = [this.#observation, this.#options];
     for (const { subject, status } of changesBetween(this.#reportedView, this.view)) {
       if (subject === this.member || subject === this.#options.alias) continue;
       const incarnation = incarnations?.[subject] ?? 0;
@@ -402,7 +376,7 @@ export class MemberProxy {
       this.#owners.set(shard, owner);
       this.#observe(time, { kind: 'owner', part: shard, owner });
     }
-    const roles = [...(unsorted ?? [])].sort();
+    const roles = [...own, ...(group === undefined || own.includes(group) ? [] : [group])].sort();
     if (roles.join() === this.#roles) return;
     this.#roles = roles.join();
     this.#observe(time, { kind: 'roles', roles });
@@ -411,9 +385,9 @@ export class MemberProxy {
   #reportReadiness(isResponding = true): void {
     if (this.#reportedView === undefined) return;
     const observed = this.#observation;
-    const hasPeer = Object.entries(this.#ours(this.view ?? {})).some(
-      ([name, status]) => name !== this.member && status === 'alive',
-    );
+    const hasPeer =
+      this.#options.groups?.hasPeers(this.member) === false ||
+      Object.entries(this.#ours(this.view ?? {})).some(([name, status]) => name !== this.member && status === 'alive');
     const isReady = isResponding && !this.isJoining && (observed.isReady ?? (hasPeer && observed.serves !== false));
     if (isReady !== this.#wasReady) this.#options.report({ type: 'readiness', time: this.#now(), isReady });
     this.#wasReady = isReady;
@@ -472,22 +446,23 @@ export class MemberProxy {
     report({ type: 'reply', time: this.#now(), id, outcome });
   }
 
-  async #respond(request: ViewRequest, view: { readonly [key: string]: Data }): Promise<void> {
-    const { channel, report } = this.#options;
-    const time = this.#now();
+  async #respond(request: ViewRequest, read: MemberView): Promise<void> {
+    const { channel, report, groups } = this.#options;
+    const compared = request.type === 'operation' ? undefined : groups?.complete(this.member, read);
+    const [view, time] = [comparableView(this.#ours(compared ?? read)), this.#now()];
     if (request.type === 'operation') {
       report({ type: 'reply', time, id: request.id, outcome: { type: 'ok', value: view } });
       return;
     }
     const { round, full, scope } = request;
     if (typeof scope === 'object') {
-      const digest = comparisonDigest(view, await this.#data.compare(round, scope));
+      const digest = comparisonDigest(view, this.#serves ? await this.#data.compare(round, scope) : NOTHING_COMPARED);
       return report({ type: 'view', time, round, channel, digest });
     }
     if (scope !== undefined) this.#data.setScope(scope);
     // A round that lacks a response is no evidence of agreement.
     if (!full && this.#data.isBehind) return;
-    const reading = this.#data.poll(round, full);
+    const reading = this.#serves ? this.#data.poll(round, full) : undefined;
     const data = reading && (await reading);
     const digest = digestOf({ ...view, ...data?.compared });
     report({ type: 'view', time, round, channel, digest, ...(full ? { view: { ...view, ...data?.full } } : {}) });
@@ -520,29 +495,3 @@ async function runOperation(options: MemberProxyOptions, f: string, value: Data)
 function reportError({ report }: MemberProxyOptions, call: 'view' | 'operate', error: unknown): void {
   report({ type: 'error', call, error: describeCallError(error).slice(0, MAX_ERROR_LENGTH) });
 }
-
-function observationProblem({ members: _, ...details }: MemberObservation): AdapterProblem | undefined {
-  const { roles = [], entries = [] } = details;
-  const unknown = Object.keys(details).find((key) => !OBSERVATION_DETAILS.some((known) => known === key));
-  if (unknown !== undefined) {
-    const hint = `put statuses into members, and beside it use only ${OBSERVATION_DETAILS.join(', ')}`;
-    return { what: `the adapter's view() returned the unknown field ${excerpt(unknown)}`, hint };
-  }
-  if (!areEntries(entries, STATUSES)) {
-    const hint = "write them as [{ id: 'n1-3f9a', member: 'n1', status: 'alive' }]";
-    return { what: "the adapter's entries are not a list of view entries", hint };
-  }
-  if (Array.isArray(roles)) return undefined;
-  return { what: "the adapter's roles are not an array", hint: "write them as ['leader']" };
-}
-
-function outcomeProblem(f: string, isRead: boolean, outcome: unknown): AdapterProblem | undefined {
-  const { type, value } = (outcome ?? {}) as { readonly type?: string; readonly value?: Data };
-  const isWellFormed = type === 'fail' || type === 'info' || (type === 'ok' && (!isRead || isObject(value)));
-  if (isWellFormed) return undefined;
-  const actual = excerpt(JSON.stringify(outcome) ?? 'nothing');
-  const expected = isRead ? "{ type: 'ok', value: { value } }, with null where nothing is stored" : "{ type: 'ok' }";
-  return { what: `the adapter's operate() returned ${actual} for ${f}`, hint: `return ${expected}` };
-}
-
-const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null;

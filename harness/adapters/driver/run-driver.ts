@@ -6,10 +6,10 @@
 
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import type { ControllerCommand, MemberReport } from '../../clusters/common/control.ts';
+import type { PlannedGroup } from '../../model/plan.ts';
 import type { StepScheduler } from '../../model/plans/operator-steps.ts';
 import { type StoredKeyCounts, writeOnceKey } from '../../model/plans/stored-keys.ts';
 import type { AnyClient, AnySystem, Member } from '../../model/system.ts';
-import { names } from '../../util/format.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { memberByAlias } from '../names-by-address.ts';
 import { ApiCaller } from './api-caller.ts';
@@ -18,9 +18,11 @@ import { DeliveryReporter } from './delivery-reporter.ts';
 import { accessHintOf } from './describe-error.ts';
 import { compareConfig } from './effective-config.ts';
 import { EntryReporter } from './entry-reporter.ts';
+import { GroupViews } from './group-views.ts';
 import { createDataChecks, type DataChecks, type DataPlan, type WrittenData } from './member-data.ts';
 import { MemberLists } from './member-lists.ts';
-import { MemberProxy, nameProblem } from './member-proxy.ts';
+import { MemberProxy } from './member-proxy.ts';
+import { nameProblem } from './member-views.ts';
 import { createStepRunner } from './operators.ts';
 import { type PreloadResponse, type PreloadResult, preloadKeys, writeOnce } from './preload.ts';
 import { ProbeKeys, TRIAL_VALUES } from './probe-keys.ts';
@@ -30,6 +32,7 @@ import { UNREAD_KEYS } from './read-repair.ts';
 import { withSizedValues } from './sized-client.ts';
 import { StoredKeyReads } from './stored-key-reads.ts';
 import { formTimeoutMs, setStallAwareTimeout } from './timeouts.ts';
+import { describeUnformed, lackedBy } from './unformed-cluster.ts';
 import { findDisagreement } from './view-disagreement.ts';
 import { warmUp } from './warm-up.ts';
 
@@ -41,6 +44,8 @@ export interface DriverCommand {
   readonly member?: Member | undefined;
   /** With `member`: the members that were removed, or have not been added yet. */
   readonly absent?: Member['others'] | undefined;
+  /** With `member`: those of the plan. */
+  readonly groups?: readonly PlannedGroup[] | undefined;
   /** With `member`: the process is the twin or clone of this name, which only serves clients. */
   readonly copy?: string | undefined;
   /** With `member`: the process runs the new version of an upgrade. */
@@ -97,8 +102,6 @@ export interface RunDriverOptions {
 
 /** Each of their clients connects to every shard. */
 const MAX_CHECKED_MEMBERS = 16;
-/** A longer view is described by what it lacks. */
-const MAX_LISTED = 8;
 const FORM_RETRY_MS = 1000;
 /**
  * How long an existing cluster's views may take to agree. It formed long ago, so this only has to cover slow members.
@@ -114,6 +117,7 @@ export class RunDriver {
   readonly lists = new MemberLists();
   /** Whether any member has restarted at a different address. */
   hasMoved = false;
+  readonly #groups = new GroupViews();
   readonly #options: RunDriverOptions;
   readonly #system: AnySystem;
   /** The adapter of each member's latest process. */
@@ -218,7 +222,7 @@ export class RunDriver {
     // A reused cluster has had faults, so its failures are the system's.
     if (existing?.isAttached === false) return { clientFailures: [] };
     for (const deliveries of this.#deliveries.values()) deliveries.ignore(PROBE_VALUE);
-    const members = this.#initialMembers.slice(0, MAX_CHECKED_MEMBERS);
+    const members = this.#servingMembers.slice(0, MAX_CHECKED_MEMBERS);
     const clients = new Map(members.map((member) => [member.name, this.#adapterOf(member.name).connect(member)]));
     const keys = { keyPrefix: this.#keyPrefix, probeKeys: this.#probeKeys };
     const failures = await checkClients(clients, {
@@ -234,7 +238,7 @@ export class RunDriver {
   }
 
   async preload({ preload, writeOnce: planned }: StoredKeyCounts): Promise<void> {
-    const members = this.#initialMembers.slice(0, planned > 0 ? MAX_CHECKED_MEMBERS : 1);
+    const members = this.#servingMembers.slice(0, planned > 0 ? MAX_CHECKED_MEMBERS : 1);
     const clients = members.map((member) => this.#adapterOf(member.name).connect(member));
     // A client of an adapter in another process has its methods only after its first response.
     await Promise.all(clients.map((client) => client.view().catch(() => undefined)));
@@ -257,7 +261,7 @@ export class RunDriver {
   async removeKeys(): Promise<void> {
     const unread = this.#dataChecks?.readRepair?.hasWritten ? UNREAD_KEYS : [];
     const written = [...this.#written.keys, ...this.#probeKeys.written, ...unread];
-    const removals = this.#initialMembers.map(async (member, index) => {
+    const removals = this.#servingMembers.map(async (member, index) => {
       const keys = written.filter((key) => (this.#system.hasKeyPerMember ? key === member.name : index === 0));
       if (keys.length === 0) return;
       const client = this.#adapterOf(member.name).connect(member);
@@ -276,6 +280,10 @@ export class RunDriver {
     const { what } = adapterProblemOf('connection', error);
     const hint = "handle this error in the adapter, for example with client.on('error', () => {})";
     this.#options.send({ boot, adapterProblem: { what, hint } });
+  }
+
+  get #servingMembers(): Member[] {
+    return this.#initialMembers.filter(({ name }) => this.#groups.servesClients(name));
   }
 
   #adapterOf(member: string): AnySystem {
@@ -298,6 +306,7 @@ export class RunDriver {
     const name = copy ?? member.name;
     const { foreign } = this.lists;
     this.#unready.add(boot);
+    if (member.isForeign !== true) this.#groups.register(command.groups, [member, ...member.others, ...(absent ?? [])]);
     this.#adapters.set(name, command.isNewVersion ? this.#options.newSystem : undefined);
     const lastHolder = memberByAlias(address) ?? member.name;
     if (lastHolder !== member.name) this.#options.onAddressReused?.(address);
@@ -309,7 +318,7 @@ export class RunDriver {
     const client = withSizedValues(connected, messageBytes, command.capsWarmUp);
     const isAttached = existing?.isAttached === true;
     const onAdapterProblem = (adapterProblem: AdapterProblem): void => send({ boot, adapterProblem });
-    if (hasBroadcasts === true && member.isForeign !== true) {
+    if (hasBroadcasts === true && member.isForeign !== true && this.#groups.servesClients(member.name)) {
       const shared = { published: this.#published, pollEveryMs: viewEveryMs, isOrdered, onAdapterProblem };
       this.#deliveries.set(name, new DeliveryReporter({ member: name, origin: member.name, life, client, ...shared }));
     }
@@ -317,6 +326,9 @@ export class RunDriver {
       member: name,
       address,
       ifRefused,
+      group: member.group,
+      groups: this.#groups,
+      original: member.name,
       life,
       channel: this.#system.name,
       client,
@@ -334,7 +346,13 @@ export class RunDriver {
       checks: this.#dataChecks,
       keyPrefix: this.#keyPrefix,
       probeKeys: this.#probeKeys,
-      entries: new EntryReporter({ member, isAttached, subjects: this.#entrySubjects, foreign }),
+      entries: new EntryReporter({
+        member,
+        isAttached,
+        subjects: this.#entrySubjects,
+        foreign,
+        lists: this.#groups.lists,
+      }),
       foreign,
       isNonMember: copy !== undefined || member.isForeign,
       ...(member.isForeign === true && { alias: lastHolder }),
@@ -411,37 +429,16 @@ export class RunDriver {
       this.#reportFailure(boot, `${disagreement.text}, for at least ${AGREEMENT_TIMEOUT_MS / 1000} s`);
       return;
     }
-    const shown = [...new Set([boot, ...this.#byProgress(this.proxies.keys())])].slice(0, 3);
-    const summaries = shown
-      .flatMap((each) => this.proxies.get(each) ?? [])
-      .map(({ member, view, problem }) => {
-        if (view === undefined) return `cannot read the view of ${member} (${problem})`;
-        const alive = Object.keys(view).filter((name) => view[name] === 'alive');
-        const missing = all.map((proxy) => proxy.member).filter((name) => view[name] !== 'alive');
-        if (alive.length > MAX_LISTED)
-          return `${member} lists all${missing.length > 0 ? ` but ${names(missing)}` : ''} as alive`;
-        return `${member} lists ${alive.join(', ') || 'no member'} as alive`;
-      });
-    const [misnamed] = views.flatMap(({ member, view }) => {
-      const others = all.map((proxy) => proxy.member).filter((name) => view[name] === undefined);
-      const isMisnamed = isCustomAdapter && others.length > 0;
-      return (isMisnamed && nameProblem(view, [...others, ...all.map((proxy) => proxy.member)], member)) || [];
+    const report = describeUnformed({
+      views: [...new Set([boot, ...this.#byProgress(this.proxies.keys())])].flatMap(
+        (one) => this.proxies.get(one) ?? [],
+      ),
+      lists: this.#groups.lists,
+      afterMs,
+      isCustomAdapter,
+      unlistedBecause: this.#system.unlistedBecause,
     });
-    if (misnamed !== undefined) {
-      this.#reportFailure(boot, misnamed);
-      return;
-    }
-    const { unlistedBecause } = this.#system;
-    const isAlone = all.length === 1 && isCustomAdapter;
-    const isSelfUnlisted = views.some(({ member, view }) => view[member] === undefined);
-    const why = isSelfUnlisted && unlistedBecause !== undefined ? `; ${unlistedBecause}` : '';
-    const hint = isAlone
-      ? '; if it responds only once others are running, add startsTogether: true to the adapter'
-      : why;
-    const reason = `after ${afterMs / 1000} s ${summaries.join('; ')}${hint}`;
-    const proxy = this.proxies.get(boot);
-    const unreadView = proxy !== undefined && proxy.view === undefined ? { refusedPort: proxy.refusedPort } : undefined;
-    this.#options.send({ boot, report: { type: 'failed', reason, unreadView } });
+    this.#options.send({ boot, report });
   }
 
   /** Fails the start if a view keeps using unknown member names, since waiting would not help. */
@@ -450,7 +447,12 @@ export class RunDriver {
     for (const boot of this.#unready) {
       const { member = '', view = {} } = this.proxies.get(boot) ?? {};
       const others = this.#initialMembers.find(({ name }) => name === member)?.others ?? [];
-      const problem = nameProblem(view, [member, ...others.map(({ name }) => name)]);
+      const all = [member, ...others.map(({ name }) => name)];
+      const problem = nameProblem(
+        view,
+        all.filter((name) => this.#groups.lists(member, name)),
+        member,
+      );
       if (problem === undefined || Object.keys(view).length === 0) misnamedSince.delete(member);
       else if (!misnamedSince.has(member)) misnamedSince.set(member, performance.now());
       else if (performance.now() - (misnamedSince.get(member) ?? 0) > MISNAMED_GRACE_MS) {
@@ -500,7 +502,8 @@ export class RunDriver {
     const isWaiting = this.#formation === 'pending' && initial.length <= (initial[0]?.others.length ?? 0);
     const isFormed =
       this.#formation === 'done' &&
-      (!this.#hasViews || all.every(({ view }) => all.every(({ member }) => view?.[member] === 'alive')));
+      (!this.#hasViews ||
+        all.every((proxy) => proxy.view !== undefined && lackedBy(proxy, all, this.#groups.lists).length === 0));
     const needsOnlyResponse = this.#isRunning || this.#startsCold || isWaiting || this.#options.existing?.isAnyway;
     for (const boot of this.#unready) {
       const hasResponded = this.proxies.get(boot)?.view !== undefined;

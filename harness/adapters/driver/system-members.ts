@@ -14,6 +14,7 @@ import { SEEDS } from '../../model/claims/conditions.ts';
 import type { Version } from '../../model/nemesis.ts';
 import type { Plan, PlannedChannel } from '../../model/plan.ts';
 import { addedMembers } from '../../model/plans/added-members.ts';
+import { groupByMember } from '../../model/plans/groups.ts';
 import { isShaped, regionByMember } from '../../model/plans/network.ts';
 import { type NonMember, nonMembersOf } from '../../model/plans/non-members.ts';
 import { isOperatorFault } from '../../model/plans/operator-steps.ts';
@@ -23,7 +24,7 @@ import { formatExitReason } from '../../model/recorded/exit-reason.ts';
 import type { Access, AnySystem, Member, MemberCommand } from '../../model/system.ts';
 import { dependencyNamesOf, type SystemWith } from '../../model/systems/system-capabilities.ts';
 import { mask } from '../../util/mask.ts';
-import { toAdapterMember, withRegions } from '../adapter-member.ts';
+import { toAdapterMember, withEach } from '../adapter-member.ts';
 import { commandOf } from '../member-command.ts';
 import { type Prepared, preparedFor } from '../prepare-cluster.ts';
 import type { DriverCommand } from './run-driver.ts';
@@ -60,6 +61,7 @@ export class SystemMembers {
   readonly #nonMembers: ReadonlyMap<string, NonMember>;
   readonly #added: readonly AddedMember[];
   readonly #regions: ReadonlyMap<string, string>;
+  readonly #groups: ReadonlyMap<string, string>;
   /** The members that did not exist at the latest launch. */
   #absent: ReadonlySet<string>;
   /** The version of each member's latest process. */
@@ -82,6 +84,7 @@ export class SystemMembers {
     this.#prepared = prepared;
     this.#nonMembers = new Map(nonMembersOf(plan).map((one) => [one.name, one]));
     this.#regions = regionByMember(plan);
+    this.#groups = groupByMember(plan);
     this.#added = addedMembers(plan);
     this.#absent = new Set(this.#added.map(({ name }) => name));
     this.#startSteps = new StartSteps(system);
@@ -122,8 +125,10 @@ export class SystemMembers {
       absent: [...this.#absent].map((other) => ({
         name: other,
         address: this.#addresses.addressOf(other).host,
+        ...(this.#groups.has(other) && { group: this.#groups.get(other) }),
         ...(this.#regions.has(other) && { region: this.#regions.get(other) }),
       })),
+      groups: this.#plan.groups,
       life,
       ...(this.#versions.get(member.name) === 'new' && { isNewVersion: true }),
       viewEveryMs: this.#plan.viewEveryMs,
@@ -190,9 +195,11 @@ export class SystemMembers {
         ...shared,
         isBack: false,
         ...(isForeign && { isForeign, prepared: this.#prepared.foreign?.get(name) }),
+        ...(isForeign && plan.groups && { group: plan.groups[0]?.name }),
       };
     }
-    const member = withRegions(toAdapterMember({ members }, name, settings, access), this.#regions);
+    const placed = withEach('region', toAdapterMember({ members }, name, settings, access), this.#regions);
+    const member = withEach('group', placed, this.#groups);
     const added = this.#added.find((candidate) => candidate.name === name);
     return {
       ...member,

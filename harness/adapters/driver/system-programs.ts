@@ -19,7 +19,6 @@ import { hasStoredKeys, plannedStoredKeys } from '../../model/plans/stored-keys.
 import { declarationAt, type Upgradable } from '../../model/plans/upgrade.ts';
 import type { Sections } from '../../model/recorded/diagnostics.ts';
 import { formatExitReason } from '../../model/recorded/exit-reason.ts';
-import { describePorts } from '../../model/results/harm.ts';
 import type { Access, AnySystem } from '../../model/system.ts';
 import { type GracefulStop, gracefulStopOf } from '../../model/systems/system-capabilities.ts';
 import { names } from '../../util/format.ts';
@@ -42,7 +41,9 @@ import type { PreloadCommand, PreloadResponse } from './preload.ts';
 import { stateOf } from './process-state.ts';
 import type { RejoinCommand, RejoinResponse } from './rejoin.ts';
 import type { DriverCommand, DriverReport } from './run-driver.ts';
+import { inspectStart, type StartingProcess, withLikelyCause } from './start-cause.ts';
 import { explainExit, SystemMembers } from './system-members.ts';
+import type { FailedReport } from './unformed-cluster.ts';
 
 type DriverMessage =
   | DriverReport
@@ -93,6 +94,8 @@ export class SystemLauncher implements Launcher {
   readonly #latestEvents = new Map<string, MemberEvents>();
   /** By member, if the adapter of its latest boot has `diagnostics`. */
   readonly #diagnosable = new Map<string, DiagnosticsCommand | undefined>();
+  /** By member, for its latest boot. */
+  readonly #inspectors = new Map<string, () => StartingProcess>();
   readonly #onDiagnosed = new Map<string, (sections: Sections) => void>();
   #onServingNames: () => void = () => undefined;
   #onPreloaded: () => void = () => undefined;
@@ -178,7 +181,9 @@ export class SystemLauncher implements Launcher {
     // A run that is interrupted during startup removes its directory before the members have exited.
     const readOutput = () => readLogEnd(log, offset);
     // On other backends, the process ID is not of the member's network namespace.
-    const readState = () => stateOf(readOutput(), backend.kind === 'netns' ? started.pid : undefined);
+    const pid = (): number | undefined => (backend.kind === 'netns' ? started.pid : undefined);
+    const readState = () => stateOf(readOutput(), pid());
+    this.#inspectors.set(name, () => inspectStart(name, readOutput(), pid()));
     let lastState: ProcessState | undefined;
     let [isUp, isResponding] = [false, false];
     let exitReported: Promise<void> | undefined;
@@ -210,7 +215,7 @@ export class SystemLauncher implements Launcher {
     this.#publishSeeds();
     const state = join(directory, 'state', name);
     const systemLaunch = { member, command, directory: state, restores: launch.options?.restores };
-    const program = newBuild?.program ?? system.program;
+    const program = system.groups?.[member.group ?? '']?.program ?? newBuild?.program ?? system.program;
     const started = backend.start({ ...launch, program, log, system: systemLaunch }, wrappedEvents);
     const cpuWait = new RunQueueMonitor(started.pid);
     const probes: ((isSilent: boolean) => void)[] = [];
@@ -226,7 +231,7 @@ export class SystemLauncher implements Launcher {
         else if (report.type === 'responsiveness') isResponding = report.isResponding;
         const withCpu = withCpuWait(report, cpuWait);
         const completed = backend.enrichReport === undefined ? withCpu : backend.enrichReport(name, withCpu);
-        if (completed?.type === 'failed') events.report(withState(completed, name, readState()));
+        if (completed?.type === 'failed') events.report(this.#explain(completed));
         // A container may respond before its helpers run, and would then miss the active faults.
         else if (completed?.type === 'ready' && started.prepared)
           void started.prepared.then(() => events.report(completed));
@@ -262,6 +267,11 @@ export class SystemLauncher implements Launcher {
     const hasExited = (): boolean => !this.#listeners.has(id);
     const ended = started.ended.then(() => exitReported);
     return new SystemMember(started, { sendCommand, beforeStop, ended, hasExited }, gracefulStopOf(system), probe);
+  }
+
+  #explain(report: FailedReport): FailedReport {
+    const processes = report.unformed?.members.flatMap((member) => this.#inspectors.get(member)?.() ?? []) ?? [];
+    return withLikelyCause(report, processes, !this.#context.isBuiltIn);
   }
 
   async diagnostics(member: string): Promise<Sections> {
@@ -366,24 +376,6 @@ export function withCpuWait(report: MemberReport, cpuWait: Pick<RunQueueMonitor,
   const programLateMs = cpuWait.take((time - since) / 1e6);
   return programLateMs === undefined ? report : { ...report, line: { ...report.line, programLateMs } };
 }
-
-/** Adds what the process does to a report that its view cannot be read. */
-function withState(report: FailedReport, member: string, { log, ports }: ProcessState): FailedReport {
-  if (report.unreadView === undefined) return report;
-  const refused = report.unreadView.refusedPort;
-  if (refused !== undefined && ports !== undefined && ports.length > 0 && !ports.includes(refused)) {
-    const what = `the adapter's view() connects to port ${refused}, but ${member} ${describePorts(ports)}`;
-    return {
-      ...report,
-      reason: `${what}; correct the port or, if it opens only once others are running, add startsTogether: true to the adapter`,
-    };
-  }
-  const listens = ports === undefined ? '' : ` and ${describePorts(ports)}`;
-  const output = log.length === 0 ? 'its log is empty' : `its log ends with: ${log.at(-1)}`;
-  return { ...report, reason: `${report.reason}; ${member} is running${listens}, and ${output}` };
-}
-
-type FailedReport = Extract<MemberReport, { type: 'failed' }>;
 
 interface MemberHooks {
   /** Sends it to the driver. */

@@ -6,6 +6,7 @@
 import { parseMessageSize } from '../../model/plans/message-size.ts';
 import { parsePreload } from '../../model/plans/preload.ts';
 import { parseInteger } from '../../model/units.ts';
+import { parseGroupSizes } from '../../plan/plan-groups.ts';
 import { parseCongestionControl } from '../../plan/plan-network.ts';
 import { parseBetween, parseRegions } from '../../plan/regions.ts';
 import { collectUplink } from '../../plan/uplinks.ts';
@@ -110,6 +111,11 @@ export const OPTION_GROUPS = {
     preload: parsed('<size>', parsePreload, 'fill the shared state first: 10000 (keys) or 20MB', [
       'planning',
       'startCluster',
+    ]),
+    groups: parsed('<list>', parseGroupSizes, "sizes of the adapter's groups: server:3,worker:10", [
+      'planning',
+      'startCluster',
+      'names',
     ]),
     regions: parsed('<list>', parseRegions, 'spread members over regions: 3, or us:5,eu:3', [
       'planning',

@@ -52,7 +52,7 @@ const SAMPLES: Readonly<Record<OptionName, unknown>> = {
   ...{ protocol: null, system: null, program: null, set: null, cluster: null, workload: null, plan: null },
   ...{ faultShift: null, vary: null, runs: null, parallel: null, against: null, baseline: null, planOnly: null },
   ...{ slo: null, out: null, json: null, markdown: null, verbose: null, capture: null, break: null, breakAt: null },
-  ...{ binary: null, image: null, config: null, strict: null, attach: null, dockerHost: null },
+  ...{ groups: null, binary: null, image: null, config: null, strict: null, attach: null, dockerHost: null },
 };
 
 const SWIM = { protocol: 'swim', cluster: 'sim' };

@@ -5,8 +5,13 @@
 
 import { isDiscovery } from '../../../nemesis/discovery.ts';
 import { localShell, type RunningProgram } from '../../../nemesis/linux/shell.ts';
-import { operatorStepOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
-import { checkDependencies, checkSystemPlan, startFailure } from '../../adapters/driver/check-system-plan.ts';
+import { asInjected, operatorStepOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
+import {
+  checkDependencies,
+  checkSystemPlan,
+  startFailure,
+  whereLogsAre,
+} from '../../adapters/driver/check-system-plan.ts';
 import { dependencyPackagesOf, dependencySettings } from '../../adapters/driver/dependency-launcher.ts';
 import { SystemLauncher } from '../../adapters/driver/system-programs.ts';
 import { commandOf } from '../../adapters/member-command.ts';
@@ -16,6 +21,7 @@ import { createOpenReal, type RealOptions } from '../../clusters/common/open-rea
 import { netnsBackend } from '../../clusters/netns/netns.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
 import { programPath } from '../../host/program-path.ts';
+import { groupsOf } from '../../model/claims/declarations.ts';
 import type { OpenCluster } from '../../model/cluster.ts';
 import { StartError, UnavailableError } from '../../model/errors.ts';
 import type { Version } from '../../model/nemesis.ts';
@@ -58,15 +64,29 @@ export function createOpenSystem(
       ...samplePreparation(system, sample.address),
       prepared: preparedFor(prepared, version),
     });
-    const packageAt = (version: Version): SystemPackage => ({
-      ...installationOf(declarationAt(system, version)),
-      command: (sample) => commandOf(declarationAt(system, version), complete(sample, version)),
-    });
+    const packageAt = (version: Version, binary?: string): SystemPackage => {
+      const [adapter, ownPlan] = [
+        declarationAt(system, version),
+        version === 'new' && next ? newVersionPlan(plan, next) : plan,
+      ];
+      const command = (sample: Member) => commandOf(adapter, complete(sample, version));
+      const shared = { ...installationOf(adapter), ...(binary && { program: binary }), command };
+      const groups = groupsOf(adapter).map(([name, { program, image }]) => {
+        const own = {
+          ...shared,
+          ...ownProgram(program),
+          image,
+          command: () => command(sampleMember(ownPlan, system.name, name)),
+        };
+        return [name, own] as const;
+      });
+      return { ...shared, ...(groups.length > 0 && { groups: new Map(groups) }) };
+    };
     const sample = complete(sampleMember(plan, system.name), 'new');
     return {
       ...packageAt('old'),
       upgrade: newBuild && {
-        system: { ...packageAt('new'), ...(newBuild.program && { program: newBuild.program }) },
+        system: packageAt('new', newBuild.program),
         image: newBuild.image,
         plan: next === undefined ? plan : newVersionPlan(plan, next),
       },
@@ -81,7 +101,7 @@ export function createOpenSystem(
       ...pace,
       system: systemPackage,
       async createLauncher(backend, { plan, directory }) {
-        checkInjectable(plan.faults, backend);
+        checkInjectable(asInjected(plan.faults), backend);
         const driver = (await backend.startDriver?.(systemArg, newSpec)) ?? startLocalDriver(systemArg);
         const stateDirectory = backend.stateDirectory ?? directory;
         const launcher = new SystemLauncher({
@@ -101,7 +121,9 @@ export function createOpenSystem(
     });
   return async (options) => {
     checkSystemPlan(options.plan, system);
-    for (const { program, install } of hasImages || attached !== undefined ? [] : [system, next ?? system]) {
+    for (const { program, install } of hasImages || attached !== undefined
+      ? []
+      : [system, next ?? system].flatMap(programsOf)) {
       if (!hasProgram(process.env, program))
         throw new UnavailableError(`the program ${program} is not installed`, undefined, install);
     }
@@ -119,12 +141,24 @@ export function createOpenSystem(
           ? 'every member must respond'
           : 'fix the cluster first, or add --allow-unconverged';
         const hint = [attached.selectionHint ?? [], advice].flat().join('; otherwise ');
-        throw new UnavailableError(`the members' views differ before the run: ${error.message}`, undefined, hint);
+        const what = `the members' views differ before the run: ${error.message}`;
+        throw new UnavailableError(what, undefined, hint + whereLogsAre(error));
       }
-      throw startFailure(system, error.message, error.hint);
+      throw startFailure(system, error.message, error);
     }
   };
 }
+
+const ownProgram = (program: string | undefined) =>
+  program === undefined
+    ? {}
+    : { program, programs: [program], install: `install ${program || 'its program'}, or use --image` };
+
+const programsOf = (system: AnySystem): Pick<AnySystem, 'program' | 'install'>[] =>
+  (system.groups ? Object.values(system.groups) : [{ program: undefined }]).map(({ program }) => ({
+    ...installationOf(system),
+    ...ownProgram(program),
+  }));
 
 /** Starts a local driver. It counts no traffic, because that would modify this machine's network. */
 const startLocalDriver = (systemArg: string): RunningProgram =>

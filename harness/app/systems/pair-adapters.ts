@@ -5,6 +5,7 @@ import { UserError } from '../../model/errors.ts';
 import { ownSettings, type Upgradable } from '../../model/plans/upgrade.ts';
 import type { AnySystem } from '../../model/system.ts';
 import { dataModelOf } from '../../model/systems/system-capabilities.ts';
+import { plannedGroups } from '../../plan/plan-groups.ts';
 import { sharedWorkloads } from '../subjects/shared-workloads.ts';
 
 /** A renamed adapter runs under its old name. Throws a UserError if one history cannot describe both. */
@@ -14,6 +15,8 @@ export function pairAdapters(old: AnySystem, next: AnySystem): Upgradable<AnySys
     throw new UserError(`only one version of the adapter ${old.name} has a view()`, undefined, hint);
   if (Boolean(old.hasKeyPerMember) !== Boolean(next.hasKeyPerMember))
     throw new UserError(`only one version of the adapter ${old.name} sets hasKeyPerMember`, undefined, hint);
+  if (JSON.stringify(plannedGroups([old])) !== JSON.stringify(plannedGroups([next])))
+    throw new UserError(`the versions of the adapter ${old.name} have different groups`, undefined, hint);
   const longer = (field: 'startMs' | 'restartMs') => (next[field] ?? 0) > (old[field] ?? 0) && { [field]: next[field] };
   const overrides = {
     ...sharedWorkloads(old, next),

@@ -11,9 +11,12 @@ import { pinnedImages } from '../../clusters/docker/image/image-ids.ts';
 import { findProgram } from '../../clusters/requirements.ts';
 import { type Environment, environmentFor } from '../../host/environment.ts';
 import { type FallbackClaim, MAX_RETENTION_MS, retentionOf } from '../../model/claims/channel-claims.ts';
+import { groupsOf } from '../../model/claims/declarations.ts';
 import { UserError } from '../../model/errors.ts';
+import { outOfScope } from '../../model/support/out-of-scope.ts';
 import type { AnySystem } from '../../model/system.ts';
 import { type Installation, installationOf, needsPreparation } from '../../model/systems/system-capabilities.ts';
+import { sizeOfGroups } from '../../plan/plan-groups.ts';
 import { mask } from '../../util/mask.ts';
 import { clusterOf, clustersFor, SYSTEMS_CLUSTER } from '../cluster-registry.ts';
 import { DEPLOYMENTS, GO_SERVICES } from '../extension-points.ts';
@@ -26,6 +29,7 @@ import {
   commandInputs,
   containerInputs,
   dependencyInputs,
+  groupInputs,
   unidentified,
 } from '../subjects/identity/build-inputs.ts';
 import { resolveNewBuild } from '../subjects/new-build.ts';
@@ -41,6 +45,8 @@ const ADAPTER_FILE_HINT = "pass the adapter's file: system: new URL('./my-system
 export async function resolveSystem(name: string, options: SystemFlags = {}): Promise<SystemSubject> {
   const { inProcessAdapter, binary, image, attach, partitionClients, dockerHost, context, strict, cluster } = options;
   const remoteFlag = Object.entries({ image, attach }).find(([, value]) => value !== undefined);
+  const refusal = /\.ya?ml$/i.test(remoteFlag?.[1] ?? '') && outOfScope(remoteFlag?.[1] ?? '');
+  if (refusal) throw refusal;
   if (inProcessAdapter !== undefined && remoteFlag !== undefined) {
     const what = `an adapter given as an object cannot be used with ${remoteFlag[0]}`;
     throw new UserError(what, remoteFlag[1], ADAPTER_FILE_HINT);
@@ -77,6 +83,12 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
   if (attach !== undefined) {
     if (binary !== undefined)
       throw new UserError('--binary cannot be combined with --attach', binary, 'leave one of them out');
+    if (adapter.groups !== undefined)
+      throw new UserError(
+        '--attach cannot tell the groups of running members',
+        attach,
+        'let hearsay start them, or use an adapter without groups',
+      );
     const { attachedSystem } = await DEPLOYMENTS.loadOne();
     return attachedSystem(adapter, systemSpec, attach, { ...options, flags, host: dockerHost?.[0] });
   }
@@ -91,6 +103,9 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
     return cluster === 'docker' ? { ...subject, defaults: { ...subject.defaults, cluster } } : subject;
   }
   flags.push('--image', image);
+  const [apart] = groupsOf(adapter).find(([, group]) => (group.image ?? group.program) !== undefined) ?? [];
+  if (cluster === 'kubernetes' && apart !== undefined)
+    throw new UserError('on Kubernetes, a group cannot have its own image or program', apart, 'use --cluster docker');
   if (cluster === 'kubernetes')
     return (await DEPLOYMENTS.loadOne()).systemInPods(adapter, systemSpec, flags, { image, context }, newBuild);
   return managedSystem(adapter, systemSpec, flags, { image, host: dockerHost?.[0], idOf: pinnedImages() }, newBuild);
@@ -155,13 +170,14 @@ export function managedSystem(
               ...imagesOf(location.image, newBuild).map((name) => ({ type: 'image' as const, name, ...location })),
               ...containerInputs(system, plan),
             ]),
+        ...groupInputs(system, location),
         ...dependencyInputs(system, plan),
         ...adapterInputs(systemSpec),
       ],
     },
     describe: async (plan) => settingsText(plan, system, await version()),
     defaults: {
-      nodes: system.usualMembers ?? DEFAULT_MEMBERS,
+      nodes: system.usualMembers ?? sizeOfGroups(system) ?? DEFAULT_MEMBERS,
       timeMs: system.usualTimeMs,
       // Test a real system with its default settings, as it is deployed.
       profile: 'default',
@@ -279,6 +295,8 @@ function whyNotSimulated(system: AnySystem, spec: string): string | undefined {
   const { name, go, prepareCluster } = system;
   if (needsPreparation(system))
     return `the simulator cannot run ${name}, because its adapter has ${prepareCluster ? 'prepareCluster' : 'dependsOn'}`;
+  if (groupsOf(system).some(([, group]) => group.program !== undefined))
+    return `the simulator cannot run ${name}, because one of its groups has its own program`;
   if (go !== undefined) return undefined;
   const what = `${name} has no Go source for the simulator`;
   if (!builtinSystems().has(spec))

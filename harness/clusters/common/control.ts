@@ -141,6 +141,12 @@ export type MemberReport =
       readonly portInUse?: number | undefined;
       /** The member's own code threw, and its process exits for that reason. */
       readonly hasThrown?: true | undefined;
+      /** The cluster did not form in time. `members` are the first whose views are incomplete or unread. */
+      readonly unformed?:
+        | { readonly members: readonly string[]; readonly isAlone: boolean; readonly hasCompleteView: boolean }
+        | undefined;
+      /** How to fix it, if a cause is likely. */
+      readonly hint?: string | undefined;
       /** The member's view was never read. `refusedPort` is where the last attempt was refused, if it was. */
       readonly unreadView?: { readonly refusedPort: number | undefined } | undefined;
     };

@@ -13,6 +13,9 @@ export interface StartFailure {
   readonly reason: string;
   /** The process exited without having reported a failure. */
   readonly hasExited?: true | undefined;
+  /** The member responds, but the cluster has not formed. */
+  readonly isRunning?: boolean | undefined;
+  readonly hint?: string | undefined;
   readonly portInUse?: number | undefined;
   /** Error to show the user. Undefined if the cause lies in the member's program. */
   readonly infraError?: UserError | undefined;
@@ -154,6 +157,8 @@ export class Boot {
         this.failure = {
           reason: report.hasThrown ? quoteOutput(report.reason) : report.reason,
           portInUse: report.portInUse,
+          hint: report.hint,
+          isRunning: report.unformed && report.unreadView === undefined,
         };
         // A member that throws while it shuts down has crashed, although it was told to exit.
         if (report.hasThrown && this.exitReason === 'terminated') this.exitReason = undefined;

@@ -180,6 +180,7 @@ export class MemberSupervisor {
     boot.ready(boot.failure ?? { reason, portInUse: undefined, infraError, hasExited: true });
     if (
       infraError !== undefined &&
+      boot.exitReason === undefined &&
       !run.isShuttingDown &&
       run.setup.dependencies?.some(({ name }) => name === slot.name)
     ) {

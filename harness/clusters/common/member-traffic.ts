@@ -5,6 +5,7 @@
  */
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { DETOUR } from '../../../nemesis/linux/detour.ts';
+import { COPY_RECEIVER, IS_MULTICAST } from '../../../nemesis/linux/multicast.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
 import type { MessageCount, TrafficLine } from '../../model/history.ts';
 import { CounterGains, CounterTable, type SetCounter } from './counter-table.ts';
@@ -19,14 +20,17 @@ const HOOKS = {
   member: { sent: 'output', sentInterface: 'oif', received: 'input', receivedInterface: 'iif' },
 } as const;
 
+/** Has the multicast that a member received, by sender. Its own datagrams loop back, and are no traffic. */
+const MULTICAST_SET = 'multicast';
+
 /**
- * Returns nft rules that count sent packets before any fault and received packets after all faults. `driver` is the
- * driver's address.
+ * Returns nft rules that count sent packets before any fault and received packets after all faults. A multicast
+ * datagram counts once for its sender, and once for each receiver. `driver` is the driver's address.
  */
 function rulesOf(location: keyof typeof HOOKS, driver: string): string {
   const { sent, sentInterface, received, receivedInterface } = HOOKS[location];
   const count = (set: string, hook: string, match: string, address: string): string => {
-    const update = (name: string): string => `update @${name} { ip ${address} . meta l4proto counter }`;
+    const update = (name: string): string => `update @${name} { ${address} . meta l4proto counter }`;
     // A member counts datagrams before it fragments them and after it reassembles them, so only the hub sees fragments.
     return `set ${set} { ${SET} }
 set ${set}_fragments { ${SET} }
@@ -40,14 +44,18 @@ chain ${set} { type filter hook ${hook};
       'sent',
       `${sent} priority -310`,
       `${sentInterface} != lo iifname != "${DETOUR.in}" ip daddr != ${driver}`,
-      'saddr',
+      'ip saddr',
     ) +
     count(
       'received',
       `${received} priority 310`,
       `${receivedInterface} != lo oifname != "${DETOUR.out}" ip saddr != ${driver}`,
-      'daddr',
-    )
+      // The hub routes to the receiver itself, whether or not the packet is addressed to it.
+      location === 'hub' ? COPY_RECEIVER : 'ip daddr',
+    ) +
+    (location === 'hub'
+      ? ''
+      : count(MULTICAST_SET, `${received} priority 310`, `iif != lo ${IS_MULTICAST}`, 'ip saddr'))
   );
 }
 
@@ -82,6 +90,8 @@ export function toHistoryCounts({ sent, received, ...rest }: MemberTraffic, chan
 
 export interface CountedTraffic {
   readonly trafficOf: (address: string) => MemberTraffic;
+  /** In a member's namespace: the multicast that it received from other addresses than these. */
+  readonly multicastTo: (own: readonly string[]) => MemberTraffic;
   /** What arrived from each sender. Empty unless the counter has `countsPairs`. */
   readonly pairs: readonly SetCounter[];
   /** When the counters were read, by `process.hrtime`. */
@@ -94,7 +104,7 @@ export class TrafficCounter {
 
   /** `shell` runs commands in the router namespace (`hub`) or in a member's. `driver` is the driver's address. */
   constructor(shell: NamespaceShell, location: 'hub' | 'member', driver: string, { countsPairs = false } = {}) {
-    const rules = rulesOf(location, driver) + (countsPairs ? pairRules(driver) : '');
+    const rules = rulesOf(location, driver) + (countsPairs ? pairRules(location, driver) : '');
     this.#table = new CounterTable(shell, 'hearsay_traffic', rules);
   }
 
@@ -115,7 +125,14 @@ export class TrafficCounter {
         ...(sent + received > 0 && { fragments: { sent, received } }),
       };
     };
-    return { trafficOf, pairs: gains.filter(({ set }) => set === PAIR_SET), atNs: reading.atNs };
+    const multicastTo = (own: readonly string[]): MemberTraffic =>
+      gains
+        .filter(({ set, addresses }) => set === MULTICAST_SET && !own.includes(addresses.join()))
+        .map(
+          ({ protocol, packets, bytes }): MemberTraffic => ({ sent: {}, received: { [protocol]: [packets, bytes] } }),
+        )
+        .reduce((total, more) => addTraffic(total, more), NO_TRAFFIC);
+    return { trafficOf, multicastTo, pairs: gains.filter(({ set }) => set === PAIR_SET), atNs: reading.atNs };
   }
 
   /** Leaves an address's traffic so far out of the next `take`, because it was another member's. Never rejects. */

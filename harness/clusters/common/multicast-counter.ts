@@ -2,17 +2,17 @@
  * Counts the UDP datagrams that members send to multicast groups or to the broadcast address, with nft. Whether a
  * container's network carries them depends on the engine, so arrivals are counted too.
  */
+import { MULTICAST_TABLE as TABLE } from '../../../nemesis/linux/multicast.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
 import type { DroppedMulticast } from '../../model/recorded/multicast.ts';
 import { withTimeout } from './timeout.ts';
 
-const TABLE = 'ip hearsay_multicast';
 const SET = 'type ipv4_addr . inet_service; size 256; flags dynamic;';
 /** The waiting shell keeps a container's namespace alive, so its counters can be read after the member has exited. */
 const READ_ON_REQUEST = `PATH=$PATH:/usr/sbin:/sbin; read -r line && nft -j list table ${TABLE}`;
 const READ_TIMEOUT_MS = 5000;
 
-/** Without `ownAddresses`, the rules are for the hub, which gets what members send and forwards none of it. */
+/** Without `ownAddresses`, the rules are for a hub that gets what members send, and cannot copy it. */
 function rulesOf(ownAddresses: readonly string[] | undefined): string {
   const counting = (name: string, hook: string, match: string): string => `set ${name} { ${SET} }
   chain ${name} { type filter hook ${hook} priority -460;

@@ -1,6 +1,8 @@
 /** Counts a system's packets by sender and receiver with nft. */
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { DETOUR } from '../../../nemesis/linux/detour.ts';
+import { COPY_RECEIVER, IS_MULTICAST } from '../../../nemesis/linux/multicast.ts';
+import { COPIED } from '../../../nemesis/linux/packet-filter.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
 import type { SentTo } from '../../model/history.ts';
 import { ReceiverCounts } from '../../shaping/receiver-counts.ts';
@@ -11,26 +13,34 @@ const MAX_COUNTERS = 131_072;
 const QUERY_TIMEOUT_MS = 60_000;
 const TOTALS_EVERY_S = 5;
 export const PAIR_SET = 'pairs';
+/** Stands for the receiver in whose namespace a multicast datagram is counted. */
+const THIS_HOST = '0.0.0.0';
 
 /**
  * Returns the rules for the hub or a receiver. They count where a capture would: behind the sender's uplink, and before
- * reassembly, the NAT of twins and the packet filter's faults. `driver` is the driver's address.
+ * reassembly, the NAT of twins and the packet filter's faults. Multicast counts for each receiver. `driver` is the
+ * driver's address.
  */
-export function pairRules(driver: string): string {
+export function pairRules(location: 'hub' | 'member', driver: string): string {
+  const count = (receiver: string): string =>
+    `ip saddr != ${driver} meta l4proto { 6, 17 } update @${PAIR_SET} { ip saddr . ${receiver} . meta l4proto counter };`;
+  const copies = `chain copies { type filter hook postrouting priority -450;
+  ${IS_MULTICAST} meta mark != ${COPIED} ${count(COPY_RECEIVER)} }`;
   return `set ${PAIR_SET} { type ipv4_addr . ipv4_addr . inet_proto; size ${MAX_COUNTERS}; flags dynamic; }
 chain pairs { type filter hook prerouting priority -450;
-  iif != lo iifname != "${DETOUR.in}" ip saddr != ${driver} ip daddr != ${driver} meta l4proto { 6, 17 } \
-update @${PAIR_SET} { ip saddr . ip daddr . meta l4proto counter }; }`;
+  iif != lo iifname != "${DETOUR.in}" meta pkttype host ip daddr != ${driver} ${count('ip daddr')}
+  ${location === 'hub' ? '' : `iif != lo ${IS_MULTICAST} ${count(`ip daddr & ${THIS_HOST}`)}`} }
+${location === 'hub' ? copies : ''}`;
 }
 
 /** Holds each sender's counts until its next traffic line. */
 export class PendingPairs {
   readonly #bySender = new Map<string, ReceiverCounts>();
 
-  /** `names` is by address. What other hosts send and receive is left out. */
-  add(gains: readonly SetCounter[], names: ReadonlyMap<string, string>): void {
+  /** `names` is by address. What other hosts send and receive is left out. `host` has counted the gains itself. */
+  add(gains: readonly SetCounter[], names: ReadonlyMap<string, string>, host?: string): void {
     for (const { addresses, packets, bytes, wireBytes } of gains) {
-      const [from, to] = addresses.map((address) => names.get(address));
+      const [from, to] = addresses.map((address) => (address === THIS_HOST ? host : names.get(address)));
       if (from === undefined || to === undefined || from === to) continue;
       entryOf(this.#bySender, from, () => new ReceiverCounts()).add(to, packets, bytes, wireBytes);
     }
@@ -63,7 +73,7 @@ export class HubPairCounter {
   #isReading = false;
 
   constructor(shell: NamespaceShell, driver: string) {
-    this.#table = new CounterTable(shell, 'hearsay_pairs', pairRules(driver), QUERY_TIMEOUT_MS);
+    this.#table = new CounterTable(shell, 'hearsay_pairs', pairRules('hub', driver), QUERY_TIMEOUT_MS);
   }
 
   /** Notes that a process starts at an address. What that address has sent and received stays with its last holder. */

@@ -145,11 +145,16 @@ export function startMembers(names: readonly string[], options: StartOptions): P
   }).finally(() => clearInterval(timer));
 }
 
-function startError(name: string, { reason, portInUse, infraError, hasExited }: StartFailure): Error {
+function startError(name: string, failure: StartFailure): Error {
+  const { reason, portInUse, infraError, hasExited, isRunning } = failure;
   if (infraError !== undefined) return infraError;
+  if (isRunning) return new NotFormedError(`the members run, but ${reason}`, failure.hint);
   const Failure = hasExited ? StartError : NotFormedError;
   if (portInUse === undefined)
-    return new Failure(`member ${name} did not start: ${describeExitReason(reason)}`, foregroundHint(reason));
+    return new Failure(
+      `member ${name} did not start: ${describeExitReason(reason)}`,
+      failure.hint ?? foregroundHint(reason),
+    );
   const hint = 'choose another base port, or omit it to use free ports';
   return new UnavailableError(`port ${portInUse} for member ${name} is in use`, undefined, hint);
 }

@@ -97,11 +97,11 @@ export class SystemTrafficMeter {
   async #countOf(member: string, counter: TrafficCounter): Promise<void> {
     const counted = await counter.take();
     if (counted === undefined) return;
-    const { trafficOf, pairs } = counted;
+    const { trafficOf, multicastTo, pairs } = counted;
     const names = [...this.#addresses].flatMap(([name, all]) => all.map((address) => [address, name] as const));
-    this.#pairs?.add(pairs, new Map(names));
-    for (const address of this.#addresses.get(member) ?? []) {
-      this.#traffic.set(member, addTraffic(this.#traffic.get(member), trafficOf(address)));
-    }
+    this.#pairs?.add(pairs, new Map(names), member);
+    const own = this.#addresses.get(member) ?? [];
+    for (const traffic of [...own.map(trafficOf), multicastTo(own)])
+      this.#traffic.set(member, addTraffic(this.#traffic.get(member), traffic));
   }
 }

@@ -24,6 +24,7 @@ import {
 } from './engine/container-process.ts';
 import { removeContainer } from './engine/engine.ts';
 import { clockShifterIn, type Helper, PROCESS_CAPABILITIES, startHelper } from './engine/sidecar.ts';
+import { NO_EXTERNAL_DNS } from './hosts/network.ts';
 import { checkAddresses, type Placement, withStaticAddress } from './member-container.ts';
 import type { MemberNetworks } from './member-networks.ts';
 import { putFiles, workingDirectoryOf } from './system-container.ts';
@@ -143,7 +144,7 @@ export class MemberLaunch implements ContainerHooks {
     const shared = copies.sharedAddressOf(member);
     const identity = { Hostname: original ?? member, ...withStaticAddress(placement, {}) };
     const hosts = shared === undefined ? undefined : [`${original}:${shared}`];
-    const options = { ...this.#helperOptions, network, member: identity, hosts };
+    const options = { ...this.#helperOptions, network, member: identity, hosts, dns: NO_EXTERNAL_DNS };
     const owner = await retryWhileAddressInUse(() => startHelper(placement.host.engine, options));
     this.#namespaceOwner = owner;
     checkAddresses(address, owner.networks[network]);

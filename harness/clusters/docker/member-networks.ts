@@ -2,6 +2,7 @@
 import { runsCopies } from '../../../nemesis/copies.ts';
 import { type NamespaceShell, shellOfPid } from '../../../nemesis/linux/shell.ts';
 import { arpBatch } from '../../../nemesis/linux/twin-rules.ts';
+import { asInjected } from '../../../nemesis/registry.ts';
 import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
 import type { HostsReport } from '../../model/history.ts';
 import { isShaped } from '../../model/plans/network.ts';
@@ -57,7 +58,7 @@ export class MemberNetworks {
     const isLaunchedDuringRun = options !== undefined;
     const mayHaveRules =
       isLaunchedDuringRun &&
-      plan.faults.some((fault) => fault.cuts !== undefined || runsCopies(fault) || isTcpFault(fault));
+      asInjected(plan.faults).some((fault) => fault.cuts !== undefined || runsCopies(fault) || isTcpFault(fault));
     const isTwin = this.#users.copies.originalOf(member) !== undefined;
     return hasDelays || changesRoutes || mayHaveRules || isTwin || capture !== undefined;
   }
@@ -80,7 +81,11 @@ export class MemberNetworks {
     await tcp.open(member, { shell, lost });
     await this.#congestion.set(shell);
     await context.capture?.open(member, shell);
-    if (isDependency(this.#setup, member)) return;
+    if (isDependency(this.#setup, member)) {
+      const isTarget = asInjected(context.plan.faults).some(({ server }) => server === member);
+      if (isTarget) await kernel.open(member, { shell, receivers: [member], lost });
+      return;
+    }
     if (traffic !== undefined) await this.#multicast.open(member, shell, [slot.address, shared ?? []].flat());
     await slot.meter.begin(helper === undefined ? new ProcessCounts(pid) : helperCounts(helper));
     traffic?.started(member, shell);

@@ -11,6 +11,7 @@ import { FOR_STACKS } from '../diagnostics/take-stacks.ts';
 import { throwStartFailure } from './engine/engine.ts';
 import { labelsOf, volumeMount } from './engine/labels.ts';
 import { CONTAINER_NAME_VARIABLE } from './engine/sidecar.ts';
+import { NO_EXTERNAL_DNS } from './hosts/network.ts';
 import type { SystemImage } from './image/system-image.ts';
 import { type TarEntry, tarOf } from './image/tar.ts';
 import { type Placement, withStaticAddress } from './member-container.ts';
@@ -62,7 +63,7 @@ export function systemContainerSettings(spec: SystemContainerSpec): Docker.Conta
     // Only the views that the driver polls matter, so disable the image's health check.
     Healthcheck: { Test: ['NONE'] },
     ...(joins === undefined
-      ? { Hostname: member, ...withStaticAddress(spec, hostConfig) }
+      ? { Hostname: member, ...withStaticAddress(spec, { ...hostConfig, Dns: NO_EXTERNAL_DNS }) }
       : { HostConfig: { ...hostConfig, NetworkMode: `container:${joins}` } }),
   };
 }

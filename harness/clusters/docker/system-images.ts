@@ -13,8 +13,11 @@ export const SPARE_ADDRESS_OFFSET = 100;
 /** Low enough for the spare addresses to fit on an overlay network. */
 const MAX_SYSTEM_MEMBERS = 90;
 
+/** By group, or under undefined if the plan has none. */
+type MemberImages = ReadonlyMap<string | undefined, SystemImage>;
+
 /** The images of an upgrade's two sides. They are the same unless it has a new build. */
-export type SystemImages = Readonly<Record<Version, SystemImage>> & {
+export type SystemImages = Readonly<Record<Version, MemberImages>> & {
   readonly dependencies: ReadonlyMap<string, SystemImage>;
 };
 
@@ -37,14 +40,21 @@ export async function prepareSystemImages(
       const id = each.image && (await idOf({ name: each.image, host: host.host }));
       return ensureSystemImage(host.engine, { ...each, id }, { plan: ownPlan, run });
     };
-    const old = await ensure(request);
+    const ensureAll = async (each: SystemImageRequest, ownPlan = plan): Promise<MemberImages> => {
+      const byGroup = new Map<string | undefined, SystemImage>();
+      if (each.system.groups === undefined) return byGroup.set(undefined, await ensure(each, ownPlan));
+      for (const [group, own] of each.system.groups)
+        byGroup.set(group, await ensure({ system: own, image: each.image && (own.image ?? each.image) }, ownPlan));
+      return byGroup;
+    };
+    const old = await ensureAll(request);
     const dependencies = new Map<string, SystemImage>();
     for (const each of system.dependencies ?? [])
       dependencies.set(
         each.name,
         await ensure({ system: each, image: each.image, option: `dependsOn.${each.name}.image` }),
       );
-    images.set(host, { dependencies, old, new: upgrade === undefined ? old : await ensure(upgrade, upgrade.plan) });
+    images.set(host, { dependencies, old, new: upgrade === undefined ? old : await ensureAll(upgrade, upgrade.plan) });
   }
   return images;
 }

@@ -2,12 +2,17 @@
  * Builds the `ip -batch` input for a routed star. Each member has a namespace and a veth pair to the hub, the holder's
  * namespace, which forwards packets. There is no bridge and all neighbour entries are static, so there is no ARP: the
  * neighbour table that all namespaces share cannot overflow, and the counters see only member traffic. Addresses are
- * from 198.18.0.0/15 (RFC 2544); no route leads outside.
+ * from 198.18.0.0/15 (RFC 2544); no route leads outside. To members, that is one subnet with multicast and broadcast.
  */
 
 /** Address of programs that run in the hub (the router namespace), such as a real system's driver. */
 export const HUB = '198.18.0.1';
 const MEMBERS_PER_SUBNET = 250;
+export const BROADCAST = '198.19.255.255';
+/** Programs derive the broadcast address from the prefix, and some answer only their own subnet. */
+const inSubnet = (address: string): string => `${address}/15 broadcast ${BROADCAST} dev ${DEVICE} noprefixroute`;
+/** Above those of the tunnel devices that a new namespace may have. */
+const FIRST_DEVICE_INDEX = 1000;
 
 /** The only device of a member's namespace besides loopback. */
 export const DEVICE = 'eth0';
@@ -31,9 +36,12 @@ export function extraAddressOf(number: number): string {
   return `198.19.${128 + Math.floor(number / MEMBERS_PER_SUBNET)}.${1 + (number % MEMBERS_PER_SUBNET)}`;
 }
 
-function hubDevice(index: number): string {
+export function hubDevice(index: number): string {
   return `h${index + 1}`;
 }
+
+/** Returns the kernel's number for the hub's device of the member at this index. */
+export const deviceIndexOf = (index: number): number => FIRST_DEVICE_INDEX + index;
 
 /** Returns a locally administered MAC address. `side` is the end of the veth pair: 1 for the hub, 2 for the member. */
 function hardwareAddress(side: 1 | 2, index: number): string {
@@ -52,7 +60,7 @@ export function hubBatch(count: number): string {
     const member = `name ${DEVICE} address ${hardwareAddress(2, i)} netns ${namespaceOf(i)}`;
     lines.push(
       `netns add ${namespaceOf(i)}`,
-      `link add ${device} address ${hardwareAddress(1, i)} type veth peer ${member}`,
+      `link add ${device} index ${deviceIndexOf(i)} address ${hardwareAddress(1, i)} type veth peer ${member}`,
       `link set ${device} addrgenmode none`,
       `link set ${device} up`,
       ...[addressOf(i), spareAddressOf(i)].flatMap((address) => [
@@ -81,8 +89,8 @@ export function memberBatch(index: number): string {
     // kB as one packet.
     `link set ${DEVICE} gso_max_segs 1`,
     `link set ${DEVICE} up`,
-    `addr add ${addressOf(index)}/32 dev ${DEVICE}`,
-    `addr add ${spareAddressOf(index)}/32 dev ${DEVICE}`,
+    `addr add ${inSubnet(addressOf(index))}`,
+    `addr add ${inSubnet(spareAddressOf(index))}`,
     `route add ${HUB}/32 dev ${DEVICE}`,
     `neigh add ${HUB} lladdr ${hardwareAddress(1, index)} dev ${DEVICE} nud permanent`,
     `route add default via ${HUB} dev ${DEVICE} src ${addressOf(index)}`,
@@ -98,9 +106,10 @@ export function moveTo(address: string, configured: readonly string[]): string[]
   const removed = configured.filter((candidate) => candidate !== address);
   const script = `(
   PATH=$PATH:/usr/sbin:/sbin
-  ip addr add ${address}/32 dev ${DEVICE} 2> /dev/null
+  echo 1 > /proc/sys/net/ipv4/conf/${DEVICE}/promote_secondaries
+  ip addr add ${inSubnet(address)} 2> /dev/null
   ip route replace default via ${HUB} dev ${DEVICE} src ${address} $(ip route show default | grep -o 'congctl .*')
-  for old in ${removed.join(' ')}; do ip addr del $old/32 dev ${DEVICE} 2> /dev/null; done
+  for old in ${removed.join(' ')}; do ip addr del $old/15 dev ${DEVICE} 2> /dev/null; done
 )
 exec "$@"`;
   return ['sh', '-c', script, 'sh'];

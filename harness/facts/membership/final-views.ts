@@ -3,7 +3,7 @@ import { upAtEnd } from '../timeline/uptimes.ts';
 import type { MembershipSource } from './source.ts';
 
 export interface FinalViews {
-  /** One for each ordered pair of members that run at the end. */
+  /** One for each ordered pair of members that run at the end, of which the first must list the second. */
   readonly entries: number;
   /** The entries that list the member as alive. */
   readonly alive: number;
@@ -16,10 +16,11 @@ export interface FinalViews {
 export function finalViewsOf({ views, timeline }: MembershipSource): FinalViews {
   const members = [...upAtEnd(timeline).keys()];
   const faultsEnd = Math.min(timeline.lastTime, Math.max(0, ...timeline.faults.map(({ until }) => until)));
-  let [alive, lastAlive] = [0, faultsEnd];
+  let [count, alive, lastAlive] = [0, 0, faultsEnd];
   for (const observer of members) {
     const boot = (timeline.uptimes.get(observer)?.length ?? 0) - 1;
-    for (const subject of members.filter((member) => member !== observer)) {
+    for (const subject of members.filter((member) => member !== observer && views.lists(observer, member))) {
+      count++;
       const { entries = [], recalled } = views.of(observer, subject, boot) ?? {};
       const known = recalled === undefined ? entries : [recalled, ...entries];
       const since = known[known.findLastIndex(({ status }) => status !== 'alive') + 1];
@@ -29,7 +30,7 @@ export function finalViewsOf({ views, timeline }: MembershipSource): FinalViews 
     }
   }
   return {
-    entries: members.length * (members.length - 1),
+    entries: count,
     alive,
     lastAliveNs: lastAlive - faultsEnd,
     watchedNs: timeline.lastTime - faultsEnd,

@@ -71,13 +71,14 @@ function startupFrom(
 
 /** Yields for how long each observer waited for each restarted process that never responded. */
 function* unfinishedStartups(source: MembershipSource): Generator<number> {
-  const { timeline, byzantine } = source;
+  const { timeline, byzantine, views } = source;
   for (const [member, uptimes] of timeline.uptimes) {
     const launchedAt = uptimes.at(-1)?.relaunchedAt;
     if (launchedAt === undefined || byzantine.has(member)) continue;
     for (const observer of upAtEnd(timeline).keys()) {
       const start = startupFrom(source, observer, member, launchedAt, timeline.lastTime);
-      if (start < timeline.lastTime && !byzantine.has(observer)) yield elapsed(source, start, timeline.lastTime);
+      if (start < timeline.lastTime && !byzantine.has(observer) && views.lists(observer, member))
+        yield elapsed(source, start, timeline.lastTime);
     }
   }
 }

@@ -4,7 +4,7 @@
  */
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { isFullPartition, isPartitionFault, lossRateOf, type PlannedFault } from '../../../nemesis/registry.ts';
-import { type LinkBlock, linkMatcher, linksOf } from '../../model/fault.ts';
+import { type LinkBlock, type Links, linkMatcher, linksOf, targetsOf } from '../../model/fault.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
 import { isEmptyExtent } from '../timeline/fault-extents.ts';
 import type { FaultWindow } from '../timeline/fault-windows.ts';
@@ -48,18 +48,22 @@ function candidatesOf<Item>(items: readonly Item[], windowOf: (item: Item) => Se
 }
 
 export class Separations {
-  /** Those of all traffic. Members need not detect a partition of one transport, but it explains their suspicions. */
+  /** Those of all traffic. Members need not detect a partition of some, but it explains their suspicions. */
   readonly partitions: readonly { window: FaultWindow; cuts: readonly LinkBlock[] }[];
   readonly #linkFaults: Candidates<{ window: FaultWindow; blocks: (from: string, to: string) => boolean }>;
   readonly #absences = new Map<string, Candidates<Separation>>();
 
-  constructor({ faults }: PlanWithoutOps, timeline: Timeline) {
+  constructor({ faults, members }: PlanWithoutOps, timeline: Timeline) {
     const cutsByFault = new Map(faults.filter(isFullPartition).map(({ id, cuts }) => [id, cuts]));
     this.partitions = timeline.faults.flatMap((window) => {
       const cuts = cutsByFault.get(window.id);
       return cuts === undefined ? [] : [{ window, cuts }];
     });
-    const linksByFault = new Map(faults.filter(blocksLinks).map((fault) => [fault.id, linksOf(fault)]));
+    const everyone = members.map(({ name }) => name);
+    // A member that has lost a dependency may hear of nobody, and nobody of it.
+    const linksCutBy = (fault: PlannedFault): Links | undefined =>
+      fault.server === undefined ? linksOf(fault) : [{ from: targetsOf(fault), to: everyone }];
+    const linksByFault = new Map(faults.filter(blocksLinks).map((fault) => [fault.id, linksCutBy(fault)]));
     const linkFaults = timeline.faults.flatMap((window) => {
       const links = linksByFault.get(window.id);
       return links === undefined || isEmptyExtent(timeline.extentOf(window.id))

@@ -15,7 +15,7 @@ const REGIONS = [
 function ratesOf(counts: readonly (SentTo | undefined)[], regions = REGIONS): number[] {
   const { plan, timeline } = new TestHistory({ channels: [{ name: 'p', role: 'map' }] }).context();
   const changed = { ...plan, network: { ...plan.network, regions }, closing: { ...plan.closing, loadEndMs: 10_000 } };
-  const log = new BandwidthLog(timeline, ['p'], () => 0, changed);
+  const log = new BandwidthLog(timeline, ['p'], () => 0, { plan: changed });
   const rest = { member: 'n1', life: 1, sent: {}, received: {}, dropped: {}, wallAheadMs: 0, monotonicMs: 0 };
   for (const [at, sentTo] of counts.entries())
     log.add({ type: 'traffic', since: at * S, time: (at + 1) * S, sentTo, ...rest });

@@ -12,8 +12,9 @@ import type { Statistic } from '../../model/results/measurements.ts';
  * the end of a fault of that type or of the load, `after:load/convergence_ms`. `phase`: the time without faults, with
  * or without client operations, `load/bytes_per_member_second` and `idle/bytes_per_member_second`. `step`: the time
  * after the step of that name, `after:grown/bytes_per_member_second`. No metric has both `after` and `step`.
+ * `group`: the members of one group of an adapter, `group:worker/cpu_cores`.
  */
-export type ScopeKind = 'workload' | 'channel' | 'kind' | 'during' | 'after' | 'phase' | 'step';
+export type ScopeKind = 'workload' | 'channel' | 'kind' | 'during' | 'after' | 'phase' | 'step' | 'group';
 
 export interface MetricSpec {
   /** The key in SLO files and JSON. Released keys never change. */

@@ -12,6 +12,7 @@ export const SCOPE_FORMS: Readonly<Record<ScopeKind, { readonly form: string; re
     selects: 'what began at the end of a fault of that type, or of the load',
   },
   step: { form: 'after:STEP/', selects: 'the time after the step with `as: STEP`, and what began in it' },
+  group: { form: 'group:NAME/', selects: "the members of one of the adapter's groups" },
   phase: { form: 'idle/, load/', selects: 'the time without faults: without client operations, or with them' },
 };
 

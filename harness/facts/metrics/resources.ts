@@ -4,6 +4,7 @@
  */
 
 import { addTo } from '../../../impl/primitives/entries.ts';
+import { groupByMember, groupScope } from '../../model/plans/groups.ts';
 import { lengthHint } from '../../model/plans/steps.ts';
 import { names } from '../../util/format.ts';
 import { NS_PER_SECOND } from '../../util/time-units.ts';
@@ -41,15 +42,24 @@ export function measureResources(sink: MetricSink, context: CheckContext): void 
   for (const held of HELD_RESOURCES) {
     const processes = usage.of(held.field);
     if (processes.length === 0) continue;
-    const points = processes.flatMap((process) => process.points);
-    setByScope(sink, context, phases, held.level.name, points, (all) => highest(all.map(({ high }) => high)));
+    setByScope(sink, context, phases, held.level.name, pointsOf(processes), levelOf);
     measureGrowth(sink, context, held, processes, phases.loadEnd);
     measureRetention(sink, context.timeline, held, processes);
   }
 }
 
-/** Sets a metric for the whole load, and for each of its faults and phases. */
-function setByScope<Item extends { readonly since?: number; readonly time: number }>(
+const pointsOf = (processes: readonly UsageSeries[]) =>
+  processes.flatMap(({ member, points }) => points.map((point) => ({ ...point, member })));
+const levelOf = (points: readonly UsagePoint[]): number => highest(points.map(({ high }) => high));
+
+/** Returns the items of each group, by its scope. */
+function byGroup<Item extends { readonly member: string }>({ plan }: CheckContext, items: readonly Item[]) {
+  const groupOf = groupByMember(plan);
+  return Map.groupBy(groupOf.size === 0 ? [] : items, ({ member }) => groupScope(groupOf.get(member) ?? ''));
+}
+
+/** Sets a metric for the whole load, for each of its faults and phases, and for each group. */
+function setByScope<Item extends { readonly member: string; readonly since?: number; readonly time: number }>(
   sink: MetricSink,
   context: CheckContext,
   phases: BandwidthLog,
@@ -57,8 +67,9 @@ function setByScope<Item extends { readonly since?: number; readonly time: numbe
   items: readonly Item[],
   measure: (items: readonly Item[]) => number,
 ): void {
-  const [scopesOf, byScope] = [phases.classifier(), new Map<string, Item[]>()];
-  for (const item of items.filter(({ time }) => time <= phases.loadEnd))
+  const ofLoad = items.filter(({ time }) => time <= phases.loadEnd);
+  const [scopesOf, byScope] = [phases.classifier(), byGroup(context, ofLoad)];
+  for (const item of ofLoad)
     for (const scope of scopesOf(item.since ?? item.time, item.time)) addTo(byScope, scope, item);
   for (const [phase, reason] of phasesNotDue(context, phases, byScope)) {
     byScope.delete(phase);
@@ -97,18 +108,22 @@ function measureCpu(sink: MetricSink, context: CheckContext, phases: BandwidthLo
 }
 
 /** Returns the CPU time and the levels of the other resources in a part of the run, by metric. Times are in ns. */
-export function resourcesBetween(
-  { facts, timeline }: CheckContext,
-  from: number,
-  until: number,
-): Record<string, number> {
+export function resourcesBetween(context: CheckContext, from: number, until: number): Record<string, number> {
+  const [{ facts, timeline }, values] = [context, {} as Record<string, number>];
+  function set<Item extends { readonly member: string }>(
+    name: string,
+    items: Item[],
+    measure: (all: Item[]) => number,
+  ) {
+    if (items.length > 0) values[name] = measure(items);
+    for (const [scope, own] of byGroup(context, items)) values[`${scope}/${name}`] = measure(own);
+  }
   const isInside = ({ time }: { readonly time: number }): boolean => time > from && time <= until;
   const spans = spansOf(timeline, completeCpu(facts.usage)).filter(isInside);
-  const values = spans.length === 0 ? {} : { [CPU.name]: coresOf(spans), [BUSIEST_CPU.name]: busiestCores(spans) };
-  for (const { field, level } of HELD_RESOURCES) {
-    const points = facts.usage.of(field).flatMap((process) => process.points.filter(isInside));
-    if (points.length > 0) values[level.name] = highest(points.map(({ high }) => high));
-  }
+  set(CPU.name, spans, coresOf);
+  set(BUSIEST_CPU.name, spans, busiestCores);
+  for (const { field, level } of HELD_RESOURCES)
+    set(level.name, pointsOf(facts.usage.of(field)).filter(isInside), levelOf);
   return values;
 }
 

@@ -2,10 +2,12 @@
  * The fold over a history that times the parts of each recovery. A run feeds one as it goes, and ends each check by it.
  * The facts have another, from which the metrics are read. Times are in ns.
  */
+
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import type { CheckedChannel } from '../../model/claims/channel-claims.ts';
 import type { HistoryLine, LineType, ObserveLine, StepLine } from '../../model/history.ts';
 import { copiedMembers } from '../../model/plans/copied-members.ts';
+import { servingAmong } from '../../model/plans/groups.ts';
 import { hasFeature } from '../../model/plans/plan-features.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import { isRunning, uptimeAt } from '../timeline/uptimes.ts';
@@ -67,7 +69,10 @@ export class RecoveryLog {
     // A real system's Byzantine members are correct again once their copies are gone.
     const byzantine = new Set(byzantineOn(plan.faults, channel.name));
     if (plan.steps !== undefined) for (const name of copiedMembers(plan)) byzantine.delete(name);
-    const correct = members.map(({ name }) => name).filter((name) => !conditions.byzantine.includes(name));
+    const correct = servingAmong(
+      plan,
+      members.map(({ name }) => name),
+    ).filter((name) => !conditions.byzantine.includes(name));
     return {
       channel,
       hasData: hasData(this.context, channel),
@@ -152,7 +157,7 @@ export class RecoveryLog {
   serviceWindow({ start, end, nextFaultAt }: Window): ServiceWindow {
     const [timeline, time] = [this.#timeline, Math.min(end, nextFaultAt - 1)];
     const runs = (name: string): boolean => isRunning(timeline, name, uptimeAt(timeline, name, time)?.life ?? 0, time);
-    return { start, end, nextFaultAt, members: [...timeline.uptimes.keys()].filter(runs) };
+    return { start, end, nextFaultAt, members: servingAmong(this.context.plan, timeline.uptimes.keys()).filter(runs) };
   }
 
   #serviceTime({ channel }: Tracked, window: Window): PartTime {

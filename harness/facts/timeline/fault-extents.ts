@@ -1,6 +1,6 @@
 /** Narrows faults from what the plan allows to the members and times that the history shows. */
 import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
-import type { LinkBlock } from '../../model/fault.ts';
+import { isSelective, type LinkBlock } from '../../model/fault.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
 import { type FaultedConnection, wasAffected } from '../../model/recorded/connections.ts';
 import type { EffectCounts } from '../../model/recorded/effects.ts';
@@ -17,9 +17,9 @@ export const UNKNOWN_EXTENT: FaultExtent = { from: -Infinity, until: Infinity };
 
 export const isEmptyExtent = ({ from, until }: FaultExtent): boolean => from > until;
 
-/** Returns empty extents for the faults of one transport that affected no message, by the fault's id. */
-export function unusedTransportExtents({ faults }: PlanWithoutOps, counts: EffectCounts): Map<string, FaultExtent> {
-  const idle = faults.filter(({ id, transport }) => transport !== undefined && !counts[id]?.[1]);
+/** Returns empty extents for the faults of a transport, a port or a dependency that affected nothing, by their ids. */
+export function idleExtents({ faults }: PlanWithoutOps, counts: EffectCounts): Map<string, FaultExtent> {
+  const idle = faults.filter((fault) => (isSelective(fault) || fault.server !== undefined) && !counts[fault.id]?.[1]);
   return new Map(idle.map(({ id }) => [id, { from: Infinity, until: -Infinity }]));
 }
 

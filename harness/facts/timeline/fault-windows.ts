@@ -15,7 +15,7 @@ import { linksOf, targetsOf } from '../../model/fault.ts';
 import type { AppliedLine, EffectsLine, FaultLine, HostsLine } from '../../model/history.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
 import { isolatedBy } from '../../model/plans/liveness-core.ts';
-import { type FaultExtent, tcpExtents, unusedTransportExtents } from './fault-extents.ts';
+import { type FaultExtent, idleExtents, tcpExtents } from './fault-extents.ts';
 
 /**
  * When a fault may have been active, in ns: from the request of its start until its end was confirmed. `until` is
@@ -49,7 +49,7 @@ export class FaultWindows {
   readonly windows: FaultWindow[] = [];
   /** By the fault's id. */
   readonly impacts: ReadonlyMap<string, FaultImpact>;
-  /** By the fault's id. Only TCP faults and those of one transport have one, and only at the end of the history. */
+  /** By the fault's id. Only TCP faults and those that were idle have one, and only at the end of the history. */
   extents: ReadonlyMap<string, FaultExtent> = new Map();
   readonly #plan: PlanWithoutOps;
   /** The latest window of each fault. */
@@ -71,9 +71,7 @@ export class FaultWindows {
 
   narrow(line: HostsLine | EffectsLine): void {
     const found =
-      line.type === 'hosts'
-        ? tcpExtents(this.#plan, line.connections)
-        : unusedTransportExtents(this.#plan, line.counts);
+      line.type === 'hosts' ? tcpExtents(this.#plan, line.connections) : idleExtents(this.#plan, line.counts);
     this.extents = new Map([...this.extents, ...found]);
   }
 

@@ -29,6 +29,8 @@ export interface Member<Settings = unknown> extends Access {
   readonly name: string;
   /** The member's zero-based index in the plan's member list, for systems whose first members are servers or seeds. */
   readonly place: number;
+  /** The member's name in the adapter's `groups`, if it has any. Each of `others` has its own. */
+  readonly group?: string | undefined;
   /** The member's region, if the run has `--regions`. Each of `others` has its own. */
   readonly region?: string | undefined;
   /**
@@ -55,6 +57,8 @@ export interface Member<Settings = unknown> extends Access {
     readonly address: string;
     /** Its client port, if hearsay did not start it and the user specified one. */
     readonly port?: number | undefined;
+    /** Its group, if the adapter has `groups`. */
+    readonly group?: string | undefined;
     /** Its region, if the run has `--regions`. */
     readonly region?: string | undefined;
   }[];

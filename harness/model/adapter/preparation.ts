@@ -25,7 +25,7 @@ export interface PreparationCapability<Settings> {
  */
 export interface NewCluster<Settings = unknown> extends Pick<Member<Settings>, 'settings' | 'config' | 'isForeign'> {
   /** In plan order, including those that are added during the run. */
-  readonly members: readonly Pick<Member, 'name' | 'place' | 'region' | 'isAdded'>[];
+  readonly members: readonly Pick<Member, 'name' | 'place' | 'group' | 'region' | 'isAdded'>[];
   /** The adapter's `program`, or the value of `--binary`. */
   readonly program: string;
   /** An empty, private directory for the output of a tool. It is removed when `prepareCluster` has finished. */
@@ -33,9 +33,9 @@ export interface NewCluster<Settings = unknown> extends Pick<Member<Settings>, '
 }
 
 /**
- * A server with its own address and working directory. No fault affects it or its links, and twins and foreign members
- * reach it too. It has no checks or metrics, but what members exchange with it counts as their traffic. It has as long
- * to become ready as a member has to start (see `startMs`).
+ * A server with its own address and working directory. Only a fault that names it affects it or its links. Twins and
+ * foreign members reach it too. It has no checks or metrics, but what members exchange with it counts as their traffic.
+ * It has as long to become ready as a member has to start (see `startMs`).
  */
 export interface Dependency<Settings = unknown> {
   /** The executable: a name on the PATH, or an absolute path. It must stay in the foreground. */

@@ -113,7 +113,7 @@ function faultConditions(plan: PlanWithoutOps) {
     }
   }
   const { healAtMs } = plan.closing;
-  const linkFaults = plan.faults.filter((fault) => linksOf(fault) !== undefined);
+  const linkFaults = plan.faults.filter((fault) => (linksOf(fault) ?? fault.server) !== undefined);
   return {
     byzantine: [...byzantine].sort(),
     behaviours: new Map([...behaviours].map(([channel, set]) => [channel, [...set].sort()])),

@@ -4,6 +4,7 @@
  */
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import type { PlannedChannel } from '../plan.ts';
+import type { AnySystem, MemberGroup } from '../system.ts';
 
 /** The protocol name of a Maelstrom program. */
 export const MAELSTROM_PROTOCOL = 'node';
@@ -48,7 +49,12 @@ export function declarationOf<Known extends AnyDeclaration>(
   return named.find((declaration) => !isSystem(declaration)) ?? namedSystem;
 }
 
-/** Returns all member roles that these declarations define. */
+/** Returns the groups that a system's adapter declares, in order. */
+export const groupsOf = (declaration: AnyDeclaration | undefined): [name: string, group: MemberGroup][] =>
+  Object.entries((declaration && 'connect' in declaration && (declaration as AnySystem).groups) || {});
+
+/** Returns all member roles that these declarations define. Each group is one. */
 export function rolesOf(declarations: Iterable<AnyDeclaration>): readonly string[] {
-  return [...new Set([...declarations].flatMap(({ memberRoles }) => Object.keys(memberRoles ?? {})))];
+  const ownRoles = (one: AnyDeclaration) => [...Object.entries(one.memberRoles ?? {}), ...groupsOf(one)];
+  return [...new Set([...declarations].flatMap(ownRoles).map(([name]) => name))];
 }

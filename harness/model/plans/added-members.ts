@@ -9,6 +9,11 @@ type Roster = Pick<Plan, 'members' | 'faults'>;
 /** Returns how many members the cluster starts with. */
 export const initialSize = ({ members, faults }: Roster): number => members.length - addedBy(faults).size;
 
+export function initialNames({ members, faults }: Roster): string[] {
+  const added = addedBy(faults);
+  return members.flatMap(({ name }) => (added.has(name) ? [] : name));
+}
+
 /** An added member replaces another if the removal of that one waits for it, as in a rollout with new names. */
 export function addedMembers({ members, faults, skipped = [] }: Roster & Pick<Plan, 'skipped'>): AddedMember[] {
   const all = [...faults, ...skipped];

@@ -1,9 +1,10 @@
 /**
  * The plan as it was executed. Some things are decided only during a run: who holds a role, when a chained fault starts,
- * and how long a graceful stop or an extended crash takes. The history records them, and analysis uses a plan that has
- * them as if they had been planned.
+ * and how long a graceful stop, an extended crash or a dependency's restart takes. The history records them, and
+ * analysis uses a plan that has them as if they had been planned.
  */
 
+import { serverActionOf } from '../../../nemesis/dependency.ts';
 import { addedBy, isGraceful, type PlannedFault } from '../../../nemesis/registry.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import { withLinks } from '../fault.ts';
@@ -13,8 +14,9 @@ import { retargetFault } from './role-targets.ts';
 import { stepsByFault } from './steps.ts';
 
 /** Whether the fault's window may differ from the planned one. */
-export const hasOpenTimes = (fault: PlannedFault): boolean =>
-  isChainedOrGraceful(fault) || fault.extendMs !== undefined;
+export const hasOpenTimes = (fault: PlannedFault): boolean => isChainedOrGraceful(fault) || mayDelayHeal(fault);
+
+const mayDelayHeal = (fault: PlannedFault): boolean => fault.extendMs !== undefined || serverActionOf(fault) === 'kill';
 
 const isChainedOrGraceful = (fault: PlannedFault): boolean => fault.after !== undefined || isGraceful(fault);
 
@@ -64,7 +66,7 @@ export function executedPlan(plan: Plan, lines: Iterable<HistoryLine>): Plan {
   }
   const steps = stepsByFault(plan.steps);
   const stepsEndMs = plan.steps && (healedMs ?? lastMs);
-  const mayExtend = [plan.closing, ...plan.faults].some(({ extendMs }) => extendMs !== undefined);
+  const mayExtend = plan.closing.extendMs !== undefined || plan.faults.some(mayDelayHeal);
   const healAtMs = stepsEndMs ?? extendedMs(plan.closing.healAtMs, mayExtend ? healedMs : undefined);
   const isSkipped = ({ id, after }: PlannedFault): boolean =>
     !events.start.has(id) && (stepsEndMs !== undefined || (healedMs !== undefined && after !== undefined));

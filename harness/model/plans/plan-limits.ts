@@ -10,6 +10,9 @@ export const PLAN_LIMITS = {
   faults: 10_000,
   /** Member names in the targets and links of all faults of a generated plan. */
   faultNames: 5_000_000,
+  /** Ports that one fault selects. */
+  ports: 64,
+  groups: 16,
   /** Length of plan.json. V8 strings are limited to 2^29 - 24 characters. */
   characters: 536_000_000,
   timeMs: 24 * 3_600_000,

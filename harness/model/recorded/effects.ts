@@ -37,7 +37,7 @@ export function stayedBelowLimit({ fault, limit }: PlannedEffect, counts: Effect
 /** Narrows a fault's worst-case effect to what the run's counts show. */
 export function observedEffect(effect: PlannedEffect, counts: EffectCounts | undefined): PlannedEffect {
   const wasIdle =
-    (effect.failsCalls ?? effect.connection ?? effect.transport) !== undefined &&
+    (effect.failsCalls ?? effect.connection ?? effect.transport ?? effect.ports ?? effect.server) !== undefined &&
     counts !== undefined &&
     !counts[effect.fault]?.[1];
   if (!wasIdle && !stayedBelowLimit(effect, counts)) return effect;

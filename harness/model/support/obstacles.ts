@@ -42,6 +42,7 @@ function obstacleOf(fault: PlannedFault, support: Support): Obstacle | undefined
     if (missing === undefined) continue;
     const obstacle = { reason: missing.reason, given: flagOf(fault), fault: fault.id };
     if (need === 'transport' || need === 'tcp-packets') return { ...obstacle, fix: "remove the fault's transport" };
+    if (need === 'ports') return { ...obstacle, given: 'port', fix: 'remove it, or select a transport' };
     const fallback = nemesisOf(fault)?.fallbacks?.[need];
     return fallback === undefined
       ? { ...missing, ...obstacle }

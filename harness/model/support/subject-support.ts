@@ -39,6 +39,8 @@ function whyNot(need: Capability, declarations: readonly AnyDeclaration[]): stri
       return system === undefined ? 'only real systems have twins, clones and stale restarts' : undefined;
     case 'tcp-connections':
       return system === undefined ? 'only real systems have faults of single TCP connections' : undefined;
+    case 'ports':
+      return system === undefined ? 'only real systems have ports that a fault can select' : undefined;
     case 'transport':
       if (declarations.every((declaration) => declaration.name !== MAELSTROM_PROTOCOL)) break;
       return "a program's messages use neither TCP nor UDP";

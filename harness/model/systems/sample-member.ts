@@ -3,15 +3,29 @@ import type { Member } from '../system.ts';
 import { dependencyNamesOf, type SystemWith } from './system-capabilities.ts';
 
 /**
- * Returns the plan's first member on a fresh start, with placeholder addresses, to inspect a system's command before a
- * run.
+ * Returns the first member of the plan, or of a group, on a fresh start. It has placeholder addresses, to inspect a
+ * system's command before a run.
  */
-export function sampleMember({ members, channels }: Plan, system: string): Member {
-  const [name = '', ...otherNames] = members.map((member) => member.name);
+export function sampleMember({ members, channels }: Plan, system: string, group?: string): Member {
+  const place = Math.max(
+    0,
+    members.findIndex((member) => member.group === group),
+  );
   const { settings, config } = channels.find(({ protocol }) => protocol === system) ?? {};
   const address = '198.18.0.1';
-  const others = otherNames.map((other) => ({ name: other, address }));
-  return { name, address, place: 0, others, seeds: others.slice(0, 3), settings, config: config?.lines, isBack: false };
+  const all = members.map(({ name, group }) => ({ name, address, ...(group && { group }) }));
+  const others = all.toSpliced(place, 1);
+  return {
+    name: '',
+    address,
+    ...all[place],
+    place,
+    others,
+    seeds: others.slice(0, 3),
+    settings,
+    config: config?.lines,
+    isBack: false,
+  };
 }
 
 /** Has every field and method, so that an adapter can read it as it reads its own data. As text, it never varies. */

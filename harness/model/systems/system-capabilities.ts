@@ -27,7 +27,7 @@ export const CAPABILITY_FIELDS = {
   ],
   lifecycle: ['startMs', 'startsTogether', 'stopSignal', 'leaveSignal', 'leaveMs', 'restartMs', 'cannotLeave'],
   preparation: ['prepareCluster', 'dependsOn'],
-  formation: ['form', 'join', 'reunite', 'discovery', 'bindsNameToAddress', 'hasFixedMembers'],
+  formation: ['groups', 'form', 'join', 'reunite', 'discovery', 'bindsNameToAddress', 'hasFixedMembers'],
   administration: ['operatorSteps', 'memberRoles'],
   installation: ['otherPrograms', 'install', 'versionFlag', 'inImage', 'dataFolders'],
   simulation: ['go', 'api'],

@@ -5,12 +5,13 @@ import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { promisesConvergence } from '../../facts/recovery/guarantees.ts';
 import { UserError } from '../../model/errors.ts';
 import type { TimeWindow } from '../../model/nemesis.ts';
-import type { PlannedChannel } from '../../model/plan.ts';
+import type { PlannedChannel, PlannedMember } from '../../model/plan.ts';
 import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
 import { refuseIfAny } from '../../model/support/refusal.ts';
 import { nemesisFor, systemAmong } from '../../model/support/subject-support.ts';
 import { split } from '../../util/rng.ts';
 import { lacksLeave, sharedContext, unplannable } from '../nemesis-context.ts';
+import { groupsAfter } from '../plan-groups.ts';
 import { regionsFor } from '../plan-network.ts';
 import type { PlanRequest } from '../plan-request.ts';
 import { type ClusterState, presentIn } from './cluster-state.ts';
@@ -20,20 +21,22 @@ import { aimable, type KnownNames } from './selectors.ts';
 export interface StepSubject {
   readonly protocols: readonly AnyDeclaration[];
   readonly channels: readonly PlannedChannel[];
-  readonly members: readonly string[];
+  readonly members: readonly PlannedMember[];
 }
 
 export class FaultDrafts {
   readonly initial: readonly string[];
+  readonly #members: readonly PlannedMember[];
   readonly #request: PlanRequest;
   readonly #protocols: readonly AnyDeclaration[];
   readonly #shared: ReturnType<typeof sharedContext>;
   readonly #abilities: Pick<KnownNames, 'roles' | 'hasViews' | 'converges'>;
   readonly #samples = new Map<RequestedInjection, readonly PlannedFault[]>();
-  readonly #regions = new WeakMap<object, KnownNames['regions']>();
+  readonly #places = new WeakMap<object, Pick<KnownNames, 'regions' | 'groups'>>();
 
   constructor(request: PlanRequest, { protocols, channels, members }: StepSubject) {
-    this.initial = members;
+    this.initial = members.map(({ name }) => name);
+    this.#members = members;
     this.#request = request;
     this.#protocols = protocols;
     this.#shared = sharedContext(request, protocols, channels, members.length);
@@ -45,10 +48,11 @@ export class FaultDrafts {
   }
 
   namesIn({ members, deployments, labels }: ClusterState): KnownNames {
-    if (!this.#regions.has(deployments))
-      this.#regions.set(deployments, regionsFor(this.#request, this.initial, deployments));
-    const regions = this.#regions.get(deployments);
-    return { ...this.#abilities, members, regions, labels: new Set(Object.keys(labels)) };
+    if (!this.#places.has(deployments)) {
+      const regions = regionsFor(this.#request, this.initial, deployments);
+      this.#places.set(deployments, { regions, groups: groupsAfter(this.#members, deployments) });
+    }
+    return { ...this.#abilities, members, ...this.#places.get(deployments), labels: new Set(Object.keys(labels)) };
   }
 
   /** Returns faults like those of the step. Only a deployment's have the members that the plan will have. */
@@ -67,11 +71,13 @@ export class FaultDrafts {
     const nemesis = nemesisFor(step.fault.nemesis, this.#protocols);
     refuseIfAny(unplannable([{ ...step.fault, nemesis }], this.#protocols));
     const { withoutState = this.#shared.withoutState, graceMs = this.#shared.graceMs } = step;
+    const { regions, groups } = this.namesIn(state);
     const planned = nemesis.plan(step.fault.argument, {
       ...this.#shared,
       members: presentIn(state),
       takenNames: state.members,
-      regions: this.namesIn(state).regions,
+      regions,
+      groups,
       timeMs: nemesis.deployment === undefined ? window.untilMs : PLAN_LIMITS.timeMs,
       windows: [window],
       withoutState,

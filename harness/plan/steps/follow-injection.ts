@@ -126,7 +126,7 @@ function withoutMembers(state: ClusterState, group: Group): ClusterState {
 }
 
 function checkMembersAreKnown({ removed }: ClusterState, one: StepOf<'inject'>, faults: Faults): void {
-  const needsMembers = ({ targets, role, type }: PlannedFault) => targets && role === undefined && type !== 'add';
+  const needsMembers = ({ targets, role, server, type }: PlannedFault) => targets && !role && !server && type !== 'add';
   if (!removed.some(isDrawn) || !faults.some(needsMembers)) return;
   throw new UserError(
     'this fault chooses its members before the run, but an earlier step removes one during the run',

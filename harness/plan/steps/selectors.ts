@@ -7,7 +7,7 @@ import type { Selection, Selector, WaitStep } from '../../model/plans/steps.ts';
 import { split } from '../../util/rng.ts';
 import type { RequestedInjection, RequestedSelection, RequestedTargets, RequestedWait } from './requested-steps.ts';
 
-export interface KnownNames extends Pick<NemesisContext, 'members' | 'regions' | 'roles'> {
+export interface KnownNames extends Pick<NemesisContext, 'members' | 'regions' | 'groups' | 'roles'> {
   readonly hasViews: boolean;
   /** Some protocol claims convergence, so that its members can be compared. */
   readonly converges: boolean;
@@ -73,7 +73,10 @@ function partOf(requested: TargetSpec, known: KnownNames, ofRole: string, hasAmo
   const targets = expandRegions(requested, known);
   const amount = (howMany: string) => (howMany === 'all' ? {} : { howMany });
   if (targets.type === 'role')
-    return { ...partOf({ type: 'names', names: [targets.role] }, known, 'all', true), ...amount(targets.howMany) };
+    return {
+      ...partOf({ type: 'names', names: [targets.role] }, known, targets.howMany, true),
+      ...amount(targets.howMany),
+    };
   if (targets.type !== 'names') {
     chooseVictims(targets, members, split('', 'fits'), 'the step');
     return amount(describeTargets(targets));
@@ -83,7 +86,9 @@ function partOf(requested: TargetSpec, known: KnownNames, ofRole: string, hasAmo
   const other = targets.names.find((name) => !names.includes(name) && !labels.has(name));
   if (other === undefined) return { ...(names.length > 0 && { names }), ...(victimsOf.length > 0 && { victimsOf }) };
   if (roles.includes(other)) {
-    if (targets.names.length === 1) return { role: other, ...amount(ofRole) };
+    // Unlike the holders of a role, the members of a group are known before the run.
+    const group = ofRole === 'all' ? members.filter((name) => known.groups?.get(name) === other) : [];
+    if (targets.names.length === 1) return group.length > 0 ? { names: group } : { role: other, ...amount(ofRole) };
     const hint = `name its member first, with a step { pick: ${other}, as: NAME }`;
     throw new UserError('a list of targets cannot have a role', describeTargets(targets), hint);
   }

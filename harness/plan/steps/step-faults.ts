@@ -2,6 +2,7 @@
 
 import type { Random } from '../../../impl/protocol.ts';
 import { faultId } from '../../../nemesis/arguments.ts';
+import { isDependencyFault } from '../../../nemesis/dependency.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { linksOf, targetsOf, withLinks } from '../../model/fault.ts';
 import type { TimeWindow } from '../../model/nemesis.ts';
@@ -40,7 +41,7 @@ export class StepFaults {
     const type = step.fault?.nemesis.type ?? '';
     const first = this.#counts.get(type) ?? 0;
     const drafts = this.#drafts.plan(step, state, window, random, first);
-    const aimed = select === undefined ? drafts : drafts.map((fault) => this.#withCandidates(fault, select, state));
+    const aimed = drafts.map((fault) => (select ? this.#withCandidates(fault, select, state) : this.#withLater(fault)));
     const faults =
       isDivided && aimed[0] !== undefined
         ? targetsOfEach(aimed[0], select, state).map(
@@ -75,6 +76,11 @@ export class StepFaults {
       this.all[index] = { ...fault, untilMs: Math.max(fault.untilMs, atMs) };
       this.#unhealed.delete(index);
     }
+  }
+
+  /** The members that later steps add lose a dependency too. */
+  #withLater(fault: PlannedFault): PlannedFault {
+    return isDependencyFault(fault) ? { ...fault, targets: this.#members } : fault;
   }
 
   /** Backends prepare for the planned targets, so these must cover all that the run can choose. */

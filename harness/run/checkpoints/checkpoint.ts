@@ -4,6 +4,7 @@
  */
 
 import type { StepLine } from '../../model/history.ts';
+import { listingOf, nonServingOf } from '../../model/plans/groups.ts';
 import { startsNewVersion } from '../../model/plans/upgrade.ts';
 import type { Form } from '../../model/properties/catalogue.ts';
 import type { CheckpointFailure } from '../../model/recorded/checkpoint.ts';
@@ -50,7 +51,8 @@ export class Checkpoints {
       const boundMs = Math.min(this.#recovery.boundMs, isSound ? Infinity : UNREPAIRED_MS);
       const isOver = (reason ?? refused) !== undefined;
       const waitMsOf = (form: Form): number => (isOver ? REPEATED_FAILURE_MS : this.#waitMsOf(form, boundMs));
-      const members = this.#members;
+      const idle = nonServingOf(this.#parts.run.plan);
+      const members = this.#members.filter(({ name }) => !idle.has(name));
       const earlier = yield* this.data.readEarlier(members, waitMsOf);
       const fresh = yield* this.data.exchange(members, waitMsOf, isOver ? REPEATED_FAILURE_MS : boundMs);
       const all = [...fresh.failures, ...earlier.failures, ...failures, ...failureOf('refused', this.#tag(refused))];
@@ -102,9 +104,12 @@ export class Checkpoints {
   #whyUnlisted(): Missing {
     const { run, watch } = this.#parts;
     if (!run.quiescence.context.channels.some(({ role }) => role === 'membership')) return undefined;
-    const members = this.#members;
+    const [members, lists] = [this.#members, listingOf(run.plan)];
     const wrong = members.flatMap((observer) => {
-      const missing = members.filter((one) => one !== observer && watch.statusAt(observer.name, one.name) !== 'alive');
+      const missing = members.filter(
+        (one) =>
+          one !== observer && lists(observer.name, one.name) && watch.statusAt(observer.name, one.name) !== 'alive',
+      );
       return missing.length === 0 ? [] : [[observer, `did not list ${describeSides(missing)} as alive`] as const];
     });
     return wrong.length === 0 ? undefined : describeEach(wrong);

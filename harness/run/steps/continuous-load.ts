@@ -3,6 +3,7 @@
 import { fieldsOf } from '../../facts/data-fields.ts';
 import type { Declarations } from '../../model/claims/channel-claims.ts';
 import type { PlannedOperation, PlannedWorkload } from '../../model/plan.ts';
+import { servingAmong } from '../../model/plans/groups.ts';
 import { keysForMsOf, LOAD_PERIOD_MS } from '../../model/plans/steps.ts';
 import { MAX_VALUES_PER_OPERATION } from '../../model/workload.ts';
 import { moreOperations } from '../../plan/steps/more-operations.ts';
@@ -85,9 +86,10 @@ export class ContinuousLoad {
   #beginPeriod(atMs: number, members: readonly string[]): void {
     this.#startMs = atMs;
     this.#members = members;
+    const serving = servingAmong(this.#run.plan, members);
     this.#queue = this.#run.plan.workloads
-      .filter(({ ratePerSecond }) => ratePerSecond > 0 && members.length > 0)
-      .flatMap((load) => this.#generate(load, members, LOAD_PERIOD_MS + 2 * MARGIN_MS))
+      .filter(({ ratePerSecond }) => ratePerSecond > 0 && serving.length > 0)
+      .flatMap((load) => this.#generate(load, serving, LOAD_PERIOD_MS + 2 * MARGIN_MS))
       .map((one) => ({ ...one, atMs: one.atMs - MARGIN_MS }))
       .filter((one) => one.atMs >= 0 && one.atMs < LOAD_PERIOD_MS)
       .sort((a, b) => a.atMs - b.atMs)

@@ -1,15 +1,19 @@
 /** Feeds a run's lines to a `RecoveryLog` as they are recorded. The facts get them only once all faults are known. */
+
 import type { RecoveryContext } from '../../facts/recovery/guarantees.ts';
 import { RecoveryLog } from '../../facts/recovery/recovery-log.ts';
 import { createTimeline } from '../../facts/timeline.ts';
 import { ViewHistory } from '../../facts/views.ts';
 import type { HistorySink } from '../../model/history.ts';
+import { listingOf } from '../../model/plans/groups.ts';
 
 export function liveRecovery(context: RecoveryContext): { log: RecoveryLog; tee(record: HistorySink): HistorySink } {
   const { plan, channels } = context;
   const timeline = createTimeline({ ...plan, faults: [] });
   const memberships = channels.filter(({ role }) => role === 'membership');
-  const views = new Map(memberships.map(({ name }) => [name, new ViewHistory(timeline, plan.hasFormed)]));
+  const views = new Map(
+    memberships.map(({ name }) => [name, new ViewHistory(timeline, plan.hasFormed, listingOf(plan))]),
+  );
   const log = new RecoveryLog(context, timeline, views);
   return {
     log,

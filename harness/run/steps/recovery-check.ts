@@ -1,6 +1,8 @@
 /** The steps that wait for a recovery, and how long they wait. */
+
 import type { CheckContext } from '../../facts/checker.ts';
 import { promisesConvergence } from '../../facts/recovery/guarantees.ts';
+import { servingAmong } from '../../model/plans/groups.ts';
 import type { RecoveryPart } from '../../model/results/recoveries.ts';
 import { type Coroutine, runCoroutine } from '../phases/coroutine.ts';
 import { elapsedMs, type Missing, sleep, waitFor } from './deadline.ts';
@@ -41,7 +43,8 @@ export class RecoveryCheck {
       const missing =
         (yield* waitFor(run, startupMs, () => watch.whyNotUp())) ??
         (yield* recovery.run((pending, waitedMs) => this.#isOverdue(pending, waitedMs)));
-      if (missing === undefined && !log.service.hasBaseline) yield* requests.sendBaseline(watch.expected);
+      if (missing === undefined && !log.service.hasBaseline)
+        yield* requests.sendBaseline(servingAmong(run.plan, watch.expected));
       return missing;
     } finally {
       requests.nextCheck();

@@ -5,6 +5,7 @@ import { blockedLinksOf, type PartitionShape, supportsShape } from '../../../nem
 import { victimCountOf } from '../../../nemesis/targets.ts';
 import type { LinkBlock } from '../../model/fault.ts';
 import type { Version } from '../../model/nemesis.ts';
+import { groupByMember, inGroupOrder } from '../../model/plans/groups.ts';
 import { linksOfSelection } from '../../model/plans/step-rules.ts';
 import type { Selection, Selector } from '../../model/plans/steps.ts';
 import { nameList } from '../../util/member-names.ts';
@@ -107,12 +108,13 @@ export class Victims {
 
   /**
    * Returns those of the targets that do not run this version, or undefined if none matches. The last member comes
-   * first, as in a StatefulSet, since the first ones are the seeds.
+   * first, as in a StatefulSet, since the first ones are the seeds. A rollback takes the groups in reverse order.
    */
   toChange({ howMany, ...selector }: Selector, version: Version, random: Random): string[] | undefined {
     const matching = this.select(selector, random);
     if (matching.length === 0) return undefined;
-    const others = matching.filter((name) => this.#run.members.versionOf(name) !== version).reverse();
+    const due = matching.filter((name) => this.#run.members.versionOf(name) !== version).reverse();
+    const others = inGroupOrder(groupByMember(this.#run.plan), due, version === 'new' ? 1 : -1);
     return howMany === undefined ? others : others.slice(0, victimCountOf(howMany, matching.length));
   }
 

@@ -68,7 +68,8 @@ it.each<[string, Mapping, string]>([
   ['recover', { steps: [{ kill: 'n1' }, 'recover'] }, 'did you mean heal?'],
   ['a range', { steps: [{ kill: 'n1..n3', for: '2s' }] }, 'write n1,n2,n3'],
   ['a range in an option', { kill: 'n1–n3' }, 'write n1,n2,n3'],
-  ['a port', { steps: [{ partition: 'n1', port: 7946, for: '3s' }] }, 'a fault cannot select a port'],
+  ['the port of a protocol', { steps: [{ partition: 'n1', port: 7946, for: '3s' }] }, 'only real systems have ports'],
+  ['the port of a crash', { steps: [{ kill: 'n1', port: 7946 }] }, 'kill cannot select a port'],
   ['cases', { kill: 'one', slo: { convergence_ms: '< 2s in 95% of cases' } }, '"< 2s in 95% of recoveries"'],
 ])('the refusal of %s says what is meant', async (_, scenario, text) => {
   expect((await refusalOf(scenario))?.message).toContain(text);

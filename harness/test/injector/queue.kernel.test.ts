@@ -28,7 +28,7 @@ for (const mode of ['root', 'rootless'] as const)
       for (const peer of [one, two]) await peer.nextResponse();
       const hub = holder.shell();
       await hub.run(['iptables', ...QUEUE_RULE], '');
-      await hub.run(['nft', '-f', '-'], new PacketFilter().batch([], [`ip saddr ${one.address}`]));
+      await hub.run(['nft', '-f', '-'], new PacketFilter().batch([], [[[one.address, two.address]]]));
       queue = new QueueProgram(hub, [process.execPath, programPath('queue.js')], console.error, (report) =>
         reports.push(report),
       );

@@ -5,7 +5,8 @@ import type { ProbedMember } from '../../../harness/facts/final-probes.ts';
 import { groupByForm } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
-import { initialSize } from '../../../harness/model/plans/added-members.ts';
+import { initialNames } from '../../../harness/model/plans/added-members.ts';
+import { whyTooFewRun } from '../../../harness/model/plans/groups.ts';
 import { plural, seconds } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
@@ -169,7 +170,7 @@ function isAllowed(context: CheckContext, channel: CheckedChannel, outage: Outag
   if (declaredClaim(channel, PROPERTY) !== undefined) return false;
   const steps = plan.faults.filter(({ type, atMs }) => type === 'operator' && atMs * NS_PER_MS < from);
   if (!isFull && steps.flatMap(targetsOf).includes(member)) return true;
-  const running = plan.members.filter(({ name }) => timeline.upThroughout(name, from, until));
-  if (2 * running.length <= initialSize(plan)) return true;
+  const running = plan.members.map(({ name }) => name).filter((name) => timeline.upThroughout(name, from, until));
+  if (whyTooFewRun(plan, initialNames(plan), running) !== undefined) return true;
   return isFull && unrecoveredAt(context, channel, from).length > 0;
 }

@@ -12,6 +12,7 @@ import { groupByForm, mergeForms } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import { withoutCopied } from '../../../harness/model/plans/copied-members.ts';
+import { servingAmong } from '../../../harness/model/plans/groups.ts';
 import type { Form } from '../../../harness/model/properties/catalogue.ts';
 import { formatDuration, formatTimestamp, listed, names, plural } from '../../../harness/util/format.ts';
 import { explainWrongState } from '../common/bound-clock.ts';
@@ -74,7 +75,7 @@ function checkChannel(context: CheckContext, channel: CheckedChannel, reads: Fin
   const binding = unconditionalClaim(PROPERTY, channel);
   const { timeline, facts } = context;
   const { finalAt = 0 } = timeline;
-  const running = withoutCopied(context.plan, upAtEnd(timeline).keys());
+  const running = withoutCopied(context.plan, servingAmong(context.plan, upAtEnd(timeline).keys()));
   const resumed = resumedAtEnd(context);
   const reporting = running.filter((member) => facts.serving.hasReported(member));
   const incomplete = whyIncomplete(context);

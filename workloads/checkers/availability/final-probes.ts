@@ -5,7 +5,8 @@ import type { ProbedMember } from '../../../harness/facts/final-probes.ts';
 import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { groupByForm } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { initialSize } from '../../../harness/model/plans/added-members.ts';
+import { initialNames } from '../../../harness/model/plans/added-members.ts';
+import { whyTooFewRun } from '../../../harness/model/plans/groups.ts';
 import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
 import { formatDuration, formatTimestamp, listed, names, plural } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
@@ -73,9 +74,9 @@ function exemptionOf(
   const hadStep = plan.faults.some((fault) => fault.type === 'operator' && fault.targets.includes(member));
   if (hadStep && state === 'refused' && !isFull) return `an operator step may have taken ${member} out of service`;
   const isolated = nonCoreMembers(plan);
-  const running = [...upAtEnd(timeline).keys()].filter((name) => !isolated.includes(name)).length;
-  const size = initialSize(plan);
-  if (2 * running <= size) return `only ${running} of ${size} members ran`;
+  const running = [...upAtEnd(timeline).keys()].filter((name) => !isolated.includes(name));
+  const tooFew = whyTooFewRun(plan, initialNames(plan), running);
+  if (tooFew !== undefined) return tooFew;
   // If another member serves the same request, no shard is missing.
   if (!isFull) return undefined;
   return isolated.length > 0 ? `${names(isolated)} stayed isolated` : whyOutageIsAllowed(context, channel, isFull);

@@ -11,6 +11,7 @@ import { hasExactTimes } from '../../../harness/model/claims/conditions.ts';
 import type { ObserveLine } from '../../../harness/model/history.ts';
 import { initialSize } from '../../../harness/model/plans/added-members.ts';
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
+import { listingOf } from '../../../harness/model/plans/groups.ts';
 import { formatTimestamp, plural } from '../../../harness/util/format.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { claimOf, conclude, whyIncomplete } from '../common/claims.ts';
@@ -44,10 +45,13 @@ function check(context: CheckContext, channel: CheckedChannel, all: readonly Fir
   const { facts, plan, cluster } = context;
   // A protocol may serve with the members that the membership protocol beside it knows.
   const views = [...facts.views.values()];
-  const isAlone = initialSize(plan) < 2;
+  const [isAlone, lists] = [initialSize(plan) < 2, listingOf(plan)];
+  const hasPeers = (member: string): boolean => plan.members.some(({ name }) => name !== member && lists(member, name));
   const firsts = isAlone
     ? []
-    : all.filter(({ line }) => line.channel === channel.name && !copiedMembers(plan).has(line.member));
+    : all.filter(
+        ({ line }) => line.channel === channel.name && !copiedMembers(plan).has(line.member) && hasPeers(line.member),
+      );
   const violations = new Violations();
   for (const { line, uptimeIndex } of firsts) {
     const { member, time } = line;

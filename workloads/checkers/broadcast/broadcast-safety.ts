@@ -21,6 +21,7 @@ import { Violations } from '../../../harness/facts/violations.ts';
 import { UNKNOWN_ORIGIN } from '../../../harness/model/claims/broadcast-claims.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { ObserveLine } from '../../../harness/model/history.ts';
+import { nonServingOf } from '../../../harness/model/plans/groups.ts';
 import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import type { Form } from '../../../harness/model/properties/catalogue.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
@@ -89,7 +90,7 @@ class SafetyChecker {
 
   constructor(context: CheckContext, channel: CheckedChannel, log: BroadcastLog) {
     const { byzantine, livesLost: lostState } = context.conditions;
-    const faulty = new Set([...byzantine, ...lostState]);
+    const faulty = new Set([...byzantine, ...lostState, ...nonServingOf(context.plan)]);
     this.#context = context;
     this.#channel = channel;
     this.log = log;

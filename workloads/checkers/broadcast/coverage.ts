@@ -12,6 +12,7 @@ import { channelOf } from '../../../harness/facts/traffic.ts';
 import { explainedBy } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { withoutCopied } from '../../../harness/model/plans/copied-members.ts';
+import { nonServingOf } from '../../../harness/model/plans/groups.ts';
 import { lengthHint } from '../../../harness/model/plans/steps.ts';
 import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, percent, plural } from '../../../harness/util/format.ts';
@@ -272,8 +273,8 @@ function takeSample(
   const { timeline } = context;
   const { peers } = context.facts;
   // Byzantine members are ignored, both as origins and as receivers.
-  const byzantineMembers = byzantineOn(context.plan.faults, channel.name);
-  const receivers = log.roster.map((_, i) => i).filter((i) => !byzantineMembers.has(log.member(i)));
+  const [byzantineMembers, idle] = [byzantineOn(context.plan.faults, channel.name), nonServingOf(context.plan)];
+  const receivers = log.roster.flatMap((name, i) => (byzantineMembers.has(name) || idle.has(name) ? [] : i));
   const windowNs = (channel.bounds.deliveryMs ?? context.plan.closing.deadlineMs) * 1e6;
   const boundAt = boundBefore(context, [channel], 'deliveryMs');
   // A fault that begins after a broadcast's bound does not lengthen it.

@@ -21,6 +21,7 @@ import { isRecord } from '../../../harness/facts/data-fields.ts';
 import { FAIL } from '../../../harness/facts/operations.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { servingMembers } from '../../../harness/model/plans/groups.ts';
 import { formatTimestamp, memberInLife, plural } from '../../../harness/util/format.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
@@ -59,7 +60,9 @@ function deliveryAmounts(context: CheckContext, channel: string, log: BroadcastL
   }
   const duplicates = ['duplicate_deliveries', log.ofCorrect.duplicates, log.ofCorrect.deliveries] as const;
   const apart = sentWhileDown > 0 ? [['missed_while_down', missedWhileDown, sentWhileDown] as const] : [];
-  return log.roster.length < 2 ? [duplicates] : [['missed_deliveries', missed, due], ...apart, duplicates];
+  return servingMembers(context.plan).length < 2
+    ? [duplicates]
+    : [['missed_deliveries', missed, due], ...apart, duplicates];
 }
 
 function claimsDissemination(channel: CheckedChannel): boolean {
@@ -137,7 +140,8 @@ function checkDelivery(context: CheckContext, channel: CheckedChannel, log: Broa
 /** Faults may leave no broadcast for `coverage` to check, and a system that forwards nothing must not pass then. */
 function missingDeliveries(context: CheckContext, channel: CheckedChannel, log: BroadcastLog): string | undefined {
   if (log.deliveries === 0) return withError('no broadcast was delivered', context, channel.name, 'broadcast');
-  const isLocalOnly = channel.hasAdapterDeliveries && log.roster.length > 1 && log.remoteDeliveries === 0;
+  const isLocalOnly =
+    channel.hasAdapterDeliveries && servingMembers(context.plan).length > 1 && log.remoteDeliveries === 0;
   return isLocalOnly ? 'no broadcast reached another member' : undefined;
 }
 

@@ -50,7 +50,9 @@ function neverJoined({ plan, timeline, facts }: CheckContext, membership: Checke
   const members = [...timeline.uptimes.keys()];
   const hasListed = (observer: string, subject: string): boolean =>
     (timeline.uptimes.get(observer) ?? []).some((_, index) => views.of(observer, subject, index)?.entries.length);
-  return members.filter((observer) => !members.some((subject) => subject !== observer && hasListed(observer, subject)));
+  const hasMet = (member: string, other: string): boolean =>
+    views.lists(member, other) ? hasListed(member, other) : hasListed(other, member);
+  return members.filter((member) => !members.some((other) => other !== member && hasMet(member, other)));
 }
 
 /**
@@ -63,13 +65,15 @@ export function acquaintedGroups(timeline: Timeline, views: ViewHistory | undefi
     const entries = [log?.recalled, ...(log?.entries ?? [])];
     return entries.some((entry) => entry?.status === 'alive' && entry.life === up.get(subject));
   };
+  const haveMet = (a: string, b: string): boolean =>
+    knows(a, b) ? knows(b, a) || views?.lists(b, a) === false : knows(b, a) && views?.lists(a, b) === false;
   const remaining = new Set(up.keys());
   const groups: string[][] = [];
   for (const first of remaining) {
     const group = new Set([first]);
     for (const member of group) {
       remaining.delete(member);
-      for (const other of remaining) if (knows(member, other) && knows(other, member)) group.add(other);
+      for (const other of remaining) if (haveMet(member, other)) group.add(other);
     }
     groups.push([...group]);
   }

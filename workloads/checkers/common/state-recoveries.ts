@@ -8,7 +8,7 @@ import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { OK } from '../../../harness/facts/operations.ts';
 import { uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { initialSize } from '../../../harness/model/plans/added-members.ts';
+import { initialNames } from '../../../harness/model/plans/added-members.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { addTo } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
@@ -83,7 +83,8 @@ export class StateRecoveries {
         ({ name }) =>
           views?.of(member, name, uptimeIndex)?.entries.find(({ status }) => status === 'alive')?.time ?? [],
       );
-    return listedAt.sort((a, b) => a - b)[(initialSize(plan) >> 1) - 1] ?? Infinity;
+    const peers = initialNames(plan).filter((name) => name === member || views?.lists(member, name) !== false);
+    return listedAt.sort((a, b) => a - b)[(peers.length >> 1) - 1] ?? Infinity;
   }
 
   #allServedAt(member: string, lostAt: number, joinedAt: number): number {

@@ -8,10 +8,12 @@ import { groupByForm } from '../../../harness/facts/violations.ts';
 import { canonicalJson } from '../../../harness/model/canonical-json.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
+import { groupByMember, LISTS_ALL, type Listing, listingOf } from '../../../harness/model/plans/groups.ts';
 import type { Form } from '../../../harness/model/properties/catalogue.ts';
 import type { FormResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, names, truncate } from '../../../harness/util/format.ts';
 import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
+import type { Data } from '../../../impl/protocol.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import { formByMember } from '../common/forms.ts';
 import { namesIn, unequalWitness, withoutLife } from './view-difference.ts';
@@ -25,6 +27,8 @@ export interface ExpectedView {
   readonly members: ReadonlyMap<string, number>;
   readonly up: ReadonlyMap<string, number>;
   readonly isExempt: (member: string) => boolean;
+  /** With groups, a polled view also has the entries of another member for those that it does not list itself. */
+  readonly lists: Listing;
   /** Digests cover the entries of exempt members, which may differ, so views can be compared only with the truth. */
   readonly hasExemptEntries: boolean;
 }
@@ -54,6 +58,7 @@ export function expectedViewOf(
     members: new Map([...facts.correctAtEnd(channel.name)].filter(([name]) => !isExempt(name))),
     up: new Map([...copied, ...upAtEnd(timeline), ...silent]),
     isExempt,
+    lists: listingOf(plan),
     hasExemptEntries: channel.role === 'membership' && plan.members.some(({ name }) => isExempt(name)),
   };
 }
@@ -66,7 +71,9 @@ export function firstViewError(
   expected: ExpectedView,
 ): ViewError | undefined {
   const { members, hasExemptEntries } = expected;
-  const holders = [...members.keys()].slice(0, hasExemptEntries ? undefined : 1);
+  const groupOf = groupByMember(context.plan);
+  const alike = Map.groupBy(members.keys(), (name) => (hasExemptEntries ? name : groupOf.get(name)));
+  const holders = [...alike.values()].flatMap((names) => names.slice(0, 1));
   const problem = hasExemptEntries ? ONE_WRONG : ALL_WRONG;
   const [first] = holders.flatMap((holder) => findViewErrors(polls, holder, expected, problem));
   return first ?? findAddressError(context, channel, members);
@@ -87,14 +94,17 @@ export function formsOfFinalViews(
   const isBystander = (name: string): boolean => formByMember(context, name, Infinity) === 'bystander';
   const responses = polls.last;
   const responding = [...expected.members].filter(([name, life]) => responses.get(name)?.life === life);
-  const errorsByDigest = new Map<string | undefined, readonly EntryError[]>();
+  const [errorsByView, groupOf] = [new Map<string, readonly EntryError[]>(), groupByMember(context.plan)];
+  const errorsOf = (holder: string, group: string | undefined): readonly EntryError[] =>
+    entryOf(errorsByView, `${responses.get(holder)?.digest} ${group}`, () => {
+      const own = group === undefined ? { ...expected, lists: LISTS_ALL } : expected;
+      return isMembership ? findViewErrors(polls, holder, own, ONE_WRONG, isBystander) : [];
+    });
   /** Views with the same errors must be equal otherwise. */
   const alike = new Map<string, [string][]>();
   for (const [holder] of responding) {
-    const errors = entryOf(errorsByDigest, responses.get(holder)?.digest, () =>
-      isMembership ? findViewErrors(polls, holder, expected, ONE_WRONG, isBystander) : [],
-    );
-    for (const { form, witness } of errors) add(form, witness);
+    for (const { form, witness } of errorsOf(holder, groupOf.get(holder))) add(form, witness);
+    const errors = errorsOf(holder, undefined);
     addTo(alike, errors.map(({ form, subjects }) => `${form} ${subjects}`).join(), [holder]);
   }
   if (isMembership) add('wrong-address', findAddressError(context, channel.name, new Map(responding))?.witness);
@@ -117,22 +127,24 @@ export function formsOfFinalViews(
 function findViewErrors(
   polls: Polls,
   holder: string,
-  { members, up, isExempt }: ExpectedView,
+  { members: all, up, isExempt, lists }: ExpectedView,
   problem: string,
   isBystander: (member: string) => boolean = () => false,
 ): EntryError[] {
   const response = polls.last.get(holder);
   const view = polls.views.get(response?.digest ?? '');
   if (response === undefined || !isRecord(view)) return [];
-  const listedAlive = namesIn(view.alive);
-  const suspected = namesIn(view.suspect);
+  const members = [...all].filter(([name]) => lists(holder, name));
+  const ownEntries = (list: Data | undefined) =>
+    new Set([...namesIn(list)].filter((item) => lists(holder, withoutLife(item))));
+  const [listedAlive, suspected] = [ownEntries(view.alive), ownEntries(view.suspect)];
   // Entries are `name/life`, or just `name` if the protocol has no lives.
   const isListed = (list: ReadonlySet<string>, [name, life]: readonly [string, number]): boolean =>
     list.has(`${name}/${life}`) || list.has(name);
-  const missing = [...members].filter((member) => !isListed(listedAlive, member) && !isListed(suspected, member));
+  const missing = members.filter((member) => !isListed(listedAlive, member) && !isListed(suspected, member));
   const running = new Set([...up].flatMap(([name, life]) => [name, `${name}/${life}`]));
   const extra = [...listedAlive, ...suspected].filter((item) => !running.has(item) && !isExempt(withoutLife(item)));
-  const wronglySuspected = [...members].filter((member) => isListed(suspected, member));
+  const wronglySuspected = members.filter((member) => isListed(suspected, member));
   const { time, digest } = response;
   const errorOf = (form: Form, subjects: readonly string[], state: string): EntryError[] => {
     if (subjects.length === 0) return [];

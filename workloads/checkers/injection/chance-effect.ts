@@ -23,6 +23,8 @@ export function isIdleByChance(context: CheckContext, fault: PlannedFault): bool
     return false;
   const [seen, affected] = effects[fault.id] ?? [0, 0];
   if (affected > 0 || whyTransportIsUnused(context, fault) !== undefined) return false;
+  // Traffic is not counted by port, so nothing tells a rare port from a wrong one.
+  if (seen === 0 && fault.ports !== undefined) return false;
   if (seen === 0) return Math.exp(-expectedMessages(context, fault)) >= MIN_CHANCE;
   return (1 - probabilityOf(fault)) ** seen >= MIN_CHANCE;
 }
@@ -42,8 +44,8 @@ function expectedMessages({ plan, timeline, facts }: CheckContext, fault: Planne
   const total = transports.udp + transports.tcp;
   if (window === undefined || total === 0) return Infinity;
   const partitions = plan.faults.filter(
-    ({ id, type, transport = fault.transport }) =>
-      type === 'partition' && transport === fault.transport && facts.effects?.[id]?.[1],
+    ({ id, type, transport = fault.transport, ports }) =>
+      type === 'partition' && transport === fault.transport && ports === undefined && facts.effects?.[id]?.[1],
   );
   const members = plan.members.map(({ name }) => name);
   const end = Math.floor(Math.min(window.until, timeline.lastTime) / bucketNs);

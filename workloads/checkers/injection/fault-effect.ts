@@ -31,6 +31,7 @@ import {
   kindOf,
   type PlannedFault,
   strengthOf,
+  unitOf,
 } from '../../../nemesis/registry.ts';
 import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
 import { isIdleByChance, whyTransportIsUnused } from './chance-effect.ts';
@@ -188,7 +189,7 @@ function checkEffects(
   const rows = faults.map((fault) => {
     const step = stepEffects.get(fault.id);
     const [seen, affected] = step ? [targetsOf(fault).length, step.affected] : (counts?.[fault.id] ?? [0, 0]);
-    const { counts: unit } = kindOf(fault);
+    const unit = unitOf(fault);
     const row = { fault: fault.id, kind: fault.type, asked: strengthOf(fault), what: unit, met: seen, hit: affected };
     const found = fault.found && { found: describeRoleTargets(fault) };
     const peak = peakBelowLimit(fault, counts);

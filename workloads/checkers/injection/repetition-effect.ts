@@ -19,7 +19,7 @@ export function idleRepetitions({ plan, facts }: CheckContext): PlannedFault[] {
     // The steps of a deployment are no repetitions.
     if (fault.after !== undefined) return fault.id;
     const strength = fault.type === 'partition' ? fault.shape : kindOf(fault).strength(fault);
-    return `${fault.type} ${strength} ${fault.transport} ${fault.untilMs - fault.atMs}`;
+    return `${fault.type} ${strength} ${fault.transport} ${fault.ports} ${fault.server} ${fault.untilMs - fault.atMs}`;
   };
   // step-effect.ts and role-effect.ts have the rules for the others.
   const counted = plan.faults.filter((fault) => !isOperatorFault(fault) && fault.found?.members.length !== 0);

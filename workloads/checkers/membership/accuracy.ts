@@ -11,6 +11,7 @@ import type { Timeline } from '../../../harness/facts/timeline.ts';
 import { statusLineOf, type ViewEntry, type ViewHistory } from '../../../harness/facts/views.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { listedPairs } from '../../../harness/model/plans/groups.ts';
 import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
@@ -98,7 +99,7 @@ function checkAccuracy(
   const isLongEnough = faultFreeMs >= refutationMs;
   const incomplete = whyIncomplete(context);
   return {
-    checked: isLongEnough ? plan.members.length * (plan.members.length - 1) : 0,
+    checked: isLongEnough ? listedPairs(plan) : 0,
     ...violations.findings,
     isLate: true,
     inapplicable:

@@ -5,6 +5,7 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import { hasExactTimes } from '../../../harness/model/claims/conditions.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
+import { listingOf } from '../../../harness/model/plans/groups.ts';
 import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
 import { formatDuration } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
@@ -105,7 +106,9 @@ function hasRequiredObserver(
         fault.atMs < untilMs &&
         (fault.untilMs > fromMs || isPermanent(fault)),
     );
-  const isObserver = (name: string): boolean => name !== target && !byzantineMembers.has(name) && !nonCore.has(name);
+  const lists = listingOf(plan);
+  const isObserver = (name: string): boolean =>
+    name !== target && lists(name, target) && !byzantineMembers.has(name) && !nonCore.has(name);
   const mayBeAlone = plan.faults.some((fault) => isDiscovery(fault) && fault.atMs < downMs && fault.untilMs > knownMs);
   return (
     !mayBeAlone &&

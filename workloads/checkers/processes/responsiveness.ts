@@ -10,6 +10,7 @@ import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { groupByForm } from '../../../harness/facts/violations.ts';
 import { type CheckedChannel, responseBoundMs } from '../../../harness/model/claims/channel-claims.ts';
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
+import { whyTooFewRun } from '../../../harness/model/plans/groups.ts';
 import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
 import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
@@ -34,14 +35,19 @@ function check(context: CheckContext, channel: CheckedChannel): PropertyResult {
     .filter(([member]) => !copiedMembers(plan).has(member))
     .map(([member, silence]): SilentMember => ({ member, ...silence }))
     .filter(({ member, wasUp, since }) => since < finalAt && (wasUp ? up.has(member) : !nonCore.includes(member)));
-  const running = new Set([...up.keys(), ...silent.map(({ member }) => member)]).size;
+  const running = new Set([...up.keys(), ...silent.map(({ member }) => member)]);
   const faultsEnd = Math.max(0, ...timeline.faults.map(({ from, until }) => (until <= finalAt ? until : from)));
   const boundMs = responseBoundMs(context);
   const overdue = silent.filter(({ since }) => finalAt - Math.max(since, faultsEnd) > boundMs * 1e6);
   const claim = declaredClaim(channel, 'convergence');
   const exemptions = new Exemptions(claim && exemptionsOf(context, channel, claim));
   const isExempt = silent.length > 0 && silent.every(({ member }) => exemptions.covers([member], finalAt));
-  const hasMajority = running > plan.members.length / 2;
+  const hasMajority =
+    whyTooFewRun(
+      plan,
+      plan.members.map(({ name }) => name),
+      [...running],
+    ) === undefined;
   const violated = hasMajority ? overdue.filter(({ member }) => isExempt || !exemptions.covers([member], finalAt)) : [];
   const forms = groupByForm(
     violated,
@@ -62,13 +68,13 @@ function check(context: CheckContext, channel: CheckedChannel): PropertyResult {
       exemptions: isExempt ? exemptions : NO_EXEMPTIONS,
     },
     {
-      checked: running,
+      checked: running.size,
       violations: violated.length,
       isLate: forms.every(({ witness }) => witness.stall !== undefined),
       witness: forms[0]?.witness,
       forms,
       missing: whyIncomplete(context) ?? (silent.length > violated.length ? `${text(silent)}, and ${why}` : undefined),
-      validReason: `${plural(running, 'running member')} responded at the end`,
+      validReason: `${plural(running.size, 'running member')} responded at the end`,
       invalidReason: `${text(violated)} within ${formatDuration(boundMs)} of the last fault or start`,
     },
   );

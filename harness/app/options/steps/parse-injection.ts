@@ -6,7 +6,7 @@ import { NAME_PATTERN } from '../../../model/plans/plan-limits.ts';
 import type { RequestedInjection, RequestedSelection } from '../../../plan/steps/requested-steps.ts';
 import { parseGrace } from '../parse-options.ts';
 import { leave, type StepKind } from './step-kinds.ts';
-import { choiceOf, type Fields, flagOf, rangeOf, shown, targetsOf, textOf } from './step-values.ts';
+import { choiceOf, type Fields, flagOf, portsOf, rangeOf, shown, targetsOf, textOf } from './step-values.ts';
 
 export function parseInjection(key: string, kind: StepKind, fields: Fields): RequestedInjection {
   const [isPermanent, keepsRunning] = ['permanent', 'keepRunning'].map((name) => flagOf(name, fields[name]));
@@ -38,6 +38,7 @@ export function parseInjection(key: string, kind: StepKind, fields: Fields): Req
     fields: {
       ...(version && { version }),
       ...(transport && { transport }),
+      ...('port' in fields && { ports: portsOf(fields.port) }),
       ...(isPermanent && { restart: 'never' }),
       ...(keepsRunning && { rejoin: false, runsOn: true }),
     },
@@ -71,7 +72,7 @@ function valueAndSelection(
     throw new UserError(`${key} has targets in several places`, shown(fields), hint);
   }
   if (key === 'partition' && links === undefined) {
-    const byDefault = 'transport' in fields ? 'all' : 'halves';
+    const byDefault = 'transport' in fields || 'port' in fields ? 'all' : 'halves';
     const shape = PARTITION_SHAPES.find((one) => one !== 'one' && one === (own ?? byDefault));
     if (shape !== undefined) return { value: shape, select: { shape } };
   }

@@ -37,7 +37,14 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map(
 );
 
 const KEY_SYNONYMS: ReadonlyMap<string, string> = new Map(
-  Object.entries({ duration: 'for', timeout: 'within', target: 'at', name: 'as', protocol: 'transport' }),
+  Object.entries({
+    duration: 'for',
+    timeout: 'within',
+    target: 'at',
+    name: 'as',
+    protocol: 'transport',
+    ports: 'port',
+  }),
 );
 
 export function parseSteps(given: unknown): readonly RequestedStep[] {
@@ -116,10 +123,8 @@ function kindOf(fields: Fields): readonly [string, StepKind] {
   }
   const extra = keys.find((one) => one !== key && !kind.keys.some((known) => known === one));
   if (extra === undefined) return [key, kind];
-  if (/^ports?$/i.test(extra) && kind.nemesis !== undefined) {
-    const hint = `remove it${kind.keys.includes('transport') ? ', or write transport: udp' : ''}`;
-    throw new UserError('a fault cannot select a port', extra, hint);
-  }
+  if (/^ports?$/i.test(extra) && kind.nemesis !== undefined && !kind.keys.includes('port'))
+    throw new UserError(`${key} cannot select a port`, extra, 'remove it, or use partition or loss');
   const hint = kind.keys.length === 0 ? 'remove it' : `its keys are: ${kind.keys.join(', ')}`;
   const meant = kind.keys.find((known) => known === KEY_SYNONYMS.get(extra));
   const guess = meant === undefined ? didYouMean(extra, kind.keys) : `did you mean ${meant}? `;

@@ -3,7 +3,8 @@ import { perWindow } from '../../../../nemesis/arguments.ts';
 import { kill } from '../../../../nemesis/kill.ts';
 import { CLI_NEMESES } from '../../../../nemesis/registry.ts';
 import { DEFAULT_GRACE_MS } from '../../../../nemesis/restart.ts';
-import { STEP_MS, scale } from '../../../../nemesis/scale.ts';
+import { type AddFault, type RemoveFault, type ScaleArgument, STEP_MS, scale } from '../../../../nemesis/scale.ts';
+import { unknownName } from '../../../model/errors.ts';
 import type { NemesisContext, RequestedNemesis, Version } from '../../../model/nemesis.ts';
 import { parseInteger } from '../../../model/units.ts';
 import { optionKeyOf } from '../aliases.ts';
@@ -16,6 +17,7 @@ export const MODIFIERS = {
   to: 'only what these members receive',
   between: 'only the links between two targets, in both directions',
   transport: 'only tcp or only udp',
+  port: 'only the packets from or to this port, or a list of ports',
   restartWithoutState: 'the members lose their state',
   grace: 'the time from SIGTERM to SIGKILL',
   permanent: 'the members never return',
@@ -41,7 +43,7 @@ export interface StepKind {
   readonly defaultMs?: number | undefined;
 }
 
-export const LINK_KEYS = ['from', 'to', 'between', 'transport'] as const;
+export const LINK_KEYS = ['from', 'to', 'between', 'transport', 'port'] as const;
 const GRACEFUL = ['restartWithoutState', 'grace'] as const;
 const CRASH = { keys: ['for', 'as', 'restartWithoutState', 'permanent'] } as const;
 
@@ -91,10 +93,24 @@ const restart = processFault('restart', 'kill', ({ graceMs = DEFAULT_GRACE_MS, w
 }));
 const remove = processFault('remove', 'remove', ({ graceMs = DEFAULT_GRACE_MS }) => ({ graceMs }));
 export const leave = processFault('leave', 'leave', () => ({ rejoin: true }));
-const add: RequestedNemesis = {
+const add: RequestedNemesis<AddFault | RemoveFault, ScaleArgument & { readonly joins: string | undefined }> = {
   ...scale,
   type: 'add',
-  parse: (text) => scale.parse(`+${text === true || text === 'one' ? 1 : parseInteger(text, 'add', 1, 1000)},parallel`),
+  parse(given) {
+    const text = given === true ? 'one' : given;
+    const [, count = 'one', joins] = /^(?:(\d\S*|one) +)?(?!one$)([a-z][a-z\d-]*)$/.exec(text) ?? [text, text];
+    return { ...scale.parse(`+${count === 'one' ? 1 : parseInteger(count, 'add', 1, 1000)},parallel`), joins };
+  },
+  plan({ joins, ...argument }, context) {
+    const groups = [...new Set(context.groups?.values())];
+    const hint =
+      groups.length === 0
+        ? 'write a number, such as add: 2'
+        : `write a number and a group, such as add: 2 ${groups.at(-1)}`;
+    if (joins !== undefined && !groups.includes(joins))
+      throw unknownName('add names an unknown group', joins, groups, hint);
+    return scale.plan(argument, context).map((fault) => ({ ...fault, ...(joins && { joins }) }));
+  },
 };
 
 const stop = { nemesis: restart, takesTargets: true, keys: ['for', 'as', ...GRACEFUL] } as const;
@@ -121,7 +137,12 @@ export const STEP_KINDS: ReadonlyMap<string, StepKind> = new Map(
       keys: ['as', 'grace', 'keepRunning'],
       defaultMs: STEP_MS,
     },
-    add: { summary: 'start this many new members', nemesis: add, keys: ['as'], defaultMs: STEP_MS },
+    add: {
+      summary: 'start this many new members, or those of a group: 2 worker',
+      nemesis: add,
+      keys: ['as'],
+      defaultMs: STEP_MS,
+    },
     pick: { summary: 'name members without a fault', keys: ['as'], takesTargets: true },
     heal: { summary: 'end all faults that have no duration, or those of this name', keys: [] },
     sleep: { summary: 'let the load run, such as for 2s or 1s..3s', keys: [] },

@@ -4,7 +4,7 @@ import { parseTargets } from '../../../../nemesis/targets.ts';
 import { UserError, unknownName } from '../../../model/errors.ts';
 import { PLAN_LIMITS } from '../../../model/plans/plan-limits.ts';
 import { STEP_LIMITS } from '../../../model/plans/steps.ts';
-import { parseDuration } from '../../../model/units.ts';
+import { parseDuration, parseInteger } from '../../../model/units.ts';
 import type { Range, RequestedTargets } from '../../../plan/steps/requested-steps.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -45,6 +45,13 @@ export function rangeOf(key: string, value: unknown): Range {
   // A fault cannot last 0 ms, so a range from 0 draws at least 1 ms.
   if (minMs <= maxMs && more === undefined) return [minMs || Math.min(1, maxMs), maxMs];
   throw new UserError(`${key} is not a range from a shorter to a longer time`, text, `write ${key}: 1s..3s`);
+}
+
+export function portsOf(value: unknown): number[] {
+  const texts = [value].flat().flatMap((item) => textOf('port', item, '7946').split(','));
+  if (texts.length === 0 || texts.length > PLAN_LIMITS.ports)
+    throw new UserError(`port needs from 1 to ${PLAN_LIMITS.ports} ports`, shown(value), 'write port: [7946, 8301]');
+  return [...new Set(texts.map((text) => parseInteger(text.trim(), 'port', 1, 65_535)))];
 }
 
 export function targetsOf(key: string, value: unknown): RequestedTargets {

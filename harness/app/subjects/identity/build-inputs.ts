@@ -7,16 +7,18 @@ import type { NewBuild } from '../../../clusters/common/backend.ts';
 import type { ImageResolver } from '../../../clusters/docker/image/image-ids.ts';
 import { findProgram } from '../../../clusters/requirements.ts';
 import { isProgramProtocol } from '../../../clusters/sim/program-environment.ts';
+import { groupsOf } from '../../../model/claims/declarations.ts';
 import type { Plan } from '../../../model/plan.ts';
 import type { Upgradable } from '../../../model/plans/upgrade.ts';
 import type { BuildPart } from '../../../model/recorded/build.ts';
-import type { AnySystem, GoSource, MemberCommand } from '../../../model/system.ts';
+import type { AnySystem, GoSource, Member, MemberCommand } from '../../../model/system.ts';
 import { sampleMember, samplePreparation } from '../../../model/systems/sample-member.ts';
 import type { Installation, SystemWith } from '../../../model/systems/system-capabilities.ts';
 import { mask } from '../../../util/mask.ts';
 import { isProgramSource } from '../../declaration-points.ts';
 import { customProtocolsIn, type ProtocolSet } from '../../protocol-registry.ts';
 import { builtinSystems } from '../builtin-systems.ts';
+import type { ImageLocation } from '../subject.ts';
 
 export type BuildInput =
   | { readonly type: 'path'; readonly kind: BuildPart['kind']; readonly path: string }
@@ -39,9 +41,9 @@ export function pulledImage(name: string): BuildInput {
   return { type: 'given', part: { kind: 'image', name, digest } };
 }
 
-function binaryInput(program: string): BuildInput {
+function binaryInput(program: string, kind: BuildPart['kind'] = 'binary'): BuildInput {
   const path = findProgram(process.env, program);
-  return path === undefined ? unidentified('binary', program) : atPath('binary', path);
+  return path === undefined ? unidentified(kind, program) : atPath(kind, path);
 }
 
 /** The words of a command, of a flag such as `--jar=PATH`, or of a class path. */
@@ -110,16 +112,24 @@ export const adapterInputs = (spec: string): BuildInput[] =>
   builtinSystems().has(spec) ? [] : [atPath('adapter', spec)];
 
 /**
- * Returns the first member's command and the files that it names. An isolated member sees only the files that it
- * copies.
+ * Returns the command of the first member of each group, and the files that it names. An isolated member sees only the
+ * files that it copies.
  */
 export function commandInputs(
   system: SystemWith<'preparation'> & Pick<AnySystem, 'command'>,
   plan: Plan,
   { isIsolated = false } = {},
 ): BuildInput[] {
+  const groups = plan.groups?.map(({ name }) => name) ?? [undefined];
+  return groups.flatMap((group) => inputsOfCommand(system, sampleMember(plan, system.name, group), isIsolated));
+}
+
+function inputsOfCommand(
+  system: Parameters<typeof commandInputs>[0],
+  member: Member,
+  isIsolated: boolean,
+): BuildInput[] {
   try {
-    const member = sampleMember(plan, system.name);
     const {
       args,
       files = {},
@@ -153,7 +163,16 @@ export function dependencyInputs(system: SystemWith<'preparation'>, plan: Plan):
   });
 }
 
+/** Returns the programs or the images that groups have of their own. */
+export function groupInputs(system: AnySystem, location: ImageLocation | undefined): BuildInput[] {
+  return groupsOf(system).flatMap(([, { program, image }]): BuildInput[] => {
+    if (location === undefined) return program === undefined ? [] : [binaryInput(program, 'file')];
+    const named = program === undefined ? [] : [{ type: 'configuration', text: program } as const];
+    return image === undefined ? named : [...named, { type: 'image', ...location, name: image }];
+  });
+}
+
 export function binaryInputs({ program, dataFolders }: Installation, newBuild: NewBuild | undefined): BuildInput[] {
   const folders = dataFolders.filter((path) => existsSync(path)).map((path) => atPath('file', path));
-  return [...[program, newBuild?.program ?? []].flat().map(binaryInput), ...folders];
+  return [...[program, newBuild?.program ?? []].flat().map((each) => binaryInput(each)), ...folders];
 }

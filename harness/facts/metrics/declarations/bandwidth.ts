@@ -13,7 +13,7 @@ export const RATE_KEYS = [
   ...BYTE_COUNTS.flatMap((count) => [meanKey(count), busiestKey(count), peakKey(count)]),
 ];
 
-const SCOPES: ScopeKind[] = ['channel', 'during', 'step', 'phase'];
+const SCOPES: ScopeKind[] = ['channel', 'during', 'step', 'phase', 'group'];
 const MEAN = meanKey('bytes');
 
 const LINES =

@@ -20,7 +20,7 @@ function resource(
   unit: MetricSpec['unit'],
   { least, isLevel, ...texts }: Pick<MetricSpec, 'title' | 'doc' | 'sample'> & { least: number; isLevel?: true },
 ): MetricSpec {
-  return number(name, unit, isLevel || field === 'cpuMs' ? ['during', 'step', 'phase'] : [], {
+  return number(name, unit, isLevel || field === 'cpuMs' ? ['during', 'step', 'phase', 'group'] : [], {
     ...texts,
     resource: field,
     resolution: { text: RESOLUTION, relative: 0.1 },

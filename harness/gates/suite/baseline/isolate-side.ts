@@ -7,6 +7,7 @@ import { copyPart, filesWrittenSince } from '../../../app/revisions/keep-build.t
 import { oldMemberVariables } from '../../../app/revisions/old-environment.ts';
 import { realPathOf } from '../../../app/revisions/paths.ts';
 import { inOldTree, isInside } from '../../../app/revisions/trees.ts';
+import { groupsOf } from '../../../model/claims/declarations.ts';
 import { UserError } from '../../../model/errors.ts';
 import { isIdentified } from '../../../model/recorded/build.ts';
 import { shellQuote } from '../../../util/shell-quote.ts';
@@ -29,6 +30,11 @@ export async function isolateSide(given: Scenario['options'], checkout: BuiltChe
     build,
     subject: { only },
   } = side;
+  const [, tagged] = groupsOf(only).find(([, { image }]) => image !== undefined && !image.includes('@sha256:')) ?? [];
+  if (tagged !== undefined && options.image !== undefined && checkout.build !== undefined) {
+    const hint = "name it as NAME@sha256:DIGEST, or build it as the file's image and leave the group's out";
+    throw new UserError("a build could replace a group's image on both sides", tagged.image, hint);
+  }
   const leaked = filesWrittenSince(startMs, build).filter((file) => !isInside(file, scratch.path));
   const program = only !== undefined && 'program' in only ? String(only.program) : undefined;
   // A relative program is looked up in the current directory, where it may not be built yet.

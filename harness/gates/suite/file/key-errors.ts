@@ -1,7 +1,9 @@
 /** Errors in the terms of hearsay.yaml: with a line, and with keys in place of flags. */
+
 import { flagOf, optionKeyOf, synonymsOf } from '../../../app/options/aliases.ts';
 import { metricSpec } from '../../../facts/metrics/catalogue.ts';
 import { UserError } from '../../../model/errors.ts';
+import { outOfScope } from '../../../model/support/out-of-scope.ts';
 import { didYouMean } from '../../../util/did-you-mean.ts';
 import { keysOf, PLACES, type Place } from './keys.ts';
 import type { Entry } from './yaml-tree.ts';
@@ -20,7 +22,8 @@ const OTHER_NAMES = new Map([
 const lettersOf = (key: string): string => key.replace(/[-_\s]/g, '').toLowerCase();
 
 export function unknownKeyError({ key, where }: Entry, place: Place): UserError {
-  const error = (hint: string) => new UserError(`${where}: unknown key ${place.label}`, key, hint);
+  const error = (hint: string) =>
+    outOfScope(key, where) ?? new UserError(`${where}: unknown key ${place.label}`, key, hint);
   if (key.includes('\u00a0')) return error('replace the no-break space there with an ordinary one');
   const known = keysOf(place);
   const isMeant = (name: string): boolean => lettersOf(name) === lettersOf(key);

@@ -120,7 +120,7 @@ function optionValue(entry: Entry, option: OptionKey): unknown {
 }
 
 /** For the options that list pairs: what stands between a name and its value. */
-const PAIR_SEPARATORS: Readonly<Record<string, string>> = { regions: ':', rtt: '=' };
+const PAIR_SEPARATORS: Readonly<Record<string, string>> = { groups: ':', regions: ':', rtt: '=' };
 
 function spellingOfMapping({ value: tree }: Entry, name: string): string | undefined {
   const separator = PAIR_SEPARATORS[name];

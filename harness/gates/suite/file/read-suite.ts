@@ -241,7 +241,8 @@ function inheritedSubject(section: SectionName, shared: Options, own: readonly s
   // Only systems have a choice of backend here.
   const hasBackend = shared.system !== undefined && shared.cluster !== 'auto';
   // Released files can have regions for a protocol's scenarios, which must not change its sizes and estimates.
-  const network = section === 'capacity' && shared.system !== undefined ? [...NETWORK, 'congestionControl'] : [];
+  const network =
+    section === 'capacity' && shared.system !== undefined ? [...NETWORK, 'congestionControl', 'groups'] : [];
   // No section attaches, so the context of an attached cluster is not for them.
   const hasContext = shared.attach === undefined || shared.cluster === 'kubernetes' || own.includes('cluster');
   const names = [...KINDS, ...DETAILS, ...network].filter(

@@ -11,12 +11,14 @@ const oneOf = (names: readonly string[]) => ({
 });
 const modifiers = (keys: readonly Modifier[]) => Object.fromEntries(keys.map((key) => [key, ref(`step-${key}`)]));
 const BOOLEAN = { type: 'boolean' };
+const PORT = { type: ['integer', 'string'], minimum: 1, maximum: 65_535 };
 
 const VALUES: Readonly<Record<string, object>> = {
   ...Object.fromEntries(['at', 'from', 'to', 'of'].map((key) => [key, ref('targets')])),
   ...Object.fromEntries(['steps', 'together', 'oneOf', 'inTurn'].map((key) => [key, ref('steps')])),
   between: { type: 'array', minItems: 2, maxItems: 2, items: ref('targets') },
   transport: oneOf(['tcp', 'udp']),
+  port: { anyOf: [PORT, { type: 'array', minItems: 1, items: PORT }] },
   onTimeout: oneOf(TIMEOUT_ACTIONS),
   restartWithoutState: BOOLEAN,
   atOnce: BOOLEAN,

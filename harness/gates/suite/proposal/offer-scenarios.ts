@@ -1,8 +1,10 @@
 /** Chooses the standard scenarios that `init` offers to an existing file. */
+import { targetableServers } from '../../../app/options/plan-from-options.ts';
+import { resolveOptions } from '../../../library/resolve-options.ts';
 import { UserError } from '../../../model/errors.ts';
 import type { Scenario } from '../suite.ts';
 import type { Alternatives } from './alternatives.ts';
-import { type Options, standardScenarios } from './standard-scenarios.ts';
+import { type Options, outageScenario, standardScenarios } from './standard-scenarios.ts';
 import { upgradeScenario } from './upgrade-scenario.ts';
 
 /** Each is offered unless a scenario has its name, or already does its job. */
@@ -19,9 +21,16 @@ const OFFERED: Readonly<Record<string, (options: Options, scenario: Scenario) =>
   upgrade: (_, { upgrade }) => upgrade !== undefined,
 };
 
+/** A subject that cannot be loaded is reported later. */
+const outageNames = (shared: Options): Promise<string[]> =>
+  resolveOptions(shared).then(
+    ({ subject }) => targetableServers(subject).map(outageScenario),
+    () => [],
+  );
+
 /** `shared` has the options at the top of the file. */
 export async function offeredScenarios(shared: Options, own: readonly Scenario[]): Promise<Alternatives> {
-  const missing = Object.keys(OFFERED).filter(
+  const missing = [...Object.keys(OFFERED), ...(shared.attach === undefined ? await outageNames(shared) : [])].filter(
     (name) => !own.some((each) => each.name.toLowerCase() === name || OFFERED[name]?.(each.options, each)),
   );
   // A cluster that is not hearsay's own gets only the faults that its owner asked for.

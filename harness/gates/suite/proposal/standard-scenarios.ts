@@ -2,6 +2,7 @@
 
 import { AdapterSupport, whyUnsupported } from '../../../adapters/adapter-support.ts';
 import { clusterOf } from '../../../app/cluster-registry.ts';
+import { targetableServers } from '../../../app/options/plan-from-options.ts';
 import { asFlag, refuseUnusedOptions } from '../../../app/options/unused-options.ts';
 import { isAdapter, isBuiltIn } from '../../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../../app/subjects/subject.ts';
@@ -96,6 +97,8 @@ export async function standardScenarios(shared: Options, given = shared): Promis
   return scenarios;
 }
 
+export const outageScenario = (dependency: string): string => `${dependency}-outage`;
+
 const WITH_FULL_LOAD = ['steady', 'partition', 'connections', 'second-fault', 'clock-skew'];
 const WITH_SLOS = ['steady', 'partition', 'crash'];
 
@@ -157,6 +160,12 @@ function alternativesFor(
       ...onlyIf(detects && !pace.expiresSlowly, { ...repeated(steps.resizes(pace), grace), needs: 'an added member' }),
       ...onlyIf(pace.canLeave, { ...repeated(steps.rejoins(pace)), needs: 'a member that rejoins' }),
     ],
+    ...Object.fromEntries(
+      targetableServers(side.target.subject).map((name) => [
+        outageScenario(name),
+        [repeated(steps.outagesOf(name, pace)), plain({ kill: name })],
+      ]),
+    ),
     ...withLargeValues(shared, side),
   };
 }

@@ -99,6 +99,17 @@ export const hostFailures = (pace: Pace): Step[] => [
   repeated(3, pace.periodMs / 2, { hostFailure: pace.role ?? 'one' }, noticed(pace), 'heal'),
 ];
 
+/** Each outage outlasts the members' leases or sessions. */
+export function outagesOf(dependency: string, { periodMs, detectionMs = 3 * periodMs }: Pace): Step[] {
+  const length = range(detectionMs, 1, 1.5);
+  const outages = inTurn(
+    { kill: dependency, for: length },
+    { partition: { between: [dependency, 'one'] }, for: length },
+    { pause: dependency, for: length },
+  );
+  return [repeated(3, periodMs / 2, outages)];
+}
+
 export function secondFaults(pace: Pace): Step[] {
   const { periodMs } = pace;
   const length = range(periodMs, 0.2, 2);

@@ -1,0 +1,16 @@
+/** Multicast on a distribution's kernel, where netem and nftables take over the faults of unicast. */
+import { it } from 'vitest';
+import { asOrdinaryAccount, inSession } from '../lab/hosts.testkit.ts';
+import { expectDelays, expectIsolatedClusters, ON_WATCHED_HOST, observeMesh } from './multicast.testkit.ts';
+
+const MULTICAST = '--members 4 --set mesh.discovery=multicast --set mesh.timeoutMs=2000';
+
+it('two clusters at once equal their captures, and reach neither each other nor the host', async () => {
+  const flags = `${MULTICAST} --time 30s --set mesh.beats=3 --partition --loss 0.1`;
+  console.log((await expectIsolatedClusters(flags, [...inSession(), ...ON_WATCHED_HOST])).join('\n'));
+});
+
+it('delays each copy without root', { tags: ['slow'] }, async () => {
+  const run = await observeMesh(`${MULTICAST} --time 10s --delay 200ms`, asOrdinaryAccount());
+  expectDelays(run, run.fault('delay').during, () => 200);
+});
