@@ -10,7 +10,7 @@
 # BASE: an image with node in /usr/local/bin and, unless it has nft, tc and libfaketime already, apt-get.
 ARG BASE=node:26-bookworm-slim
 FROM ${BASE}
-ARG HEARSAY_VERSION=0.9.0
+ARG HEARSAY_VERSION=0.10.0
 
 USER 0:0
 # Tools for the containers that inject faults. Members have no capabilities, so they cannot use them.

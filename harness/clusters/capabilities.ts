@@ -48,7 +48,7 @@ const BACKENDS = {
     protocols: [...MANAGED, ...IN_PROCESS, 'cpu', 'tcp-packets', 'host-failure', 'congestion-control'],
     system: SYSTEM_IN_DOCKER,
     image: SYSTEM_IN_DOCKER,
-    attached: [...BASIC, 'tcp-packets', 'ports'],
+    attached: [...BASIC, 'tcp-packets', 'ports', 'steps'],
   },
   netns: {
     protocols: [...PROCESSES, 'tcp-packets', 'host-failure', 'congestion-control'],

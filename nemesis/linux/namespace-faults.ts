@@ -53,6 +53,8 @@ export interface NamespaceOptions {
   readonly multicast?: MulticastOptions | undefined;
   /** Members whose incoming packets cross this namespace. */
   readonly receivers: readonly string[];
+  /** The member to which it belongs, and which gets the multicast that arrives in it. */
+  readonly member?: string | undefined;
   /** The member whose outgoing packets all leave this namespace, through these devices. */
   readonly sender?: { readonly name: string; readonly devices: readonly string[] } | undefined;
   readonly capabilities: KernelCapabilities;
@@ -178,23 +180,25 @@ export class NamespaceFaults {
     await this.#queue?.stop();
   }
 
-  /** A client's namespace has no multicast of members to filter, and that of an uplink on `netns` has no receivers. */
   get #multicastPath(): MulticastPath | undefined {
-    const { multicast, sender, receivers, addresses } = this.#options;
+    const { multicast, member, addresses } = this.#options;
     if (multicast === undefined || this.#isHub)
       return multicast && { hosts: [...addresses.values()].flatMap((own) => own.slice(0, 1)) };
-    return sender && receivers.length > 0 ? { own: addresses.get(sender.name) ?? [] } : undefined;
+    return member === undefined ? undefined : { own: addresses.get(member) ?? [] };
   }
 
   async #updateQueue(faults: Faults, multicastFaults: Faults, nowMs: number): Promise<void> {
-    const { seed, addresses, receivers, network, multicast, sender, servers = [] } = this.#options;
+    const { seed, addresses, receivers, network, multicast, member, servers = [] } = this.#options;
     if (this.#queue === undefined) return;
     const delaysFrom = (from: string) =>
       Object.fromEntries(receivers.map((to) => [to, network?.delayMs(from, to) ?? 0]));
     const delaysMs = network ? Object.fromEntries([...addresses.keys()].map((from) => [from, delaysFrom(from)])) : {};
     const hosts = [...addresses, ...servers];
     const names = Object.fromEntries(hosts.flatMap(([name, ips]) => ips.map((ip) => [ip, name])));
-    const copies = this.#multicastPath && { multicastFaults, receivers: sender ? [sender.name] : multicast?.devices };
+    const copies = this.#multicastPath && {
+      multicastFaults,
+      receivers: member === undefined ? multicast?.devices : [member],
+    };
     this.#effects.add(
       await this.#queue.request({
         seed,
@@ -222,7 +226,8 @@ export class NamespaceFaults {
     if (rulesJson === this.#installedRules) return;
     if (filtered.length + links.length + queuedMulticast.length > 0) this.#lease?.start();
     else this.#lease?.stop();
-    const path = { hasDetour: this.#hasDetour, restamped: this.#restamped, multicast, queuedMulticast };
+    const canCopy = this.#options.capabilities.features.has('copy');
+    const path = { canCopy, hasDetour: this.#hasDetour, restamped: this.#restamped, multicast, queuedMulticast };
     const output = await this.#options.shell.run(['nft', '-f', '-'], this.#filter.batch(filtered, links, path));
     this.#effects.add(this.#filter.read(output));
     this.#installedRules = rulesJson;

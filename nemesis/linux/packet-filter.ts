@@ -59,6 +59,8 @@ const DETOUR_RULES = [
 export type MulticastPath = { readonly hosts: readonly string[] } | { readonly own: readonly string[] };
 
 interface PacketPath {
+  /** False if the kernel lacks `dup`. */
+  readonly canCopy?: boolean;
   readonly hasDetour?: boolean;
   readonly multicast?: MulticastPath | undefined;
   /** The links whose multicast goes to NFQUEUE. */
@@ -198,7 +200,7 @@ export class PacketFilter {
   batch(
     faults: readonly FilterFault[],
     queued: readonly AddressLinks[],
-    { hasDetour = false, restamped = [], multicast, queuedMulticast = [] }: PacketPath = {},
+    { canCopy = true, hasDetour = false, restamped = [], multicast, queuedMulticast = [] }: PacketPath = {},
   ): string {
     const setup: string[] = [];
     const rules: string[] = [];
@@ -252,7 +254,7 @@ export class PacketFilter {
       ...this.#leaseRules(),
       ...setup,
       ...rules,
-      `add rule ${FILTER_TABLE} copy ${copyRule(`meta mark ${COPIED}`)}`,
+      ...(canCopy ? [`add rule ${FILTER_TABLE} copy ${copyRule(`meta mark ${COPIED}`)}`] : []),
       // `list counters` would first fetch the sets of every table, which takes 0.6 s for the pairs of 200 members.
       `list table ${FILTER_TABLE}`,
     ];

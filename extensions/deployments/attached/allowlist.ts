@@ -40,6 +40,8 @@ const PLAN_FIELDS = [
   'idle',
   'followsLinux',
   'caveats',
+  'steps',
+  'outline',
 ];
 const MEMBER_FIELDS = ['name', 'startAtMs', 'publicKey'];
 /** The fields of faults that end processes. */
@@ -66,11 +68,6 @@ const unlistedFields = (value: object, listed: readonly string[]): string[] =>
 
 /** Returns an obstacle for each part of the plan that is not listed. */
 export function unlistedParts(plan: Plan): Obstacle[] {
-  // Their faults and the plan's other fields follow from them.
-  if (plan.steps !== undefined)
-    return [
-      { reason: '--attach does not run steps', given: 'steps', fix: 'write the faults as options, such as kill: one' },
-    ];
   const faults = plan.faults.filter(({ type }) => !FAULTS.includes(type));
   const stops = plan.faults.filter((fault) => FAULTS.includes(fault.type) && endsProcesses(fault));
   const fields = [

@@ -203,7 +203,8 @@ export class AttachedBackend implements Backend {
     slot.reportReady = isRestart ? undefined : (report) => void process.acquired.then(() => events.report(report));
     const terminate = (termination: Termination): void =>
       process.whileRunning(() => this.#stop(slot, termination, events));
-    const hasChainedFaults = this.#setup.plan.faults.some(({ after }) => after !== undefined);
+    const { steps, faults } = this.#setup.plan;
+    const hasChainedFaults = steps !== undefined || faults.some(({ after }) => after !== undefined);
     const isChecked = (isRestart || hasChainedFaults) && slot.endpoint.isReady !== undefined;
     const watch = (onChange: (isReady: boolean) => void): void =>
       void watchReadiness(session.platform, slot.endpoint.id, onChange, () => hasEnded || this.#isClosing);
@@ -335,6 +336,7 @@ export class AttachedBackend implements Backend {
     await this.faults.open(name, {
       shell,
       receivers: [name],
+      member: name,
       sender: devices.length === 0 ? undefined : { name, devices },
       lost: async () => slot.namespace !== namespace || (await namespace.isGone()) || (await this.#isLost(id)),
     });

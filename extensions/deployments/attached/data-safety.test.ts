@@ -88,6 +88,14 @@ test('one member at a time may lose its files if the data is replicated', () => 
   expect(isRefused(consul, volatile, [a], { servers: 1 })).toBe(true);
 });
 
+test('steps may not take the files of two members, since their times are not fixed', () => {
+  const faults = [fault('replace', ['a']), fault('replace', ['b'], { atMs: 100, untilMs: 110 })];
+  const check = (steps?: []) => () =>
+    checkDataLoss({ faults, channels: [], steps } as unknown as Plan, redis, forAllMembers(volatile));
+  expect(check()).not.toThrow();
+  expect(check([])).toThrow('2 members in succession');
+});
+
 test('refuses to kill a member that would restart empty and not rejoin by itself', () => {
   const inContainer = storageOf([ROOT], '/data');
   expect(isRefused(redis, inContainer, [fault('kill', ['a'])])).toBe(true);

@@ -119,14 +119,16 @@ export function checkDataLoss(
     return first === undefined ? [] : [{ ...first, fault, count: fault.howMany === 'one' ? 1 : atRisk.length }];
   });
   for (const { fault, member, mount, directory } of hazards) {
+    // Steps have no fixed times either.
     const count = hazards
-      .filter(({ fault: other }) => other === fault || mayStartDuring(fault, other))
+      .filter(({ fault: other }) => other === fault || plan.steps !== undefined || mayStartDuring(fault, other))
       .reduce((sum, hazard) => sum + hazard.count, 0);
     // Unlike a replaced member, a killed one is not told to rejoin.
     const wouldNotRejoin = !changesAddress(fault) && directory !== undefined && system.join !== undefined;
     if (count === 1 && isReplicated && !wouldNotRejoin) continue;
     const where = locationText({ member, mount, directory });
-    const when = hazards.some((hazard) => hazard.fault.after !== undefined) ? 'in succession' : 'simultaneously';
+    const isChained = plan.steps !== undefined || hazards.some((hazard) => hazard.fault.after !== undefined);
+    const when = isChained ? 'in succession' : 'simultaneously';
     const affected = count > 1 ? `${count} members ${when}` : isReplicated ? 'a member' : 'a member without replicas';
     const hint = `put the data directory on a persistent volume, or add ${ALLOW_DATA_LOSS_FLAG}`;
     throw new UserError(`this could destroy the data of ${affected}: ${where}`, flagOf(fault), hint);

@@ -113,7 +113,7 @@ export const kubernetesSystemBackend = (kubectl: Kubectl, { image, hearsayImage 
       // A pod keeps its network namespace while its member is down, so it is entered only once.
       const enter = async ([name, slot]: readonly [string, PodSlot]) => {
         const { shell } = await enterNetwork(slot);
-        await kernel.open(name, { shell, receivers: [name], sender: { name, devices: [DEVICE] } });
+        await kernel.open(name, { shell, receivers: [name], member: name, sender: { name, devices: [DEVICE] } });
         await congestion.set(shell);
         await multicast.open(name, shell, [slot.address]);
         return [name, shell] as const;

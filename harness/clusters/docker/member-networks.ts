@@ -89,7 +89,8 @@ export class MemberNetworks {
     if (traffic !== undefined) await this.#multicast.open(member, shell, [slot.address, shared ?? []].flat());
     await slot.meter.begin(helper === undefined ? new ProcessCounts(pid) : helperCounts(helper));
     traffic?.started(member, shell);
-    await kernel.open(member, { shell, receivers: [member], sender: { name: member, devices: [DEVICE] }, lost });
+    const sender = { name: member, devices: [DEVICE] };
+    await kernel.open(member, { shell, receivers: [member], member, sender, lost });
   }
 
   applyActiveFaults(member: string): Promise<void> {

@@ -8,13 +8,13 @@ it.each([
   ['protocol: swim, steps: [remove: n2, kill: n2]', 'given: n2'],
   ['protocol: swim, upgradePaths: { a: [upgrade: all], b: [upgrade: n1, rollback: n2] }', 'roll back'],
   ['protocol: swim, cluster: sim, steps: [until: { log: up }]', 'until: { log }'],
-  ['system: serf, attach: "compose:shop", steps: [kill]', 'given: attach'],
 ])('refuses %s without a run', async (scenario, what) => {
   await expect(check(scenario)).rejects.toThrow(/^hearsay\.yaml:2: /);
   await expect(check(scenario)).rejects.toThrow(what);
 });
 
-it.each(['protocol: swim, steps: [kill, heal]', 'system: ./not-built-yet.mjs, steps: [kill]'])(
-  'accepts %s',
-  (scenario) => expect(check(scenario)).resolves.toBeUndefined(),
-);
+it.each([
+  'protocol: swim, steps: [kill, heal]',
+  'system: ./not-built-yet.mjs, steps: [kill]',
+  'system: serf, attach: "compose:shop", steps: [kill]',
+])('accepts %s', (scenario) => expect(check(scenario)).resolves.toBeUndefined());

@@ -2,7 +2,6 @@
 
 import { parseSteps } from '../../app/options/steps/parse-steps.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
-import { attachedStepsError } from '../../library/read-options.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
 import { UserError } from '../../model/errors.ts';
 import { type Obstacle, Refusal } from '../../model/support/refusal.ts';
@@ -21,7 +20,8 @@ export async function checkSteps({ scenarios }: Suite): Promise<void> {
 }
 
 async function errorOf({ options, upgrade }: Scenario): Promise<UserError | undefined> {
-  if (options.attach !== undefined) return attachedStepsError();
+  // Planning would need the running cluster.
+  if (options.attach !== undefined) return undefined;
   try {
     const { subject, request } = await resolveOptions(options);
     for (const steps of Object.values(upgrade?.paths ?? { steps: options.steps }))

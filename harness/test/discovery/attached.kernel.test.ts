@@ -11,6 +11,8 @@ import { adapterAt } from './discovery.testkit.ts';
 
 const SUBNET = '198.18.95';
 const SETTINGS = { discovery: 'multicast', timeoutMs: 1000, beats: 1, padding: 0 };
+const ADAPTER = `import mesh from ${JSON.stringify(adapterAt('adapter'))};
+export default { ...mesh, program: 'node' };`;
 
 describe.skipIf(skipLoudly('multicast in a Compose project'))('multicast in a Compose project', () => {
   let server: TestEngine;
@@ -40,15 +42,20 @@ describe.skipIf(skipLoudly('multicast in a Compose project'))('multicast in a Co
     await server?.stop();
   });
 
-  it('is cut by the steps of a file, so that the sides detect each other and merge again', async () => {
-    const steps = [{ partition: 'one' }, { until: 'detected', within: '10s', onTimeout: 'fail' }, 'heal', 'check'];
-    const suite = { system: adapterAt('adapter'), attach: 'mesh', runs: 1, scenarios: { partition: { steps } } };
-    const directory = enterProject({ 'hearsay.yaml': JSON.stringify(suite) });
+  it('is cut by a partition in the steps of a file, which also crash, pause and stop members', async () => {
+    const detected = { until: 'detected', within: '10s', onTimeout: 'fail' };
+    const steps = ['partition', 'kill', 'pause', 'stop'].flatMap((kind) => [
+      { [kind]: 'one' },
+      detected,
+      'heal',
+      'check',
+    ]);
+    const suite = { system: './mesh.mjs', attach: 'mesh', runs: 1, scenarios: { faults: { steps } } };
+    const directory = enterProject({ 'hearsay.yaml': JSON.stringify(suite), 'mesh.mjs': ADAPTER });
     const { code, output } = await hearsay(
       'test',
       '--file',
       join(directory, 'hearsay.yaml'),
-      '--yes',
       '--out',
       join(directory, 'gate'),
     );

@@ -111,7 +111,15 @@ describe.skipIf(await netnsSkipReason('root'))('on netns', () => {
 
   it('capacity grows the last group, and gives the cost of each', SLOW, async () => {
     const out = join(enterProject({}), 'capacity');
-    const options = { system: adapterAt('groups'), groups: 'server:1', members: 24, fit: [4, 6, 8, 12], runs: 1, out };
+    const options = {
+      system: adapterAt('groups'),
+      groups: 'server:1',
+      members: 24,
+      fit: [4, 6, 8, 12],
+      time: '20s',
+      runs: 1,
+      out,
+    };
     const { estimates } = await capacity(options);
     const sentBy = (group: string): number =>
       Number(estimates.find(({ metric }) => metric === `group:${group}/bytes_per_member_second`)?.value);

@@ -1,4 +1,4 @@
-/** A member is a host: its names, its signals, its congestion control, and the multicast that it cannot send. */
+/** A member is a host: its names, its signals, its congestion control, and multicast on a kernel that cannot copy it. */
 // @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
@@ -17,6 +17,7 @@ const skipReason = await whySystemCannotRun('ss', 'apt-get install iproute2');
 const GROUP = '239.255.77.1:7000';
 const ROLLOUT = '--workload membership --time 8s --grace 2s --rollout n3';
 const BROADCASTS = '--workload broadcast --rate 20/s --time 3s';
+const NO_COPIES = { canCopy: false };
 
 const hostState = (): string[] => [
   hostname(),
@@ -36,10 +37,23 @@ function writeAdapter(options: object) {
   return { root, adapter };
 }
 
-async function run(options: object, flags: string) {
+/** Returns an environment whose `nft` refuses `dup` rules, as it does on a kernel without nft_dup_ipv4. */
+function withoutCopies(directory: string): { PATH: string } {
+  const script = `#!/bin/sh
+PATH='${process.env.PATH}'
+case "$*" in *-f*) rules=$(cat);; *) exec nft "$@";; esac
+case "$rules" in *'dup to'*) echo 'Error: Could not process rule' >&2; exit 1;; esac
+printf '%s\\n' "$rules" | nft "$@"`;
+  writeFileSync(join(directory, 'nft'), script, { mode: 0o755 });
+  return { PATH: `${directory}:${process.env.PATH}` };
+}
+
+async function run(options: object, flags: string, { canCopy = true } = {}) {
   const { root, adapter } = writeAdapter(options);
   const before = hostState();
-  const controller = new TestController(join(root, 'run'), ['--system', adapter, ...flags.split(' ')]);
+  const controller = new TestController(join(root, 'run'), ['--system', adapter, ...flags.split(' ')], {
+    environment: canCopy ? {} : withoutCopies(root),
+  });
   const { code } = await controller.end();
   expect(hostState()).toEqual(before);
   const read = (file: string): string => readFileSync(join(controller.run, file), 'utf8');
@@ -73,8 +87,12 @@ describe.skipIf(skipReason !== undefined)('a member on netns', () => {
     expect(verdict().properties).toContainEqual(expect.objectContaining({ name: 'no-crash', verdict: 'invalid' }));
   });
 
-  it('uses the chosen congestion control, and ends as unknown if it sends its messages by multicast', async () => {
-    const { code, verdict, logged } = await run({ multicast: 'messages' }, `${BROADCASTS} --congestion-control reno`);
+  it('uses the chosen congestion control, and ends as unknown if its messages need multicast that is dropped', async () => {
+    const { code, verdict, logged } = await run(
+      { multicast: 'messages' },
+      `${BROADCASTS} --congestion-control reno`,
+      NO_COPIES,
+    );
     expect(logged('n1', 'congestion control')).toEqual(['reno']);
     expect(verdict()).toMatchObject({ congestionControl: 'reno', multicastCause: expect.stringContaining(GROUP) });
     expect(code).toBe(EXIT.unknown);
@@ -85,26 +103,26 @@ describe.skipIf(skipReason !== undefined)('a member on netns', () => {
     expect(await run({}, '--congestion-control nonesuch')).toMatchObject(refusal);
   });
 
-  it('fails for lost messages although it also sends mDNS', async () => {
-    const { code, verdict } = await run({ sendsMdns: true, losesMessages: true }, BROADCASTS);
+  it('fails for lost messages although its mDNS is dropped too', async () => {
+    const { code, verdict } = await run({ sendsMdns: true, losesMessages: true }, BROADCASTS, NO_COPIES);
     expect(code).toBe(EXIT.invalid);
     expect(verdict().caveats?.join()).toContain('224.0.0.251:5353');
   });
 
-  it('is told of its multicast if the cluster never forms', async () => {
+  it('is told of its dropped multicast if the cluster never forms', async () => {
     const refusal = { code: EXIT.unavailable, stderr: expect.stringContaining(GROUP) };
-    expect(await run({ multicast: 'all' }, BROADCASTS)).toMatchObject(refusal);
+    expect(await run({ multicast: 'all' }, BROADCASTS, NO_COPIES)).toMatchObject(refusal);
   });
 });
 
 describe.skipIf(skipLoudly('a member in a container'))('a member in a container', () => {
-  it('has the same names, cubic, and no violation for multicast', async () => {
+  it('has the same names, cubic, and multicast', async () => {
     const engine = await startTestEngine();
     onTestFinished(() => engine.stop());
     const flags = `${BROADCASTS} --cluster docker --docker-host ${engine.host}`;
     const { code, stderr, verdict, logged } = await run({ multicast: 'messages', hasStore: true }, flags);
-    // Some engines carry multicast.
     expect([EXIT.ok, EXIT.unknown], stderr).toContain(code);
+    expect(verdict().multicastCause).toBeUndefined();
     expect(logged('n3', 'identity')).toEqual(['n3,n3,true']);
     expect(logged('n3', 'store resolves')).toEqual(['true']);
     expect(verdict().congestionControl).toBe('cubic');
@@ -115,7 +133,7 @@ describe.skipIf(skipReason !== undefined)('doctor', () => {
   it('says that the network lacks multicast, and does not blame the adapter', async () => {
     const { root, adapter } = writeAdapter({ multicast: 'messages', survivesCrash: true });
     const args = [programPath('cli.js'), 'doctor', '--system', adapter, '--json'];
-    const doctor = await execa(process.execPath, args, { cwd: root, reject: false });
+    const doctor = await execa(process.execPath, args, { cwd: root, reject: false, env: withoutCopies(root) });
     expect(doctor, doctor.stderr).toMatchObject({ exitCode: EXIT.unknown, stdout: expect.stringContaining(GROUP) });
   });
 });
