@@ -5,14 +5,13 @@
 
 import { UserError, unknownName } from '../harness/model/errors.ts';
 import type { FaultWithoutId, NemesisContext, RequestedNemesis, Version } from '../harness/model/nemesis.ts';
-import { inGroupOrder } from '../harness/model/plans/groups.ts';
 import { parseDuration } from '../harness/model/units.ts';
 import { addressesFrom } from './addresses.ts';
 import { faultId, namer } from './arguments.ts';
 import { DEFAULT_GRACE_MS, type RestartFault } from './restart.ts';
 import { type AddFault, checkFits, type RemoveFault, STEP_MS } from './scale.ts';
 import { compile, inWindows, lasting, type Schedule, separated, sequence, sleep, untilReady } from './schedule.ts';
-import { TARGET_NAME } from './targets.ts';
+import { inGroupOrder, TARGET_NAME } from './targets.ts';
 
 const SWITCHES = ['ungated', 'hold', 'rollback', 'same-address', 'new-names', 'reuse-addresses', 'extend'] as const;
 

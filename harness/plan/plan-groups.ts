@@ -6,14 +6,11 @@ import { UserError, unknownName } from '../model/errors.ts';
 import type { FaultProblem } from '../model/nemesis.ts';
 import type { Plan, PlannedGroup, PlannedMember } from '../model/plan.ts';
 import { addedMembers } from '../model/plans/added-members.ts';
-import { type Grouped, groupByMember, nonServingOf } from '../model/plans/groups.ts';
+import { type GroupSizes, groupByMember, groupSizesText, nonServingOf } from '../model/plans/groups.ts';
 import { PLAN_LIMITS } from '../model/plans/plan-limits.ts';
 import { systemAmong } from '../model/support/subject-support.ts';
 import { parseInteger } from '../model/units.ts';
 import { sumOf } from '../util/statistics.ts';
-
-/** The value of `--groups`: the number of members of some groups. */
-export type GroupSizes = readonly (readonly [group: string, members: number])[];
 
 export function parseGroupSizes(text: string): GroupSizes {
   const sizes = text.split(',').map((part) => {
@@ -25,12 +22,6 @@ export function parseGroupSizes(text: string): GroupSizes {
   if (new Map(sizes).size < sizes.length) throw new UserError('--groups names a group twice', text, 'name each once');
   return sizes;
 }
-
-export const groupSizesText = (sizes: GroupSizes): string => sizes.map((size) => size.join(':')).join();
-
-/** Counts added members too. Undefined without groups. */
-export const groupSizesOf = ({ groups, members }: Grouped): GroupSizes | undefined =>
-  groups?.map(({ name }) => [name, members.filter(({ group }) => group === name).length]);
 
 /** Returns the adapter's numbers, with those that the user has given. Throws a UserError. */
 function sizesOf(system: AnyDeclaration | undefined, given: GroupSizes): Map<string, number> {

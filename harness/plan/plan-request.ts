@@ -2,9 +2,9 @@
 
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import type { NemesisContext } from '../model/nemesis.ts';
+import type { GroupSizes } from '../model/plans/groups.ts';
 import type { Scenario } from '../model/plans/scenario.ts';
 import type { Stratum } from './fault-shift.ts';
-import type { GroupSizes } from './plan-groups.ts';
 import type { Region, RegionLatencies } from './regions.ts';
 import type { RequestedFault } from './requested-fault.ts';
 import type { RequestedStep } from './steps/requested-steps.ts';

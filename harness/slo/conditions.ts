@@ -9,9 +9,9 @@ import { UserError } from '../model/errors.ts';
 import { linksOf } from '../model/fault.ts';
 import { nominalTimes, type Plan, type PlanWithoutOps } from '../model/plan.ts';
 import { describeNetwork, networkHeading } from '../model/plans/describe-network.ts';
+import { groupSizesOf, groupSizesText } from '../model/plans/groups.ts';
 import { describePreload } from '../model/plans/preload.ts';
 import { describeRoleTargets } from '../model/plans/role-targets.ts';
-import { groupSizesOf, groupSizesText } from '../plan/plan-groups.ts';
 import { plural } from '../util/format.ts';
 import { describeConditions, hasChurn, type Summary } from './summary.ts';
 

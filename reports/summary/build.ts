@@ -37,9 +37,10 @@ export function testedOf(ran: string, build: Build | undefined): Tested {
 
 /** Returns `binary serf (3f2a91c0), config 77d0e1b2, git 530af0a4-dirty`. */
 export function describeBuild({ parts, configuration, revision }: Build): string {
-  const hidden = parts.length - MAX_PARTS_SHOWN;
+  const texts = [...new Set(parts.map(partText))];
+  const hidden = texts.length - MAX_PARTS_SHOWN;
   return [
-    ...parts.slice(0, MAX_PARTS_SHOWN).map(partText),
+    ...texts.slice(0, MAX_PARTS_SHOWN),
     ...(hidden > 0 ? [plural(hidden, 'more part')] : []),
     `config ${short(configuration)}`,
     ...(revision === undefined || parts[0]?.module?.revision?.commit === revision.commit

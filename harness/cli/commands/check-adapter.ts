@@ -94,7 +94,7 @@ export async function checkSystem(system: SystemSubject, request: AdapterCheckRe
   if (json) io.stdout.write(jsonLine({ system: system.only.name, checks, properties, metrics, runs: suite.dir }));
   const failures = checks.filter(({ verdict }) => verdict === 'invalid');
   const failed = failures.find(({ party, mayBeService }) => party === 'adapter' && !mayBeService) ?? failures[0];
-  stream.write(`\nreport: ${join(suite.dir, FILES.report)}\n${nextStep(system, failed, exitCode)}`);
+  stream.write(`\nreport: ${join(suite.dir, FILES.report)}\n${nextStep(system, failed, exitCode, ran.profile)}`);
   const blame = failed === undefined ? '' : `${blameOf(failed)}; `;
   stream.write(`${resultLine(exitCode, `${blame}${count} passed;`)}\n`);
   return exitCode;
@@ -127,11 +127,16 @@ const blameOf = ({ party, check, mayBeService }: Row): string =>
       ? 'a member did not respond'
       : 'the service failed';
 
-function nextStep({ flags, kind, defaults }: SystemSubject, failed: Row | undefined, exitCode: number): string {
+function nextStep(
+  { flags, kind, defaults }: SystemSubject,
+  failed: Row | undefined,
+  exitCode: number,
+  profile?: string,
+): string {
   const cluster = kind === 'system' && defaults.cluster === 'docker' ? ' --cluster docker' : '';
   const nemesis = formatCommand(`nemesis ${flags.map(shellQuote).join(' ')}${cluster}`);
   if (exitCode === EXIT.ok)
-    return `next: ${nemesis} --partition --loss 0.1\nor, if init wrote the adapter, repeat that command\n`;
+    return `next: ${nemesis}${profile ? ` --profile ${profile}` : ''} --partition --loss 0.1\nor, if init wrote the adapter, repeat that command\n`;
   if (failed === undefined) return '';
   if (failed.mayBeService)
     return paragraphs(
@@ -177,7 +182,13 @@ async function runAll(system: SystemSubject, given: Options, log: (line: string)
   const failure = ran.scenarios.find((each) => 'error' in each);
   if (failure !== undefined)
     throw Object.assign(new UserError('', undefined, '', failure.exitCode), { message: failure.error });
-  return { suite: ran, controls, crash: results.get('crash') ?? [], partition: results.get('partition') ?? [] };
+  return {
+    suite: ran,
+    profile: shared.profile,
+    controls,
+    crash: results.get('crash') ?? [],
+    partition: results.get('partition') ?? [],
+  };
 }
 
 function estimateOf(system: SystemSubject, planned: readonly PlannedScenario[]): string {

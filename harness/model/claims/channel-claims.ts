@@ -17,6 +17,8 @@ import { copiedMembers } from '../plans/copied-members.ts';
 import { hasFeature } from '../plans/plan-features.ts';
 import { newSideOf } from '../plans/upgrade.ts';
 import { definitionOf } from '../properties/catalogue.ts';
+import type { AnySystem } from '../system.ts';
+import { dependencyNamesOf } from '../systems/system-capabilities.ts';
 import { dataCaveats } from '../systems/system-data.ts';
 import { declarationOf, isProgram, isSystem } from './declarations.ts';
 import { claimsOfBounds } from './declared-checks.ts';
@@ -50,6 +52,8 @@ export interface CheckedChannel {
    */
   readonly hasAdapterDeliveries?: boolean | undefined;
   readonly hasKeyPerMember?: true | undefined;
+  /** The names in a system's `dependsOn`. */
+  readonly dependencies?: readonly string[] | undefined;
   readonly restartMs?: number | undefined;
   /**
    * Returns how long views keep such an entry, by default under the plan's settings. Undefined if the protocol does not
@@ -164,6 +168,7 @@ export function checkedChannels(
       isSystem: isSystem(protocol),
       isProgram: isProgram(protocol),
       hasKeyPerMember: protocol.hasKeyPerMember,
+      dependencies: 'connect' in protocol ? dependencyNamesOf(protocol as AnySystem) : undefined,
       hasAdapterDeliveries:
         'connect' in protocol &&
         conditions.load.has('broadcast') &&

@@ -17,6 +17,15 @@ export const groupInScope = (scope: string): string | undefined => /^group:([^/]
 export const groupByMember = ({ members }: Pick<Plan, 'members'>): Map<string, string> =>
   new Map(members.flatMap(({ name, group }) => (group === undefined ? [] : [[name, group]])));
 
+/** The value of `--groups`: the number of members of some groups. */
+export type GroupSizes = readonly (readonly [group: string, members: number])[];
+
+export const groupSizesText = (sizes: GroupSizes): string => sizes.map((size) => size.join(':')).join();
+
+/** Counts added members too. Undefined without groups. */
+export const groupSizesOf = ({ groups, members }: Grouped): GroupSizes | undefined =>
+  groups?.map(({ name }) => [name, members.filter(({ group }) => group === name).length]);
+
 export function listingOf(plan: Grouped): Listing {
   const { groups } = plan;
   if (groups?.every(({ lists }) => lists.length === groups.length) !== false) return LISTS_ALL;
@@ -50,13 +59,6 @@ export function servingAmong(plan: Grouped, names: Iterable<string>): string[] {
 export function servingMembers(plan: Grouped, members = plan.members): readonly PlannedMember[] {
   const others = nonServingOf(plan);
   return others.size === 0 ? members : members.filter(({ name }) => !others.has(name));
-}
-
-/** Sorts members by their groups, in the declared order or with -1 in its reverse, and otherwise keeps their order. */
-export function inGroupOrder(groupOf: ReadonlyMap<string, string> | undefined, names: readonly string[], sign = 1) {
-  const groups = [...new Set(groupOf?.values())];
-  const rankOf = (name: string): number => sign * groups.indexOf(groupOf?.get(name) ?? '');
-  return names.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
 /**

@@ -17,6 +17,15 @@ export function whyTransportIsUnused({ facts }: CheckContext, { transport }: Pla
   return `members used only ${other.toUpperCase()}, so remove transport: ${transport}`;
 }
 
+/** Returns advice if no fault between members met a packet, and they have a dependency to talk through. */
+export function dependencyAdvice({ plan, facts, channels }: CheckContext): string | undefined {
+  const [server] = channels.flatMap(({ dependencies = [] }) => dependencies);
+  const between = plan.faults.filter((fault) => linksOf(fault) !== undefined && fault.ports === undefined);
+  if (server === undefined || between.length === 0 || between.some(({ id }) => facts.effects?.[id]?.[0]))
+    return undefined;
+  return `if members talk only through ${server}, name it, as in --partition ${server}`;
+}
+
 export function isIdleByChance(context: CheckContext, fault: PlannedFault): boolean {
   const { effects } = context.facts;
   if (effects === undefined || linksOf(fault) === undefined || isTcpFault(fault) || fault.found?.members.length === 0)

@@ -434,8 +434,13 @@ describe('a fault on links that affected nothing', () => {
   const KILLED = { 'kill-1': [1, 1] } as const;
 
   /** n2 sends this many datagrams a second. */
-  function checkWithTraffic(perSecond: number, faults: readonly PlannedFault[], counts: EffectCounts) {
-    const history = new TestHistory({ channels: [], faults });
+  function checkWithTraffic(
+    perSecond: number,
+    faults: readonly PlannedFault[],
+    counts: EffectCounts,
+    dependencies: string[] = [],
+  ) {
+    const history = new TestHistory({ channels: [{ name: 'x', role: 'membership', dependencies }], faults });
     for (const { id, type, atMs } of faults) history.fault(atMs, id, type, 'start');
     for (const { id, type, untilMs } of faults) history.fault(untilMs, id, type, 'end');
     const counted = { 'x.udp': [perSecond, 100] } as const;
@@ -462,6 +467,11 @@ describe('a fault on links that affected nothing', () => {
   ])('%s is %s', (_, verdict, perSecond, faults, counts) => {
     const result = checkWithTraffic(perSecond, faults, counts);
     expect([result.verdict, 'chanceNote' in (result.details ?? {})]).toEqual([verdict, verdict === 'valid']);
+  });
+
+  test('names a dependency only if no packet went between members', () => {
+    expect(checkWithTraffic(200, [LOSS], {}, ['redis']).reason).toContain('--partition redis');
+    expect(checkWithTraffic(200, [LOSS], { 'loss-1': [70, 0] }, ['redis']).reason).not.toContain('redis');
   });
 
   test('says that members never used its transport', () => {

@@ -34,7 +34,7 @@ import {
   unitOf,
 } from '../../../nemesis/registry.ts';
 import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
-import { isIdleByChance, whyTransportIsUnused } from './chance-effect.ts';
+import { dependencyAdvice, isIdleByChance, whyTransportIsUnused } from './chance-effect.ts';
 import { idleRepetitions } from './repetition-effect.ts';
 import { skippedRepetitions } from './role-effect.ts';
 import { stepEffectOf } from './step-effect.ts';
@@ -74,8 +74,10 @@ export function createFaultEffectChecker(context: CheckContext): Checker {
       const counted = checkEffects(plan.faults, evidence, timeline, sentNoMessages(facts));
       const effects = withIdleTcpFaults(counted, plan.faults, facts.effects, hasSteps);
       const bypass = whySeedsWereBypassed(context);
+      const advice = effects.verdict === 'unknown' && dependencyAdvice(context);
+      const advised = advice ? { ...effects, reason: `${effects.reason}; ${advice}` } : effects;
       const result: PropertyResult =
-        bypass === undefined ? effects : { ...effects, verdict: 'unknown', reason: bypass };
+        bypass === undefined ? advised : { ...effects, verdict: 'unknown', reason: bypass };
       return [withRefusals(withSkipped(result, plan, timeline), facts)];
     },
   };

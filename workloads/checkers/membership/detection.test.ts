@@ -58,6 +58,23 @@ describe('detection', () => {
     expect(result.details).toMatchObject({ slowestMs: 1999 });
   });
 
+  it('neither checks nor skips an observer whose group does not list the victim', () => {
+    const members = ['server', 'worker', 'worker'].map((group, index) => ({
+      name: `n${index + 1}`,
+      startAtMs: 0,
+      group,
+    }));
+    const groups = [
+      { name: 'server', lists: ['server', 'worker'], servesClients: true },
+      { name: 'worker', lists: ['server'], servesClients: true },
+    ];
+    const history = new TestHistory(swim([KILL], { grouped: { members, groups } }));
+    reportStatus(history, 10, 'n1', 'n3', 'alive');
+    history.fault(1000, 'k', 'kill', 'start').member('n3', 1000, 'crash');
+    reportStatus(history, 2500, 'n1', 'n3', 'dead');
+    expect(check(finish(history))).toMatchObject({ verdict: 'valid', judged: 1, details: { unjudged: 0 } });
+  });
+
   it('is not applicable if Kubernetes restarted every member within the bound', () => {
     const checkWithRestartAfter = (downMs: number, cluster: 'kubernetes' | 'docker') => {
       const history = new TestHistory(swim([{ ...KILL, restart: 'with-state' }]));

@@ -101,7 +101,7 @@ function checkDetection(context: CheckContext, channel: CheckedChannel, input: D
     /** Observers whose deadline came after the restart. */
     const notDue = { detected: 0, undetected: 0 };
     for (const [observer, uptimes] of timeline.uptimes) {
-      if (observer === crash.member || byzantineMembers.has(observer)) continue;
+      if (observer === crash.member || byzantineMembers.has(observer) || !views.lists(observer, crash.member)) continue;
       const index = uptimes.findIndex(({ from, until }) => from <= crash.at && Math.min(until, lastTime) > crash.at);
       const uptime = uptimes[index];
       if (uptime === undefined) continue;

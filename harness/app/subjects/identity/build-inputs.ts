@@ -18,11 +18,15 @@ import { mask } from '../../../util/mask.ts';
 import { isProgramSource } from '../../declaration-points.ts';
 import { customProtocolsIn, type ProtocolSet } from '../../protocol-registry.ts';
 import { builtinSystems } from '../builtin-systems.ts';
-import type { ImageLocation } from '../subject.ts';
+
+interface ImageEngine {
+  readonly host: string | undefined;
+  readonly idOf: ImageResolver;
+}
 
 export type BuildInput =
   | { readonly type: 'path'; readonly kind: BuildPart['kind']; readonly path: string }
-  | { readonly type: 'image'; readonly name: string; readonly host: string | undefined; readonly idOf: ImageResolver }
+  | ({ readonly type: 'image'; readonly name: string } & ImageEngine)
   | { readonly type: 'service'; readonly source: GoSource }
   | { readonly type: 'hearsay' }
   | { readonly type: 'given'; readonly part: BuildPart }
@@ -164,7 +168,7 @@ export function dependencyInputs(system: SystemWith<'preparation'>, plan: Plan):
 }
 
 /** Returns the programs or the images that groups have of their own. */
-export function groupInputs(system: AnySystem, location: ImageLocation | undefined): BuildInput[] {
+export function groupInputs(system: AnySystem, location: ImageEngine | undefined): BuildInput[] {
   return groupsOf(system).flatMap(([, { program, image }]): BuildInput[] => {
     if (location === undefined) return program === undefined ? [] : [binaryInput(program, 'file')];
     const named = program === undefined ? [] : [{ type: 'configuration', text: program } as const];
