@@ -16,6 +16,8 @@ const DEFAULT_LIMIT_MS = 900_000;
 const budgetOf = (limitMs: number): number => limitMs - Math.min(60_000, 5000 + limitMs / 15);
 /** A long `--time` extends the budget by this many steady states. */
 const USUAL_RUNS = 8;
+/** A long timer makes each run long. The default limit has room for this many, since a fit needs several sizes. */
+const MIN_RUNS = 5;
 /** Nothing is known of the room on other machines, which may be shared. */
 const MAX_REMOTE_MEMBERS = 48;
 /** A system is heavy if its members take seconds of CPU to start. */
@@ -52,14 +54,22 @@ export function designOf(
   const target = request.asked.at(-1) ?? Infinity;
   const isOnHost = cluster !== 'sim' && !isRemote && setup.legacyDirectory === undefined;
   const runs = request.seeds.length;
-  const limitMs = options.timeLimit ?? (isClimb ? DEFAULT_LIMIT_MS + USUAL_RUNS * (options.time ?? 0) : Infinity);
+  const firstSize = Math.max(smallest, FIRST_SIZE[setup.subject.startMs === undefined ? 'usual' : 'heavy']);
+  const usualLimitMs = (): number => {
+    const first = { ...loadOf(request), members: Math.min(firstSize, target, maxMembers), kind: 'steady' } as const;
+    return Math.max(
+      DEFAULT_LIMIT_MS + USUAL_RUNS * (options.time ?? 0),
+      cluster === 'sim' ? 0 : MIN_RUNS * plannedMs(first),
+    );
+  };
+  const limitMs = options.timeLimit ?? (isClimb ? usualLimitMs() : Infinity);
   return {
     sizes: isClimb ? valuesOf([...request.asked, request.asked.at(-1) ?? maxMembers], (size) => size) : request.members,
     target,
     loads: loadsOf(request),
     mode: isClimb ? 'climb' : options.exact || setup.legacyDirectory ? 'exact' : 'fit',
     steps: STEPS.filter((size) => size >= smallest && size <= maxMembers),
-    firstSize: Math.max(smallest, FIRST_SIZE[setup.subject.startMs === undefined ? 'usual' : 'heavy']),
+    firstSize,
     maxMembers,
     host: {
       cores: isOnHost ? usableCores() : Infinity,

@@ -82,3 +82,15 @@ test('a time limit that allows no run is refused, with one that does', async () 
   await expect(prepare('serf', { timeLimit: 20_000 })).rejects.toThrow('at least 5m');
   await expect(prepare('serf', { timeLimit: 300_000 })).resolves.toBeDefined();
 });
+
+test('the default time limit has room for several sizes of a service with a timer of ten minutes', async () => {
+  const budgetMinutes = async (timerMs: number) => {
+    const adapter = `export default { name: 'x', program: 'sleep', command: () => ({ args: [] }), timers: [${timerMs}],
+      connect: () => ({ view() {}, close() {} }), bounds: () => ({ convergenceMs: 5000 }) };`;
+    enterProject({ 'adapter.mjs': adapter });
+    const { request, setup, target } = await prepare('./adapter.mjs', { members: [48] });
+    return designOf({}, request, setup, target, 0).budgetMs / 60_000;
+  };
+  expect(await budgetMinutes(30_000)).toBe(14);
+  expect(await budgetMinutes(600_000)).toBeGreaterThan(40);
+});
