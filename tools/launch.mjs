@@ -37,4 +37,8 @@ await build({
   plugins: [sourceLocations],
   outfile,
 });
-await import(pathToFileURL(outfile).href);
+await import(pathToFileURL(outfile).href).catch((error) => {
+  if (!error.code?.startsWith('ERR_PARSE_ARGS')) throw error;
+  console.error(`${error.message.split('. ')[0]}; tools/README.md has the arguments of ${name}`);
+  process.exit(EXIT_USAGE);
+});

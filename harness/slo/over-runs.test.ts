@@ -164,7 +164,7 @@ it('unknown runs pass only within unknown_runs, never alone, and count towards n
   expect(missed).toMatchObject({ code: EXIT.slo, reason: expect.stringContaining('bytes_per_member_second') });
   expect(missed.failures).toMatchInlineSnapshot(`
     [
-      "Bandwidth: bytes_per_member_second < 10 B/s was met in 8 of 9 runs; required: 9 of 10",
+      "Bandwidth: bytes_per_member_second < 10 B/s was met in 7 of 9 runs, and unknown in 1; required: 9 of 10",
       "fault-effect lacks evidence in 1 of 10 runs (run 10: the fault changed nothing)",
     ]
   `);

@@ -146,7 +146,9 @@ export interface SloRuns {
   /** `all`, `9 of 10` or `pooled`. */
   readonly required: string;
   /** The runs in which the SLO was due, and those that met it. Undefined if their samples are pooled. */
-  readonly tally: { readonly due: number; readonly met: number; readonly ofRecoveries?: true } | undefined;
+  readonly tally:
+    | { readonly due: number; readonly met: number; readonly unknown?: number; readonly ofRecoveries?: true }
+    | undefined;
   /** The result in each run. Empty if the samples are pooled, and for older summaries. */
   readonly each: readonly { readonly status: SloRow['status']; readonly measured: string | undefined }[];
 }

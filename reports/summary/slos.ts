@@ -61,8 +61,8 @@ function recoveryCounts({ recoveries, count: due = 0, threshold }: SloResult): P
 }
 
 /** Returns `2 of 3 runs`, or `58 of 60 recoveries`. */
-export const tallyText = ({ met, due, ofRecoveries }: NonNullable<SloRuns['tally']>): string =>
-  `${met} of ${ofRecoveries ? plural(due, 'recovery', 'recoveries') : plural(due, 'run')}`;
+export const tallyText = ({ met, due, unknown, ofRecoveries }: NonNullable<SloRuns['tally']>): string =>
+  `${met} of ${ofRecoveries ? plural(due, 'recovery', 'recoveries') : plural(due, 'run')}${unknown ? `, and unknown in ${unknown}` : ''}`;
 
 function notDueRow(slo: Pick<SloResult, 'metric' | 'threshold' | 'reason'>): SloRow {
   return { ...sloRow({ ...slo, measured: null, met: false }), status: 'not-due' };
@@ -70,7 +70,7 @@ function notDueRow(slo: Pick<SloResult, 'metric' | 'threshold' | 'reason'>): Slo
 
 /** `inRuns` has the SLO's result in each run, or null where it was not due. */
 export function sloRowOverRuns(slo: SloOverRuns, inRuns: readonly (SloInRun | null)[]): SloRow {
-  const { runs: due, missed } = slo;
+  const { runs: due, missed, unknown } = slo;
   if (due === 0) return notDueRow(slo);
   if (slo.metric === UNKNOWN_RUNS.name || isAboutRecoveries(slo.threshold)) return sloRow(slo);
   if (missed === undefined) return { ...sloRow(slo), overRuns: { required: 'pooled', tally: undefined, each: [] } };
@@ -80,7 +80,7 @@ export function sloRowOverRuns(slo: SloOverRuns, inRuns: readonly (SloInRun | nu
       : { status: run.status, measured: formatBoth({ ...run, metric: slo.metric, threshold: slo.threshold }).measured },
   );
   const required = requiredOf(slo.threshold);
-  const met = each.length === 0 ? due - missed : each.filter(({ status }) => status === 'met').length;
+  const met = each.length === 0 ? due - missed - (unknown ?? 0) : each.filter(({ status }) => status === 'met').length;
   // A run in which the SLO is unknown may be the worst, although it decides nothing.
   const bounds = worstBounds(inRuns, slo.threshold);
   const worst = bounds === undefined ? slo : { ...slo, bounds, measured: bounds[1] ?? bounds[0] };
@@ -92,7 +92,7 @@ export function sloRowOverRuns(slo: SloOverRuns, inRuns: readonly (SloInRun | nu
     ...row,
     caveat,
     ...(slo.suspectVariant && { tooFew: slo.reason }),
-    overRuns: { required, tally: { due, met }, each },
+    overRuns: { required, tally: { due, met, ...(unknown && { unknown }) }, each },
   };
 }
 

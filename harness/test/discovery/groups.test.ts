@@ -74,6 +74,12 @@ it('a stored plan keeps its groups, and must fit the adapter', async () => {
   await expect(read(planText({ ...plan, operations }))).rejects.toThrow('serves no clients');
 });
 
+it('init aims crashes and restarts at the first group, and waits for no failover', async () => {
+  const text = JSON.stringify(await standardScenarios({ system }));
+  for (const kind of ['kill', 'hostFailure', 'restart', 'replace']) expect(text).toContain(`"${kind}":"server"`);
+  expect(text).not.toContain('new server');
+});
+
 it('a cluster needs a majority of its first group, and one member of each other', async () => {
   const plan = await planOf({ system, groups: 'server:3,worker:5' });
   const all = plan.members.map(({ name }) => name);

@@ -24,6 +24,8 @@ export interface Pace {
   readonly detectionMs: number | undefined;
   /** An adapter names its most important role first. */
   readonly role: string | undefined;
+  /** That role, or else the first group. A random victim would seldom be one of a few servers. */
+  readonly mainTarget: string | undefined;
   /** The seed of the other members. */
   readonly firstMember: string;
   readonly canLeave: boolean;
@@ -48,7 +50,7 @@ export function boundsOf(side: Side): Pick<Bounds, 'convergenceMs' | 'detectionM
 export function paceOf(side: Side): Pace {
   const { subject, cluster } = side.target;
   const { only } = subject;
-  const { channels, closing, members } = side.planOf(1);
+  const { channels, closing, members, groups } = side.planOf(1);
   const [timers, timeouts]: [number[], number[]] = [[], []];
   for (const channel of channels) {
     const protocol = declarationOf(channel, subject.choices.protocols);
@@ -61,12 +63,14 @@ export function paceOf(side: Side): Pace {
   const protocols = channels.flatMap((each) => declarationOf(each, subject.choices.protocols) ?? []);
   const checked = channelsOf(side);
   const retentions = checked.flatMap(({ retentionMs }) => retentionMs?.({ status: 'dead' }) ?? []);
+  const [role] = Object.keys((isAdapter(only) && only.memberRoles) || {});
   return {
     periodMs,
     longestPeriodMs: Math.min(MAX_PERIODS * periodMs, Math.max(periodMs, ...timers)),
     shortestTimeoutMs: timeouts.length === 0 ? periodMs : Math.min(...timeouts),
     detectionMs: checked.find(({ role }) => role === 'membership')?.bounds.detectionMs,
-    role: Object.keys((isAdapter(only) && only.memberRoles) || {})[0],
+    role,
+    mainTarget: role ?? groups?.[0]?.name,
     firstMember: members[0]?.name ?? 'n1',
     canLeave: protocols.every((each) => !each.cannotLeave) && (!isAdapter(only) || hasLeave(only)),
     expiresSlowly: cluster !== 'sim' && retentions.some((ms) => ms > closing.healAtMs && ms <= MAX_RETENTION_MS),

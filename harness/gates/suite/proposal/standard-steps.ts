@@ -60,8 +60,8 @@ export function partitions(pace: Pace): Step[] {
 }
 
 /** Followers may send nothing to each other, so the link that is cut is one of the leader's. */
-export function bridges({ periodMs, role }: Pace): Step[] {
-  const partition = role === undefined ? 'bridge' : { between: [role, 'one'] as const };
+export function bridges({ periodMs, mainTarget }: Pace): Step[] {
+  const partition = mainTarget === undefined ? 'bridge' : { between: [mainTarget, 'one'] as const };
   // Only the warnings that the old build logs at all are compared by rate, so one isolation shows them. It has no
   // `check`, since one recovery in each cluster would take many clusters to compare.
   const isolation = { partition: 'one', for: time(periodMs) };
@@ -81,13 +81,13 @@ export function brokenConnections({ periodMs }: Pace): Step[] {
 }
 
 export function crashes(pace: Pace, awaitsFailover = false): Step[] {
-  const { detectionMs, periodMs, role = 'one' } = pace;
+  const { detectionMs, periodMs, role, mainTarget = 'one' } = pace;
   const failover: Step[] = [
     ...(detectionMs === undefined ? [] : [noticed(pace)]),
     { until: `new ${role}`, within: time(FAILOVER_PERIODS * periodMs), onTimeout: 'continue' },
   ];
   const kinds = inTurn(
-    [{ kill: role }, ...(awaitsFailover ? failover : [noticed(pace)])],
+    [{ kill: mainTarget }, ...(awaitsFailover ? failover : [noticed(pace)])],
     [{ kill: 'one' }, noticed(pace), { sleep: range(periodMs, 0, 0.5) }],
     // Peers back off from a member that stays down.
     [{ kill: 'one' }, noticed(pace), { sleep: range(periodMs, 1, 3) }],
@@ -96,7 +96,7 @@ export function crashes(pace: Pace, awaitsFailover = false): Step[] {
 }
 
 export const hostFailures = (pace: Pace): Step[] => [
-  repeated(3, pace.periodMs / 2, { hostFailure: pace.role ?? 'one' }, noticed(pace), 'heal'),
+  repeated(3, pace.periodMs / 2, { hostFailure: pace.mainTarget ?? 'one' }, noticed(pace), 'heal'),
 ];
 
 /** Each outage outlasts the members' leases or sessions. */
@@ -129,8 +129,8 @@ export function clockSkews({ periodMs }: Pace): Step[] {
 }
 
 /** The holder of a role has more to do when it stops. Only the rollout goes on as soon as a member is ready. */
-export function restarts({ periodMs, role }: Pace, hasNewAddresses: boolean): Step[] {
-  const stop = (kind: keyof FaultStep): Step => ({ [kind]: role ?? 'one', for: range(periodMs, 0.1, 0.5) });
+export function restarts({ periodMs, mainTarget }: Pace, hasNewAddresses: boolean): Step[] {
+  const stop = (kind: keyof FaultStep): Step => ({ [kind]: mainTarget ?? 'one', for: range(periodMs, 0.1, 0.5) });
   const each = hasNewAddresses ? inTurn(stop('restart'), stop('replace')) : stop('restart');
   return [repeated(4, periodMs / 2, each), { rollout: 'same-address' }, 'check'];
 }

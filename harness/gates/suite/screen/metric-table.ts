@@ -35,7 +35,8 @@ function sloText(slo: SloRow, scenario: ScenarioRow): string {
   const limit = `${statistic} ${threshold}`.trim();
   if (overRuns?.tally === undefined) return limit;
   const atLeast = storedSlo(slo, scenario)?.recoveries?.atLeast;
-  const { met, due, ofRecoveries } = overRuns.tally;
+  const { met, due, unknown, ofRecoveries } = overRuns.tally;
+  if (slo.status === 'unknown' && unknown) return `${limit}: unknown in ${unknown} of ${due} runs`;
   return `${limit} in ${met} of ${due}${ofRecoveries ? '' : ' runs'}${atLeast === undefined ? '' : ` (CI ≥ ${percent(atLeast)})`}`;
 }
 

@@ -175,3 +175,8 @@ test('exit code, terminal, page, Markdown, JUnit and JSON agree, and the screen 
   await fc.assert(property, { seed: 1, numRuns: 20, examples: [[['unknown', 'long', 'none', 'none', 'none']]] });
   expect([...exitCodes].sort()).toEqual([0, 1, 2, 3]);
 });
+
+test('an SLO that no run could measure does not read as missed in each', async () => {
+  const file = await planFile(`scenarios:\n  partition: { ${STEPS}, runs: 4, slo: { cpu_cores: "< 1" } }\n`);
+  expect(JSON.stringify(await screenWith(['none'], file))).toContain('unknown in 4 of 4 runs');
+});
