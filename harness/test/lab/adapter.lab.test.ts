@@ -18,7 +18,7 @@ import {
   faultOf,
   linksAmong,
   PARTITION_RULE,
-  QUEUE_RULE,
+  queuedPackets,
 } from './effects.testkit.ts';
 import { asOrdinaryAccount, inCgroupNamespace, inSession } from './hosts.testkit.ts';
 import { sum } from './member-logs.testkit.ts';
@@ -95,7 +95,7 @@ describe('round trips by netem', SLOW, () => {
     const run = await observeValidRun(`--rtt 20ms ${flags}`, inSession());
     expect(sum(run.kernel.netems.map(({ packets }) => packets))).toBeGreaterThan(0);
     expect(run.kernel.rules).toMatch(/counter packets [1-9]/);
-    expect(run.kernel.rules).not.toMatch(QUEUE_RULE);
+    expect(queuedPackets(run)).toBe(0);
     report(expectEachEffectCounted(run), expectBandwidthOfCapture(run));
     return run;
   }
@@ -158,7 +158,7 @@ describe('on docker', SLOW, () => {
     const run = await observeValidRun(`${onDocker} ${FOUR_NEMESES}`);
     // In a container, netem would drop up to 64 kB of TCP segments as one packet (qdisc-choice.ts).
     expect(run.kernel.netems).toEqual([]);
-    expect(run.kernel.rules).toMatch(QUEUE_RULE);
+    expect(queuedPackets(run)).toBeGreaterThan(0);
     expect(run.kernel.rules).toMatch(PARTITION_RULE);
     report(...expectFourNemeses(run));
   });

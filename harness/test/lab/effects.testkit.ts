@@ -37,13 +37,19 @@ export function expectEachEffectCounted(run: ObservedRun): string {
 }
 
 export const PARTITION_RULE = /ip saddr \. ip daddr @\w+ drop/;
-export const QUEUE_RULE = /queue/i;
+
+/** Beside netem, NFQUEUE takes only multicast, which these members do not send. */
+export function queuedPackets({ kernel }: ObservedRun): number {
+  const rules = kernel.rules.split('\n').filter((rule) => /queue/i.test(rule));
+  return sum(rules.map((rule) => Number(/counter packets (\d+)/.exec(rule)?.[1])));
+}
 
 /** netem drops packets while nftables holds the partition, and nothing is left to NFQUEUE. */
-export function expectNetemWithNftables({ kernel }: ObservedRun): void {
+export function expectNetemWithNftables(run: ObservedRun): void {
+  const { kernel } = run;
   expect(sum(kernel.netems.map(({ drops }) => drops)), 'drops of netem').toBeGreaterThan(0);
   expect(kernel.rules).toMatch(PARTITION_RULE);
-  expect(kernel.rules).not.toMatch(QUEUE_RULE);
+  expect(queuedPackets(run)).toBe(0);
 }
 
 export function expectBinomial(what: string, count: number, trials: number, probability: number): string {

@@ -1,7 +1,7 @@
 /** Multicast on a distribution's kernel, where netem and nftables take over the faults of unicast. */
 import { it } from 'vitest';
-import { asOrdinaryAccount, inSession } from '../lab/hosts.testkit.ts';
-import { expectDelays, expectIsolatedClusters, ON_WATCHED_HOST, observeMesh } from './multicast.testkit.ts';
+import { expectDelays, expectIsolatedClusters, ON_WATCHED_HOST, observeMesh } from '../discovery/multicast.testkit.ts';
+import { asOrdinaryAccount, inSession } from './hosts.testkit.ts';
 
 const MULTICAST = '--members 4 --set mesh.discovery=multicast --set mesh.timeoutMs=2000';
 
