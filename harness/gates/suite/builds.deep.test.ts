@@ -142,6 +142,11 @@ test("refuses an adapter that would run the working tree's service", async () =>
   await expect(oldSide()).rejects.toThrow(/file of the working tree.*service\.mjs/);
 });
 
+test('names a program that only the working tree has', async () => {
+  project({ ...ADAPTER, 'hearsay/adapter.mjs': adapterOf('./.venv/python', 'none') }, { '.venv/python': script('') });
+  await expect(oldSide()).rejects.toThrow(/lacks the program \(given: \.venv\/python\); let `build`/);
+});
+
 test.each([
   ['false', 'true', EXIT.unknown],
   ['true', 'false', EXIT.invalid],

@@ -56,6 +56,10 @@ export async function isolateSide(given: Scenario['options'], checkout: BuiltChe
   if (program !== undefined && build.parts.some(({ kind }) => kind === 'binary')) {
     binary = installedProgram(program, checkout) ?? binary;
     if (isInside(binary ?? program, scratch.path)) checkExecutable(scratch);
+    if (binary !== undefined && isInside(binary, trees.old) && !existsSync(binary)) {
+      const hint = 'let `build` in hearsay.yaml create it, or install it outside the repository';
+      throw new UserError('the old revision lacks the program', relative(trees.old, binary), hint);
+    }
   }
   const paths = options.image !== undefined || options.cluster === 'sim' ? undefined : oldMemberVariables(trees);
   const variables = paths && python && (await python.isNeededBy(build, startMs)) ? python.addTo(paths) : paths;
