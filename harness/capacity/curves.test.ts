@@ -19,3 +19,27 @@ test.each([
     expect.closeTo(1, 1),
   ]);
 });
+
+test.each([
+  // The operations are only 8% of the largest run, so a small error of the split is a large one of theirs.
+  { idlePerPair: 44, tolerance: 0.5 },
+  { idlePerPair: 10, tolerance: 0.05 },
+  { idlePerPair: 0.1, tolerance: 0.05 },
+])('does not multiply the idle cost by the rate if the largest run has no idle phase: %o', (service) => {
+  const idle = (n: number): number => 300 + service.idlePerPair * n * (n - 1);
+  const sent = (n: number, rate: number): number => idle(n) + (1100 * rate * (n - 1)) / n;
+  const ran = (members: number, ratePerSecond: number) => ({
+    members,
+    ratePerSecond,
+    values: [sent(members, ratePerSecond)],
+    idle: members === 48 ? undefined : idle(members),
+  });
+  const samples = [ran(3, 75), ran(9, 75), ran(9, 8), ran(36, 8), ran(48, 8)];
+  const known = { largest: 48, fanouts: [] };
+  const settings = { load: { ratePerSecond: 75 }, shapes: costShapes(known), scatter: 0.02 };
+  const curve = costCurveOf(samples, settings, operationShapes(known));
+  const { value, low, high } = curve.at({ members: 48, ratePerSecond: 75 });
+  expect(Math.abs(value / sent(48, 75) - 1)).toBeLessThan(service.tolerance);
+  expect(low).toBeLessThan(sent(48, 75));
+  expect(high).toBeGreaterThan(sent(48, 75));
+});

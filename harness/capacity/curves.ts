@@ -55,24 +55,31 @@ export function curveOf(samples: readonly Sample[], settings: FitSettings, isPro
   return { name: curve.name, at };
 }
 
+/** Fits the part that does not depend on the load. */
+function idleCurveOf(
+  samples: readonly Sample[],
+  { load, shapes, scatter }: FitSettings,
+  valuesAt = ({ idle = 0 }: Sample): readonly number[] => [idle],
+): Curve {
+  const idle = nearestSamples(samples, load).map((each) => ({ members: each.members, values: valuesAt(each) }));
+  const curve = fitCurve(idle, shapes, scatter);
+  const at: Curve['at'] = (point) => {
+    const prediction = curve.at(point);
+    return { ...prediction, idle: prediction.value };
+  };
+  return { name: curve.name, at };
+}
+
 /** `settings.shapes` are those of the idle part. Without idle phases, the whole cost is fitted at once. */
 export function costCurveOf(samples: readonly Sample[], settings: FitSettings, ofOperations: readonly Shape[]): Curve {
-  if (samples.length === 0 || samples.some(({ idle }) => idle === undefined)) return curveOf(samples, settings, true);
+  const hasIdle = ({ idle }: Sample): boolean => idle !== undefined;
+  if (!samples.some(hasIdle)) return curveOf(samples, settings, true);
+  if (!samples.every(hasIdle)) return withFittedIdle(samples, samples.filter(hasIdle), settings, ofOperations);
   const fractionOf = ({ values, idle = 0 }: Sample): number => 1 - idle / meanOf(values) || 0;
-  const asIdle = ({ name, at }: Curve): Curve => ({
-    name,
-    at: (point) => {
-      const prediction = at(point);
-      return { ...prediction, idle: prediction.value };
-    },
-  });
+  if (samples.every((each) => fractionOf(each) < MIN_FRACTION))
+    return idleCurveOf(samples, settings, ({ values }) => values);
   const nearest = nearestSamples(samples, settings.load);
-  const bySize = (valuesAt: (sample: Sample) => readonly number[]): Curve => {
-    const idle = nearest.map((each) => ({ members: each.members, values: valuesAt(each) }));
-    return asIdle(fitCurve(idle, settings.shapes, settings.scatter));
-  };
-  if (samples.every((each) => fractionOf(each) < MIN_FRACTION)) return bySize(({ values }) => values);
-  const idle = bySize((each) => [each.idle ?? 0]);
+  const idle = idleCurveOf(samples, settings);
   const added = samples.map((each) => ({
     ...each,
     values: each.values.map((value) => Math.max(FLOOR * value, value - (each.idle ?? 0))),
@@ -89,4 +96,29 @@ export function costCurveOf(samples: readonly Sample[], settings: FitSettings, o
     return totalOf([own, operations.at(point)]);
   };
   return { name: operations.name, at };
+}
+
+/** Splits a run without an idle phase in the proportion that the other runs predict. The range covers their error. */
+function withFittedIdle(
+  samples: readonly Sample[],
+  measured: readonly Sample[],
+  settings: FitSettings,
+  ofOperations: readonly Shape[],
+): Curve {
+  const [idle, whole] = [idleCurveOf(measured, settings), costCurveOf(measured, settings, ofOperations)];
+  const curveAt = (end: 'value' | 'low' | 'high'): Curve => {
+    const fractionAt = (point: Sample): number => {
+      const [own, { value, idle: part = 0 }] = [idle.at(point)[end], whole.at(point)];
+      return own / (own + value - part) || 0;
+    };
+    const filled = samples.map((each) => ({ ...each, idle: each.idle ?? fractionAt(each) * meanOf(each.values) }));
+    return costCurveOf(filled, settings, ofOperations);
+  };
+  const [fitted, ...ends] = [curveAt('value'), curveAt('low'), curveAt('high')] as const;
+  const at: Curve['at'] = (point) => {
+    const all = [fitted, ...ends].map((curve) => curve.at(point));
+    const [low, high] = [Math.min(...all.map((each) => each.low)), Math.max(...all.map((each) => each.high))];
+    return { ...fitted.at(point), low, high };
+  };
+  return { name: fitted.name, at };
 }
