@@ -15,6 +15,7 @@ import type { HistoryLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { expectBinomial } from '../lab/effects.testkit.ts';
+import { sum } from '../lab/member-logs.testkit.ts';
 
 /** What members see this close to the start or the end of a fault is not checked. */
 const TRANSITION_MS = 400;
@@ -113,6 +114,18 @@ export class MeshRun {
     return [this.#originMs, this.#originMs + heal.time / 1e6];
   }
 
+  /** The load, to the nearest readings of a member's counters. They are a second apart, which matters in a short run. */
+  counted(member: string): Interval {
+    const spans = this.#history.flatMap((line) =>
+      line.type === 'traffic' && line.member === member
+        ? [[this.#originMs + line.since / 1e6, this.#originMs + line.time / 1e6] as const]
+        : [],
+    );
+    const inLoad = spans.filter(([from, until]) => (from + until) / 2 < this.load[1]);
+    expect(inLoad.length).toBeGreaterThan(5);
+    return [inLoad[0]?.[0] ?? 0, inLoad.at(-1)?.[1] ?? 0];
+  }
+
   /** Returns the planned fault, when it was surely active, when it may have been, and hearsay's counts. */
   fault<Type extends PlannedFault['type']>(type: Type) {
     const fault = this.plan.faults.find((each) => each.type === type) as Extract<PlannedFault, { type: Type }>;
@@ -166,13 +179,13 @@ export function expectPartitionAndLoss(run: MeshRun, arrivals: Arrivals): string
 
 /** A datagram counts once for its sender, and once for each member that receives it. */
 export function expectBandwidthOfCapture(run: MeshRun): string[] {
-  const [{ members, load, verdict }, { bytes = 0 } = {}] = [run, run.captured('n1')[0]];
+  const [{ members, verdict }, { bytes = 0 } = {}] = [run, run.captured('n1')[0]];
+  const spans = members.map((member) => [member, run.counted(member)] as const);
   const perSecond = (datagrams: (member: string) => readonly Heartbeat[]): number =>
-    (1000 * bytes * members.flatMap(datagrams).filter((one) => isWithin(one, load)).length) /
-    members.length /
-    (load[1] - load[0]);
+    (1000 * bytes * spans.flatMap(([member, span]) => datagrams(member).filter((one) => isWithin(one, span))).length) /
+    sum(spans.map(([, [from, until]]) => until - from));
   const expected = {
-    bytes_per_member_second: perSecond((member) => run.sent(member, load)),
+    bytes_per_member_second: perSecond((member) => run.sent(member, [0, Infinity])),
     received_bytes_per_member_second: perSecond((member) => run.logged(member)),
   };
   return Object.entries(expected).map(([metric, observed]) => {
