@@ -43,3 +43,20 @@ test.each([
   expect(low).toBeLessThan(sent(48, 75));
   expect(high).toBeGreaterThan(sent(48, 75));
 });
+
+test('does not take a backlog that drains in the idle phase for an idle cost', () => {
+  const ran = (members: number, ratePerSecond: number, backlog = 0) => ({
+    members,
+    ratePerSecond,
+    values: [5000 + 1000 * ratePerSecond],
+    idle: 5000 + backlog,
+  });
+  const samples = [ran(3, 48), ran(9, 48), ran(9, 16), ran(36, 16, 10_000), ran(36, 5)];
+  const known = { largest: 36, fanouts: [] };
+  const settings = { load: { ratePerSecond: 48 }, shapes: costShapes(known), scatter: 0.02 };
+  const { value, idle = 0 } = costCurveOf(samples, settings, operationShapes(known)).at({
+    members: 36,
+    ratePerSecond: 48,
+  });
+  expect([value / 53_000, idle / 5000]).toEqual([expect.closeTo(1, 1), expect.closeTo(1, 1)]);
+});

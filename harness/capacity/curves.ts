@@ -4,7 +4,7 @@
  */
 import { meanOf } from '../util/statistics.ts';
 import { type Curve, fitCurve, type Sample, type Shape, totalOf } from './fit.ts';
-import { isSameLoad, type Load, valuesOf } from './load.ts';
+import { isSameLoad, isSamePoint, type Load, valuesOf } from './load.ts';
 import { loadEffectOf } from './load-effect.ts';
 
 /** If the operations never add this fraction of a cost, their part is noise. */
@@ -70,8 +70,18 @@ function idleCurveOf(
   return { name: curve.name, at };
 }
 
+/** A backlog of the load can drain during the idle phase, so runs that differ only in their rate share the lowest. */
+function withLowestIdle(samples: readonly Sample[]): Sample[] {
+  return samples.map((each) => {
+    const same = samples.filter((other) => isSamePoint({ ...other, ratePerSecond: 0 }, { ...each, ratePerSecond: 0 }));
+    const measured = same.flatMap(({ idle }) => idle ?? []);
+    return measured.length === 0 ? each : { ...each, idle: Math.min(...measured) };
+  });
+}
+
 /** `settings.shapes` are those of the idle part. Without idle phases, the whole cost is fitted at once. */
-export function costCurveOf(samples: readonly Sample[], settings: FitSettings, ofOperations: readonly Shape[]): Curve {
+export function costCurveOf(given: readonly Sample[], settings: FitSettings, ofOperations: readonly Shape[]): Curve {
+  const samples = withLowestIdle(given);
   const hasIdle = ({ idle }: Sample): boolean => idle !== undefined;
   if (!samples.some(hasIdle)) return curveOf(samples, settings, true);
   if (!samples.every(hasIdle)) return withFittedIdle(samples, samples.filter(hasIdle), settings, ofOperations);
