@@ -13,14 +13,16 @@ const STEP = { min: 1.3, max: 5 } as const;
 const SHARE = 0.6;
 /** Light members overload a host by their number: at a wait of 23%, 198 of them used only 0.8 of two cores. */
 const MAX_WAIT = 0.2;
+/** Covers the usual tenth that a run needs to spare, and the time to stop a large cluster before it. */
+const FALLBACK_MARGIN = 1.25;
 
 export interface Executor {
   /** Includes the time that stored runs took, so that a resumed call makes the same choices. */
   readonly spentMs: number;
   /** Announces about how many runs are left. */
   expect(runs: number): void;
-  /** Resolves to the runs that finished before `spentMs` reached the budget. */
-  run(spec: RunSpec, runs: number, budgetMs: number): Promise<TimedRun[]>;
+  /** Resolves to the runs that finished before `spentMs` reached the budget. The first must form by `formByMs`. */
+  run(spec: RunSpec, runs: number, budgetMs: number, formByMs: number): Promise<TimedRun[]>;
 }
 
 /** Members that all wake at once wait for each other on an idle host too, so contention alone is not enough. */
@@ -35,6 +37,8 @@ export class Climb {
   readonly #path: TimedRun[] = [];
   readonly #runs = new Set<TimedRun>();
   #hasTriedWarmUp = false;
+  /** The size that the time limit ended, and the least that it would have taken beyond its plan. */
+  #unfinished = { members: Infinity, overheadMs: 0 };
   #mayLowerRate: boolean;
 
   constructor(design: Design, executor: Executor) {
@@ -66,7 +70,10 @@ export class Climb {
   }
 
   needs(members: number, spec = this.#specAt(members)): Needs {
-    return forecast(this.#path, spec, this.#design.plannedMs);
+    const { plannedMs } = this.#design;
+    const needs = forecast(this.#path, spec, plannedMs);
+    if (members < this.#unfinished.members) return needs;
+    return { ...needs, runMs: Math.max(needs.runMs, plannedMs(spec) + this.#unfinished.overheadMs) };
   }
 
   get #size(): number {
@@ -99,13 +106,33 @@ export class Climb {
         // A crash on the way is of use only to an extrapolation.
         const wantsCrash = members === goal || (mode === 'climb' && this.#isOutOfReach(target));
         const hasCrash = wantsCrash && this.#hasTime(this.#specAt(members), 1, this.#followersOf(members));
-        const [run] = await this.#run(this.#specAt(members, hasCrash ? 'crash' : 'steady'));
-        if (run === undefined) return this.#executor.spentMs < this.#design.budgetMs ? 'start' : 'time';
-        this.#path.push(await this.#settled(run));
+        const limit = await this.#step(this.#specAt(members, hasCrash ? 'crash' : 'steady'));
+        if (limit !== undefined) return limit;
       }
     }
     while (this.#path.slice(-1).some(strainsHost) && (await this.#lowerRate('crash')));
     return undefined;
+  }
+
+  /** Runs the next size. Resolves to what ended it early, if anything. */
+  async #step(spec: RunSpec): Promise<Stop['limit'] | undefined> {
+    const { budgetMs, plannedMs } = this.#design;
+    const [fromMs, reservedMs] = [this.#executor.spentMs, Math.max(plannedMs(spec), this.#fallbackMs(spec))];
+    const [run] = await this.#run(spec, { reservedMs });
+    if (run !== undefined) return void this.#path.push(await this.#settled(run));
+    const { spentMs } = this.#executor;
+    if (spentMs < budgetMs - reservedMs) return 'start';
+    this.#unfinished = { ...spec, overheadMs: spentMs - fromMs - (spentMs < budgetMs ? 0 : plannedMs(spec)) };
+    return 'time';
+  }
+
+  /** The time to keep for a small size that completes the fit, if this one takes far longer to form than forecast. */
+  #fallbackMs(spec: RunSpec): number {
+    const { mode, budgetMs, plannedMs } = this.#design;
+    if (mode !== 'climb' || this.#path.length !== MIN_SIZES - 1) return 0;
+    const fallbackMs = FALLBACK_MARGIN * this.needs(this.#size, this.#specAt(this.#size, 'steady')).runMs;
+    const overheadMs = this.needs(spec.members, spec).runMs - plannedMs(spec);
+    return this.#executor.spentMs + 2 * overheadMs + fallbackMs <= budgetMs ? fallbackMs : 0;
   }
 
   /** Whether not even a lower rate is expected to let this size run. */
@@ -218,15 +245,21 @@ export class Climb {
     }
     this.#executor.expect(left);
     for (const spec of runs.max > 1 ? repeated : []) {
-      if (runs.min > 1) await this.#run(spec, runs.min, true);
-      else if (this.#hasTime(spec, runs.max - 1)) await this.#run(spec, runs.max);
+      if (runs.min > 1) await this.#run(spec, { runs: runs.min, isRequired: true });
+      else if (this.#hasTime(spec, runs.max - 1)) await this.#run(spec, { runs: runs.max });
     }
   }
 
-  /** Without the first run there is no answer, so only the user's limit ends it. */
-  async #run(spec: RunSpec, runs = 1, isRequired = this.#runs.size === 0) {
-    const { budgetMs, isLimited } = this.#design;
-    const finished = await this.#executor.run(spec, runs, isRequired && !isLimited ? Infinity : budgetMs);
+  /**
+   * Without the first run there is no answer, so only the user's limit ends it. A cluster that has not formed when
+   * `reservedMs` are left is given up.
+   */
+  async #run(
+    spec: RunSpec,
+    { runs = 1, isRequired = this.#runs.size === 0, reservedMs = this.#design.plannedMs(spec) } = {},
+  ) {
+    const budgetMs = isRequired && !this.#design.isLimited ? Infinity : this.#design.budgetMs;
+    const finished = await this.#executor.run(spec, runs, budgetMs, budgetMs - reservedMs);
     for (const run of finished) this.#runs.add(run);
     return finished;
   }

@@ -58,6 +58,23 @@ test('gives up the crash before the size, if the time is short', async () => {
   expect(spentMs).toBeLessThan(135_000);
 });
 
+test.each([290_000, 331_000])('gives up a size that is slow to form, in time for a fit: %i ms', async (budgetMs) => {
+  const alter: Service['alter'] = ({ members }) => (members === 50 ? { elapsedMs: 400_000 } : {});
+  const service = { sent: relay, startMs: 400, alter };
+  const { specs, stop, spentMs, estimates } = await measure(service, { members: [50], budgetMs });
+  expect([specs.map(({ members }) => members), stop?.limit]).toEqual([[6, 18, 50, 9], 'time']);
+  expect(spentMs).toBeLessThan(budgetMs);
+  expect((estimates.valueAt(50, MEAN.sent)?.value ?? 0) / relay(50, 200, 4000)).toBeCloseTo(1, 1);
+  // The two small runs suggest 105 s.
+  expect(stop?.needs.runMs).toBeGreaterThan(160_000);
+});
+
+test('keeps no time for a fit at the cost of a size that forms a little late', async () => {
+  const alter: Service['alter'] = ({ members }) => (members === 50 ? { elapsedMs: 90_000 } : {});
+  const { specs, stop } = await measure({ sent: relay, startMs: 400, alter }, { members: [50], budgetMs: 230_000 });
+  expect([specs.map(({ members }) => members), stop]).toEqual([[6, 18, 50], undefined]);
+});
+
 test('does not swamp the host with a full mesh, whose cost is quadratic', async () => {
   const { mostCores } = await measure({ ...mesh((n) => n), cores: (n) => 0.005 * n }, { members: [100] });
   expect(mostCores).toBeLessThan(2);

@@ -38,6 +38,7 @@ interface Question {
 export const ASKED = { ratePerSecond: 200, messageBytes: 4000 };
 export const LATENCY = 'broadcast_all_ms.p50';
 export const BUDGET_MS = 840_000;
+const STOP_MS = 3000;
 
 export const relay: Formula = (n, r, s) => 145 * (n - 1) + (r * (n - 1) * (s + 130)) / n;
 
@@ -90,9 +91,13 @@ export async function measure(service: Service, question: Question) {
     expect(runs: number) {
       this.announced[this.specs.length] = this.specs.length + runs;
     },
-    async run(spec: RunSpec) {
+    async run(spec: RunSpec, _runs: number, _budgetMs: number, formByMs: number) {
       const runs = runOf(service, spec, seed);
       this.specs.push(spec);
+      if (runs.some(({ elapsedMs }) => this.spentMs + elapsedMs - plannedMs(spec) > formByMs)) {
+        this.spentMs = formByMs + STOP_MS;
+        return [];
+      }
       this.spentMs += runs[0]?.elapsedMs ?? 0;
       this.mostCores = Math.max(this.mostCores, ...runs.map(coresOf));
       return runs;

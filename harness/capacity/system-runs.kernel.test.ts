@@ -12,15 +12,18 @@ import { SystemRuns } from './system-runs.ts';
 const RELAY = fileURLToPath(new URL('../test/load/adapter.mjs', import.meta.url));
 
 test.skipIf(await whySystemCannotRun('node', 'install Node.js'))(
-  'the time budget ends a run, which has not failed',
+  'the time budget ends a run or its start, which has not failed',
   async () => {
     const out = mkdtempSync(join(tmpdir(), 'hearsay-capacity-'));
     onTestFinished(() => rmSync(out, { recursive: true, force: true }));
     const ignore = () => undefined;
     const prepared = await prepareSystem(RELAY, { members: [3], out }, { protocols: builtinProtocols(), log: ignore });
     const runs = new SystemRuns({ ...prepared, seeds: ['s-1'], parallel: 1, progress: new Progress() });
-    expect(await runs.run({ members: 3, kind: 'crash' }, 1, 4000)).toEqual([]);
+    // This cluster forms in time, and goes on to the end of the budget.
+    expect(await runs.run({ members: 3, kind: 'crash' }, 1, 16_000, 12_000)).toEqual([]);
+    expect(runs.spentMs).toBeGreaterThanOrEqual(16_000);
+    // This one has no time to form.
+    expect(await runs.run({ members: 4, kind: 'crash' }, 1, Infinity, runs.spentMs)).toEqual([]);
     expect(runs.failed.size).toBe(0);
-    expect(runs.spentMs).toBeGreaterThanOrEqual(4000);
   },
 );

@@ -8,6 +8,7 @@ import { identifyBuild } from '../app/subjects/build-identity.ts';
 import type { Arm } from '../gates/runner/arm.ts';
 import type { LegacyMarker } from '../gates/runner/capabilities.ts';
 import { runExperiment } from '../gates/runner/experiment.ts';
+import { waitProgress } from '../gates/runner/wait-progress.ts';
 import { trapInterrupt } from '../host/interrupt.ts';
 import { InterruptedError, isStartFailure } from '../model/errors.ts';
 import type { Build } from '../model/recorded/build.ts';
@@ -79,12 +80,13 @@ export class SystemRuns implements Executor {
    * Returns the runs of this specification that finished, after executing the missing ones. Rejects with a UserError
    * if a stored run has another plan or build, since one fit must not mix them.
    */
-  async run(spec: RunSpec, runs = 1, budgetMs = Infinity): Promise<TimedRun[]> {
+  async run(spec: RunSpec, runs = 1, budgetMs = Infinity, formByMs = budgetMs): Promise<TimedRun[]> {
     const directories = Array.from({ length: runs }, (_, index) => this.#directoryOf(spec, index + 1));
     const open = directories.filter((directory) => !this.measured.has(directory) && !this.failed.has(directory));
     const missing = open.filter((directory) => markerIn(directory) === undefined);
     const startedAt = performance.now();
-    const reason = open.length === 0 ? undefined : await this.#execute(spec, runs, budgetMs - this.spentMs);
+    const within = { endMs: budgetMs - this.spentMs, formMs: formByMs - this.spentMs };
+    const reason = open.length === 0 ? undefined : await this.#execute(spec, runs, within);
     const eachMs = Math.ceil((performance.now() - startedAt) / missing.length);
     for (const directory of open) {
       if (markerIn(directory) !== undefined)
@@ -131,28 +133,38 @@ export class SystemRuns implements Executor {
   }
 
   /** Returns why a run gave no result, if one is missing. A run that the time limit ends has not failed. */
-  async #execute(spec: RunSpec, runs: number, withinMs: number): Promise<string | undefined> {
+  async #execute(spec: RunSpec, runs: number, within: { endMs: number; formMs: number }): Promise<string | undefined> {
     const { setup, target, parallel, signal, progress } = this.#execution;
     const identify = () => identifyBuild(setup.subject, this.planOf(spec).plan);
     const endMs = performance.now() + this.budgetMs - this.spentMs;
+    const timeout = new AbortController();
+    const [endTimer, formTimer] = [within.endMs, within.formMs].map((ms) =>
+      ms < 2 ** 31 ? setTimeout(() => timeout.abort(), Math.max(0, Math.ceil(ms))).unref() : undefined,
+    );
     const arm: Arm = {
       target,
       build: (await entryOf(this.#builds, this.#directoryOf(spec, 1), identify)).digest,
       planOf: (run) => this.planOf(spec, run).plan,
       directoryOf: (run) => this.#directoryOf(spec, run),
-      progressOf: (run) => void progress.start(spec, run, endMs),
+      progressOf(run) {
+        progress.start(spec, run, endMs);
+        const showWait = waitProgress((text) => progress.log(`run ${run}: ${text}`));
+        return (state) => {
+          clearTimeout(formTimer);
+          if (target.cluster !== 'sim') showWait(state);
+        };
+      },
     };
     const onError = (error: unknown): void => {
       if (!isStartFailure(error)) throw error;
     };
     const hasLoad = isLoaded(setup.options.workload);
     const interrupt = signal === undefined ? trapInterrupt() : undefined;
-    const timeout = withinMs < 2 ** 31 ? AbortSignal.timeout(Math.max(0, Math.ceil(withinMs))) : undefined;
     let reason = OVERLOADED;
     await runExperiment({
       arms: [arm],
       runs,
-      signal: AbortSignal.any([signal, interrupt?.signal, timeout].filter((each) => each !== undefined)),
+      signal: AbortSignal.any([signal, interrupt?.signal, timeout.signal].filter((each) => each !== undefined)),
       onError,
       // Clusters under load would add to each other's latency.
       parallel: parallel ?? (hasLoad ? 1 : undefined),
@@ -170,10 +182,11 @@ export class SystemRuns implements Executor {
     })
       .catch(onError)
       .finally(() => {
+        for (const timer of [endTimer, formTimer]) clearTimeout(timer);
         interrupt?.end();
         progress.end();
       });
     if (signal?.aborted || interrupt?.wasInterrupted()) throw new InterruptedError();
-    return timeout?.aborted ? undefined : reason;
+    return timeout.signal.aborted ? undefined : reason;
   }
 }
