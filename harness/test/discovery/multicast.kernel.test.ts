@@ -18,7 +18,7 @@ import {
 
 const SLOW = { tags: ['slow'] };
 const using = (discovery: string): string =>
-  `--members 4 --time 10s --set mesh.discovery=${discovery} --set mesh.beats=10`;
+  `--members 4 --time 16s --set mesh.discovery=${discovery} --set mesh.beats=10`;
 const FAULTS = '--partition --loss 0.1';
 const AS_NOBODY = ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups'];
 
