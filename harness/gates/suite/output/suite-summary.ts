@@ -31,6 +31,7 @@ import { farWorseText, passText, undecidedText } from '../../multi-run/compariso
 import { outcomeOf, type SeriesSummary } from '../../multi-run/series-summary.ts';
 import type { SuiteResult, UpgradeOutcome } from '../suite.ts';
 import type { UpgradeResult } from '../upgrade/result.ts';
+import { byCause, clearestFirst } from './by-cause.ts';
 import { gapsOf, isDue, phaseChanges, phaseFindings, reasonOf } from './upgrade-summary.ts';
 
 export interface ScenarioRow {
@@ -162,6 +163,16 @@ function upgradeRow(
   return { name, upgrade, outcome, word, status: hasWarning ? 'allowed' : word === 'failed' ? 'invalid' : word };
 }
 
+/** Each cause of a failure is named once, and as the screen leads with it. */
+function briefsOf(rows: readonly ScenarioRow[]): NonNullable<Finding['brief']>[] {
+  const findings = findingsOf({ rows });
+  const failures = findings.filter(({ status }) => status === 'invalid' || status === 'missed');
+  const leads = byCause(failures).map((group) => clearestFirst(group).find(({ brief }) => brief !== undefined));
+  return [...leads, ...findings.filter((each) => !failures.includes(each))].flatMap((each) =>
+    each?.brief === undefined ? [] : [each.brief],
+  );
+}
+
 function resultOf(
   { exitCode, seed, notCompared, untestedChanges }: SuiteResult,
   listed: readonly ScenarioRow[],
@@ -191,8 +202,7 @@ function resultOf(
   );
   const alone = rows.filter(({ outcome }) => outcome.notCompared !== undefined).map(({ name }) => name);
   const all = plural(rows.length, 'scenario');
-  const failing = rows.filter(({ word }) => word !== 'valid');
-  const briefs = findingsOf({ rows: failing }).flatMap(({ brief }) => (brief === undefined ? [] : [brief]));
+  const briefs = briefsOf(rows.filter(({ word }) => word !== 'valid'));
   const harmAt = (detail: Detail): string => {
     const titles = [...new Set(briefs.map(([short]) => short))].slice(0, detail === 'names' ? 2 : 1);
     return briefs[0] === undefined ? '' : `${detail === 'values' ? briefs[0][1] : titles.join(', ')}; `;

@@ -5,8 +5,8 @@ import { describeExpectation } from '../../../model/results/expectation.ts';
 import { describeViolation } from '../../../model/results/verdict-display.ts';
 import type { JudgedFailure } from '../../../slo/summary.ts';
 import { names, plural } from '../../../util/format.ts';
+import { byCause } from '../output/by-cause.ts';
 import type { ScenarioRow, SuiteFinding } from '../output/suite-summary.ts';
-import { byCause } from './causes.ts';
 import { type Item, inSentence, MAX_NAMED, plainItem, scenariosOf } from './item.ts';
 
 const alsoIn = (scenarios: readonly string[]): string =>

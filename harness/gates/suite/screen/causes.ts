@@ -1,48 +1,10 @@
 /** What keeps a gate from passing, with one item for each cause. */
 import { frequenciesText } from '../../../../reports/summary/recurrence.ts';
 import { specOfName } from '../../../facts/metrics/format-metric.ts';
-import { splitStatistic } from '../../../model/results/measurements.ts';
 import { names } from '../../../util/format.ts';
+import { byCause, clearestFirst } from '../output/by-cause.ts';
 import type { SuiteFinding } from '../output/suite-summary.ts';
 import { type Item, inSentence, MAX_NAMED, scenariosOf } from './item.ts';
-
-/** Findings that share a topic, directly or through others, count as one cause. */
-function topicsOf({ scenario: { name, upgrade }, own: { status, property, metric, event, text } }: SuiteFinding) {
-  if (upgrade !== undefined || status === 'unknown') return [`${status} in ${name}`, text];
-  if (event !== undefined) return [event, `${status} in ${name}`];
-  if (metric === undefined) return [`${status} ${property ?? text}`];
-  // A slower service has all its times longer and logs more, but a leak or lost data is a defect of its own.
-  const isApart = property !== undefined || specOfName(metric)?.resource !== undefined;
-  return [splitStatistic(metric).key, ...(isApart ? [] : [`${status} in ${name}`])];
-}
-
-/** Keeps the order of the findings, and orders the groups by their first. */
-export function byCause(findings: readonly SuiteFinding[]): SuiteFinding[][] {
-  const causes = findings.map((_, index) => index);
-  const causeOf = (index: number): number => (causes[index] === index ? index : causeOf(causes[index] ?? index));
-  const firstWith = new Map<string, number>();
-  // What else got worse in a scenario with a violation is taken to follow from it.
-  const violationBeside = ({ scenario, status }: SuiteFinding): SuiteFinding | undefined =>
-    status === 'missed' ? findings.find((each) => each.scenario === scenario && each.status === 'invalid') : undefined;
-  for (const [index, finding] of findings.entries())
-    for (const topic of topicsOf(violationBeside(finding) ?? finding)) {
-      const both = [causeOf(index), causeOf(firstWith.get(topic) ?? index)];
-      causes[Math.max(...both)] = Math.min(...both);
-      firstWith.set(topic, index);
-    }
-  return [...Map.groupBy([...findings.entries()], ([index]) => causeOf(index)).values()].map((group) =>
-    group.map(([, finding]) => finding),
-  );
-}
-
-/** A violation says most, then a primary metric in its own scenario, an event, any other metric, and a missed SLO. */
-function clarityOf({ scenario: { series }, own: { status, metric = '', change, event } }: SuiteFinding): number {
-  if (status === 'invalid') return 10;
-  const { key, statistic = 'p50' } = splitStatistic(metric);
-  const primary = series?.compared?.comparison.primary.find((each) => each.metric === key);
-  if (change === undefined) return event === undefined ? 0 : 5;
-  return 1 + Number(statistic === 'p50') + (primary?.isOwn ? 5 : primary ? 2 : 0);
-}
 
 const isEvent = ({ own }: SuiteFinding): number => Number(own.event !== undefined);
 
@@ -71,7 +33,7 @@ function alsoText(lead: SuiteFinding, group: readonly SuiteFinding[]): string[] 
 }
 
 function failureItem(group: readonly SuiteFinding[]): Item {
-  const [lead] = group.toSorted((a, b) => clarityOf(b) - clarityOf(a)) as [SuiteFinding];
+  const [lead] = clearestFirst(group) as [SuiteFinding];
   const { scenario, own, report, runReport, evidence } = lead;
   const repeated = scenario.series?.runs.summary.gate?.failures?.find(
     ({ status, violation }) => status === 'regression' && violation?.property.split('/').at(-1) === own.property,

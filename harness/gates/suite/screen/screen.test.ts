@@ -98,6 +98,12 @@ test('a missed SLO that comes with a violation is part of its finding', async ()
   ]);
 });
 
+test('the last line names what the screen leads with', async () => {
+  const { causes, result } = await screenWith(['missesSlo', 'slower']);
+  expect(causes.items[0]?.text).toContain('typical convergence');
+  expect(result.line).toMatch(/^failed: typical convergence/);
+});
+
 test('a pass names its flaky failures and known defects, and the scenarios with few runs', async () => {
   const { causes, accepted, untested, changed } = await screenWith(['none', 'known', 'flaky', 'known'], limited);
   expect([causes.items, changed]).toEqual([[], undefined]);
