@@ -62,7 +62,7 @@ export function highlightsOf({
 }: Pick<RunSummary, 'latency' | 'bandwidth' | 'resources'>): Highlight[] {
   const peak = total?.sentPeak === undefined ? '' : `; peak ${total.sentPeak.text}`;
   const sent = total === undefined ? 'no traffic was recorded' : `sent on average${peak}`;
-  const detail = resources === undefined ? sent : `${sent}; ${resources}`;
+  const detail = resources === undefined ? sent : `${sent}; ${resources.replaceAll('\n', '; ')}`;
   return [timeHighlight(latency), { title: 'cost per member', value: total?.sentMean?.text, detail }];
 }
 

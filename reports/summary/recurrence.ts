@@ -40,10 +40,13 @@ export function recurrenceFindings({ gate, expectations = [] }: Summary, rows: r
   ];
 }
 
+/** A failure counts once, in however many forms and scenarios it showed. */
+export const countFailures = (failures: readonly JudgedFailure[], wanted: JudgedFailure['status']): number =>
+  new Set(failures.flatMap(({ status, text }) => (status === wanted ? text : []))).size;
+
 /** Returns the phrases for a result line. */
 export function recurrencePhrases({ gate }: Summary): string[] {
-  const count = (wanted: JudgedFailure['status']) =>
-    gate?.failures?.filter(({ status }) => status === wanted).length ?? 0;
+  const count = (wanted: JudgedFailure['status']) => countFailures(gate?.failures ?? [], wanted);
   return [
     ...(count('flaky') > 0 ? [plural(count('flaky'), 'flaky failure')] : []),
     ...(count('known') > 0 ? [plural(count('known'), 'known defect')] : []),

@@ -6,7 +6,7 @@ import { inOrder } from '../../../../reports/summary/findings.ts';
 import { discardedPhrase } from '../../../../reports/summary/host.ts';
 import type { Finding, Note, Outcome, Result } from '../../../../reports/summary/model.ts';
 import { notes } from '../../../../reports/summary/notes.ts';
-import { ownExpectations } from '../../../../reports/summary/recurrence.ts';
+import { countFailures, ownExpectations } from '../../../../reports/summary/recurrence.ts';
 import {
   type Detail,
   fitResult,
@@ -100,9 +100,14 @@ export function summarizeSuite(suite: SuiteResult): SuiteSummary {
 
 const [GO_ON_FACTOR, USUAL_LIMIT_MS] = [3, 600_000];
 
-export const flakyCount = ({ series, upgrade }: Pick<ScenarioRow, 'series' | 'upgrade'>): number =>
-  countOf(series?.runs.summary.gate?.failures ?? [], 'flaky') +
-  (upgrade?.phases.filter(({ isFlaky }) => isFlaky).length ?? 0);
+type Results = Pick<ScenarioRow, 'series' | 'upgrade'>;
+
+const failuresOf = (rows: readonly Results[]) =>
+  rows.flatMap(({ series }) => series?.runs.summary.gate?.failures ?? []);
+
+export const flakyCount = (...rows: readonly Results[]): number =>
+  countFailures(failuresOf(rows), 'flaky') +
+  rows.flatMap(({ upgrade }) => upgrade?.phases.filter(({ isFlaky }) => isFlaky) ?? []).length;
 
 /** A flaky failure is decided by more runs of its scenario. More time alone gives none if the first few are clean. */
 const longerFlags = (runs: number, { timeLimitMs = USUAL_LIMIT_MS }: SuiteResult) => ({
@@ -181,12 +186,9 @@ function resultOf(
   const red = rows.filter(({ word }) => word !== 'valid').map(({ name }) => name);
   const expectations = rows.flatMap(({ series }) => ownExpectations(series?.runs.summary));
   const flaky = rows.filter((row) => flakyCount(row) > 0);
-  const known = countOf(
-    rows.flatMap(({ series }) => series?.runs.summary.gate?.failures ?? []),
-    'known',
-  );
+  const known = countFailures(failuresOf(rows), 'known');
   const flakyAt = (detail: Detail): string =>
-    plural(sumOf(flaky.map(flakyCount)), 'flaky failure') +
+    plural(flakyCount(...flaky), 'flaky failure') +
     inBrackets(
       flaky.map(({ name }) => name),
       detail,

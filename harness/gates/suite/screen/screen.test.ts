@@ -105,7 +105,11 @@ test('the last line names what the screen leads with', async () => {
 });
 
 test('a pass names its flaky failures and known defects, and the scenarios with few runs', async () => {
-  const { causes, accepted, untested, changed } = await screenWith(['none', 'known', 'flaky', 'known'], limited);
+  const { causes, accepted, untested, changed, result } = await screenWith(
+    ['none', 'known', 'flaky', 'known'],
+    limited,
+  );
+  expect(result.line).toMatch(/1 flaky failure.*, 1 known defect;/);
   expect([causes.items, changed]).toEqual([[], undefined]);
   expect(accepted.items).toMatchObject([
     { text: expect.stringMatching(/^flaky in crash: .* in 1 of \d+ runs/), command: { label: 'go on' } },
@@ -143,7 +147,8 @@ test('exit code, terminal, page, Markdown, JUnit and JSON agree, and the screen 
     expect(read('summary.md').trimEnd().split('\n').length).toBeLessThanOrEqual(40);
 
     const json = JSON.parse(read('suite.json'));
-    const scenarios: { name: string; exitCode: number; failures?: { status: string }[] }[] = json.scenarios;
+    const scenarios: { name: string; exitCode: number; failures?: { status: string; text: string }[] }[] =
+      json.scenarios;
     const red = scenarios.filter((each) => each.exitCode !== 0).map(({ name }) => name);
     expect([json.exitCode, red.length > 0, lines[0]?.includes('passed')]).toEqual([
       exitCode,
@@ -155,7 +160,9 @@ test('exit code, terminal, page, Markdown, JUnit and JSON agree, and the screen 
       expect(countIn(last, 'of 5 scenarios did not pass')).toBe(red.length);
     const failures = scenarios.flatMap((each) => each.failures ?? []);
     for (const [status, noun] of Object.entries(exitCode === 0 ? { flaky: 'flaky', known: 'known defect' } : {}))
-      expect(countIn(last, noun)).toBe(failures.filter((each) => each.status === status).length);
+      expect(countIn(last, noun)).toBe(
+        new Set(failures.flatMap((each) => (each.status === status ? each.text : []))).size,
+      );
     const suites = read('junit.xml').split('<testsuite ').slice(1);
     expect(NAMES.filter((_, at) => /<(failure|error)\b/.test(suites[at] ?? ''))).toEqual(red);
 
