@@ -33,7 +33,7 @@ test('the written file passes with other seeds, and results stay out of git', { 
 test('an existing file is measured and left alone, and its failure is proposed for review', async () => {
   const text = 'cluster: sim\nmembers: 4\nscenarios: { split: { protocol: textbook/swim, partition: true } }\n';
   enterProject({ 'hearsay.yaml': text });
-  const { stdout } = await init('--runs 3 --seed 1');
+  const { stdout } = await init('--runs 3 --seed 1 --parallel 2');
   expect(await init('--protocol swim')).toMatchObject({ code: 64 });
   expect(read('hearsay.yaml')).toBe(text);
   const [, page = ''] =
@@ -46,7 +46,7 @@ test('an existing file is measured and left alone, and its failure is proposed f
     scenarios: [scenario],
     timeLimitMs,
   } = readSuite(/cp (\S+)/.exec(stdout)?.[1]);
-  expect(timeLimitMs).toBe(600_000);
+  expect([timeLimitMs, scenario?.options.parallel]).toEqual([600_000, 2]);
   expect(scenario?.expect).toContainEqual(
     expect.objectContaining({ property: 'convergence', reason: expect.stringMatching(/^REVIEW/) }),
   );

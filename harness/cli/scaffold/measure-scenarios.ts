@@ -14,6 +14,7 @@ import {
   limitText,
   oneLine,
   withoutUnmetSlos,
+  withParallel,
   withProposals,
   withTimeLimit,
 } from '../../gates/suite/proposal/suite-text.ts';
@@ -63,6 +64,7 @@ export async function measureDraft(
     shared,
     chosen,
     fit,
+    isSerial,
   } = await measureSuite(standard, (each) => parseSuite(textWith(each), path), {
     ...options,
     ...suiteProgress(io),
@@ -91,7 +93,8 @@ export async function measureDraft(
   const unlimited = withoutUnmetSlos(proposed, parseSuite(proposed, path), added);
   // A file cannot have both kinds of budget.
   const hasSloBudget = suite.scenarios.some(({ sloBudgetMs }) => sloBudgetMs !== undefined);
-  const text = hasSloBudget || fit.limitMs === suite.timeLimitMs ? unlimited : withTimeLimit(unlimited, fit.limitMs);
+  const limited = hasSloBudget || fit.limitMs === suite.timeLimitMs ? unlimited : withTimeLimit(unlimited, fit.limitMs);
+  const text = hasSloBudget || options.parallel === undefined ? limited : withParallel(limited, options.parallel);
   const isReady = [...proposals.values()].every(({ problem }) => problem === undefined);
   const exitCode = exitCodeFor({ unknown: !isReady });
   const reason = `init tried ${plural(result.scenarios.length, 'scenario')}, and proposes ${proposals.size}; this is no gate`;
@@ -102,16 +105,17 @@ export async function measureDraft(
     `\n${discoveriesText(result)}${proposalsText(new Map([['all scenarios', { slos: shared, expect: [], notes: [] }], ...proposals]))}report: ${join(result.dir, FILES.report)}\n`,
   );
   writeNewFiles([{ path: copy, text }], io);
-  const review = `\n${reviewText(proposals)}${leftOutText(leftOut)}${hasSloBudget ? '' : fitText(fit, suite.timeLimitMs)}`;
+  const review = `\n${reviewText(proposals)}${leftOutText(leftOut)}${hasSloBudget ? '' : fitText(fit, isSerial, suite.timeLimitMs)}`;
   return { text, limitMs: fit.limitMs, copy, kept, added, exitCode, review };
 }
 
 const minutes = (ms: number): string => plural(Math.ceil(ms / 60_000), 'minute');
 
-function fitText({ limitMs, requiredMs, longestRunMs }: Fit, wantedMs = DEFAULT_LIMIT_MS): string {
+function fitText({ limitMs, requiredMs, longestRunMs }: Fit, isSerial: boolean, wantedMs = DEFAULT_LIMIT_MS): string {
+  const serial = '. The adapter has startMs, so one cluster runs at a time; init --parallel 4 fits the limit to four';
   const why =
     limitMs > wantedMs
-      ? `${limitText(wantedMs)} is too short on this machine: the runs that a pass needs take about ${minutes(requiredMs)}, and the longest ${minutes(longestRunMs)}`
+      ? `${limitText(wantedMs)} is too short on this machine: the runs that a pass needs take about ${minutes(requiredMs)}, and the longest ${minutes(longestRunMs)}${isSerial ? serial : ''}`
       : 'a test with --against may take all of it';
   return paragraphs(`timeLimit: ${limitText(limitMs)}; ${why}`);
 }

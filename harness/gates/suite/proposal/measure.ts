@@ -36,6 +36,8 @@ export interface Measured {
   /** With the repetitions of `fit`. */
   readonly chosen: StandardScenarios;
   readonly fit: Fit;
+  /** The adapter's `startMs` kept the clusters from running at once. */
+  readonly isSerial: boolean;
 }
 
 /** A scenario of the user's, or one alternative of a standard scenario. */
@@ -146,6 +148,7 @@ export async function measureSuite(
       wallMs: sumOf(wallsMs.get(label) ?? []),
     })),
   );
+  const parallelOf = ({ scenario }: Attempt) => options.parallel ?? scenario.options.parallel;
   const costs = attempts.map((attempt): Cost => {
     const [own, { name, slos }] = [measuredOf(attempt), attempt.scenario];
     const { usual, counts } = repetitionsOf(attempt, own.plan);
@@ -157,7 +160,7 @@ export async function measureSuite(
       kind: hasSlos ? (repeatsFault(own.plan) ? 'recoveries' : 'runs') : 'other',
       hasStrictSlo: kindOfScenario(own.plan) === 'partition',
       ...timesOf(own.runs, wallsMs.get(labelOf(attempt)) ?? [], usual),
-      atOnce: clustersAtOnce(own, concurrencyOf(sideOf(attempt).target, options.parallel), overhead),
+      atOnce: clustersAtOnce(own, concurrencyOf(sideOf(attempt).target, parallelOf(attempt)), overhead),
     };
   });
   const fit = fitToLimit(
@@ -181,7 +184,10 @@ export async function measureSuite(
       unmet: unmetSlos(sharedSlos, own, proposal),
     });
   }
-  return { result, proposals, shared: proposeShared(attempts.map(measuredOf)), chosen, fit };
+  const isSerial = attempts.some(
+    (each) => parallelOf(each) === undefined && sideOf(each).target.subject.startMs !== undefined,
+  );
+  return { result, proposals, shared: proposeShared(attempts.map(measuredOf)), chosen, fit, isSerial };
 }
 
 /** A scenario of the user's keeps its repetitions. */

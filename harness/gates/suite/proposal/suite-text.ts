@@ -90,17 +90,23 @@ export function newSuiteText({ options, build, scenarios, workloads = [], packag
 }
 
 /** A new key stands before the scenarios. */
-export function withTimeLimit(text: string, ms: number): string {
+function withKey(text: string, name: string, value: string | number, comment: string): string {
   const document = parseDocument(text.replace(/\r\n?/g, '\n'), { merge: true });
   const root = document.contents as YAMLMap<Scalar<string>>;
-  if (root.has('timeLimit')) document.set('timeLimit', limitText(ms));
+  if (root.has(name)) document.set(name, value);
   else {
-    const key = Object.assign(new Scalar('timeLimit'), { commentBefore: ` ${LIMIT_COMMENT}` });
+    const key = Object.assign(new Scalar(name), { commentBefore: ` ${comment}` });
     const place = root.items.findIndex((item) => item.key.value === 'scenarios');
-    root.items.splice(place, 0, new Pair(key, new Scalar(limitText(ms))));
+    root.items.splice(place, 0, new Pair(key, new Scalar(value)));
   }
   return document.toString(FORMAT);
 }
+
+export const withTimeLimit = (text: string, ms: number): string =>
+  withKey(text, 'timeLimit', limitText(ms), LIMIT_COMMENT);
+
+export const withParallel = (text: string, clusters: number): string =>
+  withKey(text, 'parallel', clusters, 'The time limit was fitted to this many clusters at once.');
 
 /** Keeps comments, expected failures, and the SLOs for which nothing is proposed. `suite` is what `text` describes. */
 export function withProposals(
