@@ -1,5 +1,6 @@
 /** Starts members on a modelled host, which shares its cores equally, in virtual time. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { InterruptedError } from '../../model/errors.ts';
 import type { StartFailure } from './member-boot.ts';
 import { startMembers } from './start-members.ts';
 
@@ -19,6 +20,7 @@ const DEFAULTS = {
   progressUntilMs: 0,
   isMeasurable: true,
   hasDriver: true,
+  abortAtMs: Number.POSITIVE_INFINITY,
 };
 
 async function start(changes: Partial<typeof DEFAULTS>) {
@@ -40,7 +42,8 @@ async function start(changes: Partial<typeof DEFAULTS>) {
   };
   const names = Array.from({ length: host.size }, (_, index) => `n${index + 1}`);
   let [outcome, peak, ms] = ['', 0, 0];
-  startMembers(names, { ...host, isSystem: true, startDeadlineMs: 70_000, launch }).then(
+  const abort = new AbortController();
+  startMembers(names, { ...host, isSystem: true, startDeadlineMs: 70_000, launch, signal: abort.signal }).then(
     () => (outcome = 'formed'),
     (error: Error) => (outcome = error.message),
   );
@@ -51,12 +54,17 @@ async function start(changes: Partial<typeof DEFAULTS>) {
     const done = members.filter((member) => !hasWork(member) && member.name !== host.hangs);
     for (const member of done.length < host.quorum ? [] : done) Object.assign(member, { isReady: true }).ready();
     if (ms < host.progressUntilMs) members[0]?.onProgress(0);
+    if (ms >= host.abortAtMs) abort.abort();
     vi.advanceTimersByTime(STEP_MS);
     await new Promise(setImmediate);
   }
   expect(vi.getTimerCount()).toBe(0);
   return { outcome, peak, seconds: ms / 1000 };
 }
+
+it('ends a start when it is aborted', async () => {
+  expect(await start({ abortAtMs: 10_000 })).toMatchObject({ outcome: new InterruptedError().message, seconds: 10.25 });
+});
 
 it.for([
   [0.5, 2],

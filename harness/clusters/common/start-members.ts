@@ -1,7 +1,7 @@
 /** Launches the initial members at the pace that their hosts carry, and waits until all are ready. */
 import { availableParallelism } from 'node:os';
 import { SEEDS } from '../../model/claims/conditions.ts';
-import { StartError, UnavailableError } from '../../model/errors.ts';
+import { InterruptedError, StartError, UnavailableError } from '../../model/errors.ts';
 import { describeExitReason, foregroundHint } from '../../model/recorded/exit-reason.ts';
 import { CpuDemand } from '../usage/cpu-demand.ts';
 import type { ReadUsage } from '../usage/usage-reader.ts';
@@ -28,6 +28,7 @@ interface StartOptions extends RealOptions {
   /** `onProgress` takes the number of members that this one lists as alive. */
   launch(member: string, onProgress: (alive: number) => void): StartingMember;
   readonly onResponse?: (() => void) | undefined;
+  readonly signal?: AbortSignal | undefined;
 }
 
 interface Launched extends StartingMember {
@@ -124,6 +125,7 @@ export function startMembers(names: readonly string[], options: StartOptions): P
       if (unready().length === 0) resolve();
     };
     timer = setInterval(() => {
+      if (options.signal?.aborted) return fail(new InterruptedError());
       const wallMs = ++ticks * TICK_MS;
       // Ready members count too, because one that joins waits for them.
       const elapsedMs = Math.max(
