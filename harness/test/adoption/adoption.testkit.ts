@@ -22,10 +22,14 @@ interface CommandResult {
 }
 
 /** Runs the CLI in a process of its own, so that tests can be concurrent. */
-export async function hearsay(...args: readonly string[]): Promise<CommandResult> {
+export const hearsay = (...args: readonly string[]): Promise<CommandResult> => hearsayWithin(undefined, ...args);
+
+/** Interrupts the command at the deadline, so that a test can still tell an overloaded host from a defect. */
+export async function hearsayWithin(timeout: number | undefined, ...args: readonly string[]): Promise<CommandResult> {
   const { exitCode, all } = await execa(process.execPath, [fixture('../../../dist/cli.js'), ...args], {
     all: true,
     reject: false,
+    timeout,
   });
   return { code: exitCode, output: all };
 }

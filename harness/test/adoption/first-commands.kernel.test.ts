@@ -6,11 +6,13 @@ import { parse } from 'yaml';
 import { commit, enterProject } from '../../app/subjects/project.testkit.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
 import { watchHostLoad } from '../e2e/host-load.testkit.ts';
-import { hearsay } from './adoption.testkit.ts';
+import { hearsay, hearsayWithin } from './adoption.testkit.ts';
 
 const fixture = (name: string): string => readFileSync(new URL(`../recoveries/${name}`, import.meta.url), 'utf8');
 const RELAY = fileURLToPath(new URL('../load/adapter.mjs', import.meta.url));
 const SYSTEM = ['--system', './adapter.mjs'];
+/** On an overloaded host, `init` runs one cluster at a time, which would outlast the test's timeout. */
+const INIT_DEADLINE_MS = 480_000;
 
 /** Returns the first heading of the report that a command's output names. */
 const headingIn = (output: string): string | undefined =>
@@ -31,7 +33,7 @@ describe.skipIf(await netnsSkipReason('root'))('with a small real service', () =
 
   test('init writes a file that the gate accepts, with an SLO that it measured', async (context) => {
     const skipIfOverloaded = watchHostLoad(context);
-    const { code, output } = await hearsay('init', ...SYSTEM, '--runs', '3', '--seed', '1');
+    const { code, output } = await hearsayWithin(INIT_DEADLINE_MS, 'init', ...SYSTEM, '--runs', '3', '--seed', '1');
     skipIfOverloaded(code !== 0);
     expect([code, headingIn(output)], output).toEqual([0, expect.not.stringContaining('INVALID')]);
     const { timeLimit, scenarios } = parse(readFileSync('hearsay.yaml', 'utf8'));

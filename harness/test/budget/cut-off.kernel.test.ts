@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { enterProject, writeFiles } from '../../app/subjects/project.testkit.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
+import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 import { jsonIn, runNumbersIn } from './projects.testkit.ts';
 
 const fixture = (name: string): string => readFileSync(new URL(`../recoveries/${name}`, import.meta.url), 'utf8');
@@ -29,13 +30,16 @@ const CANNOT_RUN = (await whySystemCannotRun('node', 'install Node.js')) !== und
 
 test.skipIf(CANNOT_RUN)(
   'a run that the time limit cuts off leaves no directory, and no gap in the numbers',
-  async () => {
+  async (context) => {
+    const skipIfOverloaded = watchHostLoad(context);
     const root = enterProject({ 'hearsay.yaml': FILE, 'adapter.mjs': ADAPTER });
     writeFiles('.', { 'member.mjs': breakOnce(root) + fixture('member.mjs') });
     const flags = ['--seed', 'a', '--runs', '2', '--time-limit', '40s'];
     const { stdout, stderr } = await callCli('test', ...flags, '--json', '--out', 'out');
     const [scenario] = JSON.parse(stdout).scenarios;
     const { runs } = jsonIn('out/only/summary.json');
+    // On an overloaded host the runs take turns, and the first uses up the time.
+    skipIfOverloaded(runs.length === 0);
     expect([runs.length, scenario.cutOffRuns], stderr).toEqual([1, 1]);
     expect(stderr).toMatch(/--seed a\n/);
     expect(runNumbersIn('out/only')).toEqual([1]);

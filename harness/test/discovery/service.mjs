@@ -55,11 +55,13 @@ function joinThroughDatabase() {
   let heardMs;
   let hasGivenUp = false;
   const renew = dial(database, DATABASE, (leases) => {
-    hasGivenUp ||= bug === 'stays-out' && name === 'n2' && performance.now() - heardMs > timeoutMs;
     heardMs = performance.now();
     for (const lease of leases) hear(lease);
   });
-  setInterval(() => renew(hasGivenUp ? {} : self), TICK_MS);
+  setInterval(() => {
+    hasGivenUp ||= bug === 'stays-out' && name === 'n2' && performance.now() - heardMs > timeoutMs;
+    renew(hasGivenUp ? {} : self);
+  }, TICK_MS);
 }
 
 function joinAsWorker() {
