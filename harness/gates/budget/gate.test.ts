@@ -44,6 +44,15 @@ const countsOf = ({ results }: Gate) => results.map(({ oldRuns, summary }) => [o
 const failuresOf = ({ results }: Gate) => results.flatMap(({ summary }) => summary.gate?.failures ?? []);
 
 describe('a time limit', () => {
+  it.each([
+    [170_000, 3, 2],
+    [130_000, 4, 0],
+  ])('without an old build, and with runs of %i ms, allows %i runs and gives %i', async (ms, runs, exitCode) => {
+    const file = await planFile(`timeLimit: 10m\nscenarios: { only: { runs: 4, ${STEPS} } }\n`, false);
+    const gate = await simulateGate(file, (_, __, plan) => runOf(plan, 1, { ms }), { slots: 1 });
+    expect([countsOf(gate)[0]?.[1], gate.exitCode]).toEqual([runs, exitCode]);
+  });
+
   it('is spent in the order of value, and a clear result ends the gate early', async () => {
     const order: string[] = [];
     const gate = await simulateGate(

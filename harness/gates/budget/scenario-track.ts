@@ -184,9 +184,10 @@ export class ScenarioTrack implements Track {
       const forSlos = slos.map((slo) => (slo.status === 'unknown' ? furtherRuns(slo) : 0));
       const forFailures =
         lacksValidRuns || failures.some(({ status }) => status === 'undecided') ? 2 * RUNS.recurrences : 0;
+      const least = planned.find(({ priority }) => priority === 'minimum')?.after ?? 1;
       return (
         Math.max(0, pairs - counts.before) +
-        Math.max(pairs - counts.after, Number(counts.after === 0), ...forSlos) +
+        Math.max(0, pairs - counts.after, least - counts.after, ...forSlos) +
         forFailures
       );
     };
