@@ -15,6 +15,8 @@ import { retryIfOverloaded } from '../e2e/overload.testkit.ts';
 /** The path of a file in this directory, such as `adapter.mjs`. */
 export const fixture = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
+const NO_TIMEOUT = 0;
+
 interface CommandResult {
   readonly code: number | undefined;
   /** stdout and stderr. */
@@ -22,10 +24,10 @@ interface CommandResult {
 }
 
 /** Runs the CLI in a process of its own, so that tests can be concurrent. */
-export const hearsay = (...args: readonly string[]): Promise<CommandResult> => hearsayWithin(undefined, ...args);
+export const hearsay = (...args: readonly string[]): Promise<CommandResult> => hearsayWithin(NO_TIMEOUT, ...args);
 
 /** Interrupts the command at the deadline, so that a test can still tell an overloaded host from a defect. */
-export async function hearsayWithin(timeout: number | undefined, ...args: readonly string[]): Promise<CommandResult> {
+export async function hearsayWithin(timeout: number, ...args: readonly string[]): Promise<CommandResult> {
   const { exitCode, all } = await execa(process.execPath, [fixture('../../../dist/cli.js'), ...args], {
     all: true,
     reject: false,
