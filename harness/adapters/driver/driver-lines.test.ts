@@ -51,6 +51,17 @@ test.each(['hello', '42', '[1, 2]', 'null'])('what an adapter writes to stdout i
   expect(reports).toEqual([]);
 });
 
+test("a hint is printed once for all clusters, and an adapter's output each time", () => {
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  for (const { receive } of [connected(), connected()])
+    receive(JSON.stringify([{ printed: 'no view yet', isHint: true }, { printed: 'hello' }]));
+  expect(write.mock.calls.map(([text]) => /[a-z ]+\n/.exec(String(text))?.[0])).toEqual([
+    'no view yet\n',
+    'hello\n',
+    'hello\n',
+  ]);
+});
+
 test('reports that were cut off are not printed', () => {
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   connected().receive(JSON.stringify(Array(1000).fill({ boot: 'n1/1/1' })).slice(0, -9));

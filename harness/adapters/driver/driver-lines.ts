@@ -6,7 +6,11 @@ import { quoteOutput } from '../../util/mask.ts';
 /** Console output of an adapter. */
 export interface AdapterOutput {
   readonly printed: string;
+  /** A hint of the driver's own, which the further clusters of a command need not repeat. */
+  readonly isHint?: true;
 }
+
+const shownHints = new Set<string>();
 
 /** Every line costs a system call and wakes the controller, so under load one is written at this interval. */
 const LINE_EVERY_MS = 20;
@@ -42,12 +46,17 @@ export class ReportWriter {
 export function onReport<T extends object>(driver: Pick<RunningProgram, 'onLine'>, handle: (report: T) => void): void {
   driver.onLine((line) => {
     for (const parsed of parseLine<T>(line)) {
-      // On a terminal, clear the progress line first.
-      if ('printed' in parsed)
-        process.stderr.write(`${process.stderr.isTTY ? '\r\u001b[2K' : ''}${quoteOutput(String(parsed.printed))}\n`);
+      if ('printed' in parsed) print(parsed as AdapterOutput);
       else handle(parsed);
     }
   });
+}
+
+function print({ printed, isHint }: AdapterOutput): void {
+  if (isHint && shownHints.has(printed)) return;
+  if (isHint) shownHints.add(printed);
+  // On a terminal, clear the progress line first.
+  process.stderr.write(`${process.stderr.isTTY ? '\r\u001b[2K' : ''}${quoteOutput(String(printed))}\n`);
 }
 
 /** Anything but JSON objects, alone or in an array, is output that the adapter wrote directly to stdout. */

@@ -16,6 +16,7 @@ import { ApiCaller } from './api-caller.ts';
 import { type ClientCheckCommand, type ClientCheckResponse, checkClients } from './client-check.ts';
 import { DeliveryReporter } from './delivery-reporter.ts';
 import { accessHintOf } from './describe-error.ts';
+import type { AdapterOutput } from './driver-lines.ts';
 import { compareConfig } from './effective-config.ts';
 import { EntryReporter } from './entry-reporter.ts';
 import { GroupViews } from './group-views.ts';
@@ -81,7 +82,7 @@ export interface RunDriverOptions {
   /** The adapter of an upgrade's new version, if it has its own. */
   readonly newSystem?: AnySystem | undefined;
   readonly isCustomAdapter: boolean;
-  send(report: DriverReport | PreloadResponse): void;
+  send(report: DriverReport | PreloadResponse | AdapterOutput): void;
   /**
    * Set if the cluster existed before the run. With `isAnyway`, the members of an attached one need not agree at the
    * start.
@@ -401,7 +402,8 @@ export class RunDriver {
   /** Logs why a view cannot be read yet, so that an adapter's author need not wait for the start to time out. */
   #explainWait(boot: string): void {
     const { member, view, problem } = this.proxies.get(boot) ?? {};
-    if (member !== undefined && view === undefined) console.log(`cannot read the view of ${member} yet: ${problem}`);
+    if (member !== undefined && view === undefined)
+      this.#options.send({ printed: `cannot read the view of ${member} yet: ${problem}`, isHint: true });
   }
 
   #reportProgress(boot: string): void {
