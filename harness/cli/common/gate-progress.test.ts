@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import type { GateStatus } from '../../gates/budget/gate-status.ts';
+import type { RunProgress } from '../../run/director.ts';
+import { describeWait } from '../../run/phases/wait-conditions.ts';
 import { gateProgress } from './gate-progress.ts';
 import { ERASE_LINE } from './progress.ts';
 
@@ -29,6 +31,21 @@ test('a log gets a line a minute, and a failure at once but only once', () => {
     ' 2:00  at most 2 min left; deciding: convergence in partition\n',
     ' 2:10  crash: so far, new error "a ::error::b"\n',
     ' 3:00  at most 1 min left; deciding: convergence in partition\n',
+  ]);
+});
+
+test('a scenario says once what it waits for, if that takes long in real time', () => {
+  const { progress, written, at } = progressOn();
+  const waiting = { phase: 'heal', waitingFor: 'idle', timeNs: 0 } as RunProgress;
+  const runs = [1, 2].map((run) => progress.progressOf?.('crash', run));
+  for (const timeNs of [0, 1e12]) runs[0]?.({ ...waiting, timeNs });
+  expect(written).toEqual([]);
+  for (let seconds = 0; seconds < 200; seconds++) {
+    at(seconds);
+    for (const report of runs) report?.(waiting);
+  }
+  expect(written.filter((line) => line.includes('crash'))).toEqual([
+    ` 0:30  crash, run 1: faults healed, ${describeWait('idle').text}\n`,
   ]);
 });
 

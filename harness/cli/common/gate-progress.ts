@@ -2,14 +2,17 @@
 import { shorten } from '../../../reports/html.ts';
 import { MAX_COLUMNS } from '../../../reports/summary/result.ts';
 import type { GateStatus } from '../../gates/budget/gate-status.ts';
+import { waitProgress } from '../../gates/runner/wait-progress.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
 import { explainingViolation, titleOf } from '../../model/results/harm.ts';
 import { names, plural, roughDuration } from '../../util/format.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { type CliIo, isInteractive, widthOf } from './io.ts';
 import { ERASE_LINE, LOG_INTERVAL_MS } from './progress.ts';
 import { suiteProgress } from './suite-progress.ts';
 
-export interface GateProgress extends Pick<SuiteOptions, 'log' | 'logDetail' | 'onPlanned' | 'onRun' | 'onStatus'> {
+export interface GateProgress
+  extends Pick<SuiteOptions, 'log' | 'logDetail' | 'onPlanned' | 'onRun' | 'onStatus' | 'progressOf'> {
   /** Erases the line on a terminal, so that later output starts on a clean line. */
   clear(): void;
 }
@@ -65,6 +68,13 @@ export function gateProgress(io: CliIo, isVerbose = false): GateProgress {
     log,
     clear,
     logDetail: (line) => void (isVerbose && log(line)),
+    progressOf(scenario, run) {
+      // The details have a line a minute for each run that waits.
+      if (isVerbose) return undefined;
+      const show = waitProgress((text) => reportOnce(`${scenario}: ${text}`, `${scenario}, run ${run}: ${text}`));
+      // A simulated wait takes no real time.
+      return (progress) => show({ ...progress, timeNs: elapsedMs * NS_PER_MS });
+    },
     onPlanned(scenarios, suite) {
       if (isVerbose) details.onPlanned?.(scenarios, suite);
       log(`${plural(suite.all, 'scenario')}; seed ${suite.seed}`);
