@@ -30,6 +30,8 @@ export class Member {
   version: Version;
   /** The ID of the fault that added the member, until it is up. */
   addedBy: string | undefined;
+  /** A fault has begun to end the process, and its exit has not been reported. */
+  isEnding = false;
   /** The process has been sent SIGTERM and has not exited. */
   isTerminating = false;
   /** `lost`: the process was ready, and is not now. */

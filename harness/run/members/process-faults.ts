@@ -83,6 +83,7 @@ export class ProcessFaults {
   /** Ends the member's process, and keeps the member down while the fault lasts. */
   #takeDown(member: Member, fault: string, effect: ProcessEnd): void {
     member.downBy.add(fault);
+    member.isEnding = member.state !== 'down';
     // A restart is pending from another fault, or from a leave whose process has not exited yet.
     const hasPendingRestart = member.downBy.size > 1 || member.state === 'stopping';
     member.restartMode = moreDestructive(hasPendingRestart ? member.restartMode : 'with-state', effect.back);

@@ -48,12 +48,18 @@ export class ClusterWatch {
   /** This and the following methods return what is still missing, or undefined if nothing is. */
   whyNotUp(members: readonly string[] = this.expected): string | undefined {
     const down = members.filter((name) => !this.#run.members.isUp(name));
-    return down.length === 0 ? undefined : `${names(down)} had not started`;
+    return down.length === 0 ? this.#whyEnding(members) : `${names(down)} had not started`;
   }
 
   whyNotReady(members: readonly string[]): string | undefined {
     const unready = members.filter((name) => !this.#run.members.hasPassed(name, 'ready'));
-    return unready.length === 0 ? undefined : `${names(unready)} had not become ready`;
+    return unready.length === 0 ? this.#whyEnding(members) : `${names(unready)} had not become ready`;
+  }
+
+  #whyEnding(members: readonly string[]): string | undefined {
+    const { members: lives } = this.#run;
+    const ending = members.filter((name) => lives.isEnding(name) && !lives.absent.has(name));
+    return ending.length === 0 ? undefined : `${names(ending)} had not exited`;
   }
 
   /** Nobody can detect the failure of a member that nobody knew. */

@@ -105,8 +105,11 @@ export class RecoveryCheck {
     const { run, log, requests } = this.#parts;
     const since = run.now();
     let isOver = false;
-    for (const kind of requests.kinds) requests.send(kind, since, () => isOver);
-    const whyPending = () => log.service.whyUnserved(log.serviceWindow(log.schedule.windowSoFar(since, run.now())));
+    const askOthers = requests.kinds.map((kind) => requests.send(kind, since, () => isOver));
+    const whyPending = (): Missing => {
+      for (const ask of askOthers) ask();
+      return log.service.whyUnserved(log.serviceWindow(log.schedule.windowSoFar(since, run.now())));
+    };
     for (;;) {
       const missing = yield* waitFor(run, SERVICE_TICK_MS, whyPending);
       isOver = missing === undefined || this.#hasPassed('service', elapsedMs(run, since));

@@ -59,7 +59,7 @@ export class RecoveryWatch {
   /** All keys were equal once the views were right, and no operation of the load could change them any more. */
   #isConfirmed = false;
   #unsent: readonly PlannedOperation[];
-  /** For each kind that was sent. A member that was still leaving then returns later. */
+  /** For each kind that was sent. A member that was down then may return later. */
   readonly #askOthers: (() => void)[] = [];
   /** When the other parts were first decided. The members must also serve then. */
   #decidedAt: number | undefined;

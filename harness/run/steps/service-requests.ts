@@ -62,15 +62,18 @@ export class ServiceRequests {
   /**
    * Sends this kind through each member that has not served it since then (ns), until enough have or `isOver`. A member
    * may serve only the keys that it owns, so once `mayOverwrite`, every second attempt has a key of the workload.
-   * Returns a function that does the same for the members that have started meanwhile.
+   * Returns a function that does the same for the members that have started or restarted meanwhile.
    */
   send(kind: PlannedOperation, since: number, isOver: () => boolean, mayOverwrite = (): boolean => true): () => void {
     const [run, log, startedAt] = [this.#run, this.#log, this.#run.now()];
     const windowSoFar = () => log.serviceWindow(log.schedule.windowSoFar(since, run.now()));
+    /** The members that are being asked, or have served. */
+    const asked = new Set<string>();
     const attempt = (member: string, count: number): void => {
       const window = windowSoFar();
-      if (run.phase !== 'load' || isOver()) return;
-      if (!log.service.lacks(kind, window) || log.service.hasServed(kind, member, window)) return;
+      if (run.phase !== 'load' || isOver() || log.service.hasServed(kind, member, window)) return;
+      // A member that is down is not missed, but it will be once it returns.
+      if (!log.service.lacks(kind, window)) return void asked.delete(member);
       const sentAt = run.now();
       const everyMs = Math.min(RETRY.maxMs, Math.max(RETRY.minMs, (RETRY.fraction * (sentAt - startedAt)) / NS_PER_MS));
       this.#sendOne(kind, member, count % 2 === 0 && mayOverwrite(), (isServed) => {
@@ -78,9 +81,11 @@ export class ServiceRequests {
         if (!isServed) run.after(leftMs, () => attempt(member, count + 1));
       });
     };
-    const asked = new Set<string>();
     const askOthers = (): void => {
-      for (const member of windowSoFar().members.filter((name) => !asked.has(name))) {
+      const window = windowSoFar();
+      const unasked = window.members.filter((name) => !asked.has(name));
+      if (unasked.length === 0 || !log.service.lacks(kind, window)) return;
+      for (const member of unasked) {
         asked.add(member);
         attempt(member, 1);
       }

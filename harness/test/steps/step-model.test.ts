@@ -172,6 +172,21 @@ it("a check waits for the load's open operations, which could still change the d
   expect([sent.length > 0, sent.filter((op) => !completed.has(op))]).toEqual([true, []]);
 });
 
+it.each<[string, unknown]>([
+  ['check', 'check'],
+  ['wait', failing('converged')],
+  ['wait', failing('ready')],
+])('a %s, %j, ends after the restart if a kill takes longer than its fault', (kind, step) => {
+  const tamper: SimScenario['tamper'] = (cluster) => {
+    const kill = cluster.kill.bind(cluster);
+    cluster.kill = (member) => cluster.at(cluster.now() + 3e9, () => kill(member));
+  };
+  const { lines, returned } = runPlan(planOfSteps([{ kill: 'n3', for: '100ms' }, step, { sleep: '20s' }]), { tamper });
+  const ends = lines.filter((line) => line.type === 'step').filter((one) => one.kind === kind && one.event === 'end');
+  expect(returned.map(({ member }) => member)).toEqual(['n3']);
+  expect(ends.at(-1)?.time).toBeGreaterThanOrEqual(returned[0]?.time ?? Infinity);
+});
+
 describe('a wait', () => {
   /** With `failsOver`, the first member that is not dead leads. Otherwise n1 always does. */
   function electing(failsOver: boolean): AnyProtocol {
