@@ -218,8 +218,8 @@ export class AttachedBackend implements Backend {
     return undefined;
   }
 
-  countTraffic(line: TrafficLine): Promise<TrafficLine | undefined> {
-    return this.#traffic.withCounts(line);
+  countTraffic(line: TrafficLine, ageNs: number): Promise<TrafficLine | undefined> {
+    return this.#traffic.withCounts(line, ageNs);
   }
 
   async close(): Promise<void> {

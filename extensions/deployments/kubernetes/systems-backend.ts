@@ -136,7 +136,7 @@ export const kubernetesSystemBackend = (kubectl: Kubectl, { image, hearsayImage 
           for (const [name, shell] of shells) traffic.started(name, shell);
           return driver.program;
         },
-        countTraffic: async (line) => (traffic === undefined ? line : traffic.withCounts(line)),
+        countTraffic: async (line, ageNs) => (traffic === undefined ? line : traffic.withCounts(line, ageNs)),
       } satisfies Backend;
     } catch (error) {
       await close();

@@ -236,7 +236,7 @@ export class SystemLauncher implements Launcher {
         else if (completed?.type === 'ready' && started.prepared)
           void started.prepared.then(() => events.report(completed));
         else if (completed?.type === 'traffic' && backend.countTraffic !== undefined)
-          void backend.countTraffic(completed.line).then((line) => {
+          void backend.countTraffic(completed.line, events.elapsedSince?.(completed.line.time) ?? 0).then((line) => {
             if (line !== undefined && !hasExited()) events.report({ type: 'traffic', line });
           });
         else if (completed !== undefined) events.report(completed);

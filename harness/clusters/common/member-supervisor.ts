@@ -97,6 +97,7 @@ export class MemberSupervisor {
         if (boot.started) run.fail(infraError);
       },
       measurable: (read) => (readUsage = read),
+      elapsedSince: (time) => run.clock.now() - time,
     });
     const boot: Boot = new Boot(run, slot, life, number, handle);
     slot.boot = boot;

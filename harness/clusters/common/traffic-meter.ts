@@ -1,17 +1,17 @@
 /** Counts a system's traffic in each member's network namespace, and adds the counts to the driver's traffic lines. */
+import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
 import type { TrafficLine } from '../../model/history.ts';
-import { addTraffic, type MemberTraffic, NO_TRAFFIC, TrafficCounter, toHistoryCounts } from './member-traffic.ts';
+import { addTraffic, TrafficCounter, toHistoryCounts } from './member-traffic.ts';
 import { PendingPairs } from './pair-counts.ts';
+import { ON_TIME_NS, PendingTraffic } from './pending-traffic.ts';
 import { withTimeout } from './timeout.ts';
 
-/** The driver's lines for all members arrive within this time, and share one reading of each member's counters. */
-const SAME_READING_MS = 500;
-/** Counts that take longer to read go into the next line, which comes after a second. */
-const READING_WAIT_MS = 900;
+/** Counts that take longer to read go into a later line. */
+const READING_WAIT_MS = 5000;
 
 interface Reading {
-  readonly startedAtMs: number;
+  readonly startedAtNs: bigint;
   readonly done: Promise<void>;
   isPending: boolean;
 }
@@ -22,7 +22,7 @@ export class SystemTrafficMeter {
   readonly #addresses: ReadonlyMap<string, readonly string[]>;
   readonly #counters = new Map<string, TrafficCounter>();
   /** Each member's traffic since the driver last reported on it. */
-  readonly #traffic = new Map<string, MemberTraffic>();
+  readonly #traffic = new Map<string, PendingTraffic>();
   readonly #reported = new Set<string>();
   /** Receivers count the pairs, because a sender's hooks also see the packets that its uplink drops. */
   readonly #pairs: PendingPairs | undefined;
@@ -58,16 +58,15 @@ export class SystemTrafficMeter {
   }
 
   /**
-   * Adds the counts to a line that the driver has just sent. They are read now, so that they cover the line's interval.
-   * Resolves to undefined, which drops the line, if nothing was counted. Never rejects.
+   * Adds the counts of its interval to a line that ended `ageNs` ago. Resolves to undefined, which drops the line, if
+   * nothing was counted. Never rejects.
    */
-  async withCounts(line: TrafficLine): Promise<TrafficLine | undefined> {
+  async withCounts(line: TrafficLine, ageNs: number): Promise<TrafficLine | undefined> {
     const { member } = line;
-    this.#readAll();
-    await withTimeout(this.#readings.get(member)?.done ?? Promise.resolve(), READING_WAIT_MS, undefined);
-    const counted = this.#traffic.get(member);
+    const endNs = process.hrtime.bigint() - BigInt(Math.max(0, Math.round(ageNs)));
+    await withTimeout(this.#readUntil(endNs - ON_TIME_NS, member), READING_WAIT_MS, undefined);
+    const counted = this.#traffic.get(member)?.takeUntil(endNs);
     if (counted === undefined || this.#isClosed) return undefined;
-    this.#traffic.set(member, NO_TRAFFIC);
     const sentTo = this.#pairs?.take(member);
     // The first line arrives as the run starts, so its counts predate the run.
     const isFirst = !this.#reported.has(member);
@@ -80,16 +79,27 @@ export class SystemTrafficMeter {
     await Promise.all([...this.#counters.values()].map((counter) => counter.close()));
   }
 
-  /** Includes the members that are not up yet and so get no lines, because they count what their peers send them. */
-  #readAll(): void {
-    const startedAtMs = performance.now();
+  /** A reading that was already pending may end before that time, and is then followed by another. */
+  async #readUntil(timeNs: bigint, member: string): Promise<void> {
+    for (let turn = 0; turn < 2 && (this.#traffic.get(member)?.readAtNs ?? timeNs - 1n) < timeNs; turn++) {
+      this.#readAll(timeNs);
+      await this.#readings.get(member)?.done;
+    }
+  }
+
+  /**
+   * The lines of one second share a reading of each member's counters. That includes the members that are not up yet
+   * and so get no lines, because they count what their peers send them.
+   */
+  #readAll(notBeforeNs: bigint): void {
+    const startedAtNs = process.hrtime.bigint();
     for (const [member, counter] of this.#counters) {
       const last = this.#readings.get(member);
-      if (last !== undefined && (last.isPending || startedAtMs - last.startedAtMs < SAME_READING_MS)) continue;
+      if (last !== undefined && (last.isPending || last.startedAtNs >= notBeforeNs)) continue;
       const done = this.#countOf(member, counter).then(() => {
         reading.isPending = false;
       });
-      const reading: Reading = { startedAtMs, done, isPending: true };
+      const reading: Reading = { startedAtNs, done, isPending: true };
       this.#readings.set(member, reading);
     }
   }
@@ -97,11 +107,11 @@ export class SystemTrafficMeter {
   async #countOf(member: string, counter: TrafficCounter): Promise<void> {
     const counted = await counter.take();
     if (counted === undefined) return;
-    const { trafficOf, multicastTo, pairs } = counted;
+    const { trafficOf, multicastTo, pairs, atNs } = counted;
     const names = [...this.#addresses].flatMap(([name, all]) => all.map((address) => [address, name] as const));
     this.#pairs?.add(pairs, new Map(names), member);
     const own = this.#addresses.get(member) ?? [];
-    for (const traffic of [...own.map(trafficOf), multicastTo(own)])
-      this.#traffic.set(member, addTraffic(this.#traffic.get(member), traffic));
+    const traffic = own.map(trafficOf).reduce((total, more) => addTraffic(total, more), multicastTo(own));
+    entryOf(this.#traffic, member, () => new PendingTraffic()).add(traffic, atNs);
   }
 }

@@ -4,7 +4,6 @@ import { engineAt } from '../../clusters/docker/engine/engine.ts';
 import { leftoversOf, skipLoudly, startTestEngine, type TestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { ensureImage } from '../../clusters/docker/image/image.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
-import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 import { expectBinomial } from '../lab/effects.testkit.ts';
 import {
   expectBandwidthOfCapture,
@@ -111,11 +110,8 @@ describe.skipIf(skipLoudly('multicast in containers'))('on docker', () => {
   });
 
   // A container's device shows a packet before the faults act on it.
-  it('two clusters at once equal their logs, and do not reach each other', async (context) => {
-    // An overloaded host reads a container's counters late, which moves the ends of the measured interval.
-    const options = { usesLogs: true, skipIfOverloaded: watchHostLoad(context) };
-    const lines = await expectIsolatedClusters(`${flags} ${using('multicast')} ${FAULTS}`, [], options);
-    await context.annotate(lines.join('\n'));
+  it('two clusters at once equal their logs, and do not reach each other', async ({ annotate }) => {
+    await annotate((await expectIsolatedClusters(`${flags} ${using('multicast')} ${FAULTS}`, [], 'logged')).join('\n'));
     expect(await leftoversOf(engine.host)).toEqual([]);
   });
 

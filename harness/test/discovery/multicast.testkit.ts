@@ -19,7 +19,6 @@ import { sum } from '../lab/member-logs.testkit.ts';
 
 /** What members see this close to the start or the end of a fault is not checked. */
 const TRANSITION_MS = 400;
-const MAX_BANDWIDTH_ERROR = 0.05;
 const [PCAP_HEADER_BYTES, RECORD_HEADER_BYTES, ETHERNET_HEADER_BYTES] = [24, 16, 14];
 
 /** One heartbeat. Times are of the wall clock, in ms. */
@@ -144,12 +143,6 @@ export class MeshRun {
   }
 }
 
-interface Options {
-  /** What arrived is taken from the members' logs instead of their captures. */
-  readonly usesLogs?: boolean;
-  readonly skipIfOverloaded?: (isInconclusive: boolean) => void;
-}
-
 type Arrivals = (member: string) => readonly Heartbeat[];
 
 /** Nothing crosses the partition, and each receiver loses its other copies at the planned rate. */
@@ -185,7 +178,7 @@ export function expectPartitionAndLoss(run: MeshRun, arrivals: Arrivals): string
 }
 
 /** A datagram counts once for its sender, and once for each member that receives it. */
-export function expectBandwidthOfCapture(run: MeshRun, skipIfOverloaded?: Options['skipIfOverloaded']): string[] {
+export function expectBandwidthOfCapture(run: MeshRun): string[] {
   const [{ members, verdict }, { bytes = 0 } = {}] = [run, run.captured('n1')[0]];
   const spans = members.map((member) => [member, run.counted(member)] as const);
   const perSecond = (datagrams: (member: string) => readonly Heartbeat[]): number =>
@@ -197,9 +190,7 @@ export function expectBandwidthOfCapture(run: MeshRun, skipIfOverloaded?: Option
   };
   return Object.entries(expected).map(([metric, observed]) => {
     const text = `${metric}: ${Math.round(Number(verdict.metrics[metric]))} by hearsay, ${Math.round(observed)} observed`;
-    const error = Math.abs(Number(verdict.metrics[metric]) / observed - 1);
-    skipIfOverloaded?.(error >= MAX_BANDWIDTH_ERROR);
-    expect(error, text).toBeLessThan(MAX_BANDWIDTH_ERROR);
+    expect(Math.abs(Number(verdict.metrics[metric]) / observed - 1), text).toBeLessThan(0.05);
     return text;
   });
 }
@@ -219,18 +210,14 @@ export function expectDelays(run: MeshRun, interval: Interval, delayMs: (from: s
 }
 
 /** Two clusters use the same group and port at once, and tell their heartbeats apart by size. */
-export async function expectIsolatedClusters(
-  flags: string,
-  prefix: readonly string[],
-  { usesLogs, skipIfOverloaded }: Options = {},
-) {
+export async function expectIsolatedClusters(flags: string, prefix: readonly string[], arrivals?: 'logged') {
   const sizes = [200, 300];
   const runs = await Promise.all(sizes.map((size) => observeMesh(`${flags} --set mesh.padding=${size}`, prefix)));
   expect(Math.max(...runs.map(({ load }) => load[0]))).toBeLessThan(Math.min(...runs.map(({ load }) => load[1])));
   return runs.flatMap((run, index) => {
     for (const member of run.members)
       expect(new Set(run.captured(member).map(({ bytes }) => bytes))).toEqual(new Set([sizes[index]]));
-    const heard = (member: string) => (usesLogs ? run.logged(member) : run.captured(member));
-    return [...expectPartitionAndLoss(run, heard), ...expectBandwidthOfCapture(run, skipIfOverloaded)];
+    const heard = (member: string) => (arrivals ? run.logged(member) : run.captured(member));
+    return [...expectPartitionAndLoss(run, heard), ...expectBandwidthOfCapture(run)];
   });
 }
