@@ -5,10 +5,11 @@
 import { existsSync, statSync } from 'node:fs';
 import { isAbsolute, normalize } from 'node:path';
 import { isUint8Array } from 'node:util/types';
+import { addSecretsOfCommand, addSecretsOfDocument, addSecretsOfFile } from '../host/secret-files.ts';
 import { UserError } from '../model/errors.ts';
 import type { AnySystem, Member, MemberCommand } from '../model/system.ts';
 import { checkKeys } from '../subjects/unknown-keys.ts';
-import { addSecretArguments, addSecrets } from '../util/mask.ts';
+import { addSecrets } from '../util/mask.ts';
 import { adapterProblemOf, toUserError } from './adapter-errors.ts';
 
 /**
@@ -30,9 +31,11 @@ export function commandOf(
   if (what !== undefined && hint !== undefined)
     throw toUserError(system.name, { what: `the ${owner}'s command() ${what}`, hint }, given);
   checkKeys(system.name, 'command()', command, owner === 'protocol' ? 'refuse' : 'warn');
-  addSecrets(command.environment ?? {});
-  addSecretArguments(command.args);
   const { args, files, initialFiles, copies, logFiles, environment } = command;
+  addSecrets(environment ?? {});
+  addSecretsOfCommand([...args, ...Object.entries(environment ?? {}).map((variable) => variable.join('='))]);
+  for (const [name, content] of Object.entries({ ...initialFiles, ...files })) addSecretsOfDocument(name, content);
+  for (const [name, path] of Object.entries(copies ?? {})) addSecretsOfFile(String(path), { name });
   if (initialFiles === undefined) return command;
   return { args, files: { ...(!member.isBack && initialFiles), ...files }, copies, logFiles, environment };
 }

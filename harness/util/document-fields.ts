@@ -13,7 +13,7 @@ export function jsonFields(text: string): Field[] | undefined {
   return /^\s*[[{]/.test(text) ? attempt(() => leavesOf(JSON.parse(text.trim()), [])) : undefined;
 }
 
-function leavesOf(data: unknown, keys: readonly string[]): Field[] {
+export function leavesOf(data: unknown, keys: readonly string[]): Field[] {
   if (typeof data !== 'object' || data === null) return [[keys, String(data)]];
   return Object.entries(data).flatMap(([key, item]) => leavesOf(item, Array.isArray(data) ? keys : [...keys, key]));
 }

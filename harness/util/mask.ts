@@ -1,8 +1,10 @@
 /**
  * Replaces the secrets that this thread knows with `[masked:NAME]`. Mask foreign text where it enters, and never a
  * serialized result, whose keys, numbers or markup a secret may equal. A secret that is an ordinary word or number is
- * masked only where hearsay quotes another program, and in its own setting.
+ * masked only where hearsay quotes another program, and in its own setting. Such a quote also loses what merely has the
+ * shape of a secret.
  */
+import { findByShape, findKeys, type KeyScanner, replaceFound } from './secret-shapes.ts';
 import { isOrdinary, secretsIn, URL_PASSWORD } from './secret-values.ts';
 
 /** `given`: data, a command or a message, whose words matter. `quoted`: nothing but another program's output. */
@@ -20,6 +22,7 @@ interface Known {
   readonly seen: Set<string>;
   /** The latest text of `keepReadable`, for the secrets that are learnt during a run. */
   readable?: string;
+  scanner?: KeyScanner;
   maskers: Partial<Record<Origin, (text: string) => string>>;
 }
 
@@ -38,22 +41,36 @@ const MASKED = /\[masked(?::[\w-]+)?\]/;
 
 export const isMasked = (value: unknown): value is string => typeof value === 'string' && MASKED.test(value);
 
+/** The scanner is large, so members do without it. Their output passes through the controller. */
+export function useKeyScanner(scanner: KeyScanner): void {
+  known().scanner = scanner;
+}
+
 /** Learns the secrets among named values. `setting` is the key of the setting that they are values of. */
 export function addSecrets(values: object, setting?: string): void {
   const all = known();
   for (const [key, value] of Object.entries(values)) {
     if (typeof value !== 'string' || isMasked(value)) continue;
     if (all.seen.size === all.seen.add(`${setting} ${key} ${value}`).size) continue;
-    for (const [given, text] of secretsIn(key, value)) {
-      const name = given.replace(/^-+|[^\w-]/g, '');
-      const secret = all.secrets.get(text) ?? { name, isOrdinary: isOrdinary(text), settings: new Set() };
-      if (all.readable?.includes(text)) secret.isOrdinary = true;
-      if (setting !== undefined) secret.settings.add(setting);
-      all.secrets.set(text, secret);
-      all.maskers = {};
-    }
+    for (const [name, text] of secretsIn(key, value)) addSecret(name, text, setting);
+    for (const found of findKeys(value, all.scanner)) addSecret(key, found.value, setting);
   }
 }
+
+/** Learns a value that the caller has found to be a secret. */
+export function addSecret(name: string, value: string, setting?: string): void {
+  const all = known();
+  const secret = all.secrets.get(value) ?? { name: labelOf(name), isOrdinary: isOrdinary(value), settings: new Set() };
+  if (all.readable?.includes(value)) secret.isOrdinary = true;
+  if (setting !== undefined) secret.settings.add(setting);
+  all.secrets.set(value, secret);
+  all.maskers = {};
+}
+
+const labelOf = (name: string): string => name.replace(/^-+|[^\w-]/g, '');
+
+/** Returns what has the shape of a secret in a text. */
+export const secretsByShape = (text: string) => findByShape(text, known().scanner);
 
 /** Learns the secrets in a command's arguments, or in a shell command: `--token=VALUE`, `--token VALUE` and URLs. */
 export function addSecretArguments(args: readonly unknown[]): void {
@@ -87,7 +104,10 @@ function maskAs(text: string, origin: Origin): string {
 }
 
 /** Masks another program's text before it cuts it, since half a secret would not be recognized. */
-export const quoteOutput = (text: string, maxLength?: number): string => maskAs(text, 'quoted').slice(0, maxLength);
+export function quoteOutput(text: string, maxLength?: number): string {
+  const masked = maskAs(text, 'quoted');
+  return replaceFound(masked, secretsByShape(masked), (name) => `[masked:${labelOf(name)}]`).slice(0, maxLength);
+}
 
 export function maskSetting(key: string, value: unknown): string {
   if (typeof value !== 'string') return String(value);
@@ -98,36 +118,53 @@ export function maskSetting(key: string, value: unknown): string {
 /** Of a secret that another program has cut short, this many characters are recognized. */
 const PREFIX_LENGTH = 12;
 
+/**
+ * A gate learns the keys of every cluster, and a history has millions of short texts. No escaping changes letters and
+ * digits, so one search for such a part of each secret rules out most texts, and only the patterns of those that occur
+ * are compiled.
+ */
 function createMasker(secrets: Known['secrets'], origin: Origin): (text: string) => string {
   const longestFirst = [...secrets].sort(([a], [b]) => b.length - a.length);
-  const rules = longestFirst.flatMap(([value, secret]) => patternsOf(value, secret, origin).map(ruleFor(secret)));
+  const rules = longestFirst.flatMap(([value, secret]) => [
+    ruleFor(secret, value, () => patternsOf(value, secret, origin)),
+    ...(origin === 'quoted' && value.length >= 8 ? inBase64(value) : []).map((encoded) =>
+      ruleFor(secret, encoded, () => [anyEscaping(encoded)]),
+    ),
+  ]);
   for (const [value, secret] of origin === 'quoted' ? longestFirst : []) {
     const prefix = value.slice(0, PREFIX_LENGTH);
     if (value !== prefix && !isOrdinary(prefix) && /^\w[\w+/-]+$/.test(prefix))
-      rules.push(ruleFor(secret)(`${anyEscaping(prefix)}[\\w+/=-]*`));
+      rules.push(ruleFor(secret, prefix, () => [`${anyEscaping(prefix)}[\\w+/=-]*`]));
   }
-  const apply = (text: string): string => rules.reduce((masked, rule) => rule(masked), text);
-  if (origin === 'quoted' || rules.length === 0) return apply;
-  // A history has millions of short texts. No escaping changes letters and digits, so one search rules out most.
-  const longestRun = (value: string) => value.split(/[^a-zA-Z\d]/).sort((a, b) => b.length - a.length)[0];
-  const anchors = new RegExp([...secrets.keys()].map(longestRun).join('|'));
-  return (text) => (anchors.test(text) ? apply(text) : text);
+  if (rules.length === 0) return (text) => text;
+  const anchors = new RegExp([...new Set(rules.map(({ anchor }) => anchor))].join('|'));
+  return (text) =>
+    anchors.test(text)
+      ? rules.reduce((masked, { anchor, apply }) => (masked.includes(anchor) ? apply(masked) : masked), text)
+      : text;
 }
 
-/** One search for each pattern is several times as fast as one for all of them. */
-const ruleFor =
-  ({ name }: Secret) =>
-  (source: string): ((text: string) => string) => {
-    const pattern = new RegExp(String.raw`${source}(?<!\[masked(?::[\w-]*)?)`, 'g');
-    return (text) => text.replace(pattern, `[masked:${name}]`);
+/** Each of the patterns matches only where the letters and digits of `text` occur. */
+function ruleFor({ name }: Secret, text: string, sources: () => string[]) {
+  const [longestRun = ''] = text.split(/[^a-zA-Z\d]/).sort((a, b) => b.length - a.length);
+  let patterns: RegExp[] | undefined;
+  const apply = (given: string): string => {
+    patterns ??= sources().map((source) => new RegExp(String.raw`${source}(?<!\[masked(?::[\w-]*)?)`, 'g'));
+    return patterns.reduce((masked, pattern) => {
+      const found = Array.from(masked.matchAll(pattern), ({ 0: value, index }) => ({ name, value, index }));
+      return replaceFound(masked, found, () => `[masked:${name}]`);
+    }, given);
   };
+  return { anchor: longestRun.slice(0, PREFIX_LENGTH), apply };
+}
 
 function patternsOf(value: string, secret: Secret, origin: Origin): string[] {
   const source = anyEscaping(value);
-  const encoded = origin === 'quoted' && value.length >= 8 ? inBase64(value).map(anyEscaping) : [];
-  if (!secret.isOrdinary) return [source, ...encoded];
+  if (!secret.isOrdinary) return [source];
   const after = (before: string): string => String.raw`${source}(?![a-zA-Z\d])(?<=${before}${source})`;
-  if (origin === 'quoted') return [after(String.raw`(?:^|[^a-zA-Z\d]|\\[nrt]|\s-\w|\x1b\[[\d;]*m)`), ...encoded];
+  // A word within a name, as in `org.redis.Client` or `rabbit@n1`, is not the password, and a mask would give that away.
+  const alone = String.raw`(?![._/-][a-zA-Z\d])(?<![a-zA-Z\d][._/-]${source})(?!(?<!:${source})@\w)`;
+  if (origin === 'quoted') return [after(String.raw`(?:^|[^a-zA-Z\d]|\\[nrt]|\s-\w|\x1b\[[\d;]*m)`) + alone];
   const separator = String.raw`(?:\\*": ?\\*"|=|: )`;
   return [...secret.settings].map((key) => after(`${anyEscaping(key)}${separator}`));
 }

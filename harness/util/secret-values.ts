@@ -2,8 +2,10 @@
 import { attempt } from './attempt.ts';
 import { jsonFields, textFields } from './document-fields.ts';
 
+type NamedSecret = readonly [name: string, secret: string];
+
 const SECRET_WORD =
-  /(pass(word|wd|phrase)|secret|token|credential|(api|auth|access|secret|private|encryption|master|licen[cs]e)key)s?$|^(keys?|keyring|(require|ssh|db|key|store)?pass|pwd?|pat|(master)?auth|authorization|cookie|creds|encrypt|jwt|webhook)$/;
+  /(pass(word|wd|phrase)|secret|token|credential|(api|auth|access|secret|private|encryption|master|licen[cs]e)key)s?$|^(keys?|keyring|(require|ssh|db|key|store)?pass|pwd?|pat|(master)?auth|authorization|cookie|creds|encrypt|jwt|webhook|salt|pepper|psk|hmac)$/;
 /** A name that ends in one of these describes a secret, and does not hold it. */
 const DESCRIPTION =
   /^(file|image|path|dir|sock|name|user(name)?|host|addr(ess)?|type|mode|method|algorithm|format|prefix|version|ttl|timeout|args|opts|flags)$/;
@@ -16,7 +18,17 @@ const RANDOM_END = /\/(?=[^/]*\d)(?=[^/]*[A-Z])[a-zA-Z\d+=]{12,}$/;
 /** Values of settings such as TOKEN_BUCKET, TOKEN_REFRESH and PASSWORD_HASH. */
 const PARAMETER =
   /^(([\d.]+ ?([mun]?s|min|[mhd%]|[kmg]i?b)?(, ?|\/|$))+[smh]?|(sha|aes)-?\d{3}|argon2i?d?|pbkdf2|ed25519|base64)$/i;
-const SWITCH = /^(true|false|none|null|enabled|disabled|optional|required|default|auto)$/i;
+/** A log level is among them, since a mask in its place would hide a member's errors from the comparison of logs. */
+const SWITCH =
+  /^(true|false|none|null|undefined|(en|dis)abled|optional|required|default|auto|basic|bearer|trace|debug|info|notice|warn(ing)?|error|fatal|panic|critical|severe)$/i;
+const PASSWORD_NAME = /(pass(word|wd|phrase|code)|(require|ssh|db|key|store|\w )pass|\bpwd?|\bpin)s?$/;
+/** Other names, such as `key`, `auth` and `token_owner`, are as often those of a store's keys, of modes or of ids. */
+const CERTAIN_NAME =
+  /(secret|token|credential|creds|psk|pepper|authorization|masterauth|(api|auth|access|secret|private|encrypt(ion)?|master|licen[cs]e|signing|gossip|shared|hmac|jwt|admin) ?key|(erlang|release|set|secret) ?cookie)s?$/;
+/** A template's placeholder, or what a program prints in place of a secret. */
+const PLACEHOLDER = /^(\$\{|\$\(|\$[A-Z_]+$|\{\{|%\w|<[\w -]+>$|[*x]+$|\W?(redacted|hidden)\W?$)|\[masked/i;
+/** A time, an address or a version. */
+const NUMERAL = /^(v|\[?[\da-f]*:[\da-f]*:[\da-f:]+\]?)?[\d.:,/TZ+-]*$/;
 
 /** Group 1 is what precedes the password, and group 2 the password. Over HTTP, a user name alone is a token. */
 export const URL_PASSWORD = /(:\/\/(?:[^\s/:"<>\\[]{0,256}:|(?<=https?:\/\/)))([^\s/"<>\\]{1,4096})(?=@)/g;
@@ -45,11 +57,41 @@ export const isOrdinary = (value: string): boolean =>
   (value.length < MIN_PART_LENGTH && PARAMETER.test(value)) ||
   (value.length < 24 && /^([A-Z]?[a-z]+(([-_ ]|[A-Z][a-z])[a-z]+){0,2}|[\d.:-]+|[\da-f]{6,9}|SIG[A-Z]+)$/.test(value));
 
+/** Whether a text has the mixture of letters and digits that generated keys have, and that words and names lack. */
+export function looksRandom(value: string, minLength = 8): boolean {
+  if (value.length < minLength || NUMERAL.test(value)) return false;
+  return value.split(/[^a-zA-Z\d]+/).some((run) => {
+    const pieces = run.match(/[A-Z]?[a-z]+|[A-Z]+(?![a-z])|\d+/g)?.length ?? 0;
+    return /\d/.test(run) ? run.length >= 8 && pieces >= 3 : run.length >= 16 && pieces > run.length / 3.5;
+  });
+}
+
+/**
+ * Judges a value that stands beside a name in a log or a file, where far more names occur than in the environment.
+ * `isAssigned` is false for a sentence such as `invalid token: expired`, in which a plain word is no secret.
+ */
+export function isSecretBeside(name: string, value: string, isAssigned: boolean): boolean {
+  if (value.length < MIN_LENGTH || SWITCH.test(value) || PLACEHOLDER.test(value) || isPath(value)) return false;
+  if (isAssigned && /^\d+$/.test(value)) return PASSWORD_NAME.test(wordsOf(name).join(' '));
+  if (NUMERAL.test(value) || PARAMETER.test(value) || !/[\p{L}\d]/u.test(value)) return false;
+  if (isCertainName(name)) return isAssigned || !isOrdinary(value);
+  return isNamedLikeSecret(name) && !isIdName(name) && !value.includes('://') && looksRandom(value, MIN_PART_LENGTH);
+}
+
+export function isCertainName(name: string): boolean {
+  const words = wordsOf(name).join(' ');
+  return CERTAIN_NAME.test(words) || (name !== 'PWD' && PASSWORD_NAME.test(words));
+}
+
+export const isIdName = (name: string): boolean =>
+  /^(id|uuid|hash|sha|digest|commit|rev(ision)?|ref|tag|version|fingerprint|checksum|integrity|name|image|host)s?$/.test(
+    wordsOf(name).at(-1) ?? '',
+  ) || wordsOf(name).includes('public');
+
+const isPath = (value: string): boolean => PATH.test(value) && !RANDOM_END.test(value);
+
 /** Returns the secrets in a value, each with the name that stands for it. */
-export function secretsIn(name: string, value: string, depth = 0): (readonly [name: string, secret: string])[] {
-  const passwords = [...value.matchAll(URL_PASSWORD), ...value.matchAll(DSN_PASSWORD)].flatMap(
-    ([, , password = '']) => [attempt(() => decodeURIComponent(password)) ?? password, password],
-  );
+export function secretsIn(name: string, value: string, depth = 0): NamedSecret[] {
   const assigned = [...value.matchAll(ASSIGNMENT)].flatMap(([, key = '', text = '']) => partsOf(key, text));
   const fields = depth < MAX_DEPTH ? (jsonFields(value) ?? textFields(value)) : [];
   const nested = fields.flatMap(([keys, text]) => {
@@ -57,13 +99,17 @@ export function secretsIn(name: string, value: string, depth = 0): (readonly [na
     const holder = isPublicField(key, text) ? undefined : [name, ...keys].find(isNamedLikeSecret);
     return secretsIn(holder ?? key, text, depth + 1);
   });
-  return [
-    ...partsOf(name, value),
-    ...passwords.map((password) => [name, password] as const),
-    ...assigned,
-    ...nested,
-  ].filter(([, secret]) => secret.length >= MIN_LENGTH && !SWITCH.test(secret));
+  return [...partsOf(name, value), ...passwordsIn(name, value), ...assigned, ...nested].filter(canBeMasked);
 }
+
+/** Returns the passwords of the URLs and connection strings in a value. */
+export const passwordsIn = (name: string, value: string): NamedSecret[] =>
+  [...value.matchAll(URL_PASSWORD), ...value.matchAll(DSN_PASSWORD)]
+    .flatMap(([, , password = '']) => [attempt(() => decodeURIComponent(password)) ?? password, password])
+    .map((password): NamedSecret => [name, password])
+    .filter(canBeMasked);
+
+const canBeMasked = ([, secret]: NamedSecret): boolean => secret.length >= MIN_LENGTH && !SWITCH.test(secret);
 
 /** The value must be plain too, since a document may map a user's name to a password. */
 function isPublicField(key: string, value: string): boolean {
@@ -87,8 +133,8 @@ function piecesOf(value: string): string[] {
 const unquoted = (text: string): string => /^[\s"'\\]*(.{0,1024}?)[\s"'\\]*$/.exec(text)?.[1] ?? '';
 
 /** A list, a document or a PEM file is often printed in parts. */
-function partsOf(name: string, value: string): (readonly [string, string])[] {
-  if (!isNamedLikeSecret(name) || (PATH.test(value) && !RANDOM_END.test(value))) return [];
+function partsOf(name: string, value: string): NamedSecret[] {
+  if (!isNamedLikeSecret(name) || isPath(value)) return [];
   const parts = (value.match(/[^\s",:\\]{1,1024}/g) ?? []).filter(
     (part) => part.length >= MIN_PART_LENGTH && !isOrdinary(part),
   );

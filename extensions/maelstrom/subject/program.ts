@@ -8,8 +8,8 @@ import { programInputs, unidentified } from '../../../harness/app/subjects/ident
 import { settingsText } from '../../../harness/app/subjects/settings-text.ts';
 import type { Subject } from '../../../harness/app/subjects/subject.ts';
 import { hasProgram, isProgram } from '../../../harness/clusters/requirements.ts';
+import { addSecretsOfCommand } from '../../../harness/host/secret-files.ts';
 import { UserError } from '../../../harness/model/errors.ts';
-import { addSecretArguments } from '../../../harness/util/mask.ts';
 import { isScript } from '../../sandbox/js/bundle.ts';
 import { languageOf } from '../../sandbox/languages.ts';
 import { isForSimulator } from '../../sandbox/load-program.ts';
@@ -44,7 +44,7 @@ export function nodeProgram(command: string | undefined): Subject {
   const maySimulate = command === undefined || isSimulated || isScript(command);
   const whyNot = 'the simulator runs only a Go or Rust directory, a JavaScript file or a .wasm file';
   const clusters = clustersFor('program', 'local').filter((name) => maySimulate || name !== 'sim');
-  addSecretArguments([command]);
+  addSecretsOfCommand([command], '.');
   return {
     kind: 'program',
     only: nodes,

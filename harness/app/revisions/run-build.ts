@@ -8,6 +8,7 @@ import type { Scratch } from '../../host/scratch.ts';
 import { signalGroup } from '../../host/signal-group.ts';
 import { InterruptedError } from '../../model/errors.ts';
 import { quoteOutput } from '../../util/mask.ts';
+import { addProjectSecrets, forgetSearches } from '../secrets/project-secrets.ts';
 
 const GRACE_MS = 5000;
 /** A daemon that the build starts may keep its output open. */
@@ -34,6 +35,7 @@ export async function runBuild(
   command: string,
   { cwd, variables, scratch, signal, output, prefix = [], onLine }: BuildOptions,
 ): Promise<boolean> {
+  await addProjectSecrets(cwd);
   if (signal.aborted) throw new InterruptedError();
   const [program = '', ...args] = [...prefix, 'bash', '-c', THROUGH_PIPES, command];
   // In its own process group, because a compiler that outlives the shell would write into what is being removed.
@@ -64,6 +66,7 @@ export async function runBuild(
     scratch.killProcesses();
   }
   scratch.watchGroup(undefined);
+  forgetSearches();
   if (signal.aborted) throw new InterruptedError();
   return code === 0;
 }

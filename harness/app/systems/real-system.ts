@@ -1,7 +1,7 @@
 /** The subject for a real system: members run its actual binary, started through an adapter. */
 
 import { spawnSync } from 'node:child_process';
-import { delimiter, resolve } from 'node:path';
+import { delimiter, dirname, resolve } from 'node:path';
 import type { Claim } from '../../../impl/protocol.ts';
 import { UPGRADE_ARROW, versionOf, withImage } from '../../../reports/system-version.ts';
 import { withOverrides } from '../../adapters/flat-adapter.ts';
@@ -22,6 +22,7 @@ import { clusterOf, clustersFor, SYSTEMS_CLUSTER } from '../cluster-registry.ts'
 import { DEPLOYMENTS, GO_SERVICES } from '../extension-points.ts';
 import { builtinProtocols } from '../protocol-registry.ts';
 import { createRegistry } from '../registry.ts';
+import { addProjectSecrets } from '../secrets/project-secrets.ts';
 import { builtinSystems } from '../subjects/builtin-systems.ts';
 import {
   adapterInputs,
@@ -51,6 +52,7 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
     const what = `an adapter given as an object cannot be used with ${remoteFlag[0]}`;
     throw new UserError(what, remoteFlag[1], ADAPTER_FILE_HINT);
   }
+  await addProjectSecrets(...(builtinSystems().has(name) ? [] : [dirname(name)]));
   let adapter = inProcessAdapter ?? (await loadSystem(name));
   // Make an adapter's path absolute, since the run's processes may have other working directories.
   const systemSpec = builtinSystems().has(name) ? name : resolve(name);

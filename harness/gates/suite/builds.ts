@@ -8,11 +8,11 @@ import { revisionOf } from '../../app/subjects/identity/revision.ts';
 import { isSameCode } from '../../app/subjects/identity/same-code.ts';
 import { withPinnedImages } from '../../clusters/docker/image/image-ids.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
+import { addSecretsOfCommand } from '../../host/secret-files.ts';
 import { InterruptedError, UserError } from '../../model/errors.ts';
 import { isIdentified } from '../../model/recorded/build.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { StepError } from '../../plan/steps/requested-steps.ts';
-import { addSecretArguments } from '../../util/mask.ts';
 import type { GateFlags } from '../multi-run/plan-gate.ts';
 import { buildInOrder } from './baseline/build-in-order.ts';
 import { imagesOf, type OldBuild } from './baseline/build-revision.ts';
@@ -51,7 +51,7 @@ export async function withBuilds<T>(
   use: (builds: Builds) => Promise<T>,
 ): Promise<T> {
   const { against, log } = options;
-  addSecretArguments([suite.build]);
+  addSecretsOfCommand([suite.build], dirname(suite.path));
   await removeLeftBuilds(log);
   const repository = await repositoryOf(dirname(suite.path), suite.path);
   const head = await revisionOf(repository);

@@ -45,6 +45,7 @@ export function canaryProject({ task, onTestFinished }: Pick<TestContext, 'task'
     read,
     list,
     settings,
+    word,
     set: Object.entries(settings).flatMap(([key, value]) => ['--set', `beat.${key}=${value}`]),
     write: (path: string, text: string) => writeFileSync(join(dir, path), text),
     async hearsay(args: readonly string[], added: Record<string, string> = {}) {

@@ -16,8 +16,8 @@ import { OldPython } from '../../../app/revisions/python.ts';
 import { compareSources, copyChanges, keepTimes, type Sources } from '../../../app/revisions/sources.ts';
 import { inOldTree } from '../../../app/revisions/trees.ts';
 import type { Scratch } from '../../../host/scratch.ts';
+import { addSecretsOfCommand } from '../../../host/secret-files.ts';
 import { names } from '../../../util/format.ts';
-import { addSecretArguments } from '../../../util/mask.ts';
 import type { Suite } from '../suite.ts';
 import { copyGoWork, copyMissingFiles } from './missing-files.ts';
 import { readOldSuite } from './old-suite.ts';
@@ -87,7 +87,7 @@ export async function prepareCheckout(
   mkdirSync(dir, { recursive: true });
   const read = (): Suite => (suite.scenarios.length === 0 ? suite : readOldSuite(suite, dir, oldPath));
   const { build } = read();
-  addSecretArguments([build]);
+  addSecretsOfCommand([build], dir);
   const sources = await compareSources(repository, trees);
   copyGoWork(dir, sources);
   const withPackages = await copyNodeModules(repository, sources);
