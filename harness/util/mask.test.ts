@@ -85,11 +85,13 @@ test('finds the secrets within documents, lists, options and arguments', () => {
   expect(masked).toMatch(/^(\[masked:[\w-]+\] ){6}Member1$/);
 });
 
-test('recognizes a secret that is cut short, or part of a Basic header', () => {
+test('recognizes a secret that is cut short, decoded, or part of a Basic header', () => {
   const secret = 'Abc123'.repeat(5);
   addSecrets({ TOKEN: secret });
   expect(excerpt(`${'x'.repeat(70)} ${secret}`)).not.toContain('Abc');
   expect(quoteOutput(`${secret.slice(0, 20)}...`)).toBe('[masked:TOKEN]...');
+  addSecrets({ CREDENTIALS_BASE64: btoa('{"client":"Hn3-cd8!sQ"}') });
+  expect(quoteOutput('Hn3-cd8!sQ')).toBe('[masked:CREDENTIALS_BASE64]');
   for (const user of ['a', 'ab', 'abc']) expect(quoteOutput(btoa(`${user}:${secret}`))).toContain('[masked:TOKEN]');
 });
 

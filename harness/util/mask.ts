@@ -4,7 +4,7 @@
  * masked only where hearsay quotes another program, and in its own setting. Such a quote also loses what merely has the
  * shape of a secret.
  */
-import { findByShape, findKeys, type KeyScanner, replaceFound } from './secret-shapes.ts';
+import { type Found, findByShape, findKeys, type KeyScanner, replaceFound } from './secret-shapes.ts';
 import { isOrdinary, secretsIn, URL_PASSWORD } from './secret-values.ts';
 
 /** `given`: data, a command or a message, whose words matter. `quoted`: nothing but another program's output. */
@@ -17,13 +17,15 @@ interface Secret {
   readonly settings: Set<string>;
 }
 
+type Finder = (text: string) => Found[];
+
 interface Known {
   readonly secrets: Map<string, Secret>;
   readonly seen: Set<string>;
   /** The latest text of `keepReadable`, for the secrets that are learnt during a run. */
   readable?: string;
   scanner?: KeyScanner;
-  maskers: Partial<Record<Origin, (text: string) => string>>;
+  finders: Partial<Record<Origin, Finder>>;
 }
 
 /** Global, because the executable and the program that it loads are separate bundles. */
@@ -31,7 +33,7 @@ const shared = globalThis as { hearsaySecrets?: Known };
 
 function known(): Known {
   if (shared.hearsaySecrets === undefined) {
-    shared.hearsaySecrets = { secrets: new Map(), seen: new Set(), maskers: {} };
+    shared.hearsaySecrets = { secrets: new Map(), seen: new Set(), finders: {} };
     addSecrets(globalThis.process?.env ?? {});
   }
   return shared.hearsaySecrets;
@@ -64,7 +66,7 @@ export function addSecret(name: string, value: string, setting?: string): void {
   if (all.readable?.includes(value)) secret.isOrdinary = true;
   if (setting !== undefined) secret.settings.add(setting);
   all.secrets.set(value, secret);
-  all.maskers = {};
+  all.finders = {};
 }
 
 const labelOf = (name: string): string => name.replace(/^-+|[^\w-]/g, '');
@@ -90,29 +92,33 @@ export function keepReadable(text: string): void {
   for (const [value, secret] of all.secrets) {
     if (secret.isOrdinary || !text.includes(value)) continue;
     secret.isOrdinary = true;
-    all.maskers = {};
+    all.finders = {};
   }
 }
 
 /** Masking twice changes nothing. */
 export const mask = (text: string): string => maskAs(text, 'given');
 
-function maskAs(text: string, origin: Origin): string {
-  const { secrets, maskers } = known();
-  maskers[origin] ??= createMasker(secrets, origin);
-  return maskers[origin](text.includes('://') ? text.replace(URL_PASSWORD, '$1[masked]') : text);
+/** All secrets are sought in the same text, since one mask could hide the name or the part that gives away another. */
+function maskAs(given: string, origin: Origin): string {
+  const { secrets, finders } = known();
+  const text = given.includes('://') ? given.replace(URL_PASSWORD, '$1[masked]') : given;
+  finders[origin] ??= createFinder(secrets, origin);
+  const found = finders[origin](text);
+  return withMasks(text, origin === 'quoted' ? found.concat(secretsByShape(text)) : found);
 }
 
+const withMasks = (text: string, found: readonly Found[]): string =>
+  found.length === 0 ? text : replaceFound(text, found, (name) => `[masked:${labelOf(name)}]`);
+
 /** Masks another program's text before it cuts it, since half a secret would not be recognized. */
-export function quoteOutput(text: string, maxLength?: number): string {
-  const masked = maskAs(text, 'quoted');
-  return replaceFound(masked, secretsByShape(masked), (name) => `[masked:${labelOf(name)}]`).slice(0, maxLength);
-}
+export const quoteOutput = (text: string, maxLength?: number): string => maskAs(text, 'quoted').slice(0, maxLength);
 
 export function maskSetting(key: string, value: unknown): string {
   if (typeof value !== 'string') return String(value);
   const ofSetting = [...known().secrets].filter(([, { settings }]) => settings.has(key));
-  return createMasker(new Map(ofSetting), 'quoted')(mask(value));
+  const text = mask(value);
+  return withMasks(text, createFinder(new Map(ofSetting), 'quoted')(text));
 }
 
 /** Of a secret that another program has cut short, this many characters are recognized. */
@@ -123,39 +129,32 @@ const PREFIX_LENGTH = 12;
  * digits, so one search for such a part of each secret rules out most texts, and only the patterns of those that occur
  * are compiled.
  */
-function createMasker(secrets: Known['secrets'], origin: Origin): (text: string) => string {
-  const longestFirst = [...secrets].sort(([a], [b]) => b.length - a.length);
-  const rules = longestFirst.flatMap(([value, secret]) => [
-    ruleFor(secret, value, () => patternsOf(value, secret, origin)),
-    ...(origin === 'quoted' && value.length >= 8 ? inBase64(value) : []).map((encoded) =>
-      ruleFor(secret, encoded, () => [anyEscaping(encoded)]),
-    ),
-  ]);
-  for (const [value, secret] of origin === 'quoted' ? longestFirst : []) {
+function createFinder(secrets: Known['secrets'], origin: Origin): Finder {
+  const rules = [...secrets].map(([value, secret]) => ruleFor(secret, value, () => patternsOf(value, secret, origin)));
+  for (const [value, secret] of origin === 'quoted' ? secrets : []) {
+    for (const encoded of value.length >= 8 ? inBase64(value) : [])
+      rules.push(ruleFor(secret, encoded, () => [anyEscaping(encoded)]));
     const prefix = value.slice(0, PREFIX_LENGTH);
     if (value !== prefix && !isOrdinary(prefix) && /^\w[\w+/-]+$/.test(prefix))
       rules.push(ruleFor(secret, prefix, () => [`${anyEscaping(prefix)}[\\w+/=-]*`]));
   }
-  if (rules.length === 0) return (text) => text;
+  if (rules.length === 0) return () => [];
   const anchors = new RegExp([...new Set(rules.map(({ anchor }) => anchor))].join('|'));
   return (text) =>
-    anchors.test(text)
-      ? rules.reduce((masked, { anchor, apply }) => (masked.includes(anchor) ? apply(masked) : masked), text)
-      : text;
+    anchors.test(text) ? rules.flatMap(({ anchor, find }) => (text.includes(anchor) ? find(text) : [])) : [];
 }
 
-/** Each of the patterns matches only where the letters and digits of `text` occur. */
-function ruleFor({ name }: Secret, text: string, sources: () => string[]) {
-  const [longestRun = ''] = text.split(/[^a-zA-Z\d]/).sort((a, b) => b.length - a.length);
+/** Each of the patterns matches only where the letters and digits of `part` occur. */
+function ruleFor({ name }: Secret, part: string, sources: () => string[]): { anchor: string; find: Finder } {
+  const [longestRun = ''] = part.split(/[^a-zA-Z\d]/).sort((a, b) => b.length - a.length);
   let patterns: RegExp[] | undefined;
-  const apply = (given: string): string => {
+  const find: Finder = (text) => {
     patterns ??= sources().map((source) => new RegExp(String.raw`${source}(?<!\[masked(?::[\w-]*)?)`, 'g'));
-    return patterns.reduce((masked, pattern) => {
-      const found = Array.from(masked.matchAll(pattern), ({ 0: value, index }) => ({ name, value, index }));
-      return replaceFound(masked, found, () => `[masked:${name}]`);
-    }, given);
+    return patterns.flatMap((pattern) =>
+      Array.from(text.matchAll(pattern), ({ 0: value, index }) => ({ name, value, index })),
+    );
   };
-  return { anchor: longestRun.slice(0, PREFIX_LENGTH), apply };
+  return { anchor: longestRun.slice(0, PREFIX_LENGTH), find };
 }
 
 function patternsOf(value: string, secret: Secret, origin: Origin): string[] {

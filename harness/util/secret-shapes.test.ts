@@ -10,6 +10,7 @@ const masksAsPercent = (text: string): string => quoteOutput(text).replace(/\[ma
 test.each([
   'INFO starting with API_TOKEN=% port=80',
   'level=info db.password="%" user=app',
+  '{"auth":{"user":"app","pass":"%"}}',
   '{"stripeSecret":"%","port":80}',
   String.raw`{"msg":"{\"password\":\"%\"}"}`,
   "settings {'api_key': '%', 'port': 80}",
@@ -87,6 +88,13 @@ test('a private key is masked line by line, and a certificate is not', () => {
     JSON.stringify(pem('PRIVATE KEY', '%', '%')),
   );
   expect(quoteOutput(pem('CERTIFICATE', line, 'dYw8'))).toBe(pem('CERTIFICATE', line, 'dYw8'));
+});
+
+test('a known secret does not hide the shape of an unknown one', () => {
+  addSecrets({ DB_PASSWORD: 'password', TLS_KEY: `-----BEGIN PRIVATE KEY-----\n${'Known7'.repeat(10)}\n` });
+  expect(masksAsPercent('password=letmein')).toBe('%=%');
+  const pem = (line: string) => `-----BEGIN PRIVATE KEY-----\n${line}\n${line}\n-----END PRIVATE KEY-----`;
+  expect(masksAsPercent(pem('Other8'.repeat(10)))).toBe(pem('%'));
 });
 
 test('masking keeps JSON valid and lines apart, and masking twice changes nothing', () => {

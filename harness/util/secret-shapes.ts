@@ -26,8 +26,8 @@ const NAMED = new RegExp(
  * that a colon follows is the next name.
  */
 const QUOTED =
-  /(?:\[\s*|<<|b|Some\()?(?<quote>\\*["'])(?![\s,:}\]])(?<value>(?:[^"\\\n]|\\.){1,4096}?)\k<quote>(?!:)/dy;
-const NEXT_ITEM = /\s*,\s*(?=\\*["'])/y;
+  /(?:\[[\s\d,]*|<<|b|Some\()?(?<quote>\\*["'])(?![\s,:}\]])(?<value>(?:[^"\\\n]|\\.){1,4096}?)\k<quote>(?!:)/dy;
+const NEXT_ITEM = /\s*,[\s\d,]*(?=\\*["'])/y;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: a colour ends the value.
 const UNQUOTED = /(?!\[masked)\[?(?<value>(?![{[(<])(?:(?![,;&]\w+[=:]|<\/)[^\s"'\\\x1b]){1,4096})(?<![.,;:)\]}])/dy;
 /** After a name in quotes, as in JSON. */

@@ -24,7 +24,7 @@ const SWITCH =
 const PASSWORD_NAME = /(pass(word|wd|phrase|code)|(require|ssh|db|key|store|\w )pass|\bpwd?|\bpin)s?$/;
 /** Other names, such as `key`, `auth` and `token_owner`, are as often those of a store's keys, of modes or of ids. */
 const CERTAIN_NAME =
-  /(secret|token|credential|creds|psk|pepper|authorization|masterauth|(api|auth|access|secret|private|encrypt(ion)?|master|licen[cs]e|signing|gossip|shared|hmac|jwt|admin) ?key|(erlang|release|set|secret) ?cookie)s?$/;
+  /(\bpass|secret|token|credential|creds|psk|pepper|authorization|masterauth|(api|auth|access|secret|private|encrypt(ion)?|master|licen[cs]e|signing|gossip|shared|hmac|jwt|admin) ?key|(erlang|release|set|secret) ?cookie)s?$/;
 /** A template's placeholder, or what a program prints in place of a secret. */
 const PLACEHOLDER = /^(\$\{|\$\(|\$[A-Z_]+$|\{\{|%\w|<[\w -]+>$|[*x]+$|\W?(redacted|hidden)\W?$)|\[masked/i;
 /** A time, an address or a version. */
@@ -60,8 +60,8 @@ export const isOrdinary = (value: string): boolean =>
 /** Whether a text has the mixture of letters and digits that generated keys have, and that words and names lack. */
 export function looksRandom(value: string, minLength = 8): boolean {
   if (value.length < minLength || NUMERAL.test(value)) return false;
-  return value.split(/[^a-zA-Z\d]+/).some((run) => {
-    const pieces = run.match(/[A-Z]?[a-z]+|[A-Z]+(?![a-z])|\d+/g)?.length ?? 0;
+  return value.split(/[^a-zA-Z\d!#$%&*+?^~]+/).some((run) => {
+    const pieces = run.match(/[A-Z]?[a-z]+|[A-Z]+(?![a-z])|\d+|\W/g)?.length ?? 0;
     return /\d/.test(run) ? run.length >= 8 && pieces >= 3 : run.length >= 16 && pieces > run.length / 3.5;
   });
 }
@@ -99,7 +99,15 @@ export function secretsIn(name: string, value: string, depth = 0): NamedSecret[]
     const holder = isPublicField(key, text) ? undefined : [name, ...keys].find(isNamedLikeSecret);
     return secretsIn(holder ?? key, text, depth + 1);
   });
+  const decoded = depth < MAX_DEPTH ? textInBase64(value) : undefined;
+  if (decoded !== undefined) nested.push(...secretsIn(name, decoded, depth + 1));
   return [...partsOf(name, value), ...passwordsIn(name, value), ...assigned, ...nested].filter(canBeMasked);
+}
+
+/** Documents of credentials are often encoded to fit into one variable, and printed once they are decoded. */
+function textInBase64(value: string): string | undefined {
+  const bytes = value.length >= MIN_PART_LENGTH ? attempt(() => atob(value)) : undefined;
+  return bytes !== undefined && /^[\s -~]+$/.test(bytes) ? bytes.trim() : undefined;
 }
 
 /** Returns the passwords of the URLs and connection strings in a value. */
@@ -122,7 +130,7 @@ function piecesOf(value: string): string[] {
   const lines = value.split(/[\r\n]+|\\n/).map((line) => line.trim());
   const pieces = lines.flatMap((line) => {
     const [[keys = [], text = ''] = []] = textFields(`${line}\n`);
-    if (line.length > 1024 || keys.some((key) => isPublicField(key, text))) return [];
+    if (line.length > 1024 || line.startsWith('-----') || keys.some((key) => isPublicField(key, text))) return [];
     const items = line.includes('://') ? [] : line.split(/[\s,;:]+/).filter((item) => !isOrdinary(item));
     return [line, ...items, /^[\w.@-]+:([^\s/]\S*)$/.exec(line)?.[1] ?? ''];
   });
