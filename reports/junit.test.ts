@@ -19,6 +19,13 @@ test('writes one case per property and SLO: invalid fails, unknown is an error, 
   expect(xml).toContain('Write 118 of k1 by n3 was acknowledged');
 });
 
+test('begins the body of each failure and error with its message', () => {
+  const xml = junit(syntheticRun({ operations: 4 }).input.verdict, 32);
+  const cases = [...xml.matchAll(/<(?:failure|error) type="\w+" message="([^"]+)">(.*)/g)];
+  expect(cases).toHaveLength(2);
+  for (const [, message, firstLine] of cases) expect(firstLine).toBe(message);
+});
+
 test('gives the cases of repeated runs distinct names that do not depend on the seed', () => {
   const { verdict } = syntheticRun({ operations: 4 }).input;
   const identities = (seed: string, run?: string): string[] =>
