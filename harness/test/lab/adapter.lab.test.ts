@@ -20,7 +20,7 @@ import {
   PARTITION_RULE,
   queuedPackets,
 } from './effects.testkit.ts';
-import { asOrdinaryAccount, inCgroupNamespace, inSession } from './hosts.testkit.ts';
+import { asOrdinaryAccount, inCgroupNamespace, inDelegatedSubtree, inSession } from './hosts.testkit.ts';
 import { sum } from './member-logs.testkit.ts';
 import { MEMBERS, type ObservedRun, observeValidRun, startNemesis } from './observed-run.testkit.ts';
 import { ETHERNET_HEADER_BYTES } from './observers.testkit.ts';
@@ -79,6 +79,9 @@ describe('partition and loss', SLOW, () => {
   });
 
   it('with --cpu', async () => report(expectCpuQuota(await observe(CPU_QUOTA))));
+
+  it('with --cpu as an ordinary account, in its delegated subtree', async () =>
+    report(expectCpuQuota(await observe(CPU_QUOTA, inDelegatedSubtree()))));
 
   it("with --cpu in a container's cgroup namespace, after the command that its refusal names", async () => {
     const container = inCgroupNamespace();

@@ -1,5 +1,5 @@
 /** Makes the lab resemble users' machines until the test ends. Results are command prefixes for hearsay. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
+import { chownSync, existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
 
@@ -30,18 +30,38 @@ export function inSession(): string[] {
   return ['sh', '-c', `echo $$ > ${SESSION}/cgroup.procs && exec "$@"`, 'sh'];
 }
 
-/** Without capabilities, a writable cgroup, or sbin on the PATH. */
-export function asOrdinaryAccount(): string[] {
+const UID = 1234;
+
+function dropPrivileges(): string[] {
   const path = process.env.PATH?.split(':').filter((directory) => !directory.endsWith('sbin'));
-  return [
-    ...inSession(),
-    'setpriv',
-    '--reuid=1234',
-    '--regid=1234',
-    '--clear-groups',
-    'env',
-    `PATH=${path?.join(':')}`,
-  ];
+  return ['setpriv', `--reuid=${UID}`, `--regid=${UID}`, '--clear-groups', 'env', `PATH=${path?.join(':')}`];
+}
+
+/** Without capabilities, a writable cgroup, or sbin on the PATH. */
+export const asOrdinaryAccount = (): string[] => [...inSession(), ...dropPrivileges()];
+
+/** As after `systemd-run --user --scope`: an ordinary account, in a scope of the subtree that is delegated to it. */
+export function inDelegatedSubtree(): string[] {
+  setControllers('+');
+  const [service, slice, scope] = ['', 'app.slice', 'app.slice/run.scope'].map((path) =>
+    join(ROOT, 'user.service', path),
+  ) as [string, string, string];
+  for (const cgroup of [service, slice, scope]) {
+    mkdirSync(cgroup);
+    for (const file of ['', 'cgroup.procs', 'cgroup.threads', 'cgroup.subtree_control'])
+      chownSync(join(cgroup, file), UID, UID);
+  }
+  const state = () =>
+    [service, slice].map((cgroup) => [readdirSync(cgroup), readFileSync(join(cgroup, 'cgroup.subtree_control'))]);
+  const before = state();
+  onTestFinished(async () => {
+    const events = join(service, 'cgroup.events');
+    await vi.waitUntil(() => readFileSync(events, 'utf8').includes('populated 0'), { timeout: 60_000 });
+    expect(state()).toEqual(before);
+    for (const cgroup of [scope, slice, service]) rmdirSync(cgroup);
+    setControllers('-');
+  });
+  return ['sh', '-c', `echo $$ > ${scope}/cgroup.procs && exec "$@"`, 'sh', ...dropPrivileges()];
 }
 
 /** As in a privileged container: what appears as the root cgroup is an ordinary one, and has processes. */
