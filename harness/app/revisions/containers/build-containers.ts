@@ -7,7 +7,6 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { configDirectoryOf } from '../../../clusters/docker/engine/contexts.ts';
-import { dialEngine } from '../../../clusters/docker/engine/engine.ts';
 import type { Image } from '../../../clusters/docker/image/image-ids.ts';
 import { createNewDirectory, removeFile } from '../../../host/directories.ts';
 import type { Environment } from '../../../host/environment.ts';
@@ -27,7 +26,7 @@ import { startProxy } from './proxy/server.ts';
 import { isDisposable, RefusalError } from './refusal.ts';
 import { type ContainerRecord, releaseFiles, removeContainers } from './remove-containers.ts';
 import { BuildEngine, type BuildScope } from './requests/build-engine.ts';
-import { decide } from './requests/routes.ts';
+import { handlerOf } from './requests/routes.ts';
 import { REFUSED_FILE, writeWrappers } from './wrapper-files.ts';
 
 export interface CloneBuild {
@@ -146,12 +145,7 @@ export class BuildContainers {
     for (const { host, socket } of known) {
       const engine = new BuildEngine(host, scope, save);
       this.#engines.push(engine);
-      const close = await startProxy(socket, {
-        dial: () => dialEngine(host),
-        decide: (call) => decide(engine, call),
-        shown: (text) => engine.shown(text),
-        onError: scope.onError,
-      });
+      const close = await startProxy(socket, handlerOf(engine));
       this.#proxies.add({ name: socket, remove: close, exists: () => false });
     }
     for (const [path, socket] of local) if (isSocket(path)) namespace?.add(socket, path);

@@ -1,13 +1,8 @@
-/** Relays gRPC calls over a connection that a client has taken over, as Buildx does to reach the engine's BuildKit. */
-import {
-  type ClientHttp2Session,
-  connect,
-  createServer,
-  type IncomingHttpHeaders,
-  type ServerHttp2Stream,
-} from 'node:http2';
-import { Duplex } from 'node:stream';
+/** Relays the gRPC calls with which clients such as Buildx reach the engine's BuildKit. */
+import { type ClientHttp2Session, connect, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
+import type { Duplex } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { asPlainStream, SESSION_LIMITS, type StreamHandler } from './http2.ts';
 
 /** Returns a function if it has to see, and may replace, the method's only message. Either may throw to refuse the call. */
 export type MethodFilter = (method: string) => ((message: Buffer) => Promise<Buffer>) | undefined;
@@ -15,52 +10,31 @@ export type MethodFilter = (method: string) => ((message: Buffer) => Promise<Buf
 /** A message follows a byte that says whether it is compressed, and its length. */
 const PREFIX_BYTES = 5;
 const PERMISSION_DENIED = '7';
-const ignore = (): void => undefined;
 
-/** Node's HTTP/2 would read from a socket's descriptor, and miss what the socket has buffered. */
-function asPlainStream(socket: Duplex): Duplex {
-  const plain = new Duplex({
-    read: () => void socket.resume(),
-    write: (chunk, _, done) => void socket.write(chunk, () => done()),
-    destroy(error, done) {
-      socket.destroy();
-      done(error);
-    },
-  });
-  socket.on('data', (chunk) => plain.push(chunk) || socket.pause());
-  for (const event of ['end', 'close']) socket.on(event, () => plain.destroy());
-  return plain.on('error', ignore);
-}
+/** The engine's own test, by which it passes a request of HTTP/2 to its gRPC server instead of its API. */
+export const isGrpc = (headers: IncomingHttpHeaders): boolean =>
+  headers['content-type']?.startsWith('application/grpc') === true;
 
-export function relayGrpc(
-  client: Duplex,
-  engine: Duplex,
-  filter: MethodFilter,
-  onError: (error: unknown) => void,
-): void {
-  const limits = { maxSessionMemory: 1000 };
-  const session = connect('http://engine', { ...limits, createConnection: () => asPlainStream(engine) });
-  session.on('error', ignore);
-  createServer(limits)
-    .on('stream', (stream: ServerHttp2Stream, headers) => {
-      stream.on('error', ignore);
-      relayCall(stream, headers, session, filter).catch((error: Error) => {
-        onError(error);
-        if (stream.destroyed || stream.headersSent) return;
-        const status = { 'grpc-status': PERMISSION_DENIED, 'grpc-message': encodeURIComponent(error.message) };
-        stream.respond({ 'content-type': 'application/grpc', ...status }, { endStream: true });
-      });
-    })
-    .emit('connection', asPlainStream(client));
+/** Returns the handler for the calls of one client. */
+export function grpcRelay(engine: Duplex, filter: MethodFilter, onError: (error: unknown) => void): StreamHandler {
+  const session = connect('http://engine', { ...SESSION_LIMITS, createConnection: () => asPlainStream(engine) });
+  session.on('error', () => undefined);
+  return (stream, headers, raw) =>
+    relayCall(stream, raw, session, () => filter(headers[':path'] ?? '')).catch((error: Error) => {
+      onError(error);
+      if (stream.destroyed || stream.headersSent) return;
+      const status = { 'grpc-status': PERMISSION_DENIED, 'grpc-message': encodeURIComponent(error.message) };
+      stream.respond({ 'content-type': 'application/grpc', ...status }, { endStream: true });
+    });
 }
 
 async function relayCall(
   from: ServerHttp2Stream,
-  headers: IncomingHttpHeaders,
+  rawHeaders: string[],
   session: ClientHttp2Session,
-  filter: MethodFilter,
+  decide: () => ReturnType<MethodFilter>,
 ): Promise<void> {
-  const edit = filter(headers[':path'] ?? '');
+  const edit = decide();
   let frame = edit && (await buffer(from));
   if (edit && frame) {
     if (frame[0] !== 0) throw new Error('hearsay cannot read a compressed gRPC message');
@@ -68,10 +42,13 @@ async function relayCall(
     frame.writeUInt32BE(frame.length - PREFIX_BYTES, 1);
   }
   if (from.destroyed) return;
-  const to = session.request(headers, { endStream: false }).on('error', () => from.destroy());
+  // A session repeats a header for each of its methods.
+  const to = session.request(rawHeaders, { endStream: false }).on('error', () => from.destroy());
   if (frame === undefined) from.pipe(to);
   else to.end(frame);
   from.on('close', () => to.destroy());
+  // An engine without HTTP/2 ends the connection without a response.
+  to.on('close', () => from.headersSent || from.destroy(new Error('the engine did not respond')));
   let trailers: IncomingHttpHeaders = {};
   to.on('trailers', (given) => (trailers = given));
   to.on('response', (response) => {

@@ -20,6 +20,7 @@ it.each([
   const close = await startProxy(socket, {
     dial: () => dialled,
     decide: async () => ({ upgrade: true }),
+    filter: () => undefined,
     shown: (text) => text,
     onError: () => undefined,
   });

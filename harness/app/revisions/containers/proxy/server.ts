@@ -2,12 +2,14 @@
 import { once } from 'node:events';
 import { chmodSync } from 'node:fs';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
-import type { Socket } from 'node:net';
+import { createServer as createSocketServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
-import type { Duplex } from 'node:stream';
+import { type Duplex, duplexPair } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { messageOf, statusOf } from '../../../../clusters/docker/engine/engine.ts';
+import { grpcRelay, isGrpc, type MethodFilter } from './grpc.ts';
+import { detectHttp2, relayAsHttp1, type StreamHandler, serveHttp2 } from './http2.ts';
 
 export interface Call {
   readonly method: string;
@@ -26,6 +28,8 @@ export interface Forward {
   edit?(json: never): unknown;
   /** Gets each line of a streamed response before the client does. */
   onLine?(line: string): Promise<void> | void;
+  /** With `onLine`: is called before the client gets the end of a response that is complete and has no error status. */
+  onComplete?(): void;
   /** Whether the response has names, which the client must see as it gave them. */
   readonly hasNames?: boolean;
   /** Lets the client take the connection over. A function joins the two ends, in place of a copy of their bytes. */
@@ -40,8 +44,10 @@ export interface Reply {
 export type Decision = Forward | Reply;
 
 export interface Handler {
-  dial(): Duplex;
+  dial(protocol?: 'h2'): Duplex;
   decide(call: Call): Promise<Decision>;
+  /** Decides the calls of gRPC that come without an upgrade. */
+  readonly filter: MethodFilter;
   /** Turns a text with the engine's names into one with the client's. */
   shown(text: string): string;
   /** Hears of each error, before the client gets it as a response. */
@@ -56,11 +62,21 @@ export async function startProxy(socket: string, handler: Handler): Promise<() =
     return connection.on('error', () => undefined).on('close', () => connections.delete(connection));
   };
   const awaited = (work: Promise<unknown>): void => void pending.add(work.finally(() => pending.delete(work)));
-  const context = { ...handler, dial: () => tracked(handler.dial()) };
-  const server = createServer({ requestTimeout: 0, keepAliveTimeout: 0, maxHeaderSize: 2 ** 24 })
-    .on('connection', tracked)
+  const context: Handler = { ...handler, dial: (protocol) => tracked(handler.dial(protocol)) };
+  const http1 = createServer({ requestTimeout: 0, keepAliveTimeout: 0, maxHeaderSize: 2 ** 24 })
     .on('request', (from, to) => awaited(respond(from, to, context)))
     .on('upgrade', (from, client, head) => awaited(takeOver(from, client, head, context)));
+  const dialHttp1 = (): Duplex => {
+    const [near, far] = duplexPair();
+    http1.emit('connection', tracked(far));
+    far.on('close', () => near.push(null));
+    return tracked(near).on('close', () => far.destroy());
+  };
+  const server = createSocketServer({ allowHalfOpen: true }, (client) =>
+    detectHttp2(tracked(client), (isHttp2) =>
+      isHttp2 ? serveHttp2(client, streamHandler(client, context, dialHttp1)) : http1.emit('connection', client),
+    ),
+  );
   await once(server.listen(socket), 'listening');
   // Its directory is private, and a container that mounts it may have any user.
   chmodSync(socket, 0o666);
@@ -68,6 +84,25 @@ export async function startProxy(socket: string, handler: Handler): Promise<() =
     server.close();
     for (const connection of connections) connection.destroy();
     await Promise.allSettled(pending);
+  };
+}
+
+/** A request of the API goes through the proxy's own server of HTTP/1, so that one set of rules decides both. */
+function streamHandler(client: Duplex, handler: Handler, dialHttp1: () => Duplex): StreamHandler {
+  let relay: StreamHandler | undefined;
+  const openRelay = (): StreamHandler => {
+    const engine = handler.dial('h2').on('close', () => (relay = undefined));
+    client.on('close', () => engine.destroy());
+    return grpcRelay(engine, handler.filter, handler.onError);
+  };
+  return async (stream, headers, raw) => {
+    try {
+      if (!isGrpc(headers)) return await relayAsHttp1(stream, headers, dialHttp1());
+      relay ??= openRelay();
+      relay(stream, headers, raw);
+    } catch (error) {
+      stream.destroy(error as Error);
+    }
   };
 }
 
@@ -111,7 +146,7 @@ const withoutFraming = ({ headers }: IncomingMessage) => {
 async function forward(
   from: IncomingMessage,
   to: ServerResponse,
-  { url, body, edit, onLine, hasNames }: Forward & { url: string },
+  { url, body, edit, onLine, onComplete, hasNames }: Forward & { url: string },
   handler: Handler,
 ): Promise<void> {
   if (to.destroyed) return;
@@ -139,6 +174,7 @@ async function forward(
     await onLine?.(line);
     to.write(`${hasNames ? handler.shown(line) : line}\n`);
   }
+  if (response.complete && status < 300) onComplete?.();
   to.end();
 }
 

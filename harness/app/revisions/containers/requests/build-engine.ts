@@ -4,6 +4,7 @@
  */
 import type Docker from 'dockerode';
 import { connectEngine, statusOf } from '../../../../clusters/docker/engine/engine.ts';
+import { sharedAttempt } from '../../../../util/shared-attempt.ts';
 import type { Cleanup } from '../../cleanup.ts';
 import type { BindMounts } from '../mounts/bind-mounts.ts';
 import type { Call, Forward } from '../proxy/server.ts';
@@ -49,6 +50,10 @@ export class BuildEngine {
   /** The names that the build has removed, as `KIND NAME`. */
   readonly removed = new Set<string>();
   readonly pulled = new Set<string>();
+  /** The tags that the build has given an image, or has pulled. */
+  readonly ownImages = new Set<string>();
+  /** The tags of the images that Compose has built for the user, and that the build has looked for. */
+  readonly hiddenBuilds = new Set<string>();
   /** An image that has run with a directory of the host, and the directories. */
   readonly writers = new Map<string, Set<string>>();
   readonly #done = new Map<string, Promise<unknown>>();
@@ -96,12 +101,7 @@ export class BuildEngine {
 
   /** Compose creates its services concurrently, and several may need the same thing. */
   once<T>(key: string, work: () => Promise<T>): Promise<T> {
-    if (!this.#done.has(key)) this.#done.set(key, work());
-    return this.#done.get(key) as Promise<T>;
-  }
-
-  isDone(key: string): boolean {
-    return this.#done.has(key);
+    return sharedAttempt(this.#done, key, work) as Promise<T>;
   }
 
   /** Resolves to the id of the build's container with this name or id. */

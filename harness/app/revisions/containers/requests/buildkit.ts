@@ -1,5 +1,6 @@
 /** The calls that a build may make to the engine's BuildKit. Field numbers are those of control.proto and gateway.proto. */
-import { type MethodFilter, relayGrpc } from '../proxy/grpc.ts';
+import { grpcRelay, type MethodFilter } from '../proxy/grpc.ts';
+import { serveHttp2 } from '../proxy/http2.ts';
 import { encodeEntry, mapOf, stringOf, valuesOf } from '../proxy/protobuf.ts';
 import type { Decision } from '../proxy/server.ts';
 import { refuse } from '../refusal.ts';
@@ -16,8 +17,8 @@ const HARMLESS = new RegExp(
     'moby\\.buildkit\\.v1\\.Control/(Status|Session|ListWorkers|Info|DiskUsage|ListenBuildHistory|UpdateBuildHistory)',
     'moby\\.buildkit\\.v1\\.frontend\\.LLBBridge/(Resolve\\w+|Read\\w+|Stat\\w+|Evaluate|Ping|Return|Inputs|Warn)',
     'containerd\\.services\\.content\\.v1\\.Content/(Info|Read)',
-    'opentelemetry\\.proto\\.collector\\..*',
-    'grpc\\.health\\..*',
+    'opentelemetry\\.proto\\.collector\\.[\\w.]+/\\w+',
+    'grpc\\.health\\.[\\w.]+/\\w+',
   ].join('|')})$`,
 );
 
@@ -38,10 +39,10 @@ async function checkSolve(engine: BuildEngine, request: Buffer): Promise<void> {
   for (const exporter of [...exporters, deprecated]) await checkExporter(engine, exporter);
 }
 
-export function useBuildKit(engine: BuildEngine): Decision {
+export function buildKitFilter(engine: BuildEngine): MethodFilter {
   const withOwnCaches = (request: Buffer, field: number): Buffer =>
     Buffer.concat([request, encodeEntry(field, `build-arg:${CACHE_NAMESPACE}`, engine.scope.cacheNamespace)]);
-  const filter: MethodFilter = (method) => {
+  return (method) => {
     if (method === '/moby.buildkit.v1.Control/Solve')
       return (request) => checkSolve(engine, request).then(() => withOwnCaches(request, CONTROL.frontendAttrs));
     if (method === '/moby.buildkit.v1.frontend.LLBBridge/Solve')
@@ -49,5 +50,8 @@ export function useBuildKit(engine: BuildEngine): Decision {
     if (!HARMLESS.test(method)) refuse(`the call ${method} of BuildKit`);
     return undefined;
   };
-  return { upgrade: (client, upstream) => relayGrpc(client, upstream, filter, engine.scope.onError) };
 }
+
+export const useBuildKit = (engine: BuildEngine): Decision => ({
+  upgrade: (client, upstream) => serveHttp2(client, grpcRelay(upstream, buildKitFilter(engine), engine.scope.onError)),
+});

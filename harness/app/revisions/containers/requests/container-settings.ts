@@ -9,7 +9,7 @@ const CONFIG_FIELDS = namesIn(`Hostname Domainname User AttachStdin AttachStdout
 const RESOURCES = `Cpu[a-zA-Z]+ CPU[a-zA-Z]+ NanoCpus Memory[a-zA-Z]* KernelMemory(TCP)? Blkio[a-zA-Z]+ OomKillDisable OomScoreAdj
   PidsLimit Ulimits ShmSize StorageOpt`;
 const HARMLESS = `AutoRemove RestartPolicy Init ConsoleSize ContainerIDFile Dns DnsOptions DnsSearch GroupAdd CapDrop
-  ReadonlyRootfs Tmpfs Sysctls PublishAllPorts Isolation`;
+  ReadonlyRootfs Tmpfs Sysctls PublishAllPorts Isolation Umask`;
 /** Each of these has a rule, here or in containers.ts. */
 const CHECKED = `Binds Mounts VolumesFrom NetworkMode Links PortBindings ExtraHosts PidMode IpcMode UTSMode UsernsMode
   CgroupnsMode CapAdd SecurityOpt LogConfig Runtime VolumeDriver`;

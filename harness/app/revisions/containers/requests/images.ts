@@ -6,6 +6,7 @@ import { isPinned, preserveTag, restoreTagLater } from '../../image-tags.ts';
 import type { Call, Decision, Forward } from '../proxy/server.ts';
 import { allowOnly, namesIn, refuse } from '../refusal.ts';
 import { type BuildEngine, notFound } from './build-engine.ts';
+import { checkPull, hideComposeImage } from './compose-images.ts';
 import { networkFor } from './networks.ts';
 
 /** The build argument that prefixes the ids of cache mounts (Dockerfile reference, BuildKit built-in build args). */
@@ -15,10 +16,16 @@ export const CACHE_NAMESPACE = 'BUILDKIT_CACHE_MOUNT_NS';
 const canonical = (name: string): string =>
   name.replace(/^(index\.)?docker\.io\/(library\/)?|^library\//, '') + (/:[^/]*$/.test(name) ? '' : ':latest');
 
-export async function preserve(engine: BuildEngine, given: string): Promise<void> {
+async function preserve(engine: BuildEngine, given: string): Promise<void> {
   if (given === '' || isPinned(given)) return;
   const name = canonical(given);
   await engine.once(`tag ${name}`, () => preserveTag({ name, host: engine.host }, engine.scope.tags));
+}
+
+/** For a tag that a request is about to give to an image of the build's. */
+async function takeOver(engine: BuildEngine, name: string): Promise<void> {
+  await preserve(engine, name);
+  engine.ownImages.add(canonical(name));
 }
 
 /** Podman's own API puts a name without a registry into `localhost`. */
@@ -42,6 +49,7 @@ async function preservingReported(engine: BuildEngine): Promise<Forward> {
       const name = canonical(reported);
       const id = images.find(({ RepoTags }) => RepoTags?.some((each) => canonical(each) === name))?.Id;
       engine.pulled.add(name);
+      engine.ownImages.add(name);
       await engine.once(`tag ${name}`, () => restoreTagLater({ name, host: engine.host }, id, engine.scope.tags));
     },
   };
@@ -54,13 +62,25 @@ export async function createImage(engine: BuildEngine, call: Call): Promise<Deci
   const pulled = call.query.get('reference') ?? nameIn(call, 'fromImage');
   const isEveryTag = call.query.has('fromImage') ? !/[:@][^/]*$/.test(pulled) : call.query.get('alltags') === 'true';
   if (pulled !== '' && isEveryTag) refuse(`all tags of ${pulled}`);
-  if (pulled !== '') engine.pulled.add(canonical(pulled));
-  await preserve(engine, pulled || nameIn(call, 'repo'));
-  return {};
+  if (pulled === '') return addTag(engine, call);
+  const name = canonical(pulled);
+  checkPull(engine, name);
+  engine.pulled.add(name);
+  await preserve(engine, pulled);
+  // A pull that fails leaves the user's image under the name. The engine may report that in the stream.
+  let hasFailed = false;
+  return {
+    onLine(line) {
+      hasFailed ||= /"error(Detail)?":/.test(line);
+    },
+    onComplete() {
+      if (!hasFailed) engine.ownImages.add(name);
+    },
+  };
 }
 
 export async function addTag(engine: BuildEngine, call: Call): Promise<Decision> {
-  await preserve(engine, nameIn(call, 'repo'));
+  await takeOver(engine, nameIn(call, 'repo'));
   return {};
 }
 
@@ -72,13 +92,8 @@ export async function commitContainer(engine: BuildEngine, call: Call): Promise<
   return addTag(engine, call);
 }
 
-/** Compose builds an image only if it is missing. The one that it has built for the user has the working tree's code. */
 export async function inspectImage(engine: BuildEngine, _: Call, name: string): Promise<Decision> {
-  if (isPinned(name) || engine.isDone(`tag ${canonical(name)}`)) return {};
-  const { Config, RepoDigests } = await (await engine.docker()).getImage(name).inspect();
-  const isOfCompose = Object.keys(Config?.Labels ?? {}).some((label) => label.startsWith('com.docker.compose.'));
-  // A published image may have such a label too. The image store of containerd gives every image a digest.
-  if (isOfCompose && !(RepoDigests?.length && canonical(name).includes('/'))) throw notFound(`No such image: ${name}`);
+  if (!isPinned(name)) await hideComposeImage(engine, canonical(name));
   return {};
 }
 
@@ -111,7 +126,7 @@ export async function checkExporter(engine: BuildEngine, { Type = '', Attrs }: E
   for (const name of (Attrs?.name ?? '').split(',')) {
     // An empty value means true.
     if (!/^(0|f|false)$/i.test(Attrs?.push ?? 'false')) checkPush(engine, name);
-    await preserve(engine, name);
+    await takeOver(engine, name);
   }
 }
 
@@ -136,7 +151,7 @@ export async function buildImage(engine: BuildEngine, call: Call): Promise<Decis
     if (own === undefined) refuse(`the network ${network}`);
     query.set('networkmode', own ?? network);
   }
-  for (const name of [...query.getAll('t'), ...query.getAll('output')]) await preserve(engine, asStored(call, name));
+  for (const name of [...query.getAll('t'), ...query.getAll('output')]) await takeOver(engine, asStored(call, name));
   for (const exporter of JSON.parse(query.get('outputs') || '[]') ?? []) await checkExporter(engine, exporter);
   if (query.get('version') === '2') {
     const args = { ...JSON.parse(query.get('buildargs') || '{}'), [CACHE_NAMESPACE]: engine.scope.cacheNamespace };

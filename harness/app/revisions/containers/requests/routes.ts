@@ -1,8 +1,9 @@
 /** The requests of the Docker Engine API that a clone's build may make. Any other is refused. */
-import type { Call, Decision } from '../proxy/server.ts';
+import { dialEngine } from '../../../../clusters/docker/engine/engine.ts';
+import type { Call, Decision, Handler } from '../proxy/server.ts';
 import { refuse } from '../refusal.ts';
 import type { BuildEngine } from './build-engine.ts';
-import { useBuildKit } from './buildkit.ts';
+import { buildKitFilter, useBuildKit } from './buildkit.ts';
 import { createContainer, listContainers, useContainer, useExec } from './containers.ts';
 import {
   addTag,
@@ -63,7 +64,15 @@ const ROUTES: readonly (readonly [RegExp, Route])[] = [
   [/^DELETE \/images\/(.+)$/, removeImage],
 ];
 
-export async function decide(engine: BuildEngine, call: Call): Promise<Decision> {
+export const handlerOf = (engine: BuildEngine): Handler => ({
+  dial: (protocol) => dialEngine(engine.host, protocol),
+  decide: (call) => decide(engine, call),
+  filter: buildKitFilter(engine),
+  shown: (text) => engine.shown(text),
+  onError: engine.scope.onError,
+});
+
+async function decide(engine: BuildEngine, call: Call): Promise<Decision> {
   await engine.docker();
   const request = `${call.method} ${call.path}`;
   for (const [pattern, route] of ROUTES) {
