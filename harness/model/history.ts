@@ -481,6 +481,8 @@ export interface HostsReport {
   readonly droppedMulticast?: DroppedMulticast | undefined;
   /** The connections that TCP faults chose. */
   readonly connections?: readonly FaultedConnection[] | undefined;
+  /** How often the kernel refused an ARP entry while a real system ran in containers. Undefined if it never did. */
+  readonly neighbourTableFulls?: number | undefined;
 }
 
 export interface EndLine {

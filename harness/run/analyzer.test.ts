@@ -76,6 +76,36 @@ test.each([
   expect(measured).toMatchObject(metrics);
 });
 
+test.each([
+  ['convergence', undefined, 'unknown'],
+  ['convergence', 'diverged', 'unknown'],
+  ['lost-writes', 'fault-free', 'unknown'],
+  ['responsiveness', 'never', 'unknown'],
+  ['no-crash', 'at-start', 'unknown'],
+  ['no-crash', 'bystander', 'invalid'],
+  ['phantom-values', 'failed-write', 'invalid'],
+  ['linearizability', 'unwritten', 'invalid'],
+])('after a full neighbour table, %s with the violation %s is %s', (name, form, expected) => {
+  const forms = [{ form, count: 1, witness: { summary: '', lines: [] } }];
+  const found = { ...fine, name, channel: 'swim', ...(form && { verdict: 'invalid', violations: 1, forms }) };
+  const analyzeWith = (neighbourTableFulls: number | undefined) => {
+    const checkers = [{ name, create: () => ({ end: () => [found] }) }];
+    const analyzer = createAnalyzer(plan, 'docker', {
+      protocols: new Map(),
+      checkers,
+    } as unknown as AnalyzerDependencies);
+    const counts = { sent: { 'x.y': [10, 100] }, received: {}, dropped: {}, wallAheadMs: 0, monotonicMs: 1 } as const;
+    analyzer.line({ type: 'phase', time: 0, phase: 'load' });
+    analyzer.line({ type: 'traffic', time: 1e9, since: 0, member: 'n1', life: 1, ...counts });
+    analyzer.line({ type: 'phase', time: 1e9, phase: 'heal' });
+    analyzer.line({ type: 'hosts', time: 1e9, neighbourTableFulls });
+    const { properties, metrics } = analyzer.end();
+    return [combineVerdicts(properties), metrics];
+  };
+  expect(analyzeWith(undefined)).toEqual([found.verdict, expect.objectContaining(MEASURED)]);
+  expect(analyzeWith(3)).toEqual([expected, {}]);
+});
+
 /** A missed time bound, and the stall that can explain it. */
 function late(stall: string | undefined): PropertyResult {
   const witness = { summary: 'late', lines: [], stall };

@@ -14,6 +14,7 @@ import { MetricRecorder, withAmounts } from '../facts/metrics/recorder.ts';
 import { resourceCaveats } from '../facts/metrics/resources.ts';
 import { withStalledCounts } from '../facts/metrics/stalled-counts.ts';
 import { multicastLossOf } from '../facts/multicast.ts';
+import { discountFullTable } from '../facts/neighbour-table.ts';
 import { optOutsOf } from '../facts/opt-outs.ts';
 import { loadOf } from '../facts/saturation.ts';
 import { stepTotalsOf } from '../facts/step-totals.ts';
@@ -131,8 +132,10 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
       let members: MembershipAnomalies | undefined;
       let backlog: Backlog | undefined;
       let metricsError = factsError;
+      // The metrics of such a run would describe a network that the plan does not have.
+      const wasTableFull = Boolean(facts.hosts?.neighbourTableFulls);
       try {
-        if (factsError === undefined && recorder !== undefined) {
+        if (factsError === undefined && recorder !== undefined && !wasTableFull) {
           clients = clientsOf(context);
           yield;
           const reported = facts.serving.end(timeline);
@@ -165,7 +168,8 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         properties: results,
       };
       const multicast = multicastLossOf(facts);
-      const explained = assumed.properties.map((result) => withStep(context, multicast?.discount(result) ?? result));
+      const supported = wasTableFull ? assumed.properties.map(discountFullTable) : assumed.properties;
+      const explained = supported.map((result) => withStep(context, multicast?.discount(result) ?? result));
       const properties = [...explained, ...metricsFailure].map((result) => {
         const property = tested.has(result.name) ? openIfExempt(result) : result;
         const isGuaranteed = extraGuarantees.get(property.channel ?? '')?.has(property.name) === true;

@@ -50,7 +50,7 @@ export interface DockerSlot {
   failedAddress?: string | undefined;
 }
 
-export function slotOf(slots: ReadonlyMap<string, DockerSlot>, member: string): DockerSlot {
+export function slotOf<Slot>(slots: ReadonlyMap<string, Slot>, member: string): Slot {
   const slot = slots.get(member);
   if (slot === undefined) throw new InvariantError(`the plan has no member ${member}`);
   return slot;

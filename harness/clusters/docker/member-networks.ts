@@ -1,6 +1,6 @@
-/** The members' network namespaces on `docker`: sets each one up for faults and counting, and keeps its ARP entries. */
+/** The members' network namespaces on `docker`: sets each one up for ARP, faults and counting. */
 import { runsCopies } from '../../../nemesis/copies.ts';
-import { type NamespaceShell, shellOfPid } from '../../../nemesis/linux/shell.ts';
+import { shellOfPid } from '../../../nemesis/linux/shell.ts';
 import { arpBatch } from '../../../nemesis/linux/twin-rules.ts';
 import { asInjected } from '../../../nemesis/registry.ts';
 import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
@@ -16,10 +16,11 @@ import type { SystemTrafficMeter } from '../common/traffic-meter.ts';
 import { helperCounts, ProcessCounts } from './device-counts.ts';
 import { DEVICE, type DockerSetup, type DockerSlot, isDependency, PORT, slotOf } from './docker-setup.ts';
 import { ExecShell } from './engine/exec-shell.ts';
-import type { Helper } from './engine/sidecar.ts';
-import { MAX_DYNAMIC_ARP_MEMBERS, neighbourBatch, sharedAddressBatch } from './hosts/network.ts';
-import { awaitReachable } from './hosts/run-hosts.ts';
+import { type Helper, startHelper } from './engine/sidecar.ts';
+import { sharedAddressBatch } from './hosts/network.ts';
+import { awaitReachable, type RunHost } from './hosts/run-hosts.ts';
 import type { Placement } from './member-container.ts';
+import { Neighbours, watchNeighbourTables } from './neighbours.ts';
 
 /** What acts in each namespace. */
 interface NetworkUsers {
@@ -36,12 +37,15 @@ export class MemberNetworks {
   readonly #users: NetworkUsers;
   readonly #congestion: CongestionControl;
   readonly #multicast = new MulticastCounter();
+  readonly #neighbours: Neighbours;
+  #countTableFulls: (() => Promise<number | undefined>) | undefined;
 
   constructor(setup: DockerSetup, slots: ReadonlyMap<string, DockerSlot>, users: NetworkUsers) {
     this.#setup = setup;
     this.#slots = slots;
     this.#users = users;
     this.#congestion = new CongestionControl(setup.context.plan.network.congestionControl);
+    this.#neighbours = new Neighbours(slots, setup.network, users.traffic !== undefined);
   }
 
   /**
@@ -71,7 +75,10 @@ export class MemberNetworks {
     const slot = slotOf(this.#slots, member);
     const shell = helper === undefined ? shellOfPid(pid) : new ExecShell(slot.host.engine, helper.container);
     slot.shell = shell;
-    await Promise.all([this.#addStaticArpEntries(slot, shell), awaitReachable(hostAgents, member, placement, PORT)]);
+    const addingEntries = this.#neighbours.open(slot.address, shell).catch(async (error: unknown) => {
+      if (!(await lost())) throw error;
+    });
+    await Promise.all([addingEntries, awaitReachable(hostAgents, member, placement, PORT)]);
     const shared = copies.sharedAddressOf(member);
     if (shared !== undefined) {
       await shell.run(['nft', '-f', '-'], arpBatch(shared));
@@ -91,6 +98,22 @@ export class MemberNetworks {
     traffic?.started(member, shell);
     const sender = { name: member, devices: [DEVICE] };
     await kernel.open(member, { shell, receivers: [member], member, sender, lost });
+  }
+
+  /** Sets up the namespace of the driver, which starts before all members. */
+  async openDriver(host: RunHost, { container, pid }: Helper): Promise<void> {
+    const { access, network, run, hostAgents } = this.#setup;
+    const { engine, image } = host;
+    // The driver's own container runs the user's adapter, and so has no capabilities.
+    const options = { image, run, name: `hearsay-${run}-driver-helper`, network: `container:${container.id}` };
+    const helper = access.mode === 'direct' ? undefined : await startHelper(engine, options);
+    await this.#neighbours.open(network.driver, helper ? new ExecShell(engine, helper.container) : shellOfPid(pid));
+    await helper?.remove();
+    const others = [...hostAgents].filter(([other]) => other !== host);
+    this.#countTableFulls = await watchNeighbourTables([
+      helper ? new ExecShell(engine, container) : shellOfPid(pid),
+      ...others.map(([other, agent]) => new ExecShell(other.engine, agent.container)),
+    ]);
   }
 
   applyActiveFaults(member: string): Promise<void> {
@@ -116,19 +139,8 @@ export class MemberNetworks {
     await Promise.all([kernel.ending(member), this.#multicast.close(member), capture?.close(member)]);
   }
 
-  /** A container's address goes with it. Static ARP entries keep its peers from learning that, as EHOSTUNREACH. */
-  async setHostDown(member: string, isDown: boolean): Promise<void> {
-    if (!this.#hasDynamicArp) return;
-    const slot = slotOf(this.#slots, member);
-    const address = slot.failedAddress ?? slot.address;
-    slot.failedAddress = isDown ? address : undefined;
-    const update = async ({ shell, process, address: self }: DockerSlot): Promise<void> => {
-      const batch = neighbourBatch(self, [address], DEVICE, isDown ? 'permanent' : 'stale');
-      await shell?.run(['ip', '-batch', '-'], batch).catch(async (error: unknown) => {
-        if (!(await process?.isGone())) throw error;
-      });
-    };
-    await Promise.all([...this.#slots.values()].filter((peer) => peer !== slot).map(update));
+  setHostDown(member: string, isDown: boolean): Promise<void> {
+    return this.#neighbours.setHostDown(member, isDown);
   }
 
   async report(originMs: number): Promise<HostsReport> {
@@ -136,6 +148,7 @@ export class MemberNetworks {
       congestionControl: this.#congestion.used,
       droppedMulticast: await this.#multicast.end(),
       connections: await this.#users.tcp.connections(originMs),
+      neighbourTableFulls: await this.#countTableFulls?.(),
     };
   }
 
@@ -143,20 +156,5 @@ export class MemberNetworks {
   async end(): Promise<void> {
     await this.#users.traffic?.close();
     await this.#multicast.end();
-  }
-
-  /**
-   * With static ARP entries a real system would wait much longer for a killed member: only failed ARP reports it
-   * unreachable.
-   */
-  get #hasDynamicArp(): boolean {
-    return this.#users.traffic !== undefined && this.#slots.size <= MAX_DYNAMIC_ARP_MEMBERS;
-  }
-
-  async #addStaticArpEntries(slot: DockerSlot, shell: NamespaceShell): Promise<void> {
-    const addresses = [...this.#slots.values()].flatMap((peer) =>
-      this.#hasDynamicArp ? (peer.failedAddress ?? []) : peer.address,
-    );
-    if (addresses.length > 0) await shell.run(['ip', '-batch', '-'], neighbourBatch(slot.address, addresses, DEVICE));
   }
 }

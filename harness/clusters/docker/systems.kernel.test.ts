@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { shellOfPid } from '../../../nemesis/linux/shell.ts';
 import { createRegistry } from '../../app/registry.ts';
 import { serf } from '../../app/subjects/builtin-systems.testkit.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
@@ -16,6 +17,7 @@ import { TestController } from '../common/controller.testkit.ts';
 import { hasProgram } from '../requirements.ts';
 import { ContainerProcess } from './engine/container-process.ts';
 import { engineAt } from './engine/engine.ts';
+import { RUN_LABEL } from './engine/labels.ts';
 import { AS_IF_REMOTE, leftoversOf, skipLoudly, startTestEngine, type TestEngine } from './engine.testkit.ts';
 import { ensureImage } from './image/image.ts';
 import { ensureSystemImage } from './image/system-image.ts';
@@ -99,6 +101,30 @@ describe.skipIf(isSkipped)('real systems in containers', () => {
       expect(await leftoversOf(server.host)).toEqual([]);
     },
   );
+
+  for (const [access, prefix, options] of [
+    ['directly', [], {}],
+    ['through helpers', AS_IF_REMOTE, { tags: ['slow'] as string[] }],
+  ] as const)
+    it(`and their driver take no room in the neighbour table, set up ${access}`, options, async () => {
+      const flags = ['--system', 'serf', '--cluster', 'docker', '--nodes', '3', '--time', '8s'];
+      const run = join(directory, `neighbours-${prefix.length}`);
+      const controller = new TestController(run, ['--docker-host', server.host, '--profile', 'quick', ...flags], {
+        prefix,
+      });
+      await until(() => controller.stderr.includes('load is running'), 'the cluster has formed', 120_000);
+      const containers = await engine.listContainers({ filters: { label: [RUN_LABEL] } });
+      const tables = containers.map(async ({ Id }) => {
+        const shell = shellOfPid((await engine.getContainer(Id).inspect()).State.Pid);
+        return shell.run(['ip', '-4', 'neigh', 'show', 'nud', 'all'], '');
+      });
+      const entries = (await Promise.all(tables)).join('\n').match(/^198\..*/gm) ?? [];
+      // Each member has resolved the address of the driver, which polls it.
+      expect(entries.filter((entry) => /\.254 .*lladdr/.test(entry)).length).toBeGreaterThanOrEqual(3);
+      expect(entries.filter((entry) => !entry.includes('extern_learn'))).toEqual([]);
+      expect([...(await verdictsOf(controller)).values()]).not.toContain('invalid');
+      expect(await leftoversOf(server.host)).toEqual([]);
+    });
 
   it('come back at new addresses when replaced, and faults apply there too', async () => {
     const controller = start('replaced', [
