@@ -14,7 +14,7 @@ export async function bundleAdapter(path: string): Promise<string> {
       format: 'esm',
       platform: 'node',
       // The adapter may run in the user's image.
-      target: 'node22',
+      target: 'node26',
       // CommonJS packages call `require`, which an ES module does not have.
       banner: {
         js: "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);",
