@@ -59,7 +59,7 @@ it("writes the page next to a run's report, which links to a point in time in it
     'sim',
     '--protocol',
     'swim',
-    '--nodes',
+    '--members',
     '3',
     '--time',
     '4s',

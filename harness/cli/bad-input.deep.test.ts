@@ -16,7 +16,7 @@ type Json = { [key: string]: Json } & Json[] & (string | number | boolean | null
 
 /** Creates a valid plan and a stored run for the tests to corrupt. */
 beforeAll(async () => {
-  const flags = ['--cluster', 'sim', '--time', '3s', '--nodes', '4', '--seed', 'x', '--loss', '0.1'];
+  const flags = ['--cluster', 'sim', '--time', '3s', '--members', '4', '--seed', 'x', '--loss', '0.1'];
   const partition = ['--partition', '--delay', '20ms,5ms', '--byzantine', '1'];
   expect((await callCli('nemesis', ...flags, ...partition, '--plan-only', '--out', pathTo('plan'))).code).toBe(0);
   const run = await callCli('nemesis', ...flags, '--protocol', 'swim', '--out', pathTo('run'));
@@ -140,14 +140,14 @@ describe('flags', () => {
     ['a protocol that is no module', ['--protocol', './README.md'], ['./README.md', '.mjs']],
     ['a protocol that is not there', ['--protocol', './missing.mjs'], ['./missing.mjs']],
     ['a protocol without its path', ['--protocol', 'mine.mjs'], ['mine.mjs', '--protocol ./mine.mjs']],
-    ['a program without its path', ['--node', 'slo.yaml --fast'], ['./slo.yaml', '--fast']],
-    ['a program that is not there', ['--node', './missing.py'], ['./missing.py']],
-    ['a file that is not a program', ['--node', './slo.yaml'], ['./slo.yaml']],
+    ['a program without its path', ['--program', 'slo.yaml --fast'], ['./slo.yaml', '--fast']],
+    ['a program that is not there', ['--program', './missing.py'], ['./missing.py']],
+    ['a file that is not a program', ['--program', './slo.yaml'], ['./slo.yaml']],
     ['a workload that does not fit', ['--protocol', 'swim', '--workload', 'register'], ['register', 'membership']],
     ['a window beyond the load', ['--loss', '0.1', '--fault-for', '40s'], ['40000']],
     ['a window longer than its period', ['--loss', '0.1', '--fault-every', '2s', '--fault-for', '3s'], ['--fault-for']],
-    ['a minority of two', ['--nodes', '2', '--kill'], ['--members']],
-    ['a ring of three', ['--nodes', '3', '--partition', 'ring'], ['ring', '4']],
+    ['a minority of two', ['--members', '2', '--kill'], ['--members']],
+    ['a ring of three', ['--members', '3', '--partition', 'ring'], ['ring', '4']],
     ['too many operations', ['--rate', '1000000/s', '--time', '1h'], ['5,000,000', '--rate']],
     ['ports in virtual time', ['--cluster', 'sim', '--port', '9000'], ['--port', 'sim']],
     ['too few ports', ['--port', '65535'], ['65535', '--port 65529']],
@@ -167,11 +167,11 @@ describe('flags', () => {
     ],
     ['a system in virtual time', ['--system', 'serf', '--cluster', 'sim'], ['serf', '--cluster sim', 'netns']],
     ['timers of a system', ['--system', 'redis', '--timer-drift', '2'], ['real system', '--timer-drift']],
-    ['a cluster that is too small', ['--system', 'redis', '--nodes', '2'], ['3', '--members']],
+    ['a cluster that is too small', ['--system', 'redis', '--members', '2'], ['3', '--members']],
     ['a program without a system', ['--binary', '/bin/true'], ['--binary', '/bin/true', '--system']],
     ['a program that is none', ['--system', 'redis', '--binary', '/nowhere'], ['--binary', '/nowhere']],
     ['strict judgement of what claims all', ['--strict'], ['--strict', '--system']],
-    ['more processes than a machine carries', ['--nodes', '1000'], ['1000', '--cluster sim']],
+    ['more processes than a machine carries', ['--members', '1000'], ['1000', '--cluster sim']],
   ];
   test.each(cases)('%s', (_name, argv, fragments) =>
     expectUserError(['nemesis', ...argv, '--out', pathTo('out')], { code: 64, fragments }),
@@ -401,7 +401,7 @@ describe('SLO files', () => {
 });
 
 describe('output directories', () => {
-  const quick = ['nemesis', '--cluster', 'sim', '--time', '1s', '--protocol', 'swim', '--nodes', '2', '--out'];
+  const quick = ['nemesis', '--cluster', 'sim', '--time', '1s', '--protocol', 'swim', '--members', '2', '--out'];
   test('rejects a path below a file', () =>
     expectUserError([...quick, pathTo('a-file/run')], { code: 64, fragments: ['a-file/run', '--out'] }));
   test('rejects a file', () => expectUserError([...quick, pathTo('a-file')], { code: 64, fragments: ['--out'] }));
@@ -468,46 +468,46 @@ describe('stored runs', () => {
   ];
   test.each(cases)('%s', async (_name, change, fragments) => {
     const dir = corruptRun('spoilt-run', change);
-    for (const command of ['check', 'report']) {
+    for (const command of [['check'], ['check', '--write']]) {
       const before = readdirSync(dir);
-      await expectUserError([command, dir], { code: 64, fragments });
+      await expectUserError([...command, dir], { code: 64, fragments });
       expect(readdirSync(dir)).toEqual(before);
     }
   });
 
   test('rejects a malformed counters.json or messages.json', async () => {
     const dir = corruptRun('spoilt-run', (path) => writeFileSync(join(path, 'counters.json'), '{"format": "other"}'));
-    await expectUserError(['report', dir], { code: 64, fragments: ['counters.json'] });
+    await expectUserError(['check', '--write', dir], { code: 64, fragments: ['counters.json'] });
     writeFileSync(join(dir, 'messages.json'), '[{"from": 1}]');
     rmSync(join(dir, 'counters.json'));
-    await expectUserError(['report', dir], { code: 64, fragments: ['messages.json'] });
+    await expectUserError(['check', '--write', dir], { code: 64, fragments: ['messages.json'] });
     // `check` does not read messages.json.
     expect((await callCli('check', dir)).stderr).not.toContain('hearsay: ');
   });
 
   test('rejects a missing directory or a file', async () => {
     await expectUserError(['check', pathTo('nowhere')], { code: 64, fragments: ['nowhere'] });
-    await expectUserError(['report', pathTo('a-file')], { code: 64, fragments: ['a-file'] });
+    await expectUserError(['check', '--write', pathTo('a-file')], { code: 64, fragments: ['a-file'] });
     await expectUserError(['check'], { code: 64, fragments: ["'run'"] });
   });
 
   test('rejects a directory that contains several runs', async () => {
     for (const run of ['run-1', 'run-2']) cpSync(pathTo('run'), pathTo(`many/${run}`), { recursive: true });
-    for (const command of ['check', 'report', 'shrink', 'replay']) {
-      await expectUserError([command, pathTo('many')], { code: 64, fragments: [pathTo('many/run-1')] });
+    for (const command of [['check'], ['check', '--write'], ['shrink'], ['replay']]) {
+      await expectUserError([...command, pathTo('many')], { code: 64, fragments: [pathTo('many/run-1')] });
     }
   });
 
-  test('check and report reproduce the verdict of the unmodified run, and report rewrites its page', async () => {
+  test('check reproduces the verdict of the unmodified run, and --write rewrites its page', async () => {
     mkdirSync(pathTo('again'));
     cpSync(pathTo('run'), pathTo('again'), { recursive: true });
     rmSync(pathTo('again/report.html'));
     const stored = JSON.parse(readFileSync(pathTo('run/verdict.json'), 'utf8'));
-    for (const command of ['check', 'report']) {
-      const result = await callCli(command, pathTo('again'), '--json');
+    for (const command of [['check'], ['check', '--write']]) {
+      const result = await callCli(...command, pathTo('again'), '--json');
       expect({ ...JSON.parse(result.stdout), runDir: stored.runDir }).toEqual(stored);
       expect(result.code).toBe(stored.exitCode);
-      expect(existsSync(pathTo('again/report.html'))).toBe(command === 'report');
+      expect(existsSync(pathTo('again/report.html'))).toBe(command.includes('--write'));
     }
   });
 });
@@ -519,7 +519,7 @@ test('a port in use exits with 69 (unavailable) and leaves no files', async () =
     'nemesis',
     '--time',
     '1s',
-    '--nodes',
+    '--members',
     '2',
     '--protocol',
     'swim',

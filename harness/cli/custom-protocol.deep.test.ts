@@ -16,11 +16,11 @@ afterAll(() => rmSync(dir, { recursive: true, force: true }));
 const cli = chartlessCli(dir);
 const hearsay = (...args: string[]) => execa(process.execPath, [cli, ...args], { cwd: dir, reject: false });
 
-it.concurrent('new-protocol writes a protocol that runs unchanged in sim, as processes, and in a search', {
+it.concurrent('new protocol writes a protocol that runs unchanged in sim, as processes, and in a search', {
   tags: ['slow'],
 }, async ({ expect }) => {
-  expect((await hearsay('new-protocol', 'mine')).exitCode).toBe(0);
-  expect(errorLine((await hearsay('new-protocol', 'mine')).stderr)).toMatchInlineSnapshot(
+  expect((await hearsay('new', 'protocol', 'mine')).exitCode).toBe(0);
+  expect(errorLine((await hearsay('new', 'protocol', 'mine')).stderr)).toMatchInlineSnapshot(
     `"hearsay: the file already exists (given: mine.mjs); choose another name, or move the file"`,
   );
   const protocolFlags = ['--protocol', './mine.mjs'];
@@ -119,10 +119,10 @@ it.concurrent.each(['sim', 'local'])(
   },
 );
 
-it.concurrent('new-protocol --from swim writes a protocol whose claims hold, and a search catches a buggy copy', {
+it.concurrent('new protocol --from swim writes a protocol whose claims hold, and a search catches a buggy copy', {
   tags: ['slow'],
 }, async () => {
-  const { stdout } = await hearsay('new-protocol', 'my-swim', '--from', 'swim');
+  const { stdout } = await hearsay('new', 'protocol', 'my-swim', '--from', 'swim');
   expect(stdout).toMatch(
     /^created: my-swim.mjs\ncreated: my-swim.types.d.ts\nnext: .*--protocol \.\/my-swim.mjs --kill$/,
   );
@@ -131,7 +131,7 @@ it.concurrent('new-protocol --from swim writes a protocol whose claims hold, and
     return hearsay('nemesis', '--protocol', './my-swim.mjs', ...flags);
   });
   const search = (file: string) =>
-    hearsay('explore', '--protocol', file, '--seeds', '25', '--seed', 'a', '--out', `found-${file.slice(2, -4)}`);
+    hearsay('explore', '--protocol', file, '--runs', '25', '--seed', 'a', '--out', `found-${file.slice(2, -4)}`);
   const clean = await search('./my-swim.mjs');
   expect([clean.exitCode, clean.stdout], clean.stderr).toEqual([0, expect.stringContaining('valid: no violation in ')]);
   const text = readFileSync(join(dir, 'my-swim.mjs'), 'utf8').replaceAll('my-swim', 'forgiving');

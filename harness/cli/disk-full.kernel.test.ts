@@ -55,17 +55,17 @@ async function leftOnFullDisk(size: string, script: string): Promise<string> {
 }
 
 const SIM = 'hearsay nemesis --cluster sim --protocol swim --kill --time 10s --seed 1';
-const LOCAL = 'hearsay nemesis --protocol swim --nodes 3 --time 60s --seed 1';
+const LOCAL = 'hearsay nemesis --protocol swim --members 3 --time 60s --seed 1';
 
 describe.runIf(canMount)('on a full disk', () => {
   test.each([
     ['a run', `fill; ${SIM} --out disk/out`],
     ['a plan', 'hearsay nemesis --plan-only --out disk/out'],
     ['a sweep', `${SIM} --set swim.suspicionMultiplier=2,3 --runs 1 --out disk/out`],
-    ['a search', 'fill; hearsay explore --protocol textbook/swim --seed 1 --threads 1 --out disk/out'],
-    ['capacity', 'hearsay capacity --protocol swim --members 5 --seeds 1 --time 5s --out disk/out'],
+    ['a search', 'fill; hearsay explore --protocol textbook/swim --seed 1 --parallel 1 --out disk/out'],
+    ['capacity', 'hearsay capacity --protocol swim --members 5 --runs 1 --time 5s --out disk/out'],
     ['a comparison', `${SIM} --runs 2 --out runs 2>&1; hearsay compare runs runs --out disk/out`],
-    ['a new protocol', 'fill; (cd disk && hearsay new-protocol mine)'],
+    ['a new protocol', 'fill; (cd disk && hearsay new protocol mine)'],
     ['real members', `${LOCAL} --out disk/out`],
   ])('leaves no files for %s', async (_, script) => {
     const left = await leftOnFullDisk('8k', script);
@@ -73,7 +73,7 @@ describe.runIf(canMount)('on a full disk', () => {
   });
 
   test.runIf(hasProgram(process.env, 'go'))("a module that Go's linker has truncated is not run", async () => {
-    const script = `TMPDIR=$PWD/disk hearsay explore --node ${inRepository('examples/nodes/broadcast-go')} --seeds 1`;
+    const script = `TMPDIR=$PWD/disk hearsay explore --program ${inRepository('examples/nodes/broadcast-go')} --runs 1`;
     expect(readdirSync(await leftOnFullDisk('2m', script)).filter((name) => name !== 'node-compile-cache')).toEqual([]);
   });
 
@@ -87,7 +87,7 @@ describe.runIf(canMount)('on a full disk', () => {
   test('a report is written completely or not at all, and can be written later', async () => {
     const out = join(await leftOnFullDisk('300k', `${SIM} --out disk/out`), 'out');
     expect(readdirSync(out)).toEqual(['history.jsonl', 'plan.json']);
-    expect((await callCli('report', out)).code).toBe(0);
+    expect((await callCli('check', '--write', out)).code).toBe(0);
   });
 
   test('the summary and the events of several runs cover the same finished runs', async () => {
@@ -112,7 +112,7 @@ describe.runIf(canMount)('on a full disk', () => {
   });
 
   test('a benchmark stops without blaming the system, and resumes later', async () => {
-    const call = 'hearsay benchmark --systems ./swim.json --scenarios death --default-only --runs 3 --out disk/out';
+    const call = 'hearsay benchmark --system ./swim.json --cases death --default-only --runs 3 --out disk/out';
     const { exitCode, stderr, left } = await onDisk(
       '700k',
       `echo '{"title": "SWIM", "protocol": "swim"}' >swim.json

@@ -29,7 +29,7 @@ describe('without an engine', () => {
     [['clean', '--run-id', '../x'], 64, ['--run-id']],
     [['clean', '--run-id', 'deadbeef', '--all'], 64, ['--all', '--run-id']],
     [['nemesis', '--docker-host', MISSING_SOCKET], 64, ['--docker-host', '--cluster docker']],
-    [['nemesis', '--cluster', 'docker', '--nodes', '61'], 64, []],
+    [['nemesis', '--cluster', 'docker', '--members', '61'], 64, []],
   ] as const)('%j exits with %d', async (argv, code, message) => {
     const out = mkdtempSync(join(tmpdir(), 'hearsay-docker-cli-'));
     const result = await callCli(...argv, ...(argv[0] === 'nemesis' ? ['--out', join(out, 'run')] : []));

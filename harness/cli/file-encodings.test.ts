@@ -12,7 +12,7 @@ const pathTo = (path: string): string => join(root, path);
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 const SLO = '# Clients\nregister/operation_ms.p99: "< 1s"\noperations_info_share: "< 2 %"\n';
-const SIM = ['--cluster', 'sim', '--protocol', 'anti-entropy', '--nodes', '3', '--time', '2s', '--seed', 'x'];
+const SIM = ['--cluster', 'sim', '--protocol', 'anti-entropy', '--members', '3', '--time', '2s', '--seed', 'x'];
 
 beforeAll(async () => {
   writeFileSync(pathTo('slo.yaml'), SLO);

@@ -14,7 +14,7 @@ const CORPUS = fileURLToPath(new URL('../../corpus/', import.meta.url));
 const root = mkdtempSync(join(tmpdir(), 'hearsay-left-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-const SMALL = '--seeds 20 --time 10s --nodes 4-5 --seed cli --threads 1'.split(' ');
+const SMALL = '--runs 20 --time 10s --members 4-5 --seed cli --parallel 1'.split(' ');
 
 /** Runs the CLI in a child process, because output goes to the working directory by default. */
 function call(...argv: string[]): { code: number | null; stdout: string } {
@@ -57,7 +57,7 @@ test('a search without --out stores a failing plan that shrinks, and writes noth
 });
 
 test('handles Ctrl-C between two simulated runs', async () => {
-  const argv = ['replay', join(CORPUS, 'textbook-swim.json'), '--cluster', 'sim', '--times', '10000'];
+  const argv = ['replay', join(CORPUS, 'textbook-swim.json'), '--cluster', 'sim', '--runs', '10000'];
   const child = spawn(process.execPath, [CLI, ...argv], { cwd: root, stdio: ['ignore', 'pipe', 'ignore'] });
   let stdout = '';
   child.stdout.setEncoding('utf8');
@@ -82,7 +82,7 @@ test('shrink reports a corpus plan that fails only with a mutant', async () => {
 
 test('--witness selects which kind of violation shrinking preserves', async () => {
   const planCommand =
-    'nemesis --plan-only --protocol textbook/broadcast --nodes 4 --time 20s --byzantine 1:equivocate,withhold --loss 0.1 --seed';
+    'nemesis --plan-only --protocol textbook/broadcast --members 4 --time 20s --byzantine 1:equivocate,withhold --loss 0.1 --seed';
   for (const seed of ['1', '3', '12', '36', '37', '38']) {
     const plan = join(root, `plan-${seed}`);
     expect(await callCli(...planCommand.split(' '), seed, '--out', plan)).toMatchObject({ code: 0 });

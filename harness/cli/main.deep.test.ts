@@ -19,7 +19,7 @@ function call(argv: string, redirection: string): { code: number | null; stderr:
   return { code: code === undefined ? null : Number(code), stderr };
 }
 
-const quick = 'nemesis --cluster sim --time 2s --protocol swim --nodes 3';
+const quick = 'nemesis --cluster sim --time 2s --protocol swim --members 3';
 
 describe('a closed pipe', () => {
   test('is not an error', () => {

@@ -18,7 +18,7 @@ const withSmallHeap = (...argv: string[]) =>
   execa(process.execPath, ['--max-old-space-size=128', ...argv], { cwd: root, reject: false, timeout: 120_000 });
 
 const PLAN = 'nemesis --plan-only';
-const LARGE = `${PLAN} --protocol swim --nodes 10000`;
+const LARGE = `${PLAN} --protocol swim --members 10000`;
 
 test.each([
   [`${PLAN} --loss 0.1 --fault-every 10ms --time 24h`, ['8,208,000', '10,000', '--fault-every']],
@@ -29,7 +29,7 @@ test.each([
   [`${LARGE} --partition --fault-every 1s --time 1h`, ['5,000,000']],
   [`${LARGE} --kill --fault-every 1s --time 1h`, ['5,000,000']],
   [`${PLAN} --rate 20/s --time 24h`, ['5,000,000']],
-  [`${PLAN} --protocol swim --regions us:999999,eu:999999 --between 80ms`, ['1,999,998', '10,000']],
+  [`${PLAN} --protocol swim --regions us:999999,eu:999999 --rtt 80ms`, ['1,999,998', '10,000']],
   [`${PLAN} --protocol anti-entropy --scale +994`, ['1,001', '--scale']],
   [`${PLAN} --protocol swim --members 30 --rollout min-ready=1h`, ['24 hours', '--rollout']],
   ['explore --time 1s-24h --rate 1000/s', ['5,000,000']],
@@ -51,10 +51,10 @@ test('the library rejects with the same message', async () => {
 });
 
 test.each([
-  ['tune --kill --nodes 201 --system', ['201']],
-  ['explore --nodes 4-201 --for 1s --system', ['201']],
+  ['tune --kill --members 201 --system', ['201']],
+  ['explore --members 4-201 --for 1s --system', ['201']],
   ['explore --time 1s-24h --rate 1000/s --for 1s --system', ['5,000,000']],
-  ['capacity --members 201 --check', ['201', 'members']],
+  ['capacity --members 201 --validate', ['201', 'members']],
 ])('rejects %s serf before any member starts', async (call, expected) => {
   const { code, stderr } = await callCli(...call.split(' '), 'serf');
   for (const name of expected) expect(stderr).toContain(name);

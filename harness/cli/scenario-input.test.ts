@@ -45,8 +45,8 @@ describe('flags', () => {
     ['two', ['--scenario', 'sensors', '--scenario', 'peer-to-peer'], ['--scenario']],
     ['a protocol', ['--scenario', 'sensors', '--protocol', 'swim'], ['--protocol swim']],
     ['a workload', ['--scenario', 'sensors', '--workload', 'aggregate'], ['--workload aggregate']],
-    ['more members than it has', ['--scenario', 'sensors', '--nodes', '9'], ['--members', '9', 'preset', '8']],
-    ['too few members', ['--scenario', 'service-mesh', '--nodes', '4'], ['--members', '4', '5', '100']],
+    ['more members than it has', ['--scenario', 'sensors', '--members', '9'], ['--members', '9', 'preset', '8']],
+    ['too few members', ['--scenario', 'service-mesh', '--members', '4'], ['--members', '4', '5', '100']],
     [
       'a setting of another protocol',
       ['--scenario', 'sensors', '--set', 'swim.probeIntervalMs=9'],
@@ -116,7 +116,7 @@ describe('overlays and base links in a plan', () => {
   });
 
   test('rejects an overlay for a protocol whose bounds assume a full mesh', async () => {
-    const plan = await planned('--protocol', 'textbook/rumor', '--time', '3s', '--nodes', '8');
+    const plan = await planned('--protocol', 'textbook/rumor', '--time', '3s', '--members', '8');
     const names = plan.members.map((member) => member.name);
     const ring = names.map((member, i) => ({ member, knows: [names[(i + 1) % names.length] ?? ''] }));
     writeFileSync(pathTo('spoilt.json'), JSON.stringify({ ...plan, overlay: ring }));
@@ -137,7 +137,7 @@ describe('overlays and base links in a plan', () => {
 });
 
 test('flags given with a scenario go into its plan, and another seed generates another graph', async () => {
-  const flags = ['--scenario', 'peer-to-peer', '--time', '9s', '--nodes', '9', '--rate', '3/s', '--loss', '0.1'];
+  const flags = ['--scenario', 'peer-to-peer', '--time', '9s', '--members', '9', '--rate', '3/s', '--loss', '0.1'];
   const plan = await planned(...flags, '--set', 'rumor.k=30', '--set', 'rumor.maxRounds=200');
   expect(plan.members).toHaveLength(9);
   expect(plan.closing.healAtMs).toBe(9000);

@@ -7,7 +7,7 @@ import { callCli, callCliWithEnv } from './call-cli.testkit.ts';
 const FILES = { 'new.mjs': protocolWithFanout(5), 'copy.mjs': protocolWithFanout(5), 'old.mjs': protocolWithFanout(4) };
 const NEMESIS = 'nemesis --protocol ./new.mjs --cluster sim --members 3 --time 1s --out out'.split(' ');
 const read = (name: string): string => readFileSync(`out/${name}`, 'utf8');
-const onStored = (command: string) => callCliWithEnv({ HEARSAY_PROTOCOLS: './new.mjs' }, command, 'out');
+const onStored = (...command: string[]) => callCliWithEnv({ HEARSAY_PROTOCOLS: './new.mjs' }, ...command, 'out');
 
 test.each([
   ['a run', []],
@@ -17,7 +17,7 @@ test.each([
   const printed = [await callCli(...NEMESIS, ...flags), await onStored('check')].map(({ stdout }) => stdout);
   const stored = (): string[] => ['summary.json', 'summary.md', 'report.html'].map(read);
   const first = stored();
-  expect((await onStored('report')).code).toBe(0);
+  expect((await onStored('check', '--write')).code).toBe(0);
   for (const text of [...printed, ...first, ...stored()])
     for (const digest of [sha256(FILES['new.mjs']), revision]) expect(text).toContain(digest.slice(0, 8));
 });

@@ -39,7 +39,7 @@ test('parses fractions, rates, bandwidths and numbers', () => {
   expect(parseBandwidth('1mbit', '--bandwidth')).toBe(1e6);
   expect(parseBandwidth('64kbit', '--bandwidth')).toBe(64_000);
   expect(parseBandwidth('1mbps', '--bandwidth')).toBe(8e6);
-  expect(parseInteger('12', '--nodes', 2, 100)).toBe(12);
+  expect(parseInteger('12', '--members', 2, 100)).toBe(12);
   expect(parseNumber('-0.5', '--x', -1, 1)).toBe(-0.5);
 });
 

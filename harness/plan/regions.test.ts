@@ -40,7 +40,7 @@ describe('regions', () => {
     expect(maxBaseLatencyMs(plan)).toBe(90);
   });
 
-  it('knows the latencies between cloud regions, and requires --between for others', () => {
+  it('knows the latencies between cloud regions, and requires --rtt for others', () => {
     const members = ['east-us-1', 'north-europe-1'];
     const links = linksBetween(placed(members), undefined);
     expect(delay(links, 'north-europe-1', 'east-us-1')).toBe(37);

@@ -250,7 +250,7 @@ test.each([200, 80])('fits a terminal of %d columns, whatever the length of name
     (name) => ({ ...held(name, long), verdict: 'invalid' as const, reason }),
   );
   const slos = SLOS.slos.map((slo) => ({ ...slo, metric: `${long}/${slo.metric}` }));
-  const command = `npm run nemesis -- --plan runs/${long}/plan.json --cluster sim --node './a --b ${long}'`;
+  const command = `npm run nemesis -- --plan runs/${long}/plan.json --cluster sim --program './a --b ${long}'`;
   const run = { verdict: 'invalid', exitCode: 1, properties: violated, slos, ...detections(98, 2) } as const;
   const text = textOf(run, { columns }, { next: [{ label: 'replay', text: command }] });
   const lines = text.trim().split('\n');

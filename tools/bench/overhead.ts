@@ -60,7 +60,7 @@ export function recoveryCpuSeconds(isTiny: boolean, cli = programPath('cli.js'))
 
 export function overheadRatio(runs: number, isTiny: boolean, cli = programPath('cli.js')): Promise<number> {
   return withTempDirectory(async (directory) => {
-    const plan = isTiny ? '--nodes 3 --time 2s' : `--nodes 5 --kill n1 --time 12s --runs ${runs}`;
+    const plan = isTiny ? '--members 3 --time 2s' : `--members 5 --kill n1 --time 12s --runs ${runs}`;
     const { ownMs, membersMs } = await cpuTimeOf(cli, `nemesis --system serf ${plan}`.split(' '), directory);
     return ownMs / membersMs;
   });

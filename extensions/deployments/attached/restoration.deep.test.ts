@@ -48,7 +48,7 @@ function fakeCluster(readBacks: readonly (RestoredState | Error)[], overrides: P
   const session: PlatformSession = {
     platform,
     cluster: 'kubernetes',
-    cleanCommand: (run) => ['clean', '--kubernetes', '--context', 'my cluster', '--run', run],
+    cleanCommand: (run) => ['clean', '--cluster', 'kubernetes', '--context', 'my cluster', '--run-id', run],
     close: async (restored) => void events.push(restored ? 'record removed' : 'record kept'),
   };
   const restoration = new Restoration({
@@ -87,7 +87,7 @@ test('leftovers are reported with the cleanup command, and the run record is kep
   const summary = summarizeRestoration([await withTargets().finish()], 'pod');
   expect(summary?.isRestored).toBe(false);
   expect(summary?.text).toMatch(
-    /^NOT RESTORED: redis-b: qdisc 4ea5: on eth0; .* clean --kubernetes --context 'my cluster' --run a1$/,
+    /^NOT RESTORED: redis-b: qdisc 4ea5: on eth0; .* clean --cluster kubernetes --context 'my cluster' --run-id a1$/,
   );
   expect(events).toEqual(['record kept', 'guardian retries']);
 });

@@ -35,7 +35,7 @@ async function startAgents(silent?: string): Promise<void> {
 const maskCounts = (line = ''): string => maskMeasurements(line).replace(/\(\d+/, '(#');
 
 async function watch(environment: Readonly<Record<string, string>>) {
-  const argv = ['watch', '--system', 'consul', '--members', AGENTS.join(), '--for', '3s'];
+  const argv = ['watch', '--system', 'consul', '--addresses', AGENTS.join(), '--for', '3s'];
   const { code, stdout } = await callCliWithEnv(environment, ...argv);
   // Joins the lines of a wrapped paragraph.
   const lines = stdout.trim().replaceAll('\n  ', ' ').split('\n');

@@ -173,7 +173,7 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
 
   it('refuses a concurrent run without healing, and is restored by a new injector if the first is removed', {}, async () => {
     const { ended, container } = await startFaultyRun('injector');
-    const second = await nemesis('second', '--pause', 'redis-1', '--anyway');
+    const second = await nemesis('second', '--pause', 'redis-1', '--allow-unconverged');
     expect([second.exitCode, second.all.split('\n').at(-1)]).toEqual([64, expect.stringContaining('another run')]);
     expect([await isPaused(), await ping(1, 0)]).toEqual([true, false]);
     await container.remove({ force: true });

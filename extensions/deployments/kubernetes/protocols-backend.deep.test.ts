@@ -50,7 +50,7 @@ test('members run in one pod per schedulable node, and faults take effect there'
     'node:22',
     '--protocol',
     `swim,${EXAMPLE}`,
-    '--nodes',
+    '--members',
     '5',
     '--time',
     '10s',

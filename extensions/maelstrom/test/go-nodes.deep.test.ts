@@ -144,12 +144,21 @@ describe.skipIf(!hasGo)('Go programs in the simulator (needs go)', () => {
       'loss,partition',
       '--time',
       '5s',
-      '--seeds',
+      '--runs',
       '50',
       '--seed',
       'a',
     ];
-    const found = call('explore', '--node', noRetry, ...searchFlags, '--threads', '1', '--out', join(noRetry, 'found'));
+    const found = call(
+      'explore',
+      '--program',
+      noRetry,
+      ...searchFlags,
+      '--parallel',
+      '1',
+      '--out',
+      join(noRetry, 'found'),
+    );
     expect(found.status).toBe(1);
     // Run the shrink command that the search suggests.
     const [, args = ''] = / shrink (\S+lost-writes\S+ .*)/.exec(found.stdout) ?? [];
@@ -157,7 +166,7 @@ describe.skipIf(!hasGo)('Go programs in the simulator (needs go)', () => {
     expect(call('shrink', ...args.split(' '), '--out', join(noRetry, 'small')).status).toBe(0);
     const small = join(noRetry, 'small', 'plan.json');
     expect(JSON.parse(readFileSync(small, 'utf8')).operations).toHaveLength(1);
-    expect(call('replay', small, '--node', noRetry).status).toBe(1);
+    expect(call('replay', small, '--program', noRetry).status).toBe(1);
   });
 
   it('runs a program that waits for signals', async () => {
@@ -179,9 +188,9 @@ describe.skipIf(!hasGo)('Go programs in the simulator (needs go)', () => {
   it('replay warns that the program has changed', () => {
     const dir = patchedExample('200 * time', '200 * time');
     const call = (...args: string[]) =>
-      spawnSync(process.execPath, [cli, ...args, '--node', dir], { encoding: 'utf8' }).stdout;
+      spawnSync(process.execPath, [cli, ...args, '--program', dir], { encoding: 'utf8' }).stdout;
     const runDir = join(dir, 'run');
-    call('nemesis', '--time', '3s', '--nodes', '3', '--out', runDir);
+    call('nemesis', '--time', '3s', '--members', '3', '--out', runDir);
     const unchanged = call('replay', runDir).split('\n');
     writeFileSync(join(dir, 'more.go'), 'package main\n');
     const added = call('replay', runDir)

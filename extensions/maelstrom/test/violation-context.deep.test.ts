@@ -58,14 +58,14 @@ describe('the space-time diagram in the report of a failing run', () => {
 
   it('is drawn for Maelstrom programs, and is unchanged when the report is regenerated', async () => {
     const out = join(root, 'node');
-    const node = ['--node', exampleNode('broadcast-once.mjs'), '--set', 'node.patienceMs=1000'];
+    const node = ['--program', exampleNode('broadcast-once.mjs'), '--set', 'node.patienceMs=1000'];
     const { code } = await callCli('nemesis', ...node, '--loss', '0.4', '--time', '3s', '--out', out);
     // On an overloaded host the verdict is unknown (exit code 2), but the diagram is still drawn.
     expect([1, 2]).toContain(code);
     const diagram = diagramIn(out);
     expect(diagram).toContain('lost → ');
     expect(diagram).toMatch(/<p class="cause">.* sent the value \d+ to n\d.* .* lost, with no further attempt/);
-    await callCli('report', out);
+    await callCli('check', '--write', out);
     expect(diagramIn(out)).toBe(diagram);
   });
 

@@ -14,7 +14,19 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 test('comparing two searches over the same plans finds a regression', async () => {
   const [old, slower] = [join(root, 'old'), join(root, 'slower.d')];
-  const flags = ['--protocol', 'swim', '--time', '5s', '--nodes', '4', '--seeds', '16', '--threads', '1', '--all'];
+  const flags = [
+    '--protocol',
+    'swim',
+    '--time',
+    '5s',
+    '--members',
+    '4',
+    '--runs',
+    '16',
+    '--parallel',
+    '1',
+    '--keep-going',
+  ];
   await callCli('explore', ...flags, '--seed', 'pairs', '--out', old);
   const same = await callCli('compare', old, join(old, 'explore.json'));
   expect([same.code, same.stdout]).toEqual([0, expect.stringContaining('\nno regression\n')]);
@@ -53,7 +65,7 @@ test('comparing two searches reports what changed in their verdicts', async () =
     'swim',
     '--time',
     '5s',
-    '--nodes',
+    '--members',
     '4',
     '--runs',
     '16',

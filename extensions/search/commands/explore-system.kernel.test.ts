@@ -55,7 +55,7 @@ describe.skipIf(skipReason !== undefined)('a search against a real system', () =
 
   it('runs fault-free plans, finds nothing, and resumes in the same directory', async () => {
     const out = join(root, 'still');
-    const flags = ['--faults', 'none', '--time', '2s', '--for', '1s', '--worlds', '1'];
+    const flags = ['--faults', 'none', '--time', '2s', '--for', '1s', '--parallel', '1'];
     for (const plans of [1, 2]) {
       const { ended, output } = start(out, ...flags);
       expect([0, 2], output()).toContain(await ended);
@@ -70,7 +70,7 @@ describe.skipIf(skipReason !== undefined)('a search against a real system', () =
   it('reuses the members if the previous plan left the cluster healthy', async (context) => {
     const skipIfOverloaded = watchHostLoad(context);
     const out = join(root, 'kept');
-    const { child, ended, output } = start(out, '--faults', 'none', '--time', '2s', '--for', '10m', '--worlds', '1');
+    const { child, ended, output } = start(out, '--faults', 'none', '--time', '2s', '--for', '10m', '--parallel', '1');
     // A plan that met an overloaded host is discarded with its cluster, so wait for two in a row that held.
     const afterPlans = [{ held: 0, members: [] as string[] }];
     const heldTwice = (): boolean => recordIn(out).held - (afterPlans.at(-3)?.held ?? Infinity) === 2;
@@ -96,7 +96,7 @@ describe.skipIf(skipReason !== undefined)('a search against a real system', () =
   it('leaves nothing behind after SIGKILL, even with five clusters', async () => {
     const before = await machine.state();
     const out = join(root, 'killed');
-    const { child, ended, output } = start(out, '--worlds', '5', '--for', '10m');
+    const { child, ended, output } = start(out, '--parallel', '5', '--for', '10m');
     const members = async (): Promise<number> =>
       (await machine.survivors()).filter((program) => program.includes('serf agent')).length;
     await until(async () => (await members()) > 6, 'members of several clusters run');

@@ -23,9 +23,9 @@ it('shows the message of a program that carried the lost value, and what the pro
   writeFileSync(program, logging, { mode: 0o755 });
   const out = join(root, 'run');
   const flags = ['--loss', '0.4', '--time', '3s', '--set', 'node.patienceMs=1000', '--seed', 'a', '--out', out];
-  expect((await callCli('nemesis', '--node', program, '--cluster', 'sim', ...flags)).code).toBe(1);
+  expect((await callCli('nemesis', '--program', program, '--cluster', 'sim', ...flags)).code).toBe(1);
   // Uses a child process, because the program would otherwise stay loaded for later tests.
-  const call = [programPath('cli.js'), 'replay', out, '--break', '--node', program];
+  const call = [programPath('cli.js'), 'replay', out, '--break', '--program', program];
   const { exitCode, stdout } = await execa(process.execPath, call, { reject: false });
   expect(exitCode).toBe(1);
   const [count = 'no count'] = /one of \d+ lost writes/.exec(readFileSync(join(out, 'report.html'), 'utf8')) ?? [];

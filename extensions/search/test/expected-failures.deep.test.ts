@@ -51,8 +51,8 @@ it('passes with the known bug, shows it everywhere, and gives the same result fr
   const { exitCode, series, dir, read } = await test('known', KNOWN_BUG);
   expect(exitCode).toBe(0);
   expect(series.model.expectations).toMatchObject([{ form: 'old-address', occurred: 2, checked: 2 }]);
-  for (const command of ['check', 'report']) {
-    const { code, stderr } = await callStored(command, dir);
+  for (const command of [['check'], ['check', '--write']]) {
+    const { code, stderr } = await callStored(...command, dir);
     expect(code, stderr).toBe(0);
     for (const file of ['report.html', 'summary.md', 'junit.xml']) expect(read(file)).toContain(REASON);
     expect(read('junit.xml')).toContain('failures="0" errors="0"');

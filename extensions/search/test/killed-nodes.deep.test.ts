@@ -47,7 +47,7 @@ function once(build: () => AnyProtocol): () => AnyProtocol {
   };
 }
 
-/** Like `hearsay explore --node`, but without worker threads, which would compile everything again. */
+/** Like `hearsay explore --program`, but without worker threads, which would compile everything again. */
 function search(program: AnyProtocol, workload: string, faults: readonly string[], first = false): SearchTally {
   const protocols = new Map([[program.name, program]]);
   const space = {

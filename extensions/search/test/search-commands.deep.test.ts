@@ -20,7 +20,7 @@ const CORPUS_PLAN = fileURLToPath(new URL('../../../corpus/textbook-consensus.js
 /** Violates broadcast-safety on any cluster, however slow: a value that is broadcast twice is delivered only once. */
 const CERTAIN_PLAN = fileURLToPath(new URL('../../../corpus/textbook-broadcast.json', import.meta.url));
 
-const SMALL = ['--time', '10s', '--nodes', '4-5', '--seed', 'cli', '--threads', '2'];
+const SMALL = ['--time', '10s', '--members', '4-5', '--seed', 'cli', '--parallel', '2'];
 const read = (...path: string[]): string => readFileSync(join(work, ...path), 'utf8');
 
 describe('explore, shrink, replay', () => {
@@ -30,7 +30,7 @@ describe('explore, shrink, replay', () => {
       'explore',
       '--protocol',
       'textbook/anti-entropy',
-      '--seeds',
+      '--runs',
       '20',
       ...SMALL,
       '--out',
@@ -68,7 +68,7 @@ describe('explore, shrink, replay', () => {
       join(work, 'shrunk'),
       '--cluster',
       'sim',
-      '--times',
+      '--runs',
       '2',
       '--property',
       property,
@@ -83,7 +83,7 @@ describe('explore, shrink, replay', () => {
   it('finds nothing in a correct protocol; results do not depend on shards or threads', {
     tags: ['slow'],
   }, async () => {
-    const search = ['explore', '--protocol', 'rumor', '--seeds', '30', '--all', ...SMALL];
+    const search = ['explore', '--protocol', 'rumor', '--runs', '30', '--keep-going', ...SMALL];
     const unsharded = await callCli(...search, '--json');
     expect(unsharded.code).toBe(0);
     const inOneThread = [...search.slice(0, -1), '1'];
@@ -154,7 +154,7 @@ describe('usage errors print one line', () => {
       ['--shard', '--seed'],
     ],
     [
-      ['explore', '--shard', '3/3', '--seed', 'x', '--seeds', '2'],
+      ['explore', '--shard', '3/3', '--seed', 'x', '--runs', '2'],
       ['--shard', '2'],
     ],
     [
@@ -231,7 +231,7 @@ describe('usage errors print one line', () => {
     writeFileSync(join(occupiedDir, 'mine'), 'text');
     const corpusEntry = JSON.parse(readFileSync(CORPUS_PLAN, 'utf8')) as { plan: Plan };
     const given: Readonly<Record<string, readonly string[]>> = {
-      explore: ['--seeds', '1', '--protocol', 'swim'],
+      explore: ['--runs', '1', '--protocol', 'swim'],
       merge: [writeFixture('good.json', JSON.stringify(GOOD))],
       shrink: [writeFixture('broken.plan.json', JSON.stringify(corpusEntry.plan))],
       replay: [writeFixture('broken.plan.json', JSON.stringify(corpusEntry.plan)), '--cluster', 'sim'],
@@ -250,7 +250,7 @@ describe('usage errors print one line', () => {
       '--plan-only',
       '--protocol',
       'swim',
-      '--nodes',
+      '--members',
       '3',
       '--time',
       '3s',
@@ -275,7 +275,7 @@ it('replays a violation on real processes and stores each run with its report', 
   const path = join(work, 'textbook.plan.json');
   writeFileSync(path, JSON.stringify(plan));
   const out = join(work, 'kept');
-  const replay = ['replay', path, '--cluster', 'local', '--times', '1'];
+  const replay = ['replay', path, '--cluster', 'local', '--runs', '1'];
   const { code, stdout } = await callCli(...replay, '--property', 'broadcast-safety', '--out', out);
   expect(code).toBe(1);
   expect(stdout).toMatch(/\b1 of 1: .*broadcast-safety; Validity: /);

@@ -22,7 +22,19 @@ const program = join(workDir, 'node.mjs');
 const example = fileURLToPath(new URL('../../../examples/nodes/broadcast-once.mjs', import.meta.url));
 writeFileSync(program, `${readFileSync(example, 'utf8')}\nconsole.error('started');\n`, { mode: 0o755 });
 
-const FLAGS = ['--node', program, '--cluster', 'sim', '--nodes', '3', '--partition', '--time', '5s', '--seed', 'a'];
+const FLAGS = [
+  '--program',
+  program,
+  '--cluster',
+  'sim',
+  '--members',
+  '3',
+  '--partition',
+  '--time',
+  '5s',
+  '--seed',
+  'a',
+];
 
 async function nemesis(name: string) {
   const out = join(workDir, name);

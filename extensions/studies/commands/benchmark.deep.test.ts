@@ -19,16 +19,16 @@ writeFileSync(scenario, JSON.stringify({ ...crashScenario, question: 'One of six
 
 const out = join(root, 'out');
 const call = (...more: readonly string[]) =>
-  callCli('benchmark', '--systems', system, '--scenarios', scenario, '--out', out, ...more);
+  callCli('benchmark', '--system', system, '--cases', scenario, '--out', out, ...more);
 
 it('reports incomplete results if a run failed', async () => {
   const wrong = join(root, 'wrong.json');
   writeFileSync(wrong, JSON.stringify({ title: 'SWIM', protocol: 'swim', tuned: { probeIntervalMs: 10 } }));
   const { code, stdout, stderr } = await callCli(
     'benchmark',
-    '--systems',
+    '--system',
     wrong,
-    '--scenarios',
+    '--cases',
     scenario,
     '--out',
     join(root, 'wrong'),
@@ -51,9 +51,9 @@ it('does not count a run in which a fault had no effect', async () => {
   writeFileSync(idle, JSON.stringify({ ...crashScenario, faults }));
   const { code, stdout } = await callCli(
     'benchmark',
-    '--systems',
+    '--system',
     system,
-    '--scenarios',
+    '--cases',
     `${scenario},${idle}`,
     '--default-only',
     '--out',
@@ -70,9 +70,9 @@ it('starts no run after the time budget, even in the first round', async () => {
   const now = vi.spyOn(performance, 'now').mockImplementation(() => 2 * 3.6e6 * hours++);
   const { code, stdout } = await callCli(
     'benchmark',
-    '--systems',
+    '--system',
     system,
-    '--scenarios',
+    '--cases',
     scenario,
     '--out',
     join(root, 'late'),
@@ -175,9 +175,9 @@ it('merges results from two machines', async () => {
 });
 
 it.each([
-  [['--systems', 'serv'], ['serf?']],
-  [['--scenarios', 'deth'], ['death?']],
-  [['--against', 'redis-server'], ['--baseline-binary']],
+  [['--system', 'serv'], ['serf?']],
+  [['--cases', 'deth'], ['death?']],
+  [['--baseline-binary', 'redis-server'], ['--baseline-binary']],
 ])('rejects %j', async (flags, message) => {
   const { code, stderr } = await callCli('benchmark', ...flags);
   expect([code, stderr.split('\n').length]).toEqual([64, 2]);

@@ -9,7 +9,20 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 test('--out stores the result and all runs, and compare can read them', async () => {
   const out = join(root, 'runs');
-  const flags = ['--protocol', 'swim', '--nodes', '4', '--time', '12s', '--seed', 'a', '--kill', 'n1', '--runs', '1'];
+  const flags = [
+    '--protocol',
+    'swim',
+    '--members',
+    '4',
+    '--time',
+    '12s',
+    '--seed',
+    'a',
+    '--kill',
+    'n1',
+    '--max-runs',
+    '1',
+  ];
   const { stdout } = await callCli('tune', ...flags, '--try', 'swim.probeIntervalMs=100', '--json', '--out', out);
   expect(JSON.parse(readFileSync(join(out, 'tune.json'), 'utf8'))).toEqual(JSON.parse(stdout));
   const [before = '', after = ''] = ['now-faults', 'swim-probeIntervalMs-100-faults'].map((name) => join(out, name));

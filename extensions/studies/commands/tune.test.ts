@@ -12,7 +12,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 const FASTER = [
   '--protocol',
   'swim',
-  '--nodes',
+  '--members',
   '4',
   '--time',
   '12s',
@@ -23,7 +23,7 @@ const FASTER = [
 ];
 
 test('reports the benefit and cost of a setting that detects crashes sooner', async () => {
-  const { code, stdout, stderr } = await callCli('tune', ...FASTER, '--kill', 'n1', '--runs', '5');
+  const { code, stdout, stderr } = await callCli('tune', ...FASTER, '--kill', 'n1', '--max-runs', '5');
   expect(code).toBe(0);
   expect(stderr.split('\n').find((line) => line.includes('100 ms'))).toMatchInlineSnapshot(
     `"testing probe interval 100 ms"`,
@@ -45,7 +45,7 @@ test('suggests a flag for each budget that more runs would exceed', () => {
 });
 
 test('one run per setting is undecided', async () => {
-  const { code, stdout } = await callCli('tune', ...FASTER, '--kill', 'n1', '--runs', '1', '--json');
+  const { code, stdout } = await callCli('tune', ...FASTER, '--kill', 'n1', '--max-runs', '1', '--json');
   const { answers, runs } = JSON.parse(stdout);
   expect([code, runs, answers[0].finding]).toEqual([2, { least: 1, most: 1 }, 'unclear']);
 });

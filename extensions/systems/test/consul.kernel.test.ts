@@ -20,7 +20,7 @@ describe.skipIf(skipReason !== undefined)('three real Consul servers and a clien
   afterAll(() => runs?.end());
 
   it('detect a crash and keep all acknowledged writes', async () => {
-    const flags = ['--system', 'consul', '--nodes', '4', '--profile', 'quick', '--time', '25s', '--kill', 'n1'];
+    const flags = ['--system', 'consul', '--members', '4', '--profile', 'quick', '--time', '25s', '--kill', 'n1'];
     const { lines, verdictOf } = await runs.run(...flags);
     expect(['fault-effect', 'convergence', 'detection', 'lost-writes'].map(verdictOf)).toEqual(Array(4).fill('valid'));
     const roles = lines.flatMap((line) =>
@@ -44,7 +44,7 @@ describe.skipIf(skipReason !== undefined)('three real Consul servers and a clien
       tls "defaults" { ca_file = "/ca.pem", verify_incoming = true, verify_server_hostname = true }
       acl { enabled = true, default_policy = "deny" }`,
     );
-    const flags = ['--system', 'consul', '--nodes', '4', '--profile', 'quick', '--time', '15s', '--kill', 'n4'];
+    const flags = ['--system', 'consul', '--members', '4', '--profile', 'quick', '--time', '15s', '--kill', 'n4'];
     const { lines, verdictOf } = await runs.run(...flags, '--config', file);
     expect(['convergence', 'lost-writes'].map(verdictOf)).toEqual(['valid', 'valid']);
     const reports = lines.filter((line) => line.type === 'observe' && line.kind === 'config');

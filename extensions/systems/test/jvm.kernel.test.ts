@@ -21,7 +21,7 @@ describe.each(SYSTEMS)('$name', async (system, time) => {
   it.skipIf(skipReason !== undefined)('three members detect that one has crashed', async () => {
     const runs = await SystemTestRunner.create();
     try {
-      const flags = ['--system', system.name, '--profile', 'quick', '--nodes', '3', '--time', time, '--kill', 'n3'];
+      const flags = ['--system', system.name, '--profile', 'quick', '--members', '3', '--time', time, '--kill', 'n3'];
       const { verdictOf } = await runs.run(...flags);
       const properties = ['fault-effect', 'convergence', 'lost-writes', 'phantom-values'];
       expect(properties.map((name) => [name, verdictOf(name)])).toEqual(properties.map((name) => [name, 'valid']));

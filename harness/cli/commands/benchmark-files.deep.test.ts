@@ -23,9 +23,9 @@ function save(name: string, content: unknown): string {
 
 const flags = (systems: string, scenarios: string, out: string): string[] => [
   'benchmark',
-  '--systems',
+  '--system',
   systems,
-  '--scenarios',
+  '--cases',
   scenarios,
   '--runs',
   '1',

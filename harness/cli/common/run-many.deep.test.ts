@@ -8,7 +8,7 @@ import { headlineOf, lastLine, maskMeasurements } from '../wording.testkit.ts';
 const root = mkdtempSync(join(tmpdir(), 'hearsay-many-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-const FLAGS = ['--cluster', 'sim', '--protocol', 'anti-entropy', '--nodes', '3', '--time', '2s', '--seed', 'a'];
+const FLAGS = ['--cluster', 'sim', '--protocol', 'anti-entropy', '--members', '3', '--time', '2s', '--seed', 'a'];
 
 test('a series is unknown if no SLO was due in any run, each of which says so and has distinct JUnit test case names', async () => {
   const slo = join(root, 'slo.yaml');
@@ -25,16 +25,16 @@ test('a series is unknown if no SLO was due in any run, each of which says so an
   expect(first.length).toBeGreaterThan(3);
   expect(new Set([...first, ...second]).size).toBe(2 * first.length);
   // Regenerating the report keeps the test case names.
-  await callCli('report', join(out, 'run-2'));
+  await callCli('check', '--write', join(out, 'run-2'));
   expect(casesOf('run-2')).toEqual(second);
 });
 
-test('report of several runs exits with their exit code, including missed SLOs', async () => {
+test('check --write of several runs exits with their exit code, including missed SLOs', async () => {
   const slo = join(root, 'strict.yaml');
   writeFileSync(slo, 'bytes_per_member_second: "< 1"\n');
   const out = join(root, 'strict');
   expect((await callCli('nemesis', ...FLAGS, '--runs', '2', '--slo', slo, '--out', out)).code).toBe(3);
-  expect((await callCli('report', out)).code).toBe(3);
+  expect((await callCli('check', '--write', out)).code).toBe(3);
   expect(headlineOf(readFileSync(join(out, 'report.html'), 'utf8'))).toMatchInlineSnapshot(`
     [
       "FAILED 1 of 1 SLO missed (bytes_per_member_second &lt; # in 0 of 2 runs)",
@@ -43,14 +43,14 @@ test('report of several runs exits with their exit code, including missed SLOs',
   // Summaries from older versions have no exit codes.
   const path = join(out, 'summary.json');
   writeFileSync(path, readFileSync(path, 'utf8').replaceAll('"exitCode": 3,', ''));
-  expect((await callCli('report', out)).code).toBe(3);
+  expect((await callCli('check', '--write', out)).code).toBe(3);
 });
 
 test('SLOs over several runs can allow misses or pool values, and the last line names the failure', async () => {
   const slo = join(root, 'over-runs.yaml');
   const run = async (...lines: string[]) => {
     writeFileSync(slo, lines.join('\n'));
-    const flags = ['--cluster', 'sim', '--protocol', 'swim', '--kill', 'one', '--time', '10s', '--nodes', '5'];
+    const flags = ['--cluster', 'sim', '--protocol', 'swim', '--kill', 'one', '--time', '10s', '--members', '5'];
     const { code, stdout } = await callCli('nemesis', ...flags, '--seed', 'q', '--runs', '4', '--slo', slo);
     return [code, lastLine(stdout), stdout] as const;
   };

@@ -32,7 +32,7 @@ describe.skipIf(skipReason !== undefined)('a run with CPU quotas', () => {
     rmSync(root, { recursive: true, force: true });
   });
   const start = (time: string): TestController => {
-    const flags = ['--cluster', 'local', '--nodes', '4', '--protocol', 'swim', '--time', time, '--cpu', '1%'];
+    const flags = ['--cluster', 'local', '--members', '4', '--protocol', 'swim', '--time', time, '--cpu', '1%'];
     const controller = new TestController(join(root, `${controllers.length}`), flags);
     controllers.push(controller);
     return controller;
@@ -52,7 +52,7 @@ describe.skipIf(skipReason !== undefined)('a run with CPU quotas', () => {
   it.skipIf(process.getuid?.() !== 0)('exits with 69 and a one-line error if cgroups are not writable', async () => {
     const run = join(root, 'refused');
     const user = ['--reuid=65534', '--regid=65534', '--clear-groups', process.execPath, join(ROOT, 'dist', 'cli.js')];
-    const flags = ['nemesis', '--cluster', 'local', '--nodes', '4', '--time', '2s', '--cpu', '1%', '--out', run];
+    const flags = ['nemesis', '--cluster', 'local', '--members', '4', '--time', '2s', '--cpu', '1%', '--out', run];
     await execa('chmod', ['777', root]);
     const refused = await execa('setpriv', [...user, ...flags], { reject: false, env: { HOME: root } });
     expect(refused.exitCode, refused.stderr).toBe(69);

@@ -22,7 +22,7 @@ describe.skipIf(skipLoudly('hearsay image and hearsay clean'))('with a Docker en
     // An unreachable engine does not prevent cleaning the others.
     const partly = await callCli('clean', ...hostFlags, '--docker-host', UNREACHABLE_HOST);
     expect(partly).toMatchObject({ code: 69, stdout: 'nothing to remove\n' });
-    const { stdout } = await callCli('clean', '--images', '--json', ...hostFlags);
+    const { stdout } = await callCli('clean', '--remove-images', '--json', ...hostFlags);
     expect(JSON.parse(stdout)).toMatchObject({ containers: 0, networks: 0, volumes: 0, failed: [] });
     expect((await callCli('image', ...hostFlags)).stdout).toContain(': built');
   });

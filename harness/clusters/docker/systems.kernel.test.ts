@@ -59,10 +59,10 @@ describe.skipIf(isSkipped)('real systems in containers', () => {
 
   const faults = ['--partition', '--loss', '0.2', '--pause', 'n3'];
   for (const [system, program, flags] of [
-    ['serf', 'serf', ['--nodes', '4']],
+    ['serf', 'serf', ['--members', '4']],
     ['redis', 'redis-server', faults],
-    ['consul', 'consul', ['--nodes', '4']],
-    ['alertmanager', 'prometheus-alertmanager', ['--nodes', '4', ...faults]],
+    ['consul', 'consul', ['--members', '4']],
+    ['alertmanager', 'prometheus-alertmanager', ['--members', '4', ...faults]],
   ] as const)
     it.runIf(hasProgram(process.env, program))(
       `runs ${system} through the Engine API alone, kills a member, and leaves nothing behind`,
@@ -85,7 +85,7 @@ describe.skipIf(isSkipped)('real systems in containers', () => {
         'serf',
         '--cluster',
         'docker',
-        '--nodes',
+        '--members',
         '3',
         '--clock-skew',
         '500ms',
@@ -107,7 +107,7 @@ describe.skipIf(isSkipped)('real systems in containers', () => {
     ['through helpers', AS_IF_REMOTE, { tags: ['slow'] as string[] }],
   ] as const)
     it(`and their driver take no room in the neighbour table, set up ${access}`, options, async () => {
-      const flags = ['--system', 'serf', '--cluster', 'docker', '--nodes', '3', '--time', '8s'];
+      const flags = ['--system', 'serf', '--cluster', 'docker', '--members', '3', '--time', '8s'];
       const run = join(directory, `neighbours-${prefix.length}`);
       const controller = new TestController(run, ['--docker-host', server.host, '--profile', 'quick', ...flags], {
         prefix,
@@ -132,7 +132,7 @@ describe.skipIf(isSkipped)('real systems in containers', () => {
       'serf',
       '--cluster',
       'docker',
-      '--nodes',
+      '--members',
       '4',
       '--replace',
       'all',

@@ -28,7 +28,7 @@ const rowsOf = (dir: string): string[][] =>
     .trim()
     .split('\n')
     .map((line) => line.split(','));
-const PLAN = ['--cluster', 'sim', '--protocol', 'swim', '--nodes', '4', '--time', '8s', '--kill', 'one'];
+const PLAN = ['--cluster', 'sim', '--protocol', 'swim', '--members', '4', '--time', '8s', '--kill', 'one'];
 
 test('writes one report and one event table whose metrics match the runs', async () => {
   const { code, stdout } = await callCli('nemesis', ...PLAN, '--runs', '3', '--seed', '=1+1', '--out', join(root, 'a'));
@@ -48,9 +48,9 @@ test('writes one report and one event table whose metrics match the runs', async
 
   // Regenerate the report from the stored files: first unchanged, then with charts.
   const original = read('a', 'report.html');
-  expect((await callCli('report', join(root, 'a'))).code).toBe(0);
+  expect((await callCli('check', '--write', join(root, 'a'))).code).toBe(0);
   expect(read('a', 'report.html')).toBe(original);
-  expect((await callCliWithCharts('report', join(root, 'a'))).code).toBe(0);
+  expect((await callCliWithCharts('check', '--write', join(root, 'a'))).code).toBe(0);
   const page = read('a', 'report.html');
   expect(headlineOf(page)).toMatchInlineSnapshot(`
     [
@@ -71,7 +71,7 @@ test('writes a comparison report with both sides that can be regenerated', async
   const [before, out] = [join(root, 'before'), join(root, 'compared')];
   await callCli('nemesis', ...PLAN, '--runs', '2', '--seed', 'b', '--out', before);
   const after = join(root, 'after');
-  await callCli('compare', '--baseline', before, ...PLAN, '--seed', 'c', '--out', after);
+  await callCli('nemesis', '--baseline', before, ...PLAN, '--seed', 'c', '--out', after);
   expect(headlineOf(read('after', 'report.html'))[0]).toMatchInlineSnapshot(
     `"UNKNOWN too few runs to detect a regression: repeat both sides with --runs 10"`,
   );
@@ -80,7 +80,7 @@ test('writes a comparison report with both sides that can be regenerated', async
   const page = read('compared', 'report.html');
   expect(headlineOf(page)[0]).toBe(headlineOf(read('after', 'report.html'))[0]);
   expect(page).toMatch(/<h1.*>before<.*>after</s);
-  await callCliWithCharts('report', out);
+  await callCliWithCharts('check', '--write', out);
   expect(read('compared', 'report.html')).toBe(page);
   expect(await callCli('compare', before, after, '--out', out)).toMatchObject({ code: 64, stdout: '' });
 });
@@ -89,7 +89,7 @@ test('builds the report for runs stored by an older version, with events from th
   const released = fileURLToPath(new URL('../../test/compat/f8a873a/several', import.meta.url));
   cpSync(released, join(root, 'old'), { recursive: true });
   writeFileSync(join(root, 'old', 'run-1', 'slo.yaml'), 'detection_ms.max: "< 1ms"\n');
-  const { code, stderr } = await callCli('report', join(root, 'old'));
+  const { code, stderr } = await callCli('check', '--write', join(root, 'old'));
   expect([code, stderr]).toEqual([EXIT.slo, expect.stringContaining('has no histories')]);
   // The report, the summary and the exit code agree.
   expect(headlineOf(read('old', 'report.html'))[0]).toMatchInlineSnapshot(`"FAILED an SLO was missed"`);

@@ -66,7 +66,7 @@ test('a violation that recurs in the new build alone fails', async () => {
   expect((await hearsay('check', 'out/only/after')).code).toBe(1);
 });
 
-test('report and --combine read the stored decision', async () => {
+test('check --write and --combine read the stored decision', async () => {
   enterChange(SCENARIOS, 0, 0);
   const gate = [...GATE, '--runs', '4'];
   const combine = async () => {
@@ -84,10 +84,13 @@ test('report and --combine read the stored decision', async () => {
   expect(await combine()).toMatchObject({ code: 0, primary: [{ before: 12_345 }] });
   stored.comparison.missing = 'a stored doubt';
   writeFileSync(path, JSON.stringify(stored));
-  await hearsay('report', dir);
+  await hearsay('check', '--write', dir);
   expect(readFileSync(`${dir}/summary.md`, 'utf8')).toContain('a stored doubt');
 
   writeFileSync(path, '{');
   expect(await combine()).toMatchObject({ code: 2, reason: expect.stringContaining('incomplete result') });
-  expect(await hearsay('report', dir)).toMatchObject({ code: 64, stderr: expect.stringMatching(/^.*corrupt.*\n$/) });
+  expect(await hearsay('check', '--write', dir)).toMatchObject({
+    code: 64,
+    stderr: expect.stringMatching(/^.*corrupt.*\n$/),
+  });
 });

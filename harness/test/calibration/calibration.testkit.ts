@@ -47,7 +47,7 @@ export function flagsOf(
   return [
     '--cluster',
     cluster,
-    '--nodes',
+    '--members',
     '5',
     '--seed',
     'x',

@@ -46,7 +46,7 @@ it('the mean covers the whole load, and each fault has its own', async () => {
 
 it('capacity says that its values are simulated', async () => {
   const out = join(root, 'capacity');
-  await callCli('capacity', '--protocol', 'swim', '--profile', 'quick', '--members', '4', '--seeds', '1', '--out', out);
+  await callCli('capacity', '--protocol', 'swim', '--profile', 'quick', '--members', '4', '--runs', '1', '--out', out);
   const [head = '', ...rows] = readFileSync(join(out, 'capacity.csv'), 'utf8').trim().split('\n');
   const column = head.split(',').indexOf('origin');
   const origins = rows.filter((row) => !row.includes('_of_all')).map((row) => row.split(',')[column]);

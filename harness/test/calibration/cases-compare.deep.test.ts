@@ -12,7 +12,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 const TIMEOUT_MS = 180_000;
 const PROTOCOL = fileURLToPath(new URL('./exact-broadcast.mjs', import.meta.url));
-const BROADCAST = ['--cluster', 'sim', '--nodes', '5', '--seed', 'x', '--protocol', PROTOCOL];
+const BROADCAST = ['--cluster', 'sim', '--members', '5', '--seed', 'x', '--protocol', PROTOCOL];
 
 async function runs(name: string, ...flags: string[]): Promise<string> {
   await callCli('nemesis', ...flags, '--out', join(root, name));
@@ -53,7 +53,7 @@ test('sides whose load or faults differ are refused', { timeout: TIMEOUT_MS }, a
   expect([gate.code, gate.stdout]).toEqual([2, expect.stringContaining('load: broadcast 5/s → broadcast 1/s')]);
   const refusal = async (name: string, before: string, after: string): Promise<string> => {
     const baseline = await runs(name, ...BROADCAST, '--runs', '2', ...before.split(' '));
-    const { code, stderr } = await callCli('compare', '--baseline', baseline, ...BROADCAST, ...after.split(' '));
+    const { code, stderr } = await callCli('nemesis', '--baseline', baseline, ...BROADCAST, ...after.split(' '));
     expect(code).toBe(64);
     return errorLine(stderr);
   };

@@ -16,7 +16,7 @@ const root = mkdtempSync(join(tmpdir(), 'hearsay-display-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 const SIM = ['--cluster', 'sim', '--seed', 'x'];
-const BROADCAST = ['--nodes', '5', '--protocol', fileURLToPath(new URL('exact-broadcast.mjs', import.meta.url))];
+const BROADCAST = ['--members', '5', '--protocol', fileURLToPath(new URL('exact-broadcast.mjs', import.meta.url))];
 const set = (...settings: string[]): string[] => settings.map((setting) => `--set=exact-broadcast.${setting}`);
 const run = (name: string, ...flags: string[]) => callCli('nemesis', ...SIM, ...flags, '--out', join(root, name));
 const read = (...path: string[]): string => readFileSync(join(root, ...path), 'utf8');
@@ -39,7 +39,7 @@ test('several runs show their tail, although all their medians are equal', async
   expectWithinColumns(stdout);
   // The page and `report` have the same row, from the stored summary.
   expect(read('tail', 'report.html')).toMatch(/dissemination<\/th>(?:(?!<\/tr>).)*201 ms(?:(?!<\/tr>).)*10\.2 s/);
-  expect(cellsOf((await callCli('report', join(root, 'tail'))).stdout, 'broadcast_all_ms')).toEqual(
+  expect(cellsOf((await callCli('check', '--write', join(root, 'tail'))).stdout, 'broadcast_all_ms')).toEqual(
     cellsOf(stdout, 'broadcast_all_ms'),
   );
 });

@@ -62,7 +62,7 @@ it.each([{ shards: 3 }, { waits: 1 }])('without probes the bounds still contain 
 
 it.each([
   ['a custom protocol', store({ downForMs: 4000, waits: 1 })],
-  ['the suite', ['--cluster', 'sim', '--seed', 'x', '--nodes', '4', '--time', '6s']],
+  ['the suite', ['--cluster', 'sim', '--seed', 'x', '--members', '4', '--time', '6s']],
 ])('probes change no other line of the history of %s', async (_, flags) => {
   const probed = await nemesis(...flags, '--loss', '0.1', '--kill', 'n2');
   const plain = await nemesis('--cluster', 'sim', '--plan', withoutProbes(probed.plan()));
@@ -73,12 +73,12 @@ it.each([
 });
 
 it('probes a sample of a large cluster, and says so', async () => {
-  const { stdout } = await nemesis('--cluster', 'sim', '--protocol', 'push', '--nodes', '20', '--time', '2s');
+  const { stdout } = await nemesis('--cluster', 'sim', '--protocol', 'push', '--members', '20', '--time', '2s');
   expect(stdout.replace(/\s+/g, ' ')).toContain('16 of 20 members were probed');
 });
 
 it.each([
-  [['redis', '--nodes', '8'], [{ channel: 'redis', keys: 4, coversShards: true, isPaced: true }]],
+  [['redis', '--members', '8'], [{ channel: 'redis', keys: 4, coversShards: true, isPaced: true }]],
   [['redis', '--workload', 'membership', '--kill', 'n1'], undefined],
   [['consul', '--kill', 'n1'], [{ channel: 'consul', keys: 1, coversShards: true, isPaced: true, addsTraffic: true }]],
   [['consul'], undefined],

@@ -30,7 +30,7 @@ async function nemesis(flags: readonly string[]) {
 const reference =
   (name: string) =>
   (settings: Record<string, number>, ...flags: string[]): string[] => [
-    '--nodes',
+    '--members',
     '5',
     '--protocol',
     pathOf(`${name}.mjs`),
@@ -177,7 +177,7 @@ describe('check of several runs', () => {
     const fresh: Summary = JSON.parse(stdout);
     expect(code).toBe(EXIT.slo);
     expect(fresh.runs[0]?.figures.bytes_per_member_second).toBeGreaterThan(1);
-    const reported: Summary = JSON.parse((await callCli('report', copy, '--json')).stdout);
+    const reported: Summary = JSON.parse((await callCli('check', '--write', copy, '--json')).stdout);
     expect(reported.runs[0]?.figures).toEqual(fresh.runs[0]?.figures);
   });
 

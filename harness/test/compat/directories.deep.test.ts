@@ -65,7 +65,8 @@ test('brings the summary of a scenario up to date, and keeps its SLO', async () 
   enterCopyOf('648f2bc');
   const { code, stderr } = await callCliWithEnv(
     { HEARSAY_PROTOCOLS: './stored/project/my-membership.mjs' },
-    'report',
+    'check',
+    '--write',
     'stored/suite/steady',
   );
   expect(code, stderr).toBe(EXIT.ok);

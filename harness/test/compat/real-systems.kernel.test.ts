@@ -27,7 +27,7 @@ describe.skipIf(await whySystemCannotRun('serf', 'apt-get install serf'))('a rea
 
   test('resumes a search, with the timeouts that it had', async () => {
     enterCopyOf('d2a5012/search');
-    const flags = '--system serf --faults none --time 2s --for 1s --worlds 1 --nodes 3 --out stored';
+    const flags = '--system serf --faults none --time 2s --for 1s --parallel 1 --members 3 --out stored';
     const { stderr } = await callCli('explore', ...flags.split(' '));
     const search = JSON.parse(readFileSync('stored/search.json', 'utf8'));
     expect(search, stderr).toMatchObject({ profile: 'default', record: { seed: 'x', runs: 2 } });

@@ -26,7 +26,7 @@ test('there is a run for each version of the history', () => {
 test.each(RUNS)('%s gets the same verdicts, and its report and JUnit file are regenerated', async (run) => {
   const stored = createVerdictSchema(z).parse(fixtureJson(`${run}/verdict.json`));
   enterCopyOf(run);
-  const { code, stdout, stderr } = await callCli('report', 'stored', '--json');
+  const { code, stdout, stderr } = await callCli('check', '--write', 'stored', '--json');
   expect(stderr).not.toContain('hearsay: ');
   const current = createVerdictSchema(z).parse(JSON.parse(stdout));
   const verdictsOf = ({ properties }: typeof current) =>
@@ -70,7 +70,7 @@ test('check names a stored report only once it has the current metrics', async (
   enterCopyOf('f8a873a/run-sim');
   writeFileSync('stored/report.html', '');
   expect((await callCli('check', 'stored')).stdout).not.toContain('report.html');
-  await callCli('report', 'stored');
+  await callCli('check', '--write', 'stored');
   expect((await callCli('check', 'stored')).stdout).toContain('report.html');
 });
 
@@ -78,7 +78,7 @@ test('a regenerated report has the leading name of --node', async () => {
   enterCopyOf('f8a873a/run-node');
   const repeatCommand = 'hearsay nemesis --plan old/plan.json --cluster local --node ./mine';
   writeFileSync('stored/report.json', JSON.stringify({ repeatCommand }));
-  await callCli('report', 'stored');
+  await callCli('check', '--write', 'stored');
   expect(JSON.parse(readFileSync('stored/report.json', 'utf8')).repeatCommand).toContain(' --program ./mine');
 });
 

@@ -18,7 +18,7 @@ async function runGenerations(bug: string, ...faults: string[]) {
   const protocol = ['--protocol', fileURLToPath(new URL('generations.mjs', import.meta.url))];
   // A killed member must be back before its old entry expires.
   const time = faults.includes('--kill') ? '6s' : '12s';
-  const flags = ['--cluster', 'sim', '--nodes', '4', '--time', time, '--seed', '1', `--set=generations.bug=${bug}`];
+  const flags = ['--cluster', 'sim', '--members', '4', '--time', time, '--seed', '1', `--set=generations.bug=${bug}`];
   const { stdout, stderr } = await callCli('nemesis', ...protocol, ...flags, ...faults, '--json', '--out', out);
   expect(stdout, stderr).not.toBe('');
   return { ...(JSON.parse(stdout) as RunVerdict), out };

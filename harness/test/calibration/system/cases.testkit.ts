@@ -35,7 +35,7 @@ export const SYSTEM_CALIBRATIONS: readonly SystemCalibration[] = [
     truths: { ...HOST_FAILURE, ...REDUNDANCY, ...CATCH_UP },
   },
   {
-    flags: ['--nodes', '5', '--scale=-2,+1', '--grace', '1s', '--time', '8s', '--workload', 'register'],
+    flags: ['--members', '5', '--scale=-2,+1', '--grace', '1s', '--time', '8s', '--workload', 'register'],
     isFlawed: true,
     truths: { ...KEYS, ...PROCESSES, ...LEAVES },
   },
