@@ -50,10 +50,23 @@ outputs:
 runs:
   using: composite
   steps:
+    - name: Note the job's PATH
+      id: job
+      shell: bash
+      run: echo "path=$PATH" >> "$GITHUB_OUTPUT"
+
+    - name: Set up Node.js
+      uses: actions/setup-node@v7
+      with:
+        node-version: 26
+        package-manager-cache: false
+
+    # Only hearsay gets that Node.js. The job's PATH goes before it again, for the build, the members and later steps.
     - name: Install hearsay
       id: install
       shell: bash
       env:
+        JOB_PATH: ${{ steps.job.outputs.path }}
         SUITE: ${{ inputs.file }}
         ARGS: ${{ inputs.args }}
         NAME: ${{ inputs.name }}
@@ -66,8 +79,11 @@ runs:
         FAIL_ON_FLAKY: ${{ inputs.fail-on-flaky }}
         MATRIX: ${{ toJSON(matrix) }}
       run: |
+        node=$(command -v node)
+        echo "node=$node" >> "$GITHUB_OUTPUT"
+        echo "$JOB_PATH" >> "$GITHUB_PATH"
         (cd "$GITHUB_ACTION_PATH" && npm ci --include=dev && node entry/cli.js --version) || exit
-        exec node "$GITHUB_ACTION_PATH/dist/action.js" prepare
+        PATH=$JOB_PATH:$PATH exec "$node" "$GITHUB_ACTION_PATH/dist/action.js" prepare
 
     # Adding or removing a label changes no code, so the commit's runs are evaluated again. "Re-run jobs" makes new ones.
     - name: Restore the runs of this commit
@@ -97,7 +113,8 @@ runs:
         # Lets the baseline's build run any container. A self-hosted runner may have data to lose.
         HEARSAY_DISPOSABLE: ${{ env.HEARSAY_DISPOSABLE || runner.environment == 'github-hosted' && '1' || '' }}
         OUT: ${{ steps.install.outputs.directory }}
-      run: exec node "$GITHUB_ACTION_PATH/dist/action.js" run
+        ACTION_NODE: ${{ steps.install.outputs.node }}
+      run: exec "$ACTION_NODE" "$GITHUB_ACTION_PATH/dist/action.js" run
 
     - name: Cache the runs of this commit
       if: inputs.args != '' && inputs.baseline != '' && github.event_name == 'pull_request' && steps.cached.outputs.cache-matched-key == ''
@@ -114,7 +131,8 @@ runs:
         ALLOW_REGRESSION: ${{ inputs.allow-regression }}
         CODE: ${{ steps.nemesis.outputs.code }}
         OUT: ${{ steps.install.outputs.directory }}
-      run: exec node "$GITHUB_ACTION_PATH/dist/action.js" gate
+        ACTION_NODE: ${{ steps.install.outputs.node }}
+      run: exec "$ACTION_NODE" "$GITHUB_ACTION_PATH/dist/action.js" gate
 
     - name: Upload the reports
       if: ${{ !cancelled() && steps.install.outcome == 'success' }}

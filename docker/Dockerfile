@@ -7,7 +7,7 @@
 #
 # Nothing here depends on the architecture: for Kubernetes, build with `docker buildx build --platform linux/amd64,linux/arm64`.
 #
-# BASE: an image with node in /usr/local/bin and, unless it has nft, tc and libfaketime already, apt-get.
+# BASE: an image with Node.js 26 in /usr/local/bin and, unless it has nft, tc and libfaketime already, apt-get.
 ARG BASE=node:26-bookworm-slim
 FROM ${BASE}
 ARG HEARSAY_VERSION=0.10.0
@@ -15,6 +15,11 @@ ARG HEARSAY_VERSION=0.10.0
 USER 0:0
 # Tools for the containers that inject faults. Members have no capabilities, so they cannot use them.
 RUN set -e; \
+    node=$(/usr/local/bin/node --version); major=${node%%.*}; \
+    if [ "${major#v}" -lt 26 ]; then \
+      echo "hearsay needs Node.js 26, but BASE has $node; use another, such as node:26-bookworm-slim" >&2; \
+      exit 69; \
+    fi; \
     if ! command -v nft >/dev/null || ! command -v tc >/dev/null || ! command -v iptables >/dev/null; then \
       apt-get update; \
       apt-get install -y --no-install-recommends nftables iptables perl-base iproute2 libfaketime; \

@@ -8,8 +8,7 @@ const root = dirname(__dirname);
 
 /** Returns a one-line message if this Node.js cannot run the package, or if `file` is missing from dist/. */
 exports.checkInstall = (file) => {
-  // The newest API that the bundles need. A released workflow with Node.js 22 or 24 has it, and keeps working.
-  if (process.threadCpuUsage === undefined)
+  if (Number.parseInt(process.version.slice(1), 10) < 26)
     return `hearsay needs Node.js 26, but this is ${process.version}; install it, and set node-version: 26 in your workflow`;
   if (!existsSync(join(root, 'dist', file)))
     return `hearsay is not built, because npm did not run its prepare script; run: npm ci --prefix ${JSON.stringify(root)}`;

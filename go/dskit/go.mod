@@ -1,6 +1,6 @@
 module hearsay.example/dskit
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/go-kit/log v0.2.1

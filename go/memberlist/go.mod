@@ -1,6 +1,6 @@
 module hearsay.example/memberlist
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/hashicorp/go-metrics v0.7.0

@@ -76,6 +76,9 @@ export class MemberPod {
   }
 
   #podLostError(): UnavailableError {
+    const { oldNode } = this.#agent;
+    if (oldNode !== undefined)
+      return new UnavailableError('the image needs Node.js 26', oldNode, 'use another, such as --image node:26-slim');
     return new UnavailableError('a pod that runs members has terminated', this.name, 'see kubectl get events');
   }
 }

@@ -1,13 +1,12 @@
 /** The fake kubectl runs the pods of two nodes as local processes. */
-// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, beforeEach, expect, test } from 'vitest';
 import { readHistoryLines } from '../../../harness/cli/command-run.testkit.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
-import type { RunVerdict } from '../../../harness/model/verdict.ts';
+import { EXIT, type RunVerdict } from '../../../harness/model/verdict.ts';
 import { kubeconfigOf } from './fake-kubectl.testkit.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-pods-'));
@@ -35,19 +34,38 @@ else if (verb === 'get' && words[0] === 'pods') say({ items: [] });
 else if (verb === 'get') say({ status: { podIP: '127.0.0.1' } });
 else if (verb === 'attach') {
   const name = words.at(-1);
-  const [{ command }] = JSON.parse(readFileSync(fileOf(name), 'utf8')).containers;
-  spawnSync(process.execPath, command.slice(1).map((word) => word.replaceAll('$$', () => '$')), { cwd: name, stdio: 'inherit' });
+  const [{ command, image }] = JSON.parse(readFileSync(fileOf(name), 'utf8')).containers;
+  const old = image === 'node:24' ? ['--import', "data:text/javascript,Object.defineProperty(process, 'version', { value: 'v24.1.0' })"] : [];
+  spawnSync(process.execPath, [...old, ...command.slice(1).map((word) => word.replaceAll('$$', () => '$'))], { cwd: name, stdio: 'inherit' });
 }
 `;
 
-test('members run in one pod per schedulable node, and faults take effect there', async () => {
+beforeEach(() => {
   writeFileSync(join(dir, 'kubectl'), KUBECTL, { mode: 0o755 });
   writeFileSync(join(dir, 'package.json'), '{}');
+  writeFileSync(join(dir, 'calls'), '');
+});
+
+const nemesis = (...args: string[]) =>
+  execa(process.execPath, [programPath('cli.js'), 'nemesis', ...args], {
+    cwd: dir,
+    reject: false,
+    env: { PATH: `${dir}:${process.env.PATH}` },
+  });
+
+test('an image with an older Node.js is refused, and its pods are removed', async () => {
+  const { exitCode, stderr } = await nemesis('--cluster', 'kubernetes', '--image', 'node:24', '--protocol', 'swim');
+  expect(exitCode, stderr).toBe(EXIT.unavailable);
+  expect(stderr).toMatch(/needs Node\.js 26.*v24\.1\.0.*--image node:26-slim/s);
+  expect(readFileSync(join(dir, 'calls'), 'utf8')).toContain('hearsay delete pods,configmaps');
+});
+
+test('members run in one pod per schedulable node, and faults take effect there', { tags: ['slow'] }, async () => {
   const args = [
     '--cluster',
     'kubernetes',
     '--image',
-    'node:22',
+    'node:26-slim',
     '--protocol',
     `swim,${EXAMPLE}`,
     '--members',
@@ -58,11 +76,7 @@ test('members run in one pod per schedulable node, and faults take effect there'
     'run',
   ];
   const faults = ['--partition', '--kill', 'one', '--pause', 'one', '--loss', '5%', '--seed', 'k1'];
-  const { stdout, stderr } = await execa(process.execPath, [programPath('cli.js'), 'nemesis', ...args, ...faults], {
-    cwd: dir,
-    reject: false,
-    env: { PATH: `${dir}:${process.env.PATH}` },
-  });
+  const { stdout, stderr } = await nemesis(...args, ...faults);
   const verdict = JSON.parse(readFileSync(join(dir, 'run/verdict.json'), 'utf8')) as RunVerdict;
   expect([verdict.cluster, verdict.properties.filter((one) => one.verdict === 'invalid')], stdout + stderr).toEqual([
     'kubernetes',

@@ -59,6 +59,11 @@ it('a search sharded over pods finds the same failures as on one machine', async
   const temporary = mkdtempSync(join(dir, 'tmp-'));
   const [node, ...args] = job.spec.template.spec.containers[0].command;
   expect([job.spec.completions, node]).toEqual([PODS, 'node']);
+  const asOld = ['--import', "data:text/javascript,Object.defineProperty(process, 'version', { value: 'v24.1.0' })"];
+  expect(await execa(process.execPath, [...asOld, ...args], { cwd: dir, reject: false })).toMatchObject({
+    exitCode: 69,
+    stderr: expect.stringMatching(/^[^\n]*needs Node\.js 26.*v24\.1\.0.*--image[^\n]*$/),
+  });
   for (let index = 0; index < PODS; index++) {
     const { stdout } = await execa(process.execPath, args, {
       cwd: dir,

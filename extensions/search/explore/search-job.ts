@@ -22,6 +22,10 @@ const ARCHIVE = `${PROGRAM}.gz`;
 const LOADER = `import { readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { gunzipSync } from 'node:zlib';
+if (Number.parseInt(process.version.slice(1), 10) < 26) {
+  console.error('the image needs Node.js 26, but has ' + process.version + '; use another, such as --image node:26-slim');
+  process.exit(69);
+}
 writeFileSync(tmpdir() + '/${PROGRAM}', gunzipSync(readFileSync('${ARCHIVE}')));
 await import(tmpdir() + '/${PROGRAM}');
 `;

@@ -56,6 +56,7 @@ describe.skipIf(whyNot !== undefined && skipLoudly('the action with an image', w
       commit(cwd, sourcesWith(2000, 1));
       commit(cwd, sourcesWith(timeoutMs, 2));
       const env = {
+        ACTION_NODE: process.execPath,
         GITHUB_ACTION_PATH: ROOT,
         GITHUB_RUN_ID: String(Date.now()),
         GITHUB_RUN_ATTEMPT: '1',

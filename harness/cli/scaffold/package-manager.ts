@@ -40,7 +40,7 @@ export async function packageManager(): Promise<PackageManager> {
     ...environmentFor('command'),
   });
   const version = /^\d+\.\d+\.\d+$/.test(stdout) && !(isBerry && stdout.startsWith('1.')) ? `@${stdout}` : '';
-  // Node 25 and later come without Corepack. --force replaces the links of another installation.
+  // Node comes without Corepack. --force replaces the links of another installation.
   const setUp = `npm install --global --force ${isBerry ? '@yarnpkg/cli-dist' : program}${version}`;
   return {
     program,

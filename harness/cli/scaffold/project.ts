@@ -12,7 +12,6 @@ import type { NewFile } from './write-files.ts';
 
 interface Manifest {
   readonly main?: unknown;
-  readonly engines?: { readonly node?: unknown } | null;
   readonly scripts?: Readonly<Partial<Record<'start' | 'start:prod' | 'prepare' | 'build' | 'compile', unknown>>>;
   readonly dependencies?: Readonly<Record<string, unknown>>;
   readonly devDependencies?: { readonly hearsay?: unknown };

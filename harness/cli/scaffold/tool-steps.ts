@@ -32,7 +32,7 @@ export async function toolSteps({ programs, scriptWords, directories }: CommandN
   if (names.some((name) => JAVA.test(name))) {
     const versions = (await javaVersions(directories)).join('\n');
     if (versions === '') gaps.push("the project's JDK: its version is unknown, so add actions/setup-java");
-    else steps.push(...action('actions/setup-java@v5', { distribution: 'temurin', 'java-version': versions }));
+    else steps.push(...action('actions/setup-java@v6', { distribution: 'temurin', 'java-version': versions }));
   }
   if (needs('sbt')) steps.push('- uses: sbt/setup-sbt@v1');
   // The runner has only the newest Gradle, which rejects many older builds.

@@ -15,7 +15,6 @@ import { commandNeeds } from './command-needs.ts';
 import { packageManager } from './package-manager.ts';
 import { defaultBranch, goVersionIn, ignoredProblem, installProblem, repositoryRoot, usesLfs } from './project.ts';
 import { toolSteps } from './tool-steps.ts';
-import { workflowNode } from './workflow-node.ts';
 import type { NewFile } from './write-files.ts';
 
 /** The first part of such an image's name is a host. For any other name, Docker Hub may have a stranger's image. */
@@ -55,7 +54,7 @@ async function setUpSteps({ only }: Subject, options: Options, build: string | u
     const version = await goVersionIn(goModule);
     const file = scalar(fromRoot(join(goModule, 'go.mod')));
     const choice = version === undefined ? `go-version-file: ${file}` : `go-version: ${version}`;
-    steps.push('- uses: actions/setup-go@v6', '  with:', `    ${choice}`, `    cache-dependency-path: ${file}`);
+    steps.push('- uses: actions/setup-go@v7', '  with:', `    ${choice}`, `    cache-dependency-path: ${file}`);
   }
   const { lock, directory, setUp, install, program: manager } = await packageManager();
   const tools = await toolSteps(needs, manager);
@@ -115,9 +114,9 @@ export async function workflowFor(
           # shellcheck disable=SC2016
           export -p | ${SUDO_WITH_VARIABLES.map(shellQuote).join(' ')} \\
             `;
-  const setUpNode = `- uses: actions/setup-node@v6
+  const setUpNode = `- uses: actions/setup-node@v7
         with:
-          node-version: ${workflowNode()}`;
+          node-version: ${Number.parseInt(process.versions.node, 10)}`;
   // Only a job's defaults may have an expression, which `scalar` can write.
   const runner = (minutes: number): string => `runs-on: ubuntu-24.04
     timeout-minutes: ${minutes}${dir === '.' ? '' : `\n    defaults:\n      run:\n        working-directory: ${scalar(dir)}`}`;

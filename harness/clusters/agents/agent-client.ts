@@ -4,6 +4,7 @@ import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { programPath } from '../../host/program-path.ts';
 import { attempt } from '../../util/attempt.ts';
 import { compareClocks, type MeasuredClockOffset } from './clock-comparison.ts';
+import LAUNCHER from './launch-agent.cjs?raw' with { type: 'text' };
 import type { BuiltinMethods, Methods, ProgramEvent, RpcRequest, RpcResponse } from './rpc.ts';
 
 const CALL_TIMEOUT_MS = 20_000;
@@ -16,7 +17,7 @@ const HEARTBEAT_RESPONSE_MS = 15_000;
  * controller regardless of the image version. Linux limits a single argument to 128 KiB.
  */
 export function agentArguments(agent: 'injector' | 'member-host' | 'sidecar', ...args: readonly string[]): string[] {
-  return ['-e', readFileSync(programPath(`${agent}.cjs`), 'utf8'), ...args];
+  return ['-e', LAUNCHER, readFileSync(programPath(`${agent}.cjs`), 'utf8'), ...args];
 }
 
 /** The agent rejected a call, timed out, or has exited. */
@@ -37,6 +38,7 @@ export class AgentClient<M extends Methods> {
   readonly #heartbeat: NodeJS.Timeout | undefined;
   #onLost: (reason: string) => void = () => undefined;
   #lastId = 0;
+  #oldNode: string | undefined;
   /** Why further calls are rejected. Undefined while the connection is open. */
   #closeReason: string | undefined;
 
@@ -54,6 +56,11 @@ export class AgentClient<M extends Methods> {
 
   get isClosed(): boolean {
     return this.#closeReason !== undefined;
+  }
+
+  /** The version of the image's Node.js, if it is too old to run the agent. */
+  get oldNode(): string | undefined {
+    return this.#oldNode;
   }
 
   /** Calls an RPC method; rejects with an AgentError. The agent starts calls in the order they were sent. */
@@ -113,11 +120,17 @@ export class AgentClient<M extends Methods> {
   }
 
   #receive(line: string): void {
-    const message = attempt((): RpcResponse | ProgramEvent => JSON.parse(line));
+    const message = attempt((): RpcResponse | ProgramEvent | { readonly oldNode: string } => JSON.parse(line));
     // Truncated line: the agent was killed while writing it.
     if (message === undefined) return;
-    if ('program' in message) this.#dispatch(message);
+    if ('oldNode' in message) this.#refuseNode(message.oldNode);
+    else if ('program' in message) this.#dispatch(message);
     else this.#pending.get(message.id)?.(message);
+  }
+
+  #refuseNode(version: string): void {
+    this.#oldNode = version;
+    this.#markLost(`hearsay needs Node.js 26, but its image has ${version}`);
   }
 
   #dispatch(event: ProgramEvent): void {

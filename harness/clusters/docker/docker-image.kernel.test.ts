@@ -24,7 +24,7 @@ describe.skipIf(skipLoudly('the member image', whyNoPrivateEngine()))('a Node th
     const tags = async () => (await engineAt(server.host).listImages()).flatMap(({ RepoTags }) => RepoTags ?? []);
     expect(await missingWithBrokenNode()).toMatchObject([{ hint: expect.stringContaining('HEARSAY_IMAGE') }]);
     expect(await tags()).toEqual([]);
-    await addNodeImages(server, ['24-bookworm-slim']);
+    await addNodeImages(server, ['26-bookworm-slim']);
     expect(await missingWithBrokenNode()).toEqual([]);
     expect(await tags()).toContainEqual(expect.stringContaining(`hearsay-member:${HEARSAY_VERSION}-`));
   });

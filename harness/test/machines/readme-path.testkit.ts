@@ -46,7 +46,7 @@ export async function followReadme(row: Row, options: PathOptions): Promise<{ su
     const engine = engineKind && (await ENGINES[engineKind](account));
     if (engine !== undefined) {
       engines.push(engine);
-      await addNodeImages(engine, [(row.node ?? process.versions.node).split('.')[0] ?? '', '24-bookworm-slim']);
+      await addNodeImages(engine, [(row.node ?? process.versions.node).split('.')[0] ?? '', '26-bookworm-slim']);
     }
     // Without an engine of the row's, none of this machine may be used.
     account.environment.DOCKER_HOST = engine?.host ?? `unix://${account.home}/none.sock`;

@@ -40,9 +40,9 @@ test.each([
   ['the command', 'cli.js', 69],
   ['the library', 'index.cjs', 1],
 ])('%s refuses a Node.js that cannot run it', async (_, file, expected) => {
-  const asOld = ['--import', 'data:text/javascript,delete process.threadCpuUsage'];
+  const asOld = ['--import', "data:text/javascript,Object.defineProperty(process, 'version', { value: 'v25.9.0' })"];
   const entry = fileURLToPath(new URL(`../../../entry/${file}`, import.meta.url));
   const { exitCode, stderr } = await execa(process.execPath, [...asOld, entry], { reject: false });
   expect(exitCode).toBe(expected);
-  expect(stderr).toContain(`hearsay needs Node.js 26, but this is ${process.version}`);
+  expect(stderr).toContain('hearsay needs Node.js 26, but this is v25.9.0');
 });

@@ -1,6 +1,6 @@
 module hearsay.example/ported
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/boltdb/bolt v1.3.1
