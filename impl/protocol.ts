@@ -123,9 +123,6 @@ export interface OutgoingMessage<Message> {
   readonly stream?: boolean | undefined;
 }
 
-/** @public The released name of `OutgoingMessage`. */
-export type Told<Message> = OutgoingMessage<Message>;
-
 /** What a Byzantine behaviour can use. It knows what its protocol knows, and can sign only as itself. */
 export interface BehaviourContext<Settings = unknown> {
   readonly self: string;

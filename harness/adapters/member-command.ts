@@ -30,7 +30,7 @@ export function commandOf(
   const [what, given, hint] = commandProblem(command) ?? [];
   if (what !== undefined && hint !== undefined)
     throw toUserError(system.name, { what: `the ${owner}'s command() ${what}`, hint }, given);
-  checkKeys(system.name, 'command()', command, owner === 'protocol' ? 'refuse' : 'warn');
+  checkKeys(system.name, 'command()', command);
   const { args, files, initialFiles, copies, logFiles, environment } = command;
   addSecrets(environment ?? {});
   addSecretsOfCommand([...args, ...Object.entries(environment ?? {}).map((variable) => variable.join('='))]);

@@ -1,5 +1,5 @@
 /** The options of `hearsay capacity`, and the request that they make. */
-import { flagOf } from '../app/options/aliases.ts';
+import { flagOf } from '../app/options/flag-names.ts';
 import { parseProtocols } from '../app/options/parse-options.ts';
 import type { PlanOptions } from '../app/options/plan-from-options.ts';
 import { readSlo, slosForPlan } from '../app/options/read-slo.ts';

@@ -24,13 +24,10 @@ function declare(name: string, fields: string): string {
 
 beforeAll(() => hearsay('new', 'protocol', 'mine'));
 
-it('warns once of a misspelt bound, also with worker threads', async () => {
+it('refuses a misspelt bound, also with worker threads', async () => {
   const file = declare('typo.mjs', '...mine, bounds: (...args) => ({ ...mine.bounds(...args), detectonMs: 1 })');
   const { exitCode, stderr } = await hearsay('explore', '--protocol', file, '--runs', '4', '--parallel', '2', ...SMALL);
-  expect([exitCode, stderr.match(/^warning: .*/gm)]).toEqual([
-    EXIT.ok,
-    ['warning: mine: ignoring the unknown key detectonMs of bounds(); did you mean detectionMs?'],
-  ]);
+  expect([exitCode, errorLine(stderr)]).toEqual([EXIT.usage, expect.stringMatching(/detectonMs.*detectionMs\?$/)]);
 });
 
 it.each([

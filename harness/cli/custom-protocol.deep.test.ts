@@ -37,7 +37,7 @@ it.concurrent('new protocol writes a protocol that runs unchanged in sim, as pro
     );
     expect([exitCode, stdout]).toEqual([0, expect.stringMatching(/✓ mine +delivery/)]);
   }
-  const search = await hearsay('explore', ...protocolFlags, '--seeds', '50', '--seed', 'a', '--out', 'found');
+  const search = await hearsay('explore', ...protocolFlags, '--runs', '50', '--seed', 'a', '--out', 'found');
   expect([search.exitCode, search.stdout], search.stderr).toEqual([
     0,
     expect.stringContaining('valid: no violation in '),
@@ -82,7 +82,7 @@ it.concurrent('a multi-file TypeScript protocol runs in sim, as processes and in
     );
     expect([run.exitCode, run.stdout], run.stderr).toEqual([0, expect.stringMatching(/✓ my-protocol +delivery/)]);
   }
-  const search = await hearsay('explore', ...protocolFlags, '--seeds', '5', '--seed', 'a', '--out', 'typed');
+  const search = await hearsay('explore', ...protocolFlags, '--runs', '5', '--seed', 'a', '--out', 'typed');
   expect(search.stdout, search.stderr).toMatch(/^ {2}valid +[1-9]\d*\n {2}invalid +0$/m);
   const wrong = text.replace('view: () => null', "view: () => {\n    throw new Error('no view');\n  }");
   const line = wrong.split('\n').findIndex((each) => each.includes('no view')) + 2;

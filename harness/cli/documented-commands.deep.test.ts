@@ -5,9 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CommanderError } from 'commander';
 import { expect, test } from 'vitest';
-import { flagAliasesOf } from '../app/options/aliases.ts';
 import { callCli } from './call-cli.testkit.ts';
-import { resolveAliases } from './common/resolve-aliases.ts';
 import { createProgram } from './program.testkit.ts';
 
 const silent = { stdout: { write: () => true }, stderr: { write: () => true }, environment: {} };
@@ -43,7 +41,7 @@ async function parse(argv: readonly string[], isPart: boolean): Promise<string |
   // The CLI loads custom protocols before parsing and replaces their paths with names; imitate that.
   const args = argv.map((arg, at) => (argv[at - 1] === '--protocol' ? arg.replace(/^\.\/(.*\/)?|\.mjs$/g, '') : arg));
   try {
-    await program.parseAsync(resolveAliases(args, program), { from: 'user' });
+    await program.parseAsync(args, { from: 'user' });
     return undefined;
   } catch (error) {
     const { code, exitCode, message } = error as CommanderError;
@@ -53,7 +51,7 @@ async function parse(argv: readonly string[], isPart: boolean): Promise<string |
 }
 
 /** Arguments that refer to files, containers or programs on the reader's machine. */
-const EXTERNAL_ARG = /^(--(attach|binary|config|node|program|plan)|\.?\.?\/.*|NAME)$/;
+const EXTERNAL_ARG = /^(--(attach|binary|config|program|plan)|\.?\.?\/.*|NAME)$/;
 /** Flags that do not affect the plan. */
 const NON_PLAN_FLAGS = ['--baseline', '--out', '--runs', '--slo'];
 
@@ -74,10 +72,8 @@ async function plan(argv: readonly string[]): Promise<string | undefined> {
 async function check(text: string, isPart = false): Promise<string | undefined> {
   const args = splitArgs(text.replace(/^(\w+=\S* )+/, ''));
   if (text.startsWith('--')) {
-    const accepting = commands.filter(
-      (command) =>
-        [command, ...command.commands].some(({ options }) => options.some(({ long }) => long === args[0])) ||
-        flagAliasesOf(command.name()).some(({ alias }) => alias === args[0]),
+    const accepting = commands.filter((command) =>
+      [command, ...command.commands].some(({ options }) => options.some(({ long }) => long === args[0])),
     );
     const errors = await Promise.all(
       accepting.map((command) =>

@@ -41,14 +41,14 @@ class Picky {
 
 it('calls methods on the original object and uses their results', async () => {
   const system = new Picky();
-  await expect(run({ system, nodes: 3, out })).rejects.toThrow('3 members are too few');
+  await expect(run({ system, members: 3, out })).rejects.toThrow('3 members are too few');
   expect(system.sizes).toEqual([3]);
   expect(existsSync(out)).toBe(false);
 });
 
 it('propagates errors that the methods throw', async () => {
   const error = { name: 'RangeError', message: 'far too many' };
-  await expect(run({ system: new Picky(), nodes: 5, out })).rejects.toMatchObject(error);
+  await expect(run({ system: new Picky(), members: 5, out })).rejects.toMatchObject(error);
 });
 
 it("passes a run's evidence to a claim's exemptions", async () => {

@@ -13,7 +13,7 @@ import { InterruptedError } from '../model/errors.ts';
 import { groupInScope } from '../model/plans/groups.ts';
 import { EXIT } from '../model/verdict.ts';
 import { HEARSAY_VERSION } from '../model/version.ts';
-import { checkedOptions, readBoolean, readOptions } from './read-options.ts';
+import { checkNames, readBoolean, readOptions } from './read-options.ts';
 import type { CapacityOptions, CapacityResult } from './types.ts';
 
 const OWN_NAMES = [
@@ -36,8 +36,9 @@ const parsed = <T>(value: unknown, parse: (text: string) => T): T | undefined =>
 
 /** Rejects with a UserError. */
 export async function readCapacityOptions(given: CapacityOptions) {
+  checkNames(given, 'capacity', NAMES);
   const { members, fit, loss, runs, cluster, exact, rate, messageSize, preload, find, timeLimit, protocol, ...shared } =
-    checkedOptions(given, 'capacity', NAMES);
+    given;
   const { protocols, names } = await loadProtocols([protocol ?? []].flat().map(String), process.env);
   const options = {
     ...readOptions({ ...shared, protocol: protocol && names }),

@@ -52,7 +52,6 @@ export const startCluster: StartCluster = async (options = {}) => {
       // Update in place: clients keep a reference to this object, and `replace` adds addresses.
       Object.assign(addressMap, (await worker.step(name, argument)).addressMap);
     };
-  const inject = step('inject');
   const end = (): Promise<RunResult> => {
     worker.end();
     return result;
@@ -62,8 +61,7 @@ export const startCluster: StartCluster = async (options = {}) => {
     addressMap,
     caveats,
     partition: step('partition'),
-    inject,
-    hurt: inject,
+    inject: step('inject'),
     wait: step('wait'),
     heal: step('heal'),
     kill: step('kill'),

@@ -29,5 +29,5 @@ it("runs a custom ES module protocol, and returns results and errors in the test
   const result = await run({ protocol, cluster: 'sim', time: '2s', seed: 'a', out: join(directory, 'run') });
   expect(result.verdict, result.report).toBe('valid');
   expect(result.properties).toBeInstanceOf(runInContext('Array', context));
-  await expect(run({ nodes: 0 })).rejects.toBeInstanceOf(runInContext('Error', context));
+  await expect(run({ members: 0 })).rejects.toBeInstanceOf(runInContext('Error', context));
 });

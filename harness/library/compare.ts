@@ -10,14 +10,14 @@ import { parseFraction } from '../model/units.ts';
 import { EXIT } from '../model/verdict.ts';
 import { HEARSAY_VERSION } from '../model/version.ts';
 import type { ComparedRow } from '../slo/compare.ts';
-import { checkedOptions, readBoolean, readOptions } from './read-options.ts';
+import { checkNames, readBoolean, readOptions } from './read-options.ts';
 import type { ComparedMetric, CompareOptions, CompareResult } from './types.ts';
 
 const NAMES = ['minChange', 'gate', 'allowRegression', 'system', 'out'] satisfies (keyof CompareOptions)[];
 
 export async function executeCompare(
   [before, after]: readonly unknown[],
-  given: CompareOptions,
+  options: CompareOptions,
 ): Promise<CompareResult> {
   if (typeof before !== 'string' || typeof after !== 'string')
     throw new UserError(
@@ -25,7 +25,7 @@ export async function executeCompare(
       undefined,
       'call compare(before.folder, after.folder)',
     );
-  const options = checkedOptions(given, 'compare', NAMES);
+  checkNames(options, 'compare', NAMES);
   const { system, out } = readOptions({ system: options.system, out: options.out });
   const flags = {
     minChange: options.minChange === undefined ? undefined : parseFraction(String(options.minChange), '--min-change'),

@@ -26,7 +26,7 @@ function writeProtocol(file: string, { header = '', onEvent = '', kind = "'news'
 let runs = 0;
 const newOut = (): string => join(directory, `run-${++runs}`);
 const runShort = (options: RunOptions): Promise<RunResult> =>
-  run({ cluster: 'sim', nodes: 3, time: '2s', seed: 'a', out: newOut(), ...options });
+  run({ cluster: 'sim', members: 3, time: '2s', seed: 'a', out: newOut(), ...options });
 const read = ({ folder }: RunResult, file: string): string => readFileSync(join(folder, file), 'utf8');
 const hashOf = (result: RunResult): string => JSON.parse(read(result, 'verdict.json')).historyHash;
 
@@ -111,7 +111,7 @@ it('rejects without killing the caller if a protocol calls process.exit', async 
 
 it('controls a cluster of a custom protocol step by step', async () => {
   const protocol = writeProtocol('stepwise.mjs');
-  await using cluster = await startCluster({ protocol, nodes: 3, out: newOut() });
+  await using cluster = await startCluster({ protocol, members: 3, out: newOut() });
   expect(cluster.members.map(({ name }) => name)).toEqual(['n1', 'n2', 'n3']);
   await expect(cluster.restart('n2')).rejects.toMatchObject({ name: 'UserError', exitCode: 64 });
   await expect(cluster.inject({ loss: 0.1, cpu: '5%', replace: 'n1' })).rejects.toThrow(

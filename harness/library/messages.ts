@@ -25,7 +25,7 @@ export type WorkerCall = Call & {
 export type ClusterAddresses = Pick<RunningCluster, 'members' | 'addressMap' | 'caveats'>;
 
 /** The methods of a cluster that inject or remove a fault, or wait. */
-export type StepName = Exclude<keyof RunningCluster, keyof ClusterAddresses | 'end' | 'hurt' | symbol>;
+export type StepName = Exclude<keyof RunningCluster, keyof ClusterAddresses | 'end' | symbol>;
 
 export type ToWorker =
   | { readonly type: 'step'; readonly id: number; readonly name: StepName; readonly argument: unknown }

@@ -42,7 +42,7 @@ it('gives a statistic that never completed no value that could satisfy a thresho
 
 it("reports the violation, the report's path and the repeat command in one string", async () => {
   const out = join(tempDir, 'textbook');
-  const result = await run({ ...sim, protocol: 'textbook/swim', partition: true, nodes: 5, time: '20s', out });
+  const result = await run({ ...sim, protocol: 'textbook/swim', partition: true, members: 5, time: '20s', out });
   expect(result.verdict).toBe('invalid');
   const [first, ...rest] = result.report.split('\n');
   expect(first).toMatch(/^invalid: /);

@@ -28,27 +28,10 @@ export type { FilePatch, GoSource, Patches } from './adapter/simulation.ts';
  */
 export type Adapter<Settings = Record<string, never>, Client = MemberClient> = AdapterCore<Settings, Client> &
   Partial<Capabilities<Settings>> &
-  CapabilityFields<Settings> &
-  ProtocolFields<Settings>;
+  CapabilityFields<Settings>;
 
 /** An adapter whose clients return their whole observation from `view()`. */
 export type ObservingAdapter<Settings = Record<string, never>> = Adapter<Settings, ObservingClient>;
-
-/** Adapters that were typed against 0.7.0 may have these. */
-interface ProtocolFields<Settings> {
-  /** @deprecated Only protocols need it. */
-  readonly role?: Declaration<Settings>['role'];
-  /** @deprecated Only protocols need it. */
-  readonly sparse?: true;
-  /** @deprecated Only protocols need it. */
-  readonly startsFormed?: true;
-  /** @deprecated Only protocols need it. */
-  readonly hasAddresses?: true;
-  /** @deprecated Only protocols need it. */
-  readonly byzantineBehaviours?: Readonly<Record<string, unknown>>;
-  /** @deprecated Only protocols need it. */
-  readonly tolerates?: NonNullable<Declaration<Settings>['tolerates']>;
-}
 
 /** An adapter as hearsay reads it: in the flat form, and with the defaults of custom-adapter.ts. */
 export interface System<Settings = unknown, Client = MemberClient>

@@ -4,10 +4,9 @@
  */
 
 import type { AnyDeclaration, Bounds } from '../../impl/protocol.ts';
-import { excerpt, UserError } from '../model/errors.ts';
+import { UserError } from '../model/errors.ts';
 import type { MemberCommand } from '../model/system.ts';
 import { didYouMean } from '../util/did-you-mean.ts';
-import { warnOnce } from '../util/warn-once.ts';
 
 const KEYS = {
   'command()': {
@@ -29,13 +28,8 @@ const KEYS = {
   } satisfies Record<keyof Bounds, true>,
 };
 
-/**
- * Released versions ignored unknown keys of adapters and of all protocols but Go services, so those only get a warning.
- */
-export type OnUnknownKey = 'refuse' | 'warn';
-
-/** `name` is that of the protocol or system whose `method` has returned `result`. Throws a UserError to refuse. */
-export function checkKeys(name: string, method: keyof typeof KEYS, result: unknown, action: OnUnknownKey): void {
+/** `name` is that of the protocol or system whose `method` has returned `result`. Throws a UserError. */
+export function checkKeys(name: string, method: keyof typeof KEYS, result: unknown): void {
   if (typeof result !== 'object' || result === null) return;
   for (const key of Object.keys(result)) {
     if (Object.hasOwn(KEYS[method], key)) continue;
@@ -43,16 +37,15 @@ export function checkKeys(name: string, method: keyof typeof KEYS, result: unkno
     const abbreviated = known.find((candidate) => candidate.startsWith(key)) ?? key;
     const suggestion = didYouMean(abbreviated, known).trimEnd();
     const hint = suggestion === '' ? `use ${known.join(', ')}` : suggestion;
-    if (action === 'refuse') throw new UserError(`${name}: ${method} returns an unknown key`, key, hint);
-    warnOnce(`${name}: ignoring the unknown key ${excerpt(key)} of ${method}; ${hint}`);
+    throw new UserError(`${name}: ${method} returns an unknown key`, key, hint);
   }
 }
 
 /** Returns the declaration's `bounds`, with a check of each result. */
-export function checkedBounds(declaration: AnyDeclaration, action: OnUnknownKey): AnyDeclaration['bounds'] {
+export function checkedBounds(declaration: AnyDeclaration): AnyDeclaration['bounds'] {
   return (settings, conditions) => {
     const bounds = declaration.bounds(settings, conditions);
-    checkKeys(declaration.name, 'bounds()', bounds, action);
+    checkKeys(declaration.name, 'bounds()', bounds);
     return bounds;
   };
 }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { CLUSTERS } from '../../../harness/app/cluster-registry.ts';
-import { optionKeyOf } from '../../../harness/app/options/aliases.ts';
+import { optionKeyOf } from '../../../harness/app/options/flag-names.ts';
 import { planFromOptions, resolvePlacement } from '../../../harness/app/options/plan-from-options.ts';
 import { toRunRequest } from '../../../harness/app/options/run-request.ts';
 import { chooseSubject, subjectOf } from '../../../harness/app/subjects/choose-subject.ts';

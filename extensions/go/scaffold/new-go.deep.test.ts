@@ -155,11 +155,10 @@ describe.skipIf(!hasGo)('hearsay new --go (needs go)', () => {
   it('writes an adapter that runs in the simulator once its command is filled in', async () => {
     expect(await hearsay('new', 'system', 'theirs', '--go', 'service')).toMatchObject({ exitCode: 0 });
     edit('theirs.mjs', 'args: [],', `${ARGS} env: {},`);
-    const result = await hearsay('nemesis', '--system', './theirs.mjs', '--partition', '--time', '10s', ...RUN);
-    expect(result).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/✓ theirs +convergence/) });
-    expect(result.stderr.match(/^warning: .*/gm)).toEqual([
-      'warning: theirs: ignoring the unknown key env of command(); did you mean environment?',
-    ]);
+    const nemesis = () => hearsay('nemesis', '--system', './theirs.mjs', '--partition', '--time', '10s', ...RUN);
+    expect(await nemesis()).toMatchObject({ exitCode: 64, stderr: expect.stringMatching(/env\b.*environment\?/) });
+    edit('theirs.mjs', ' env: {},', '');
+    expect(await nemesis()).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/✓ theirs +convergence/) });
   });
 
   it('writes a main package for a library, and refuses a search if it needs a child process', async () => {

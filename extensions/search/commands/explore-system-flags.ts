@@ -2,7 +2,7 @@
 
 import type { Command } from '@commander-js/extra-typings';
 import type { ClusterName } from '../../../harness/app/cluster-registry.ts';
-import { flagOf } from '../../../harness/app/options/aliases.ts';
+import { flagOf } from '../../../harness/app/options/flag-names.ts';
 import type { PlanOptions } from '../../../harness/app/options/plan-from-options.ts';
 import type { SystemFlags } from '../../../harness/app/subjects/subject-flags.ts';
 import { once } from '../../../harness/cli/common/flags.ts';

@@ -2,7 +2,7 @@
 
 import { causeOf } from '../../../harness/app/explain/failure-cause.ts';
 import { messagesOf, violatedIn } from '../../../harness/app/explain/violation-context.ts';
-import { flagOf } from '../../../harness/app/options/aliases.ts';
+import { flagOf } from '../../../harness/app/options/flag-names.ts';
 import { readPlanOrRun } from '../../../harness/app/options/read-plan-argument.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { subjectOf } from '../../../harness/app/subjects/choose-subject.ts';

@@ -1,7 +1,6 @@
 /** Parsers for the options that `explore` does not share with a run. Invalid input throws a UserError. */
 
 import { clustersFor, SYSTEMS_CLUSTER } from '../../../harness/app/cluster-registry.ts';
-import { leadingValue } from '../../../harness/app/options/aliases.ts';
 import { MAX_NODES, oneOf, parseList, parseTime } from '../../../harness/app/options/parse-options.ts';
 import { UserError, unknownName } from '../../../harness/model/errors.ts';
 import { parseDuration, parseInteger } from '../../../harness/model/units.ts';
@@ -28,7 +27,7 @@ export const EXPLORE_PARSERS = {
   workload: oneOf('--workload', nodes.workloads),
   members: (text: string) => parseRange(text, '--members', (part) => parseInteger(part, '--members', 2, MAX_NODES)),
   time: (text: string) => parseRange(text, '--time', parseTime),
-  profile: (text: string) => oneOf('--profile', ['quick', 'production', 'random'])(leadingValue('--profile', text)),
+  profile: oneOf('--profile', ['quick', 'production', 'random']),
   runs: (text: string) => parseInteger(text, '--runs', 1, MAX_TRIALS),
   for: (text: string) => parseDuration(text, '--for', { suggestedUnit: 's', min: 1000 }),
   parallel: (text: string) => parseInteger(text, '--parallel', 1, MAX_THREADS),

@@ -1,6 +1,6 @@
 /** Writes the faults of a run as the steps of a scenario, with the victims and the times that they had. */
 
-import { optionKeyOf } from '../../../harness/app/options/aliases.ts';
+import { optionKeyOf } from '../../../harness/app/options/flag-names.ts';
 import type { Step } from '../../../harness/library/types.ts';
 import { type LinkBlock, linksOf, targetsOf } from '../../../harness/model/fault.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';

@@ -1,7 +1,7 @@
 /** End-to-end tests of the search commands: real worker threads, output files and usage errors. */
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { callCli } from '../../../harness/cli/call-cli.testkit.ts';
@@ -156,14 +156,6 @@ describe('usage errors print one line', () => {
     [
       ['explore', '--shard', '3/3', '--seed', 'x', '--runs', '2'],
       ['--shard', '2'],
-    ],
-    [
-      ['explore', '--seeds', '5', '--runs', '5'],
-      ['--seeds', '--runs'],
-    ],
-    [
-      ['replay', relative('.', CORPUS_PLAN), '--runs', '2', '--times', '3'],
-      ['--runs', '--times'],
     ],
     [['merge', '/nonexistent.json'], []],
     [['merge'], []],

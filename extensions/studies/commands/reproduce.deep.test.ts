@@ -131,10 +131,6 @@ describe('usage errors', () => {
       [['reproduce', 'serf-alone-after-crash', '--binary', nonExecutable], ['--binary']],
       [['reproduce', 'serf-alone-after-crash', '--runs', '0'], ['--runs']],
       [
-        ['reproduce', 'serf-alone-after-crash', '--runs', '2', '--times', '2'],
-        ['--runs', '--times'],
-      ],
-      [
         ['nemesis', '--binary', nonExecutable],
         ['--binary', '--system'],
       ],

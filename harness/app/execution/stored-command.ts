@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { migrateRepeatCommand } from '../../migrations/repeat-command.ts';
 import { FILES } from '../../run/store/store.ts';
 import { builtinSystems } from '../subjects/builtin-systems.ts';
 import type { SubjectFlags } from '../subjects/subject-flags.ts';
@@ -11,7 +12,7 @@ import { readText } from './files.ts';
 export function readRepeatCommand(runDirectory: string): string | undefined {
   try {
     const { repeatCommand } = JSON.parse(readFileSync(join(runDirectory, FILES.reportJson), 'utf8'));
-    return typeof repeatCommand === 'string' ? repeatCommand : undefined;
+    return typeof repeatCommand === 'string' ? migrateRepeatCommand(repeatCommand) : undefined;
   } catch {
     return undefined;
   }

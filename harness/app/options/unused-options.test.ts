@@ -8,7 +8,7 @@ import { resolveCall } from '../../library/resolve-options.ts';
 import { prepareRun } from '../../library/run.ts';
 import { UserError } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
-import { flagOf } from './aliases.ts';
+import { flagOf } from './flag-names.ts';
 import { hasTag, type OptionName } from './run-options.ts';
 
 type Options = Readonly<Record<string, unknown>>;

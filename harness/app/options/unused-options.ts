@@ -6,7 +6,7 @@
 import type { Setting } from '../../../impl/protocol.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Subject } from '../subjects/subject.ts';
-import { flagOf } from './aliases.ts';
+import { flagOf } from './flag-names.ts';
 import { namesWith, type OptionName } from './run-options.ts';
 
 /** As the user wrote them, or parsed. */

@@ -4,7 +4,7 @@ import { isCrash } from '../../../nemesis/registry.ts';
 import { rollout } from '../../../nemesis/rollout.ts';
 import type { PlanRequest, RequestedFault } from '../../plan/plan-request.ts';
 import { canVary } from '../../plan/vary-faults.ts';
-import { flagOf } from '../options/aliases.ts';
+import { flagOf } from '../options/flag-names.ts';
 import type { Subject } from '../subjects/subject.ts';
 
 /** The requested faults, and the flags that modify them. */

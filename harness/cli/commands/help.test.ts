@@ -3,9 +3,8 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { expect, test } from 'vitest';
 import { CLI_NEMESES } from '../../../nemesis/registry.ts';
-import { COMMAND_ALIASES, flagAliasesOf } from '../../app/options/aliases.ts';
 import { defaultWindowOf } from '../../plan/fault-windows.ts';
-import { code, expectGenerated, list, table } from '../../test/manual/generated.testkit.ts';
+import { code, expectGenerated, table } from '../../test/manual/generated.testkit.ts';
 import { callCli } from '../call-cli.testkit.ts';
 import { createProgram } from '../program.testkit.ts';
 import { windowText } from './list-text.ts';
@@ -38,17 +37,10 @@ test('nemesis -h shows the common flags, and leads to --help, which shows all', 
   expect(flagsIn(full)).toEqual(options.flatMap(({ long, hidden }) => (hidden ? [] : long)).sort());
 });
 
-test.each(['--all', 'new', ...LEAVES.map(([name]) => name)])(
-  'help %s fits 100 columns and names no alias',
-  async (name) => {
-    const { code, stdout } = await callCli('help', ...name.split(' '));
-    expect([code, stdout.split('\n').filter((line) => line.length > 100)]).toEqual([0, []]);
-    // Examples may run another command, in which the alias is a leading name.
-    const text = stdout.replace(/^ {2}hearsay .*/gm, '');
-    const aliases = flagAliasesOf(name).filter(({ ifValue }) => ifValue === undefined);
-    expect(aliases.filter(({ alias }) => new RegExp(`${alias}(?![\\w-])`).test(text))).toEqual([]);
-  },
-);
+test.each(['--all', 'new', ...LEAVES.map(([name]) => name)])('help %s fits 100 columns', async (name) => {
+  const { code, stdout } = await callCli('help', ...name.split(' '));
+  expect([code, stdout.split('\n').filter((line) => line.length > 100)]).toEqual([0, []]);
+});
 
 test.each([
   ['help nemesys', 'did you mean nemesis?'],
@@ -58,19 +50,12 @@ test.each([
   expect(await callCli(...line.split(' '))).toEqual({ code: 64, stdout: '', stderr: expect.stringContaining(hint) });
 });
 
-const withAliases = (name: string, aliases: readonly string[]): string =>
-  aliases.length === 0 ? code(name) : `${code(name)} (${aliases.map(code).join(', ')})`;
-
 const FAULT_FLAGS = CLI_NEMESES.map(({ type }) => `--${type}`);
 
-function flagsCell(name: string, { options }: CommandUnknownOpts): string {
+function flagsCell({ options }: CommandUnknownOpts): string {
   const flags = options.flatMap(({ long, hidden }) => (hidden || long === undefined ? [] : [long]));
   const takesFaults = FAULT_FLAGS.every((flag) => flags.includes(flag));
-  const aliasesOf = (leading: string) =>
-    flagAliasesOf(name).flatMap(({ alias, flag }) => (flag === leading ? [alias] : []));
-  const cells = flags
-    .filter((flag) => !(takesFaults && FAULT_FLAGS.includes(flag)))
-    .map((flag) => withAliases(flag, aliasesOf(flag)));
+  const cells = flags.filter((flag) => !(takesFaults && FAULT_FLAGS.includes(flag))).map(code);
   return [...(takesFaults ? ['the [faults](faults.md#kinds-of-fault)'] : []), ...cells].join(', ');
 }
 
@@ -78,16 +63,8 @@ test('the manual lists every command, flag and fault', async () => {
   const commands = LEAVES.map(([name, command]) => [
     code(name),
     command.summary() || command.description(),
-    flagsCell(name, command),
+    flagsCell(command),
   ]);
-  const aliases = COMMAND_ALIASES.map(({ alias, command, argumentAs, ifFlag }) =>
-    [
-      [alias, ifFlag],
-      [...command, argumentAs ?? ifFlag],
-    ]
-      .map((words) => code(words.join(' ').trim()))
-      .join(' stands for '),
-  );
   const faults = CLI_NEMESES.map((nemesis) => [
     code(`--${nemesis.type}`),
     nemesis.summary,
@@ -95,7 +72,6 @@ test('the manual lists every command, flag and fault', async () => {
   ]);
   await expectGenerated('docs/reference/commands.md', {
     flags: table(['command', 'purpose', 'flags'], commands),
-    aliases: list(aliases),
   });
   await expectGenerated('docs/reference/faults.md', { faults: table(['flag', 'effect', 'window'], faults) });
 });

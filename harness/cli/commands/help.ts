@@ -1,7 +1,6 @@
 /** `hearsay --help` and `hearsay help`: the commands in groups. */
 
 import type { Command, CommandUnknownOpts } from '@commander-js/extra-typings';
-import { COMMAND_ALIASES } from '../../app/options/aliases.ts';
 import { unknownName } from '../../model/errors.ts';
 import { HEARSAY_VERSION } from '../../model/version.ts';
 import { EXIT_CODES, introOf, notesOf } from '../common/help.ts';
@@ -18,10 +17,6 @@ const INTRO = introOf({
   ],
 });
 
-const ALIASES = COMMAND_ALIASES.filter(({ ifFlag }) => ifFlag === undefined).map(
-  ({ alias, command, argumentAs = [] }) => `${alias} = ${command.concat(argumentAs).join(' ')}`,
-);
-
 /** Call this last: commands that are added later would inherit the layout of the top-level page. */
 export function addHelpCommand(program: Command): void {
   let showsAll = false;
@@ -30,7 +25,7 @@ export function addHelpCommand(program: Command): void {
     .command('help')
     .description('Show the help of a command, or list the commands.')
     .argument('[command...]', 'the command to explain')
-    .option('--all', 'also list the less common commands, and the aliases')
+    .option('--all', 'also list the less common commands')
     .action((names, { all }) => {
       showsAll = all === true;
       names.reduce(subcommandOf, program).outputHelp();
@@ -47,7 +42,6 @@ export function addHelpCommand(program: Command): void {
     })
     .addHelpText('after', () =>
       notesOf({
-        ...(showsAll && { Aliases: ALIASES }),
         'Exit codes': EXIT_CODES,
         Help: ['hearsay COMMAND --help', 'hearsay help --all lists every command', `--version: ${HEARSAY_VERSION}`],
       }),

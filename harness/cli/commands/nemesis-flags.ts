@@ -1,6 +1,6 @@
 /** The flags and the help of `hearsay nemesis`. */
 import type { Command } from '@commander-js/extra-typings';
-import { flagOf } from '../../app/options/aliases.ts';
+import { flagOf } from '../../app/options/flag-names.ts';
 import { helpOf, OPTION_GROUPS, type OptionName, PROCESS_FAULTS, RUN_OPTIONS } from '../../app/options/run-options.ts';
 import type { ParsedOptions } from '../../app/options/run-request.ts';
 import { asFlag, refuseUnusedOptions } from '../../app/options/unused-options.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import type { Command, CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import { loadProtocols } from '../../app/load-custom-protocols.ts';
-import { flagOf } from '../../app/options/aliases.ts';
+import { flagOf } from '../../app/options/flag-names.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { withBuilds } from '../../gates/suite/builds.ts';
 import { readSection, type Section, type SectionName } from '../../gates/suite/file/read-suite.ts';

@@ -4,14 +4,12 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command, type CommandUnknownOpts } from '@commander-js/extra-typings';
 import { MAX_COLUMNS } from '../../../reports/summary/result.ts';
-import { flagAliasesOf } from '../../app/options/aliases.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { UserError } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { HEARSAY_VERSION } from '../../model/version.ts';
 import { type CliIo, type Finish, widthOf } from './io.ts';
 import { reportError } from './report-error.ts';
-import { resolveAliases } from './resolve-aliases.ts';
 
 /** Returns the root `hearsay` command, without subcommands. */
 export function createCommand(io: CliIo): Command {
@@ -44,10 +42,8 @@ function rejectFlagsSwallowedByNpm(command: CommandUnknownOpts | undefined, envi
     environment.npm_config_userconfig,
     join(environment.npm_config_local_prefix ?? '', '.npmrc'),
   ];
-  const aliases = flagAliasesOf(command?.name() ?? '').map(({ alias }) => alias);
-  const flags = new Set([...(command?.options ?? []).map(({ long = '' }) => long), ...aliases]);
-  const swallowed = [...flags].flatMap((flag) => {
-    const name = flag.slice(2);
+  const swallowed = (command?.options ?? []).flatMap(({ long = '' }) => {
+    const name = long.slice(2);
     const value = environment[`npm_config_${name.replaceAll('-', '_')}`];
     if (!value || NPM_FLAGS.includes(`--${name}`)) return [];
     const line = new RegExp(`^\\s*${name}\\s*(=|$)`, 'm');
@@ -93,15 +89,13 @@ export async function runCommandLine(
   const finish: Finish = (given) => {
     code = given;
   };
-  let resolved = argv;
-  const commandIn = ({ commands }: Command) => commands.find((command) => command.name() === resolved[0]);
+  const commandIn = ({ commands }: Command) => commands.find((command) => command.name() === argv[0]);
   let program: Command | undefined;
   try {
     const { protocols, args } = loadsProtocols ? await loadCustomProtocols(argv, io.environment) : { args: argv };
     program = create(io, finish, protocols);
-    resolved = resolveAliases(args, program);
     rejectFlagsSwallowedByNpm(commandIn(program), io.environment);
-    await program.parseAsync(resolved, { from: 'user' });
+    await program.parseAsync(args, { from: 'user' });
     return code;
   } catch (error) {
     // An error message may name commands and flags even if a protocol failed to load.

@@ -1,5 +1,5 @@
 /** Turns the declared options of a run into flags, for any command that takes them. */
-import { flagOf } from '../../app/options/aliases.ts';
+import { flagOf } from '../../app/options/flag-names.ts';
 import { helpOf, type OptionName, type OptionValue, RUN_OPTIONS } from '../../app/options/run-options.ts';
 import { once, textFlag } from './flags.ts';
 

@@ -74,7 +74,7 @@ test('check names a stored report only once it has the current metrics', async (
   expect((await callCli('check', 'stored')).stdout).toContain('report.html');
 });
 
-test('a regenerated report has the leading name of --node', async () => {
+test('a regenerated report has --program in place of --node', async () => {
   enterCopyOf('f8a873a/run-node');
   const repeatCommand = 'hearsay nemesis --plan old/plan.json --cluster local --node ./mine';
   writeFileSync('stored/report.json', JSON.stringify({ repeatCommand }));

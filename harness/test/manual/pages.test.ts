@@ -1,4 +1,4 @@
-/** The manual's size and form, and the ways into it from messages and from users' files. */
+/** The manual's size and form, and the ways into it from messages. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -9,18 +9,6 @@ const read = (path: string): string => readFileSync(path, 'utf8');
 const files = sourceFiles();
 const pages = files.filter((path) => path.endsWith('.md'));
 const pagesIn = (...prefixes: string[]) => pages.filter((page) => prefixes.some((prefix) => page.startsWith(prefix)));
-
-/** Pages that released versions named in the files that they wrote, or in examples that users copy. */
-const RELEASED_PATHS = [
-  'docs/real-systems.md', // 0.2: the adapter to start from
-  'docs/own-system.md', // 0.3: the same
-  'docs/releases.md', // 0.3: the example of a workflow
-  'docs/history.md', // 0.3: the wrappers of libraries
-  'docs/extending.md', // 0.4: the adapter to start from
-  'docs/results.md', // 0.4 to 0.6: the wrappers of libraries
-  'docs/adapters.md', // 0.5 and 0.6: the adapters of `init` and `new system`
-  'docs/configuration.md', // 0.5 and 0.6: hearsay.yaml
-];
 
 /** Returns the lines of prose that are too long. Code, tables and a single long word cannot be wrapped. */
 const longLines = (text: string): string[] =>
@@ -44,7 +32,7 @@ test('only one page has a table of exit codes', () => {
 test("the manual's first page leads to every other", () => {
   const index = read('docs/README.md');
   const unlisted = pagesIn('docs/').filter((page) => !index.includes(`](${page.replace('docs/', '')})`));
-  expect(unlisted.sort()).toEqual(['docs/README.md', ...RELEASED_PATHS].sort());
+  expect(unlisted).toEqual(['docs/README.md']);
 });
 
 test('every extension that users meet has one page', () => {
@@ -52,21 +40,14 @@ test('every extension that users meet has one page', () => {
   expect(readdirSync('docs/extensions')).toEqual(met.map((name) => `${name}.md`));
 });
 
-test.each(RELEASED_PATHS)('%s leads to a current page', (page) => {
-  expect(read(page)).toMatch(/\]\((guide|reference)\//);
-  expect(deadLinks(page, read(page))).toEqual([]);
-});
-
-test('every page that a message, template, schema or comment names is a current one', () => {
+test('every page that a message, template, schema or comment names exists', () => {
   const named = files
     .filter(
       (path) => /\.(m?[jt]s|go|rs|py|sh|ya?ml|schema\.json|md)$/.test(path) && !/\.test\.ts$|\/compat\//.test(path),
     )
     .flatMap((path) => pagesNamedIn(read(path)).map((page) => ({ path, page })));
   expect(named.map(({ path }) => path)).toContain('harness/cli/scaffold/adapter-template.ts');
-  const isStale = (page: string) =>
-    RELEASED_PATHS.some((old) => page.startsWith(old)) || deadLinks('.', `[](${page})`).length > 0;
-  expect(named.filter(({ page }) => isStale(page))).toEqual([]);
+  expect(named.filter(({ page }) => deadLinks('.', `[](${page})`).length > 0)).toEqual([]);
 });
 
 test("the manual lists the action's inputs", async () => {

@@ -1,7 +1,8 @@
 // A broadcast protocol that logs its secrets, and puts them into the error of every third operation, its view and
 // a claim.
-import toy from '../compat/f8a873a/own/toy-protocol.mjs';
+
 import adapter from './adapter.mjs';
+import toy from './toy-protocol.mjs';
 
 const secretsOf = ({ authToken, password, store }) =>
   [process.env.GOSSIP_KEY, process.env.DB_PASSWORD, authToken, password, store].join(' ');

@@ -7,7 +7,7 @@ import { type AddFault, type RemoveFault, type ScaleArgument, STEP_MS, scale } f
 import { unknownName } from '../../../model/errors.ts';
 import type { NemesisContext, RequestedNemesis, Version } from '../../../model/nemesis.ts';
 import { parseInteger } from '../../../model/units.ts';
-import { optionKeyOf } from '../aliases.ts';
+import { optionKeyOf } from '../flag-names.ts';
 
 export const MODIFIERS = {
   for: 'how long the fault lasts, such as 2s or 1s..3s; the next step follows after that',

@@ -1,5 +1,6 @@
 /** The old side runs today's scenarios on the subject that its own hearsay.yaml names. */
 import { isDeepStrictEqual } from 'node:util';
+import { migrateSuiteFile } from '../../../migrations/suite-file.ts';
 import { readSuiteText } from '../file/find-file.ts';
 import { parseFile } from '../file/read-suite.ts';
 import type { Suite } from '../suite.ts';
@@ -14,7 +15,7 @@ type Mapping = Readonly<Record<string, unknown>>;
  * UserError.
  */
 export function readOldSuite(suite: Suite, dir: string, oldPath: string | undefined): Suite {
-  const read = (path: string) => parseFile(readSuiteText(path).text, path, dir);
+  const read = (path: string) => parseFile(readSuiteText(path).text, path, dir, migrateSuiteFile);
   const current = read(suite.path);
   const old = oldPath === undefined ? current : read(oldPath);
   const selected = current.scenarios.filter(({ name }) => suite.scenarios.some((each) => each.name === name));

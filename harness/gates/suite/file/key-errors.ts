@@ -1,6 +1,6 @@
 /** Errors in the terms of hearsay.yaml: with a line, and with keys in place of flags. */
 
-import { flagOf, optionKeyOf, synonymsOf } from '../../../app/options/aliases.ts';
+import { flagOf, optionKeyOf, synonymsOf } from '../../../app/options/flag-names.ts';
 import { metricSpec } from '../../../facts/metrics/catalogue.ts';
 import { UserError } from '../../../model/errors.ts';
 import { outOfScope } from '../../../model/support/out-of-scope.ts';

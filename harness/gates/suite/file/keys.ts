@@ -2,7 +2,6 @@
 
 import { SEARCH_OPTIONS } from '../../../app/extension-points.ts';
 import { isProtocolFile } from '../../../app/load-custom-protocols.ts';
-import { flagAliasesOf, optionKeyOf } from '../../../app/options/aliases.ts';
 import type { OptionType } from '../../../app/options/option-kinds.ts';
 import { hasTag } from '../../../app/options/run-options.ts';
 import { canonicalSystemName } from '../../../app/subjects/builtin-systems.ts';
@@ -11,7 +10,6 @@ import { CAPACITY_PARSERS, SHARED_WITH_RUN } from '../../../capacity/parse-optio
 import { OPTION_NAMES, readFaults, readOptions, typeOfOption } from '../../../library/read-options.ts';
 
 export interface OptionKey {
-  /** The leading name. */
   readonly name: string;
   readonly type: OptionType;
   /** Throws a UserError if the command line would refuse the value. */
@@ -23,7 +21,6 @@ export interface Place {
   readonly label: string;
   /** The command whose flags the options stand for. */
   readonly command: string;
-  /** By every name, including aliases. */
   readonly options: ReadonlyMap<string, OptionKey>;
   readonly otherKeys: readonly string[];
 }
@@ -59,13 +56,8 @@ function ownOptions<Name extends string>(
 
 const booleanOption = (name: string): OptionKey => ({ name, type: 'boolean', check: () => undefined });
 
-function place(label: string, command: string, leading: readonly OptionKey[], otherKeys: readonly string[]): Place {
-  const options = new Map(leading.map((option) => [option.name, option]));
-  for (const { alias, flag } of flagAliasesOf(command)) {
-    const option = options.get(optionKeyOf(flag));
-    if (option !== undefined) options.set(optionKeyOf(alias), option);
-  }
-  return { label, command, options, otherKeys };
+function place(label: string, command: string, options: readonly OptionKey[], otherKeys: readonly string[]): Place {
+  return { label, command, options: new Map(options.map((option) => [option.name, option])), otherKeys };
 }
 
 const RUN_OPTIONS = OPTION_NAMES.filter((name) => name !== 'signal' && !hasTag(name, 'notInFile')).map(runOption);

@@ -66,7 +66,7 @@ export const OTHER_MISTAKES: readonly Mistake[] = [
   [atTop('time: 20'), 1, '20s'],
   [atTop('system: surf'), 1, 'serf?'],
   [atTop('members: 5\nmembers: 6'), 2, 'hearsay.yaml:1'],
-  [atTop('members: 5\nnodes: 6'), 2, 'members and nodes'],
+  [atTop('nodes: 6'), 1, 'members?'],
   [atTop('members:5'), 1, 'space'],
   [atTop('members:\u00a05'), 1, 'no-break'],
   [atTop('seed: !env SEED'), 1, '!env'],

@@ -1,6 +1,5 @@
 /** Reads the options of one mapping of hearsay.yaml, on top of those that it inherits. */
 
-import { bothNamesError } from '../../../app/options/aliases.ts';
 import { FIXED_BY_PLAN } from '../../../app/options/plan-from-options.ts';
 import { canonicalSettingName } from '../../../app/options/setting-name.ts';
 import { ITEM_LINES, parseSteps } from '../../../app/options/steps/parse-steps.ts';
@@ -22,7 +21,7 @@ import {
   wrongType,
 } from './yaml-tree.ts';
 
-/** By leading name, with values as the library takes them. */
+/** By name, with values as the library takes them. */
 export type Options = Readonly<Record<string, unknown>>;
 
 const MAX_HINT_LENGTH = 1000;
@@ -35,16 +34,10 @@ export const withoutTiming = (options: Options): Options =>
 /** Throws a UserError, also for any key that does not belong in this place. */
 export function optionsOf(entries: readonly Entry[], place: Place, inherited: Options = {}): Options {
   const options = { ...inheritedBy(entries, place, inherited) };
-  const writtenAs = new Map<string, string>();
   for (const entry of entries.filter(({ key }) => !place.otherKeys.includes(key))) {
     const option = place.options.get(entry.key);
     if (option === undefined) throw unknownKeyError(entry, place);
     const { name } = option;
-    const earlier = writtenAs.get(name);
-    atEntry(entry, () => {
-      if (earlier !== undefined) throw bothNamesError(earlier, entry.key, name);
-    });
-    writtenAs.set(name, entry.key);
     if (isEmpty(entry.value) && option.type === 'settings') continue;
     // `partition:` looks like a request for the fault, and must not pass without it.
     if (isEmpty(entry.value) && inherited[name] === undefined)
@@ -56,7 +49,7 @@ export function optionsOf(entries: readonly Entry[], place: Place, inherited: Op
     else {
       options[name] = optionValue(entry, option);
       checkValueLength(entry, String(options[name]));
-      atEntry({ ...entry, key: name }, () => option.check(options[name]));
+      atEntry(entry, () => option.check(options[name]));
     }
   }
   return options;

@@ -55,7 +55,7 @@ it('words its errors', () => {
 
 it('overrides, merges and switches off what a scenario inherits', () => {
   const { options, slos, sharedSlos } = first(`
-nodes: 5
+members: 5
 loss: 1%
 strict: true
 set: { swim.a: 1, swim.b: 2, swim.c: true, swim.d: 4 }

@@ -87,9 +87,9 @@ export function readSection(name: SectionName, given?: string): Section {
 const find = (entries: readonly Entry[], name: string): Entry | undefined => entries.find(({ key }) => key === name);
 
 /** The paths of options start at `base`, which is another checkout for `--against`. */
-export function parseFile(text: string, path: string, base = dirname(path)) {
+export function parseFile(text: string, path: string, base = dirname(path), migrate = (root: Tree) => root) {
   const slosOf = createSloReader(dirname(path));
-  const root = parseYaml(text.replace(/\r\n?/g, '\n'), path);
+  const root = migrate(parseYaml(text.replace(/\r\n?/g, '\n'), path));
   if (root.type !== 'mapping') {
     const what = isNull(root) ? 'the file is empty' : 'the file must be a mapping';
     throw new UserError(`${path}:1: ${what}`, undefined, `write keys such as scenarios: ${SCENARIOS_EXAMPLE}`);

@@ -6,7 +6,7 @@
 import { checkedProperties } from '../../../../workloads/registry.ts';
 import { scenarios } from '../../../../workloads/scenarios/registry.ts';
 import { CLUSTERS } from '../../../app/cluster-registry.ts';
-import { flagOf, optionKeyOf, VALUE_ALIASES } from '../../../app/options/aliases.ts';
+import { flagOf, optionKeyOf } from '../../../app/options/flag-names.ts';
 import { createProgram } from '../../../cli/program.testkit.ts';
 import { UserError } from '../../../model/errors.ts';
 import { PHASE_NAMES } from '../../../model/plans/upgrade-phases.ts';
@@ -63,7 +63,7 @@ export function descriptionOf({ name }: OptionKey, { command, options }: Place):
 /** Each place's parser picks its own from these. */
 const CHOICES: Readonly<Record<string, readonly string[]>> = {
   cluster: [...CLUSTERS.map(({ name }) => name), 'kubernetes', 'auto'],
-  profile: ['quick', ...VALUE_ALIASES.flatMap(({ value, alias }) => [value, alias])],
+  profile: ['quick', 'production', 'random'],
   scenario: [...scenarios.keys()],
 };
 
@@ -159,10 +159,10 @@ export const OTHER_KEYS: Readonly<Record<string, { readonly description: string;
 };
 
 function placeSchema(place: Place) {
-  const options = [...place.options].map(([key, option]) => {
-    const description = key === option.name ? descriptionOf(option, place) : `an alias of \`${option.name}\``;
-    return [key, { description, ...valueSchema(option) }];
-  });
+  const options = [...place.options].map(([key, option]) => [
+    key,
+    { description: descriptionOf(option, place), ...valueSchema(option) },
+  ]);
   return mapping(Object.fromEntries([...place.otherKeys.map((key) => [key, OTHER_KEYS[key]]), ...options]));
 }
 

@@ -1,9 +1,21 @@
 /** The ways in which users write an `Adapter`, and call one. */
 import { run } from 'hearsay';
-import type { Adapter, MemberClient, MemberReader, MemberView, System } from 'hearsay/system';
-import { member, type Settings, system } from './system.mjs';
+import type { Adapter, MemberClient, MemberReader, MemberView } from 'hearsay/system';
 
-export const whole: Adapter<Settings> = { ...system, isLinearizable: true };
+interface Settings {
+  intervalMs: number;
+}
+
+export const whole: Adapter<Settings> = {
+  name: 'whole',
+  program: 'server',
+  settings: {
+    intervalMs: { default: 1000, quick: 100, unit: 'ms', doc: 'the interval', source: 'its manual', min: 1 },
+  },
+  bounds: ({ intervalMs }, { n }) => ({ detectionMs: intervalMs * n }),
+  command: ({ settings }) => ({ args: [settings.intervalMs.toFixed()] }),
+  connect: ({ name }) => ({ view: async () => ({ [name]: 'alive' }), close() {} }),
+};
 
 export const small: Adapter = {
   name: 'small',
@@ -35,21 +47,14 @@ class Client implements MemberClient {
 export const withClass: Adapter<Settings, Client> = { ...whole, connect: () => new Client() };
 export const readOnly: Adapter<Settings, MemberReader> = withClass;
 
-export interface Extended extends System<Settings> {
-  team: string;
-}
-
 export const wrapped: Adapter<Settings> = {
   ...whole,
-  usualTimeMs: 2 * system.usualTimeMs,
   command: (started) => ({ args: [...whole.command(started).args, '--verbose'] }),
   connect(connected) {
     const inner = whole.connect(connected);
     return { ...inner, view: async () => ({ ...(await inner.view()), [connected.name]: 'alive' }) };
   },
 };
-
-export const view: MemberView = await system.connect(member).view();
 
 await run({ system: small });
 await run({ system: withClass });
