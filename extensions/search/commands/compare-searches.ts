@@ -14,7 +14,7 @@ import { resultFiles } from '../../../harness/gates/multi-run/result-files.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import { missingEvidence } from '../../../harness/model/results/evidence.ts';
 import { exitCodeFor, worstExit } from '../../../harness/model/results/exit-code.ts';
-import { isComparable } from '../../../harness/slo/definitions.ts';
+import { areCurrent } from '../../../harness/slo/definitions.ts';
 import {
   comparePairs,
   DEFAULT_SEARCH_CHANGE,
@@ -74,12 +74,10 @@ export async function compareSearches(
   }
   const [older, newer] = [metricsOf(a), metricsOf(b)];
   // A search stores no histories, so values of another definition cannot be computed again.
-  const isOutdated = (name: string): boolean => ![a, b].every(({ definitions }) => isComparable(name, definitions));
-  const notComparable = [...new Set([...older.names, ...newer.names])].filter(isOutdated);
+  const notComparable = areCurrent(a, b) ? [] : [...new Set([...older.names, ...newer.names])];
   const trials = older.trials.filter(([trial]) => haveSamePlan(a, b, trial));
-  const comparable = { trials, names: older.names.map((name) => (isOutdated(name) ? '' : name)) };
   const caveats = [...storedCaveats([a, b]), ...(isSystem ? [VERDICTS_ONLY] : [])];
-  const rows = comparePairs(comparable, newer, change);
+  const rows = areCurrent(a, b) ? comparePairs({ trials, names: older.names }, newer, change) : [];
   const decided = ({ tally }: ExploreFile): number => tally.valid + tally.invalid;
   const ownCode = gate && exploreExitCode(b.tally);
   const result = {

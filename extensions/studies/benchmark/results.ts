@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { recheckStoredRun } from '../../../harness/app/execution/stored-run.ts';
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { UserError } from '../../../harness/model/errors.ts';
-import { DEFINITIONS, isComparable } from '../../../harness/slo/definitions.ts';
+import { areCurrent, DEFINITIONS } from '../../../harness/slo/definitions.ts';
 import { type BenchmarkCell, type BenchmarkRun, discardReasonOf, storedRuns } from './cells.ts';
 import type { BenchmarkScenario } from './definitions.ts';
 import { type Estimate, estimateOf } from './estimates.ts';
 import type { MeasureName } from './measures.ts';
-import { FIGURES, summarizeForBenchmark } from './run-figures.ts';
+import { summarizeForBenchmark } from './run-figures.ts';
 
 export interface BenchmarkRow {
   readonly cell: BenchmarkCell;
@@ -31,36 +31,37 @@ export async function readResults(out: string, cells: readonly BenchmarkCell[]):
     const discardReason = discardReasonOf(out, cell);
     if (runs.length > 0 || discardReason !== undefined) rows.push({ cell, runs, discardReason });
   }
+  const comparable = withOneRevision(rows);
   const scenarios = [...new Set(cells.map(({ scenario }) => scenario))];
-  return scenarios.map((scenario) => ({ scenario, rows: rows.filter(({ cell }) => cell.scenario === scenario) }));
+  return scenarios.map((scenario) => ({ scenario, rows: comparable.filter(({ cell }) => cell.scenario === scenario) }));
 }
 
-export const isCurrent = ({ definitions, figures }: BenchmarkRun): boolean =>
-  definitions === DEFINITIONS && FIGURES.probedMembers in figures;
+/** Rows are ranked against each other, so if their values follow several revisions, only the current ones stay. */
+export function withOneRevision(rows: readonly BenchmarkRow[]): readonly BenchmarkRow[] {
+  if (new Set(rows.flatMap(({ runs }) => runs.map(({ definitions }) => definitions))).size <= 1) return rows;
+  return rows.map((row) => ({
+    ...row,
+    runs: row.runs.map((run) => (areCurrent(run) ? run : { ...run, figures: {} })),
+  }));
+}
 
-/**
- * Measures a run of another version of hearsay again. If that is impossible, drops the values whose definition has
- * changed.
- */
+/** Measures a run of another version of hearsay again, if its history allows that. */
 async function withCurrentValues(
   out: string,
   stored: BenchmarkRun,
   scenario: BenchmarkScenario,
 ): Promise<BenchmarkRun> {
-  if (isCurrent(stored)) return stored;
-  const { folder, version, build, where, definitions, figures } = stored;
+  if (areCurrent(stored)) return stored;
+  const { folder, version, build, where } = stored;
   const contexts: CheckContext[] = [];
   const options = { partial: false, write: false, slo: null, onChecked: (found: CheckContext) => contexts.push(found) };
   const rechecked = await recheckStoredRun(join(out, folder), options).catch((error: unknown) => {
     if (!(error instanceof UserError)) throw error;
   });
   const [context] = contexts;
-  if (rechecked !== undefined && context !== undefined) {
-    const run = summarizeForBenchmark(rechecked.verdict, context, scenario);
-    return { ...run, folder, version, build, where, definitions: DEFINITIONS };
-  }
-  const comparable = Object.entries(figures).filter(([name]) => isComparable(name, definitions));
-  return { ...stored, figures: Object.fromEntries(comparable) };
+  if (rechecked === undefined || context === undefined) return stored;
+  const run = summarizeForBenchmark(rechecked.verdict, context, scenario);
+  return { ...run, folder, version, build, where, definitions: DEFINITIONS };
 }
 
 /** Returns undefined if the row lacks the value, or if the system's file leaves it out. */

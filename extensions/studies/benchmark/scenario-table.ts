@@ -2,13 +2,14 @@
 
 import { maskSettings } from '../../../harness/model/plans/masked-settings.ts';
 import { isSameBuild } from '../../../harness/model/recorded/build.ts';
+import { areCurrent } from '../../../harness/slo/definitions.ts';
 import { rankOf } from '../../../harness/slo/run-values.ts';
 import { listed, plural } from '../../../harness/util/format.ts';
 import { type BenchmarkCell, type BenchmarkRun, settingsOf, systemRoleOf } from './cells.ts';
 import { type Estimate, formatEstimate } from './estimates.ts';
 import { isDissemination, type MeasureName, measureOf, readMeasure } from './measures.ts';
 import { Ranking } from './ranking.ts';
-import { type BenchmarkRow, estimateIn, isCurrent, type ScenarioResult, titleOf } from './results.ts';
+import { type BenchmarkRow, estimateIn, type ScenarioResult, titleOf } from './results.ts';
 import { FIGURES } from './run-figures.ts';
 
 export interface ScenarioTable {
@@ -124,7 +125,7 @@ function notesOf({ scenario, rows }: ScenarioResult, maxRuns: number): string[] 
       note('The runs of % are of different builds.', rowTitle(cell));
     else if (builds.length > 0 && builds.length < runs.length)
       note('Some runs of % have no digest, and may be of another build.', rowTitle(cell));
-    const outdated = runs.filter((run) => !isCurrent(run)).length;
+    const outdated = runs.filter((run) => !areCurrent(run)).length;
     if (outdated > 0) note(`Not comparable: %. ${OUTDATED}`, `${plural(outdated, 'run')} of ${rowTitle(cell)}`);
     if (scenario.shows.includes('writes') && runs.some(hasUnprobedWrites))
       note('No write outage for %: writes were not probed.', titleOf(cell));
@@ -146,4 +147,4 @@ const hasUnprobedWrites = ({ figures }: BenchmarkRun): boolean =>
   !figures[FIGURES.probedMembers] && 'write_outage_ms' in figures;
 
 const OUTDATED =
-  'Another version of hearsay stored them, and they cannot be measured again, so values whose definition has changed are left out.';
+  'Another version of hearsay stored them, and they cannot be measured again, so their values follow its definitions, and are left out beside those of other versions.';

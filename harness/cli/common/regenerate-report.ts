@@ -12,7 +12,7 @@ import type { SeriesSummary } from '../../gates/multi-run/series-summary.ts';
 import { hasAllHistories, recheckStoredRuns } from '../../gates/multi-run/stored-runs.ts';
 import { removeFile } from '../../host/directories.ts';
 import { FILES, MARKERS } from '../../run/store/store.ts';
-import { DEFINITIONS } from '../../slo/definitions.ts';
+import { areCurrent } from '../../slo/definitions.ts';
 import { caveatsOf, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
 
 type RecheckOptions = Omit<StoredRunOptions, 'write' | 'slo'>;
@@ -54,7 +54,7 @@ export async function storeOtherSlos(dir: string, slo: string, options: RecheckO
  * so.
  */
 async function withCurrentValues(dir: string, summary: Summary, options: RecheckOptions): Promise<Summary> {
-  if (summary.definitions === DEFINITIONS) return summary;
+  if (areCurrent(summary)) return summary;
   if (!hasAllHistories(dir)) {
     options.log?.(
       `${dir} has no histories, so its metrics and SLOs keep the definitions of hearsay ${summary.hearsay}\n`,

@@ -1,5 +1,5 @@
 /** Decides whether a line belongs to the message above it, and what it adds to that message. */
-import { type Entry, refine } from './log-entry.ts';
+import type { Entry } from './log-entry.ts';
 import * as traces from './stack-traces.ts';
 
 const MAX_QUOTED_LINES = 4;
@@ -10,13 +10,13 @@ export function continues(entry: Entry, line: string): boolean {
     case undefined: {
       const reason = traces.elixirReason(line);
       if (reason === undefined) return false;
-      refine(entry, { text: `${entry.text}: ${reason}` });
+      entry.text += `: ${reason}`;
       entry.awaits = 'elixir frames';
       break;
     }
     case 'elixir frames':
       if (!/^\s+[^\s\d]/.test(line)) return false;
-      refine(entry, { frame: entry.refined?.frame ?? traces.elixirFunction(line) });
+      entry.frame ??= traces.elixirFunction(line);
       break;
     case 'indented text':
       if (!/^\s/.test(line) || traces.AT_FRAME.test(line)) return false;
@@ -32,7 +32,7 @@ export function continues(entry: Entry, line: string): boolean {
     case 'backtrace': {
       if (!traces.RUST_BACKTRACE.test(line)) return false;
       const frame = traces.rustFunction(line);
-      if (frame !== undefined && !entry.refined?.frame?.includes('::')) refine(entry, { frame });
+      if (frame !== undefined && !entry.frame?.includes('::')) entry.frame = frame;
       return true;
     }
     case 'other goroutines':
@@ -40,10 +40,10 @@ export function continues(entry: Entry, line: string): boolean {
     case 'goroutine':
       if (!traces.GO_STACK_LINE.test(line)) return false;
       // A deferred function that panics again is on top of the stack. The original panic is the lowest one.
-      if (line.startsWith('panic(')) [entry.frame, entry.refined] = [undefined, undefined];
-      entry.frame ??= traces.goFunction(line);
-      refine(entry, { frame: entry.refined?.frame ?? traces.ownGoFunction(line) });
-      if (line === '' && entry.frame !== undefined) entry.awaits = 'other goroutines';
+      if (line.startsWith('panic(')) [entry.frame, entry.certainFrame] = [undefined, undefined];
+      entry.certainFrame ??= traces.goFunction(line);
+      entry.frame ??= traces.ownGoFunction(line);
+      if (line === '' && entry.certainFrame !== undefined) entry.awaits = 'other goroutines';
       break;
     case 'frames':
       if (!traces.AT_FRAME.test(line)) return false;
@@ -78,6 +78,6 @@ function addAccess(entry: Entry, line: string): void {
   if (traces.OTHER_ACCESS.test(line)) entry.awaits = 'access';
   const name = entry.awaits === 'access' ? traces.accessFunction(line) : undefined;
   if (name === undefined) return;
-  refine(entry, { frame: [...new Set([entry.refined?.frame ?? name, name])].sort().join(' and ') });
+  entry.frame = [...new Set([entry.frame ?? name, name])].sort().join(' and ');
   entry.awaits = 'other access';
 }

@@ -28,7 +28,7 @@ const DOTNET_LEVELS: Readonly<Record<string, LineLevel>> = { warn: 'warning', fa
 function dotnetLine(line: string): LogLine | undefined {
   const [, name, category, text] = DOTNET.exec(line) ?? [];
   if (name === undefined) return undefined;
-  return { level: DOTNET_LEVELS[name] ?? 'info', text: `${category}:${text}`, isNewFormat: true };
+  return { level: DOTNET_LEVELS[name] ?? 'info', text: `${category}:${text}` };
 }
 
 export const isHeaderOnly = (line: string): boolean => DOTNET.exec(line)?.[3] === '';
@@ -53,7 +53,7 @@ const RARE_MESSAGE_FIELDS = fieldPattern('msg|message|mt?|body', 'g');
 /** JSON with the field names of MongoDB, Serilog, .NET, Monolog, OpenTelemetry, or zap's development preset. */
 function rareJsonLine(line: string): LogLine | undefined {
   const level = line.startsWith('{') ? levelIn(RARE_LEVEL_FIELD.exec(line)) : undefined;
-  return level && { ...structuredLine(level, line, RARE_MESSAGE_FIELDS), isNewFormat: true };
+  return level && structuredLine(level, line, RARE_MESSAGE_FIELDS);
 }
 
 const WORDS = LEVEL_WORDS.join('|');

@@ -13,6 +13,4 @@ export interface LogLine {
   readonly isInferred?: boolean;
   /** The stack trace in a field of the line. */
   readonly stack?: string;
-  /** Version 1 of the stored logs did not know this way to state a level. */
-  readonly isNewFormat?: boolean;
 }

@@ -1,7 +1,7 @@
 /** Turns the output of one member into messages. A panic or a stack trace is one message of many lines. */
 import { stripVTControlCharacters } from 'node:util';
 import { continues } from './continuation-lines.ts';
-import { type Entry, refine } from './log-entry.ts';
+import type { Entry } from './log-entry.ts';
 import { isHeaderOnly, parseLine } from './log-formats.ts';
 import type { LogLine } from './log-line.ts';
 import * as traces from './stack-traces.ts';
@@ -66,15 +66,11 @@ export class LogReader {
     else if (traces.SANITIZER.test(line)) {
       const entry = entryFor(parseLine(line), line);
       this.#begin(
-        entry && {
-          ...entry,
-          refined: { level: 'stack trace', text: line.slice(line.indexOf(': ') + 2) },
-          awaits: 'access',
-        },
+        entry && { ...entry, level: 'stack trace', text: line.slice(line.indexOf(': ') + 2), awaits: 'access' },
       );
     } else if (rust !== null) {
-      const [text = '', refined] = [rust[1], { frame: traces.rustFile(line) }];
-      this.#begin({ level: 'panic', text, lines, refined, awaits: text ? 'backtrace' : 'message' });
+      const [text = '', frame] = [rust[1], traces.rustFile(line)];
+      this.#begin({ level: 'panic', text, lines, frame, awaits: text ? 'backtrace' : 'message' });
     } else if (traces.GO_PANIC.test(line)) this.#begin({ level: 'panic', text: line, lines, awaits: 'goroutine' });
     else if (traces.PYTHON_TRACE.test(line))
       this.#begin({ level: 'stack trace', text: line, lines, awaits: 'exception' });
@@ -105,21 +101,18 @@ export class LogReader {
   }
 }
 
-function entryFor({ level, text, stack = '', isNewFormat }: LogLine, line: string): Entry | undefined {
+function entryFor({ level, text, stack = '' }: LogLine, line: string): Entry | undefined {
   if (level === undefined || level === 'info') return undefined;
-  const entry: Entry = { level, text, lines: [line], isNewFormat };
+  const entry: Entry = { level, text, lines: [line] };
   if (isHeaderOnly(line)) entry.awaits = 'indented text';
   const exception = stack === '' ? undefined : lastEntryIn(stack);
   if (exception !== undefined) {
     const cause = exception.text.replace(/^(?:Caused by: )?([\w.$]+): /, (all, type) =>
       text.includes(type) ? '' : all,
     );
-    refine(entry, { text: text.includes(cause) ? text : `${text}: ${cause}`, frame: exception.frame });
-  }
-  // Many loggers add the stack of any error that a warning mentions. Version 1 took that for a stack trace.
-  if (level === 'warning' && stack.includes('\n')) {
-    entry.level = 'stack trace';
-    refine(entry, { level });
+    if (!text.includes(cause)) entry.text = `${text}: ${cause}`;
+    const isGo = exception.awaits === 'goroutine' || exception.awaits === 'other goroutines';
+    entry.frame = isGo ? exception.certainFrame : exception.frame;
   }
   return entry;
 }

@@ -8,12 +8,11 @@ const namesWhere = (matches: (spec: MetricSpec) => unknown): string[] =>
 
 it('every part of a declaration is a complete text', () => {
   const isText = (text: unknown): boolean => typeof text === 'string' && !/^$|NaN|undefined|\[object/.test(text);
-  const textsOf = ({ title, doc, sample, resolution, clock, changed = 'no' }: MetricSpec) => [
+  const textsOf = ({ title, doc, sample, resolution, clock }: MetricSpec) => [
     title,
     doc,
     sample,
     resolution.text,
-    changed,
     ...Object.values(clock ?? {}),
   ];
   expect(namesWhere((spec) => !textsOf(spec).every(isText))).toEqual([]);

@@ -45,11 +45,6 @@ export interface MetricSpec {
    * the value.
    */
   readonly resolution: { readonly text: string; readonly absolute?: number; readonly relative?: number };
-  /**
-   * How the definition differs from that of version 0.3, if it does. Stored values of that release are then not
-   * comparable.
-   */
-  readonly changed?: string;
   /** The statistics by which releases are compared. Undefined if the metric is not compared. */
   readonly compared?: readonly ComparisonSpec[];
   /** A search has enough runs to compare it too, although a gate does not. */

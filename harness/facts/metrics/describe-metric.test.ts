@@ -21,7 +21,6 @@ it('describes a distribution with its clock, scopes and compared statistics', ()
       { statistic: 'p50', least: 1 },
       { statistic: 'max', least: 1 },
     ],
-    changed: 'It rises.',
   });
   expect(metricFields(spec)).toEqual([
     ['unit', 'ms; a distribution'],
@@ -32,6 +31,5 @@ it('describes a distribution with its clock, scopes and compared statistics', ()
     ['resolution', 'exact'],
     ['scopes', 'PROTOCOL/, during:FAULT/'],
     ['compared by', 't.p50, t.max'],
-    ['changed since version 0.3', 'It rises.'],
   ]);
 });

@@ -24,7 +24,7 @@ const UNITS: Partial<Record<MetricSpec['unit'], string>> = {
 
 /** Returns the parts of a declaration that follow its title and its sentence, as labelled phrases. */
 export function metricFields(spec: MetricSpec): (readonly [label: string, text: string])[] {
-  const { name, unit, shape, scopes, sample, clock, resolution, compared, changed } = spec;
+  const { name, unit, shape, scopes, sample, clock, resolution, compared } = spec;
   const fields = [
     ['unit', `${UNITS[unit] ?? unit}; ${shape === 'distribution' ? 'a distribution' : 'one number'}`],
     [shape === 'distribution' ? 'one sample' : 'counted', sample],
@@ -34,7 +34,6 @@ export function metricFields(spec: MetricSpec): (readonly [label: string, text: 
     ['resolution', resolution.text],
     ['scopes', scopes.map((scope) => SCOPE_FORMS[scope].form).join(', ')],
     ['compared by', compared?.map(({ statistic }) => (statistic ? `${name}.${statistic}` : name)).join(', ')],
-    ['changed since version 0.3', changed],
   ] as const;
   return fields.flatMap(([label, text]) => (text ? [[label, text] as const] : []));
 }

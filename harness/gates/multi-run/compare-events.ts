@@ -1,5 +1,5 @@
 /** The part of a comparison that looks at events: what members logged, changes of leader, and outliers. */
-import { areCurrentLogs, areReadableLogs, downgradeLogs } from '../../model/recorded/run-logs.ts';
+import { areCurrentLogs } from '../../model/recorded/run-logs.ts';
 import type { ComparedMetric, ComparedRow, SkippedMetric } from '../../slo/compare.ts';
 import type { SelectedRuns } from '../../slo/compared-runs.ts';
 import { type Judged, judgeSignals, type Scope, shownOf } from '../../slo/decision/judge-signals.ts';
@@ -101,16 +101,11 @@ function compareStoredLogs(after: NewSide, selected: SelectedRuns, scope: Scope)
   const all = [...selected.before, ...selected.after];
   // Protocols have no version, and seldom log anything.
   if (after.subject?.version === undefined && !all.some(({ logs }) => logs?.lines)) return {};
-  const lacking = all.filter(({ logs }) => !areReadableLogs(logs)).length;
+  const lacking = all.filter(({ logs }) => !areCurrentLogs(logs)).length;
   if (lacking > 0)
     return { reason: `${lacking} of ${all.length} runs were stored without their log messages; repeat them` };
   if (selected.before.length === 0) return {};
-  const downgrade = (runs: SelectedRuns[Side]) =>
-    runs.map((run) => ({ ...run, logs: run.logs && downgradeLogs(run.logs) }));
-  const alike = all.every(({ logs }) => areCurrentLogs(logs))
-    ? selected
-    : { ...selected, before: downgrade(selected.before), after: downgrade(selected.after) };
-  const compared = compareLogs(alike, scope, after.acceptedLogs, after.gate?.loggedByBoth);
+  const compared = compareLogs(selected, scope, after.acceptedLogs, after.gate?.loggedByBoth);
   const written = selected.after.flatMap((run) => (run.logs?.lines ? run.logs : []));
   // Stack traces and phrases such as "failed to" need no level, and what they show is reported.
   const hasLevels = written.length === 0 || written.some(({ hasLevels }) => hasLevels !== false);

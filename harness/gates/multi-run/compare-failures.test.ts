@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import type { PropertyName } from '../../model/properties/catalogue.ts';
 import type { Amounts } from '../../model/results/measurements.ts';
+import { DEFINITIONS } from '../../slo/definitions.ts';
 import type { SummarizedRun } from '../../slo/summary.ts';
 import { newViolations } from './compare-failures.ts';
 import { compareRuns, exitCodeOf } from './comparison.ts';
@@ -43,12 +44,26 @@ it('finds a tripled count although the seed decides most of it, and names a smal
   expect(conclusion(gateAt(130).comparison)).toContain('missed deliveries 7,150 of 40,000 (was 5,500');
 });
 
-it('does not compare a corrected count with one of its old definition', () => {
-  const missing = (count: number) => run({ missed_deliveries: [count, 4000], lost_keys: [0, 80] });
-  const [before, after] = tenOf(() => [missing(500), missing(20)]);
-  const { rows, skipped } = compareRuns({ ...before, definitions: 3 }, after);
-  expect(rows.map(({ figure }) => figure.name)).toEqual(['lost_keys', 'detection_ms.p50']);
-  expect(skipped).toMatchObject([{ figure: { name: 'missed_deliveries' } }]);
+it.each([DEFINITIONS - 1, DEFINITIONS + 1])('compares no value of revision %i, and does not pass', (definitions) => {
+  const recoveries = (ms: number) =>
+    [1, 2].map((atMs) => ({ atMs, victims: [], times: { data_convergence_ms: [ms, ms] as const } }));
+  const pairs = Array.from(
+    { length: 10 },
+    (_, i): Pair => [
+      { ...losing(0, 3000 + i), recoveries: recoveries(100 + i) },
+      { ...losing(20, 9000 + i), recoveries: recoveries(9000 + i), excusedBy: { accuracy: 9 } },
+    ],
+  );
+  const pairing = { id: 'gate', runs: 10, minRuns: 10, maxRuns: 10, primary: ['data_convergence_ms'] };
+  const [old, next] = sidesOf(pairs);
+  const [before, after] = [
+    { ...old, pairing },
+    { ...next, pairing },
+  ];
+  const comparison = compareRuns({ ...before, definitions }, after);
+  expect(comparison.rows).toEqual([]);
+  expect(comparison.skipped.map(({ figure }) => figure.name)).toEqual(['lost_keys', 'detection_ms.p50']);
+  expect([exitCodeOf(comparison), exitCodeOf(compareRuns(before, after))]).toEqual([2, 3]);
 });
 
 it('names lost data first, and no improvement beside it', () => {

@@ -2,22 +2,15 @@
 import { specOfName } from '../../facts/metrics/format-metric.ts';
 import type { ComparedRow } from '../../slo/compare.ts';
 import type { SelectedRuns } from '../../slo/compared-runs.ts';
-import {
-  amountSignals,
-  anomalySignals,
-  EXCUSED,
-  frequencySignal,
-  hasAmounts,
-} from '../../slo/decision/failure-signals.ts';
+import { amountSignals, anomalySignals, frequencySignal } from '../../slo/decision/failure-signals.ts';
 import { judgeSignals } from '../../slo/decision/judge-signals.ts';
 import { withShapes } from '../../slo/decision/signal.ts';
-import { isComparable } from '../../slo/definitions.ts';
+import { areCurrent } from '../../slo/definitions.ts';
 import type { Summary } from '../../slo/summary.ts';
 
 type Side = Pick<Summary, 'definitions' | 'subject' | 'sampling'>;
 
 export const OUTDATED = 'one side is from another version of hearsay, and could not be measured again; repeat its runs';
-const NO_AMOUNTS = 'one side is from a version of hearsay that did not count them';
 const OTHER_SAMPLE = 'one side is from a version of hearsay that sampled fewer keys; repeat its runs to compare them';
 
 const KEY_AMOUNTS = ['lost_keys', 'unreadable_keys', 'diverged_keys'];
@@ -36,22 +29,15 @@ export function whySampledApart(name: string, { sampling: a }: Side, { sampling:
 }
 
 export function failureSignals(before: Side, after: Side, selected: SelectedRuns, margin: number) {
-  const areCounted = hasAmounts([...selected.before, ...selected.after]);
-  const whyOutdated = (name: string): string | undefined =>
-    [before, after].every(({ definitions }) => isComparable(name, definitions)) ? undefined : OUTDATED;
-  const { signals, skipped } = amountSignals(
-    selected,
-    margin,
-    (name) => whySampledApart(name, before, after) ?? (areCounted ? whyOutdated(name) : NO_AMOUNTS),
+  const isCurrent = areCurrent(before, after);
+  const { signals, skipped } = amountSignals(selected, margin, (name) =>
+    isCurrent ? whySampledApart(name, before, after) : OUTDATED,
   );
   const isSampledApart = whySampledApart('lost_keys', before, after) !== undefined;
-  // Anomalies are stored as text, which files without a revision word differently.
-  const others =
-    before.definitions === undefined || after.definitions === undefined
-      ? []
-      : anomalySignals(selected, margin, before.subject?.protocols === after.subject?.protocols).filter(
-          ({ figure }) => !isSampledApart || !(figure.property === 'lost-writes' || figure.doc === EXCUSED),
-        );
+  const anomalies = isCurrent
+    ? anomalySignals(selected, margin, before.subject?.protocols === after.subject?.protocols)
+    : [];
+  const others = anomalies.filter(({ figure }) => !isSampledApart || figure.property !== 'lost-writes');
   return { signals: [...signals, ...others].flatMap(withShapes), skipped };
 }
 
@@ -62,7 +48,7 @@ export function newViolations(before: Summary['runs'], after: Summary['runs']): 
     frequencySignal(
       { name: 'violation', doc: `${property} violated` },
       { before, after, pairs: 0 },
-      // Older files do not list what an invalid run violated.
+      // An invalid run without a list may have violated any property.
       ({ broken, verdict }) => broken?.some(({ name }) => name === property) ?? verdict === 'invalid',
     ),
   );

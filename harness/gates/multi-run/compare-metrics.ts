@@ -7,7 +7,7 @@ import { judgeSignals, type Scope } from '../../slo/decision/judge-signals.ts';
 import { type MetricScope, metricSignals, outlierSignal } from '../../slo/decision/metric-signals.ts';
 import { isRepeated, meanSignal, slowSignals, typicalSignal } from '../../slo/decision/recovery-signals.ts';
 import { type Signal, withShapes } from '../../slo/decision/signal.ts';
-import { DEFINITIONS, isComparable, isEstimatedTraffic, mixesParts, mixesUsage } from '../../slo/definitions.ts';
+import { areCurrent, mixesParts, mixesUsage } from '../../slo/definitions.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { isTime, waitFloorMs } from '../../slo/wait-floor.ts';
 import { OUTDATED, whySampledApart } from './compare-failures.ts';
@@ -20,16 +20,13 @@ export const keyOf = ({ name }: ComparedMetric): string => name.replace(/\..*/, 
 /** Returns the metrics that mean the same on both sides, and why the others do not. */
 export function comparableMetrics(before: Side, after: Side, { before: a, after: b, pairs }: SelectedRuns) {
   const has = (runs: Runs, name: string): boolean => runs.some(({ figures }) => name in figures);
-  // An older summary also lacks the metrics and statistics that were added since.
-  const isOutdated = ({ runs, definitions }: Side, name: string): boolean =>
-    definitions !== DEFINITIONS &&
-    (!isComparable(name, definitions) || !has(runs, name) || runs.some((run) => isEstimatedTraffic(name, run)));
+  const isOutdated = !areCurrent(before, after);
   const skipped = COMPARED_METRICS.flatMap((figure): SkippedMetric | [] => {
     const { name, mayLackBaseline } = figure;
-    const isMixed = mixesUsage(name, [...a, ...b]) || (pairs === 0 && mixesParts(name, [a, b]));
-    const isDue = has(mayLackBaseline && before.definitions !== undefined ? a : [...a, ...b], name);
-    if (isDue && (isOutdated(before, name) || isOutdated(after, name) || isMixed))
-      return { figure, reason: OUTDATED, isDue };
+    const isMixed =
+      (isOutdated && name !== 'broken') || mixesUsage(name, [...a, ...b]) || (pairs === 0 && mixesParts(name, [a, b]));
+    const isDue = has(mayLackBaseline && !isOutdated ? a : [...a, ...b], name);
+    if (isDue && isMixed) return { figure, reason: OUTDATED, isDue };
     const reason = has([...a, ...b], name) && whySampledApart(name, before, after);
     return reason ? { figure, reason, isDue: false } : [];
   });

@@ -28,7 +28,6 @@ it.each([
 it('only the baseline may lack write propagation', () => {
   const [untimed, timed] = [sideOf(0), sideOf(0, { 'write_all_ms.p95': 200 })];
   expect(compareRuns(untimed, timed).missing).toBeUndefined();
-  expect(compareRuns({ ...untimed, definitions: 2 }, timed).missing).toBeUndefined();
   expect(compareRuns(timed, untimed).missing).toContain('write_all_ms.p95');
 });
 
@@ -115,7 +114,7 @@ it('one new violation is a regression, even if the other runs are unknown', () =
 });
 
 it('newly excused violations are a regression', () => {
-  expect([1, 10].map((runs) => storedCode((i) => [{}, { excused: Number(i < runs) }]))).toEqual([0, 3]);
+  expect([1, 10].map((runs) => storedCode((i) => [{}, { excusedBy: { accuracy: Number(i < runs) } }]))).toEqual([0, 3]);
 });
 
 it('a property that is no longer checked is a regression, unless it rarely was', () => {

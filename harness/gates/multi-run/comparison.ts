@@ -10,6 +10,7 @@ import { PRIORITIES, RUNS } from '../../slo/decision/levels.ts';
 import { outlierSignal } from '../../slo/decision/metric-signals.ts';
 import { mayHaveDoubled, primaryResult } from '../../slo/decision/primary.ts';
 import type { Signal } from '../../slo/decision/signal.ts';
+import { areCurrent } from '../../slo/definitions.ts';
 import { oneSidedDiscards } from '../../slo/discarded-runs.ts';
 import { asPlanned, blockedRunDoubts, hiddenRegressions } from '../../slo/hidden-regressions.ts';
 import { changesByInjector, injectorDoubts } from '../../slo/injector-limit.ts';
@@ -69,7 +70,8 @@ export function compareRuns(
     failsOnFlaky: after.gate?.failsOnFlaky,
   };
   const { metrics, skipped: incomparable } = comparableMetrics(before, after, selected);
-  const { signals, views, skipped: unmeasured } = timeAndCostSignals(metrics, selected, scope, named);
+  const timed = areCurrent(before, after) ? named : [];
+  const { signals, views, skipped: unmeasured } = timeAndCostSignals(metrics, selected, scope, timed);
   const failures = failureSignals(before, after, selected, margin);
 
   const own = about

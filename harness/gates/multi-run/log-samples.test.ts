@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { logsOf } from '../../facts/logs/logs.testkit.ts';
-import type { LogKind } from '../../model/recorded/run-logs.ts';
 import { conclusion } from './comparison-text.ts';
 import { eventFindings } from './event-findings.ts';
 import { pairedGate } from './paired-gate.testkit.ts';
@@ -53,14 +52,8 @@ it('says that logs without levels were not compared, unless the members are sile
   expect(['ring is inconsistent', 'panic: no ring'].map((text) => gateOf('up', text).code)).toEqual([0, 3]);
 });
 
-it.for<[string, LogKind[]]>([
-  ['dotnet-console', []],
-  ['second-race', [{ level: 'stack trace', template: 'WARNING: DATA RACE' }]],
-  ['json-exception-text', [{ level: 'error', template: 'OSError: sync with peer' }]],
-  ['warning-with-error', [{ level: 'stack trace', template: 'deadline exceeded: peer is slow, retrying' }]],
-])('compares %s with a baseline of version 1', ([name, kinds]) => {
-  const messages = kinds.map((kind) => ({ ...kind, count: 2, members: ['n1'], quote: [] }));
-  const logs = logsOf({ n1: `${buildsOf(name)[1]}ERROR bad checksum` });
-  const { comparison } = pairedGate(() => [{ logs: { version: 1, lines: 9, messages } }, { logs }]);
-  expect(comparison.events.logs).toMatchObject([{ template: 'bad checksum', status: 'regression' }]);
+it('says that the logs of another version were not compared', () => {
+  const logs = logsOf({ n1: 'ERROR bad checksum' });
+  const { comparison } = pairedGate(() => [{ logs: { ...logs, version: 1, messages: [] } }, { logs }]);
+  expect([comparison.events.logs, conclusion(comparison)]).toEqual([undefined, 'no regression; logs not compared']);
 });

@@ -6,8 +6,7 @@ import { isDirectory, readText } from '../../app/execution/files.ts';
 import { rejectSuiteDirectory } from '../../app/execution/suite-directory.ts';
 import { UserError } from '../../model/errors.ts';
 import { MARKERS } from '../../run/store/store.ts';
-import { hasAmounts } from '../../slo/decision/failure-signals.ts';
-import { DEFINITIONS } from '../../slo/definitions.ts';
+import { areCurrent } from '../../slo/definitions.ts';
 import { MAX_RUNS } from '../../slo/run-counts.ts';
 import { parseSummary, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
 import { storedChangeThreshold } from './output-files.ts';
@@ -50,15 +49,14 @@ export function storedSeries(dir: string, summary: Summary): FinishedRuns & { re
 /**
  * Brings the summary of another version of hearsay up to date, by judging its runs again from their histories. Returns
  * the summary of the runs in `dir` by today's definitions, and writes nothing. Returns undefined if the stored one
- * already follows them and has the amounts, or if any run cannot be judged again: values of two definitions must not be
- * mixed.
+ * already follows them, or if any run cannot be judged again: values of two definitions must not be mixed.
  */
 async function remeasuredSummary(
-  { definitions, runs }: Pick<Summary, 'definitions' | 'runs'>,
+  stored: Summary,
   dir: string,
   options: StoredRunsOptions,
 ): Promise<Summary | undefined> {
-  if ((definitions === DEFINITIONS && hasAmounts(runs)) || !hasAllHistories(dir)) return undefined;
+  if (areCurrent(stored) || !hasAllHistories(dir)) return undefined;
   options.log?.(`${dir} is from another version of hearsay: computing its metrics again from the histories\n`);
   try {
     return (await recheckStoredRuns(dir, options)).summary();

@@ -25,8 +25,6 @@ export interface LogMessage extends LogKind {
   readonly recoveries?: readonly number[] | undefined;
   /** The status and error codes that the template hides, such as `status 503`. */
   readonly codes?: readonly string[] | undefined;
-  /** Its kind in version 1, if that differs. It is null if that version could not read the format. */
-  readonly formerKind?: LogKind | null | undefined;
 }
 
 export interface RunLogs {
@@ -47,19 +45,7 @@ export const kindKey = ({ level, template, frame = '' }: LogKind): string => `${
 export const describeKind = ({ template, frame }: LogKind): string =>
   frame === undefined ? template : `${template} in ${frame}`;
 
-export const areCurrentLogs = (logs: RunLogs | undefined): boolean => logs?.version === LOGS_VERSION;
-
-export const areReadableLogs = (logs: RunLogs | undefined): logs is RunLogs =>
-  areCurrentLogs(logs) || logs?.version === 1;
-
-/** Returns what version 1 would have stored, so that a baseline of that version stays comparable. */
-export const downgradeLogs = (logs: RunLogs): RunLogs => ({
-  ...logs,
-  version: 1,
-  messages: logs.messages.flatMap(({ level, template, frame, formerKind, count, members, quote }) =>
-    formerKind === null ? [] : { ...(formerKind ?? { level, template, frame }), count, members, quote },
-  ),
-});
+export const areCurrentLogs = (logs: RunLogs | undefined): logs is RunLogs => logs?.version === LOGS_VERSION;
 
 const MAX_CODES = 20;
 
@@ -80,12 +66,11 @@ const areTexts = (list: unknown): boolean => Array.isArray(list) && list.every((
 
 /** Validates what was read from a file. Other versions are never looked into. */
 export function areIntactLogs(logs: RunLogs | undefined): boolean {
-  if (!areReadableLogs(logs)) return true;
+  if (!areCurrentLogs(logs)) return true;
   const isKind = (kind: LogKind): boolean =>
     LOG_LEVELS.includes(kind?.level) && areTexts([kind.template, kind.frame ?? '']);
   const isIntact = (message: LogMessage): boolean =>
     isKind(message) &&
-    isKind(message.formerKind ?? message) &&
     Number.isInteger(message.count) &&
     Array.isArray(message.recoveries ?? []) &&
     [message.members, message.quote, message.codes ?? []].every(areTexts);

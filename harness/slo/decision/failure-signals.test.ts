@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { SummarizedRun } from '../summary.ts';
 import { testCount } from './count-test.ts';
-import { amountSignals, anomalySignals, hasAmounts, isDataRow } from './failure-signals.ts';
+import { amountSignals, anomalySignals, isDataRow } from './failure-signals.ts';
 import { judgeSignals } from './judge-signals.ts';
 import type { Signal } from './signal.ts';
 
@@ -21,8 +21,6 @@ const amountsOf = (before: SummarizedRun[], after: SummarizedRun[], whySkipped?:
 it.each<[Fields, Fields, boolean, string[]]>([
   [{}, { harm: ['odd'] }, true, ['odd: 0 to 1']],
   [{ harm: ['odd'] }, { harm: ['odd'] }, true, []],
-  [{}, { excused: 2 }, true, ['violations were excused: 0 to 1']],
-  [{}, { excused: 2, harm: ['odd'] }, true, ['odd: 0 to 1']],
   [{ amounts: {} }, { amounts: {}, excused: 2, excusedBy: { p: 2 } }, true, ['excused violations of p: 0 to 2']],
   [{}, { expected: { p: 3 } }, true, ['expected failures of p: 0 to 3']],
   [{ verdict: 'unknown' }, { expected: { p: 3 } }, true, []],
@@ -57,10 +55,6 @@ it.each<[string, boolean, SummarizedRun[], SummarizedRun[]]>([
   expect(amountsOf(before, after)).toMatchObject({ signals: [], skipped: [{ figure: { name: 'lost_keys' }, isDue }] });
 });
 
-it('runs have amounts only if all of them do', () => {
-  expect([hasAmounts(runs(2, LOSS)), hasAmounts([...runs(1, LOSS), ...runs(1)])]).toEqual([true, false]);
-});
-
 it('lost keys are about data, and failed stops are not', () => {
   expect(['lost_keys', 'failed_stops'].map((name) => isDataRow({ figure: { name, doc: '', least: 0 } }))).toEqual([
     true,
@@ -74,23 +68,13 @@ const LOST = 'acknowledged writes were lost';
 
 it('an anomaly names its property, and is left out if its excused violations are counted', () => {
   const counted = { amounts: {}, harm: [LOST], excused: 2, excusedBy: { 'lost-writes': 2 } };
-  expect(figuresOf(runs(2), runs(2, counted))).toEqual([
+  expect(figuresOf(runs(2), runs(2, { harm: [LOST] }))).toEqual([
     { name: 'anomaly', doc: LOST, least: 0, isFrequency: true, property: 'lost-writes' },
   ]);
   const before = runs(2, { amounts: {} });
   expect(figuresOf(before, [...before, ...runs(2, counted)])).toEqual([
     { name: 'excused', doc: 'excused violations of lost-writes', least: 0, property: 'lost-writes' },
   ]);
-});
-
-it('excused violations are a finding of their own unless one anomaly occurs in exactly the same runs', () => {
-  const docsOf = (...after: Fields[]) =>
-    figuresOf(
-      runs(2),
-      after.flatMap((fields) => runs(1, fields)),
-    ).map(({ doc }) => doc);
-  expect(docsOf({ excused: 1, harm: ['a'] }, { harm: ['b'] })).toEqual(['a', 'b']);
-  expect(docsOf({ excused: 1, harm: ['a'] }, { excused: 1 })).toEqual(['a', 'violations were excused']);
 });
 
 it('an expected failure names its property, and counts in runs that are not valid if it occurred there', () => {

@@ -1,5 +1,4 @@
 /** The signals that no time shows: more failures of any kind, and a property that is checked less often. */
-import { isDeepStrictEqual } from 'node:util';
 import { AMOUNT_SPECS } from '../../facts/metrics/declarations/amounts.ts';
 import { definitionOf, PROPERTY_NAMES, uncheckedName } from '../../model/properties/catalogue.ts';
 import { type ComparedMetric, FAR_MARGINS, gapIn, type SkippedMetric, type Total } from '../compare.ts';
@@ -7,11 +6,9 @@ import type { SelectedRuns } from '../compared-runs.ts';
 import { sampleOf } from '../run-values.ts';
 import type { SummarizedRun } from '../summary.ts';
 import { shapeOfRun } from './metric-signals.ts';
-import { SIDES, type Signal, samplesOf } from './signal.ts';
+import { type Signal, samplesOf } from './signal.ts';
 
 type Runs = readonly SummarizedRun[];
-
-export const hasAmounts = (runs: Runs): boolean => runs.every(({ amounts }) => amounts !== undefined);
 
 export const isDataRow = ({ figure }: { readonly figure: ComparedMetric }): boolean =>
   AMOUNT_SPECS.get(figure.name)?.isData === true;
@@ -69,8 +66,6 @@ function withPairedLeast(signal: Signal): Signal {
 }
 
 const PROPERTY_OF_ANOMALY = new Map(PROPERTY_NAMES.map((name) => [definitionOf(name).violated, name]));
-/** For files that count no violations by property. */
-export const EXCUSED = 'violations were excused';
 
 /** A build that suspects no healthy member has lost nothing. */
 const hadNothingToRefute = (key: string, { open, figures }: SummarizedRun): boolean =>
@@ -79,11 +74,10 @@ const hadNothingToRefute = (key: string, { open, figures }: SummarizedRun): bool
 /** Returns the signals of the excused and expected violations, the anomalies, and the unchecked properties. */
 export function anomalySignals(selected: SelectedRuns, margin: number, hasSameProtocols: boolean): Signal[] {
   const { before, after } = selected;
-  const areCounted = hasAmounts([...before, ...after]);
   const keysIn = (runs: Runs, of: (run: SummarizedRun) => readonly string[]): string[] => [
     ...new Set(runs.flatMap(of)),
   ];
-  const excusedIn = areCounted ? keysIn(after, ({ excusedBy = {} }) => Object.keys(excusedBy)) : [];
+  const excusedIn = keysIn(after, ({ excusedBy = {} }) => Object.keys(excusedBy));
   const excused = excusedIn.map(uncheckedName).map((property) => {
     const figure = { name: 'excused', doc: `excused violations of ${property}`, least: 0, property };
     return counted(figure, selected, margin, ({ excusedBy }) => [excusedBy?.[property] ?? 0]);
@@ -99,8 +93,6 @@ export function anomalySignals(selected: SelectedRuns, margin: number, hasSamePr
     .map((doc) => ({ name: 'anomaly', doc, property: PROPERTY_OF_ANOMALY.get(doc) }))
     .filter(({ property = '' }) => !excusedIn.includes(property))
     .map((figure) => frequencySignal(figure, selected, ({ harm = [] }) => harm.includes(figure.doc)));
-  const ofOldFiles = frequencySignal({ name: 'anomaly', doc: EXCUSED }, selected, (run) => (run.excused ?? 0) > 0);
-  const isListed = anomalies.some((each) => SIDES.every((side) => isDeepStrictEqual(each[side], ofOldFiles[side])));
   const checkedIn = ({ checked = [] }: SummarizedRun): readonly string[] =>
     hasSameProtocols ? checked : checked.map((key) => key.slice(key.lastIndexOf('/') + 1));
   const unchecked = keysIn(before, checkedIn).map((key) =>
@@ -110,5 +102,5 @@ export function anomalySignals(selected: SelectedRuns, margin: number, hasSamePr
       (run) => run.checked && !checkedIn(run).includes(key) && !hadNothingToRefute(key, run),
     ),
   );
-  return [...excused, ...expected, ...anomalies, ...(areCounted || isListed ? [] : [ofOldFiles]), ...unchecked];
+  return [...excused, ...expected, ...anomalies, ...unchecked];
 }

@@ -59,9 +59,6 @@ const COUNTS: Readonly<Record<ByteCount, { title: string; doc: string; sample: s
   },
 };
 
-const WHOLE_LOAD =
-  'It is now the mean over the whole load instead of its second half, so it rises where bootstrap or an early fault causes traffic';
-
 function variantsOf(count: ByteCount): MetricSpec[] {
   const { title, doc, sample } = COUNTS[count];
   const limits = ALL_PORTS + (count.includes('wire') ? WIRE_LIMITS : PAYLOAD_LIMITS);
@@ -73,7 +70,6 @@ function variantsOf(count: ByteCount): MetricSpec[] {
       sample: `${sample}, divided by the total duration of the lines. ${isReleased ? LINES : SAME_LINES}`,
       resolution: { text: `${INTERVAL}${limits}${PROBES}`, relative: 0.1 },
       ...(isReleased && {
-        changed: `${WHOLE_LOAD}; \`load/\` and \`idle/\` exclude both.`,
         compared: [{ least: 10, dependsOnPace: true }],
       }),
     }),
@@ -115,9 +111,6 @@ export const BANDWIDTH_METRICS: readonly MetricSpec[] = [
       text: 'exact. Real systems are polled every 100 ms and start before the run, so only the rest of their bootstrap is seen',
       absolute: 500,
     },
-    changed:
-      'A cluster that never formed now has a censored value instead of none, and without a membership protocol the metric is not due ' +
-      'instead of the time that processes took to start.',
     compared: [{ least: LEAST_RECOVERY_MS }],
   }),
   number('forming_bytes_per_member', 'bytes', [], {
@@ -132,7 +125,6 @@ export const BANDWIDTH_METRICS: readonly MetricSpec[] = [
       text: "exact within a member's first second and first 100 messages; otherwise bounded by one traffic line",
       relative: 0.1,
     },
-    changed: 'It no longer includes the rest of the second in which the cluster formed, so it falls.',
   }),
   ...BYTE_COUNTS.flatMap(variantsOf),
   number(meanKey('messages'), 'messages/s', [...SCOPES, 'kind'], {
@@ -140,7 +132,6 @@ export const BANDWIDTH_METRICS: readonly MetricSpec[] = [
     doc: 'Messages sent per member and second during the load; for a real system, packets.',
     sample: `the messages in \`sent\`, divided by the total duration of the lines. ${SAME_LINES}`,
     resolution: { text: INTERVAL + PROBES, relative: 0.1 },
-    changed: `${WHOLE_LOAD}.`,
     compared: [{ least: 0.1, dependsOnPace: true }],
   }),
   number(SETTLED_KEY, 'messages/s', [], {

@@ -29,9 +29,6 @@ export const CONVERGENCE_METRICS: readonly MetricSpec[] = [
       never: 'censored at the end of the recovery, and if its check gives up',
     },
     resolution: { text: 'that of its slowest part', absolute: 100 },
-    changed:
-      'It was measured by polls, for data only, and only from the end of the load, which is now after:load/convergence_ms; it now also ' +
-      'starts at the end of each fault and includes membership, so it usually rises.',
     compared: [{ statistic: 'max', least: LEAST_RECOVERY_MS }],
   }),
   part('views', {
@@ -102,6 +99,5 @@ export const CONVERGENCE_METRICS: readonly MetricSpec[] = [
       'the protocols with a sample of after:load/convergence_ms in which that sample never completed, or whose correct running members ' +
       'had different views in the last poll',
     resolution: { text: 'exact' },
-    changed: 'It now includes membership, and acknowledged data that is missing from equal views, so it may rise.',
   }),
 ];

@@ -19,8 +19,6 @@ const DELIVERY_RESOLUTION = {
 };
 const COUNTED = { text: 'one broadcast' };
 const COVERAGE_SAMPLE = `each ${BROADCAST}. ${BROADCAST_RECEIVERS}`;
-const MISSING_CHANGED =
-  'The origin, members that join later and members that stay isolated no longer have to get a broadcast, so the value may fall.';
 
 function writePropagation(
   name: string,
@@ -56,8 +54,6 @@ function writePropagation(
         'With steps, they are at least a quarter of the median recent arrival apart (up to 50 ms), and 500 ms while a partition leaves no path from the writer',
       absolute: 100,
     },
-    changed:
-      'Replaced and lost writes now count, and so do members that restart, while unacknowledged writes do not, so the value usually rises.',
     ...details,
   });
 }
@@ -79,7 +75,6 @@ export const DISSEMINATION_METRICS: readonly MetricSpec[] = [
     doc: 'Fraction of the accepted broadcasts that every required receiver delivered.',
     sample: `the fraction that all receivers delivered, in any life, of ${COVERAGE_SAMPLE}`,
     resolution: COUNTED,
-    changed: 'A member that restarts now has to get what was sent while it was up, so the value may fall.',
     compared: [{ isBetterWhenHigher: true, least: 0.01, dependsOnPace: true }],
   }),
   number('broadcasts_missing', 'count', ['channel'], {
@@ -88,7 +83,6 @@ export const DISSEMINATION_METRICS: readonly MetricSpec[] = [
     doc: 'Accepted broadcasts that some member never delivered, although it was up.',
     sample: `the number that some receiver delivered in none of its lives, of ${COVERAGE_SAMPLE}`,
     resolution: COUNTED,
-    changed: MISSING_CHANGED,
   }),
   number('broadcasts_missing_share', 'share', ['channel'], {
     title: 'incomplete broadcasts',
@@ -96,7 +90,6 @@ export const DISSEMINATION_METRICS: readonly MetricSpec[] = [
     doc: 'Incomplete broadcasts as a fraction of the accepted ones: 1 minus the broadcast coverage.',
     sample: `the fraction that some receiver delivered in none of its lives, of ${COVERAGE_SAMPLE}`,
     resolution: COUNTED,
-    changed: MISSING_CHANGED,
   }),
   distribution('broadcast_all_ms', 'ms', ['workload', 'channel', 'during', 'step'], {
     title: 'dissemination',
@@ -109,7 +102,6 @@ export const DISSEMINATION_METRICS: readonly MetricSpec[] = [
       never: 'censored at the longest clock among the receivers that lack it when they are stopped',
     },
     resolution: DELIVERY_RESOLUTION,
-    changed: 'A broadcast that some member never delivered now counts, and ranks last, so the value may rise.',
     compared: [
       { statistic: 'p50', least: 5 },
       { statistic: 'p95', least: 5 },
@@ -131,7 +123,5 @@ export const DISSEMINATION_METRICS: readonly MetricSpec[] = [
       { statistic: 'p99', least: 5 },
       { statistic: NEVER_SHARE, least: 0.005, dependsOnPace: true },
     ],
-    changed:
-      "The origin's own delivery no longer counts, and lost deliveries now do and rank last, so the value rises.",
   }),
 ];

@@ -42,8 +42,6 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
         'censored at the restart of the member, or at the end of the run. After a host failure the restart is the end of the fault, when the host responds again',
     },
     resolution: TIME_RESOLUTION,
-    changed:
-      'Observers that never detect a crash now count in every statistic, which raises it; paused observers are left out, which lowers it. The clock starts at the signal, which on real backends is earlier than the exit.',
     compared: [
       { statistic: 'p50', least: 5 },
       { statistic: 'max', least: 5 },
@@ -59,7 +57,6 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
       never: 'a lower bound if such a member is still down at the end of the run',
     },
     resolution: TIME_RESOLUTION,
-    changed: 'Observers that were separated from the member or went down are left out, which lowers it.',
     compared: [{ least: 1000 }],
   }),
   distribution('first_detection_ms', 'ms', ['channel'], {
@@ -72,7 +69,6 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
       never: 'if none does, censored at the restart of the member, or at the end of the run',
     },
     resolution: TIME_RESOLUTION,
-    changed: 'A crash that nobody detected now counts, and paused observers are left out, which can raise it.',
     isComparedInSearches: true,
   }),
   distribution('partition_detection_ms', 'ms', ['channel'], {
@@ -108,8 +104,6 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
       never: `${INTERRUPTED}. A process that runs and never responds has a censored sample for each observer that runs at the end`,
     },
     resolution: TIME_RESOLUTION,
-    changed:
-      'An observer that never lists the member, or only its old id or address, can no longer meet a threshold; time in a partition or pause is excluded, which lowers it.',
     compared: [{ statistic: 'max', least: LEAST_RECOVERY_MS }],
   }),
   distribution('refutation_ms', 'ms', ['channel'], {
@@ -124,8 +118,6 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
       never: INTERRUPTED,
     },
     resolution: TIME_RESOLUTION,
-    changed:
-      'Time in a partition or pause is excluded, which lowers it; suspicions that are never refuted now count, which raises it.',
     compared: [{ statistic: 'p50', least: LEAST_RECOVERY_MS }],
   }),
   number('false_suspicions_per_member_hour', '1/h', ['channel'], {
@@ -135,8 +127,6 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
       'as false_deaths_per_member_hour, but of the starts of suspicions, each until its end. In a system that shows no status "suspect", ' +
       'a suspicion starts with "dead"',
     resolution: RATE_RESOLUTION,
-    changed:
-      'Overlapping suspicions of a member count once and those caused by a partition or pause not at all, which lowers it; only the load counts as time.',
     compared: [{ least: 0.5, dependsOnPace: true }],
   }),
   number('false_deaths_per_member_hour', '1/h', ['channel'], {
@@ -147,8 +137,6 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
       'until its suspicion ends. False positives about one member that overlap in time are one. Their number, over all membership protocols, is ' +
       'divided by the hours that all members together were up, and not leaving, before the end of the load',
     resolution: RATE_RESOLUTION,
-    changed:
-      'A false positive counts once instead of once per observer, and not at all if a partition or pause caused it, which lowers it; only the load counts as time.',
     compared: [{ least: 0.5, dependsOnPace: true }],
   }),
   number('flaps_per_member_hour', '1/h', ['channel'], {
@@ -171,8 +159,6 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
       never: 'censored at the end of the recovery',
     },
     resolution: TIME_RESOLUTION,
-    changed:
-      'Suspicions count as well as members marked dead, and a partition that never recovers is a sample, which raises it.',
     compared: [{ statistic: 'max', least: LEAST_RECOVERY_MS }],
   }),
   number('partitions_unmerged', 'count', [], {
@@ -180,7 +166,6 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
     doc: 'Partitions after which a running member stayed suspected or marked dead until the end of the run.',
     sample: 'the censored samples of merge_ms; not due if no partition healed',
     resolution: { text: 'exact' },
-    changed: 'A suspicion that never ends counts as well as a member marked dead, which can raise it.',
     isComparedInSearches: true,
   }),
 ];

@@ -7,9 +7,6 @@ const DEGRADED =
   'baseline is the p99 of the ok operations of its workload and name that ended before the first fault (0 if none). If these are fewer ' +
   'than 5, the value and its lower bound use the median of all such ok operations instead, if that is higher. An operation that was slow ' +
   'only because the host stalled counts only for the upper bound';
-const DEGRADED_CHANGED =
-  'An operation must now be clearly slower than before the first fault, not just above the p99, and no-ops do not count, so the value ' +
-  'usually falls.';
 const ENDED =
   'all client operations that ended, including reads of views and those sent to members that were down or paused';
 
@@ -28,9 +25,6 @@ export const OPERATIONS_METRICS: readonly MetricSpec[] = [
       never: 'an operation that ended as info, such as by a timeout, has no result and is censored at that moment',
     },
     resolution: { text: 'exact; includes scheduling delays on a real cluster', absolute: 250 },
-    changed:
-      'Timeouts and other indeterminate operations now count and rank last, which raises the value; operations on paused or Byzantine ' +
-      'members no longer count.',
     compared: [
       { statistic: 'p50', least: 1 },
       { statistic: 'p99', least: 1 },
@@ -73,7 +67,6 @@ export const OPERATIONS_METRICS: readonly MetricSpec[] = [
     doc: 'Fraction of the client operations during a fault that failed, were indeterminate, or were clearly slower than before it.',
     sample: `the degraded fraction of ${ENDED}, that were invoked while a fault of the type was active. ${DEGRADED}`,
     resolution: { text: 'one operation' },
-    changed: DEGRADED_CHANGED,
   }),
   number('impaired_ms', 'ms', ['during'], {
     title: 'degraded period',
@@ -87,7 +80,6 @@ export const OPERATIONS_METRICS: readonly MetricSpec[] = [
         'there is no upper bound if every operation of the run from the last of these on is degraded, as counted for the lower bound, since no recovery was seen',
     },
     resolution: { text: 'the time between two operations', absolute: 100 },
-    changed: DEGRADED_CHANGED,
   }),
   ...LOAD_METRICS,
 ];

@@ -1,7 +1,7 @@
 import { type MetricSpec, number } from '../declaration.ts';
 
 /** What the three outages share. `requests` names the type of request. */
-function outage(requests: string): Pick<MetricSpec, 'sample' | 'clock' | 'resolution' | 'changed'> {
+function outage(requests: string): Pick<MetricSpec, 'sample' | 'clock' | 'resolution'> {
   return {
     sample:
       `the longest streak of failed ${requests} on one path while its member runs; 0 if none failed. A path is one probed key at one ` +
@@ -33,9 +33,6 @@ function outage(requests: string): Pick<MetricSpec, 'sample' | 'clock' | 'resolu
         'and at least the interval in which it was reported and the second after it. If they affect a streak and leave at most 250 ms of it, it counts only for the upper bound.',
       absolute: 200,
     },
-    changed:
-      'It comes from probes and has bounds; waiting for a response counts, which raises it, and failures far apart are no longer one ' +
-      'outage, which lowers it.',
   };
 }
 
