@@ -1,6 +1,5 @@
 /** Worker threads for simulations. */
 import { pathToFileURL } from 'node:url';
-import { setFlagsFromString } from 'node:v8';
 import { Tinypool } from 'tinypool';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { isProgramProtocol } from '../../clusters/sim/program-environment.ts';
@@ -8,12 +7,6 @@ import type { Upgradable } from '../../model/plans/upgrade.ts';
 
 /** Size of V8's young generation. V8 uses a third of it at a time. */
 export const YOUNG_GENERATION_MB = 96;
-
-/**
- * V8's threshold for optimizing a function, at three times its default. Each thread optimizes over a thousand functions
- * independently, which at the default costs more than the first hundred trials.
- */
-const INTERRUPT_BUDGET = 400_000;
 
 /**
  * Builds the third-party gossip libraries among the named protocols. Call it before opening a pool, whose workers then
@@ -28,8 +21,6 @@ export function prepareLibraries(names: readonly string[], protocols: readonly U
 
 export function startThreads(program: string, threads: number, workerData: object): Tinypool {
   const filename = pathToFileURL(program).href;
-  // Also applies to threads started later; V8 rereads the flag for each function.
-  setFlagsFromString(`--interrupt-budget=${INTERRUPT_BUDGET}`);
   return new Tinypool({
     filename,
     runtime: 'worker_threads',
