@@ -1,6 +1,6 @@
 // Bundles and runs a development program: npm run tool -- NAME [ARGUMENT...]. tools/README.md says what each does.
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build, transform } from 'esbuild';
 
@@ -19,7 +19,10 @@ const sourceLocations = {
   name: 'source-locations',
   setup: ({ onLoad }) =>
     onLoad({ filter: /\.ts$/ }, async ({ path }) => {
-      const define = { 'import.meta.url': JSON.stringify(pathToFileURL(path)) };
+      const define = {
+        'import.meta.url': JSON.stringify(pathToFileURL(path)),
+        'import.meta.dirname': JSON.stringify(dirname(path)),
+      };
       return { contents: (await transform(readFileSync(path, 'utf8'), { loader: 'ts', define })).code };
     }),
 };

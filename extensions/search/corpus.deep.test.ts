@@ -14,9 +14,11 @@ import { mutantProtocol } from '../../harness/test/e2e/mutant-protocol.testkit.t
 import { MUTANTS, RARE_MUTANTS, READABLE_SIZE, sizeAllowanceOf } from '../../harness/test/e2e/mutants.testkit.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
 import { protocols } from '../../impl/registry.ts';
-import { behaviourLookup, quickSettings, violatedBy } from './shrink/oracle.ts';
+import { violatedBy } from './shrink/oracle.testkit.ts';
+import { behaviourLookup, quickSettings } from './shrink/oracle.ts';
 import { shrink } from './shrink/shrink.ts';
-import { runTrial, withSwaps } from './trial.ts';
+import { withSwaps } from './swaps.testkit.ts';
+import { runTrial } from './trial.ts';
 
 const CORPUS_DIR = fileURLToPath(new URL('../../corpus/', import.meta.url));
 

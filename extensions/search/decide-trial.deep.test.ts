@@ -11,7 +11,8 @@ import type { PlannedFault } from '../../nemesis/registry.ts';
 import { decideTrial } from './decide-trial.ts';
 import { withEarlyProposal } from './generate/early-proposal.ts';
 import { withLivenessMode } from './generate/liveness-mode.ts';
-import { runTrial, type TrialResult, withSwaps } from './trial.ts';
+import { withSwaps } from './swaps.testkit.ts';
+import { runTrial, type TrialResult } from './trial.ts';
 
 const deps = { ...ANALYZER_DEPENDENCIES, protocols };
 const OPTIONS = { catalog: PLAN_CATALOG, deps };

@@ -11,7 +11,8 @@ import { planOf, seedCount } from '../../harness/test/e2e/scenario.testkit.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
 import { NEMESES } from '../../nemesis/registry.ts';
 import { DEFAULT_SPACE, generateTrial } from './generate/generate-trial.ts';
-import { runTrial, withSwaps } from './trial.ts';
+import { withSwaps } from './swaps.testkit.ts';
+import { runTrial } from './trial.ts';
 
 const PLANS = seedCount(3, 8);
 

@@ -10,8 +10,8 @@ import { explore, type Shard } from './explore.ts';
 import { type ExploreFile, exploreExitCode, exploreFile, mergeExploreFiles, parseExploreFile } from './explore-file.ts';
 import { generateTrial } from './generate/generate-trial.ts';
 import type { TrialSpace } from './generate/trial-space.ts';
+import { withSwaps } from './swaps.testkit.ts';
 import { emptyTally, type SearchTally } from './tally.ts';
-import { withSwaps } from './trial.ts';
 
 const SPACE: TrialSpace = { protocols: ['swim'], nodes: [4, 6], timeMs: [10_000, 12_000], settings: 'drawn' };
 const SEEDS = 30;

@@ -16,7 +16,8 @@ import { runBatch } from './batch.ts';
 import { generateTrial } from './generate/generate-trial.ts';
 import { withLargeValue } from './generate/larger-values.ts';
 import type { TrialSpace } from './generate/trial-space.ts';
-import { runTrial, withSwaps } from './trial.ts';
+import { withSwaps } from './swaps.testkit.ts';
+import { runTrial } from './trial.ts';
 
 const REAL = [...protocols.values()].filter(({ name }) => !name.startsWith('textbook/'));
 /**

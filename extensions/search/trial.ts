@@ -15,7 +15,6 @@ import type { AnalyzerDependencies, TrialDependencies } from '../../harness/run/
 import { runPlanSync } from '../../harness/run/run-plan.ts';
 import { withExpectedFailures } from '../../harness/slo/expected-failures.ts';
 import { rerunIfStalled } from '../../harness/subjects/watchdog/watchdog.ts';
-import type { AnyProtocol } from '../../impl/protocol.ts';
 import { isGuaranteedAtEnd } from '../../workloads/checkers/common/claims.ts';
 import { nodes } from '../maelstrom/declaration.ts';
 import { type Coverage, coverageOf, emptyCoverage, SometimesTracker } from './coverage.ts';
@@ -135,14 +134,6 @@ export function tookEffect(fault: string, properties: readonly PropertyResult[])
   return (rows as readonly { readonly fault: string; readonly hit: number }[]).some(
     (row) => row.fault === fault && row.hit > 0,
   );
-}
-
-/** Returns the protocols with those named in `replacements` replaced. */
-export function withSwaps(
-  protocols: ReadonlyMap<string, AnyProtocol>,
-  replacements: Readonly<Record<string, AnyProtocol>>,
-): ReadonlyMap<string, AnyProtocol> {
-  return new Map([...protocols, ...Object.entries(replacements)]);
 }
 
 /** Returns the claimed properties that a run violated. */

@@ -6,7 +6,7 @@ import { boundsOnNetwork } from '../model/claims/network-bounds.ts';
 import { linksOf, targetsOf } from '../model/fault.ts';
 import type { Plan } from '../model/plan.ts';
 import { addedMembers } from '../model/plans/added-members.ts';
-import { baseDelayOf } from '../model/plans/base-links.ts';
+import { baseDelays } from '../model/plans/base-links.ts';
 import { regionByMember, regionsOf, uplinkByMember } from '../model/plans/network.ts';
 import { checkSameConditions, runConditionsOf } from '../slo/conditions.ts';
 import { type FaultFlags, planOf } from '../test/e2e/scenario.testkit.ts';
@@ -26,7 +26,7 @@ const megabitsOf = (plan: Plan) => plan.members.map(({ name }) => (uplinkByMembe
 describe('regions', () => {
   it('applies a round trip without regions to all pairs, including added members', () => {
     const plan = planWith({ between: 80 }, { scale: '+1' });
-    expect([baseDelayOf(plan, 'n1', 'n2').meanMs, baseDelayOf(plan, 'n7', 'n1').meanMs]).toEqual([40, 40]);
+    expect([baseDelays(plan)('n1', 'n2').meanMs, baseDelays(plan)('n7', 'n1').meanMs]).toEqual([40, 40]);
     expect(regionsOf(plan)).toEqual([]);
   });
 

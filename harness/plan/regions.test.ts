@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { BaseLink } from '../model/plan.ts';
-import { baseDelayOf, maxBaseLatencyMs } from '../model/plans/base-links.ts';
+import { baseDelays, maxBaseLatencyMs } from '../model/plans/base-links.ts';
 import { describeNetwork } from '../model/plans/describe-network.ts';
 import { userErrorMessage } from '../model/user-error.testkit.ts';
 import { regionOf } from '../util/member-names.ts';
@@ -10,7 +10,7 @@ const placed = (names: readonly string[]) =>
   [...Map.groupBy(names, (name) => regionOf(name) ?? '')].map(([name, members]) => ({ name, members }));
 
 function delay(links: readonly BaseLink[], from: string, to: string): number {
-  return baseDelayOf({ network: { latencyMs: 0, jitterMs: 0, links } }, from, to).meanMs;
+  return baseDelays({ network: { latencyMs: 0, jitterMs: 0, links } })(from, to).meanMs;
 }
 
 describe('regions', () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { BaseLink } from '../model/plan.ts';
-import { baseDelayOf, maxBaseLatencyMs } from '../model/plans/base-links.ts';
+import { baseDelays, maxBaseLatencyMs } from '../model/plans/base-links.ts';
 import { BaseLatency } from './base-latency.ts';
 
 const LINKS: readonly BaseLink[] = [
@@ -32,8 +32,8 @@ test('a sample depends only on the seed, the link and the datagram index', () =>
 test('bounds and measurements use the same latencies', () => {
   const network = { latencyMs: 1, jitterMs: 0, links: LINKS };
   const members = ['a', 'b', 'c'].map((name) => ({ name, startAtMs: 0 }));
-  expect(baseDelayOf({ network }, 'a', 'c')).toEqual({ meanMs: 50, maxMs: 55 });
-  expect(baseDelayOf({ network }, 'c', 'a')).toEqual({ meanMs: 0, maxMs: 0 });
+  expect(baseDelays({ network })('a', 'c')).toEqual({ meanMs: 50, maxMs: 55 });
+  expect(baseDelays({ network })('c', 'a')).toEqual({ meanMs: 0, maxMs: 0 });
   expect(maxBaseLatencyMs({ network, members })).toBe(55);
   expect(maxBaseLatencyMs({ network: { latencyMs: 1, jitterMs: 0 }, members })).toBe(0);
 });

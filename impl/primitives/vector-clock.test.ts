@@ -2,7 +2,6 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   compareClocks,
-  counterOf,
   EMPTY_CLOCK,
   incrementClock,
   isVectorClock,
@@ -11,6 +10,8 @@ import {
   type Relation,
   type VectorClock,
 } from './vector-clock.ts';
+
+const counterOf = (clock: VectorClock, node: string): number => new Map(clock).get(node) ?? 0;
 
 const node = fc.constantFrom('a', 'b', 'c', 'd');
 const clock: fc.Arbitrary<VectorClock> = fc

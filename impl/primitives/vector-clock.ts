@@ -71,11 +71,6 @@ export function pruneClock(clock: VectorClock, node: string): VectorClock {
   return clock.some(([name]) => name === node) ? clock.filter(([name]) => name !== node) : clock;
 }
 
-/** Returns the counter of `node`; 0 if it is not listed. */
-export function counterOf(clock: VectorClock, node: string): number {
-  return clock.find(([name]) => name === node)?.[COUNTER] ?? 0;
-}
-
 /** Returns whether plain data is a valid clock: sorted, unique nodes with positive integer counters. */
 export function isVectorClock(value: unknown, maxNodes: number): value is VectorClock {
   if (!Array.isArray(value) || value.length > maxNodes) return false;

@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type DisseminationModel, meanFieldMissing, meanFieldResult } from './coverage.ts';
+import { type DisseminationModel, meanFieldMissing } from './coverage.ts';
+import { meanFieldResult } from './expectations.testkit.ts';
 
 const meanFieldCoverage = (model: DisseminationModel, rounds: number): number[] =>
   meanFieldMissing(model, rounds).map((missing) => 1 - missing / (model.n - (model.absent ?? 0)));

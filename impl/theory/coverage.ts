@@ -43,47 +43,9 @@ export function meanFieldMissing(model: DisseminationModel, rounds: number, info
   return missing;
 }
 
-/** Expected results once no member is spreading or, without a stopping rule, once all are informed. */
-export interface DisseminationResult {
-  /** Fraction of running members that the rumor never reaches. */
-  readonly residue: number;
-  /** Updates sent per running member. */
-  readonly traffic: number;
-  /**
-   * Expected round of the last delivery. The remaining members are few and nearly independent by then, so with M
-   * expected to remain, all are informed with probability e^{-M}. The value is the sum of 1 - e^{-M} over the rounds.
-   */
-  readonly lastArrival: number;
-}
-
-export function meanFieldResult(model: DisseminationModel): DisseminationResult {
-  const state = initialState(model);
-  const missing = [state.uninformed];
-  let messagesUntilAll = 0;
-  for (let round = 0; round < MAX_ROUNDS && sum(state.hot) > NEGLIGIBLE; round++) {
-    if (model.stop === 'never' && state.uninformed < NEGLIGIBLE) break;
-    const before = state.messages;
-    const pIncomplete = -Math.expm1(-state.uninformed);
-    step(model, state);
-    // Without a stopping rule, weight each round's traffic by the probability that some member is still uninformed.
-    messagesUntilAll += pIncomplete * (state.messages - before);
-    missing.push(state.uninformed);
-  }
-  const up = upCount(model);
-  return {
-    residue: state.uninformed / up,
-    traffic: (model.stop === 'never' ? messagesUntilAll : state.messages) / up,
-    lastArrival: missing.reduce((total, each) => total - Math.expm1(state.uninformed - each), 0),
-  };
-}
-
-function upCount(model: DisseminationModel): number {
+export function upCount(model: DisseminationModel): number {
   return model.n - (model.absent ?? 0);
 }
-
-/** An expected number of members below this counts as zero. */
-const NEGLIGIBLE = 1e-9;
-const MAX_ROUNDS = 100_000;
 
 interface MeanField {
   /** Number of uninformed members. */
@@ -94,14 +56,14 @@ interface MeanField {
   messages: number;
 }
 
-function initialState(model: DisseminationModel, informed = 1): MeanField {
+export function initialState(model: DisseminationModel, informed = 1): MeanField {
   const levels = model.stop === 'counter' || model.stop === 'rounds' ? model.k : 1;
   const hot = new Array<number>(levels).fill(0);
   hot[0] = informed;
   return { uninformed: upCount(model) - informed, hot, messages: 0 };
 }
 
-function step(model: DisseminationModel, state: MeanField): void {
+export function step(model: DisseminationModel, state: MeanField): void {
   const others = Math.max(1, model.n - 1);
   const fanout = Math.min(model.fanout, others);
   const pDelivery = 1 - model.loss;
@@ -176,6 +138,6 @@ function aged(hot: readonly number[]): number[] {
   return [0, ...hot.slice(0, -1)];
 }
 
-function sum(values: readonly number[]): number {
+export function sum(values: readonly number[]): number {
   return values.reduce((total, value) => total + value, 0);
 }

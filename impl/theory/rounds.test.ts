@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { roundsToAll } from './dissemination.ts';
+import { expectedCoverage } from './expectations.testkit.ts';
 import { closedFormRounds, growthFactor } from './rounds.ts';
-import { expectedCoverage, roundsUntilAll } from './rounds-distribution.ts';
+import { roundsUntilAll } from './rounds-distribution.ts';
 
 /** Published mean rounds (literature, section 5), as [n, mode, mean]. */
 const MEANS = [

@@ -1,4 +1,4 @@
-/** The bugs of mailbox/main.go. Each runs on the first plan of random calls that exposes it. */
+/** The bugs of test/mailbox/main.go. Each runs on the first plan of random calls that exposes it. */
 import { expect } from 'vitest';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import type { SeededBug } from '../../../harness/test/seeded-bugs/seeded-bug.testkit.ts';

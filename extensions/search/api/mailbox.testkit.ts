@@ -1,4 +1,4 @@
-/** Test support: the Go service in mailbox/, and plans that call its API. */
+/** Test support: the Go service in test/mailbox/, and plans that call its API. */
 import { fileURLToPath } from 'node:url';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { Api } from '../../../harness/model/systems/api.ts';
@@ -15,7 +15,7 @@ export const NO_BUG = 'none';
 
 /** The members' argument. One service for all bugs, so that its program is loaded once. */
 let currentBug = NO_BUG;
-const service = bareService('mailbox', fileURLToPath(new URL('mailbox', import.meta.url)), {
+const service = bareService('mailbox', fileURLToPath(new URL('../test/mailbox', import.meta.url)), {
   command: () => ({ args: [currentBug] }),
 });
 export const catalog = { protocols: [service], workloads: [...workloads.values()] };

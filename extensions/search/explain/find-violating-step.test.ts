@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES } from '../../../harness/app/registry.testkit.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { mutantProtocol } from '../../../harness/test/e2e/mutant-protocol.testkit.ts';
-import { withSwaps } from '../trial.ts';
+import { withSwaps } from '../swaps.testkit.ts';
 import { findViolatingStep, type LocatedViolation } from './find-violating-step.ts';
 import { type TracedStep, traceRun } from './step-tracer.ts';
 

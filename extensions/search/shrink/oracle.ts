@@ -4,14 +4,8 @@ import { UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { checkPlan, type PlanCatalog } from '../../../harness/plan/check-plan.ts';
-import type { TrialDependencies } from '../../../harness/run/analyzer.ts';
 import { type AnyProtocol, type Data, settingsOf } from '../../../impl/protocol.ts';
 import { type AnyTrialDependencies, runTrialOrUnknown, violatedProperties } from '../trial.ts';
-
-/** Returns the distinct names of the properties that the plan violates; none if the plan is malformed. */
-export function violatedBy(plan: Plan, deps: TrialDependencies, catalog: PlanCatalog): readonly string[] {
-  return [...new Set(violationsBy(plan, deps, catalog).map((property) => property.name))];
-}
 
 /**
  * Returns the violated properties with their witnesses; none if the plan is malformed. `isFull`: the run has no early

@@ -19,7 +19,7 @@ import { protocols } from '../../../impl/registry.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { upperTail } from '../../../workloads/checkers/common/statistics.testkit.ts';
 import { runBatch } from '../batch.ts';
-import { withSwaps } from '../trial.ts';
+import { withSwaps } from '../swaps.testkit.ts';
 
 const MIN_EFFECT = 0.1;
 const RUNS = 20;

@@ -8,8 +8,8 @@ import type { Mutant } from '../../../harness/test/e2e/mutants.testkit.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { DEFAULT_SPACE, generateTrial } from '../generate/generate-trial.ts';
-import { violatedBy } from '../shrink/oracle.ts';
-import { withSwaps } from '../trial.ts';
+import { violatedBy } from '../shrink/oracle.testkit.ts';
+import { withSwaps } from '../swaps.testkit.ts';
 
 export interface MutantFinding {
   readonly plan: Plan;

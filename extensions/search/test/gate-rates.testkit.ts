@@ -24,7 +24,7 @@ import {
 import { median } from '../../../harness/util/statistics.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
-import { withSwaps } from '../trial.ts';
+import { withSwaps } from '../swaps.testkit.ts';
 
 const RUNS = 10;
 

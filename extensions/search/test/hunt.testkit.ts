@@ -8,7 +8,8 @@ import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/regist
 import type { Plan } from '../../../harness/model/plan.ts';
 import { MUTANTS, READABLE_SIZE, sizeAllowanceOf } from '../../../harness/test/e2e/mutants.testkit.ts';
 import { IS_THOROUGH, seedCount } from '../../../harness/test/e2e/scenario.testkit.ts';
-import { behaviourLookup, quickSettings, violatedBy } from '../shrink/oracle.ts';
+import { violatedBy } from '../shrink/oracle.testkit.ts';
+import { behaviourLookup, quickSettings } from '../shrink/oracle.ts';
 import { shrink } from '../shrink/shrink.ts';
 import { findBug } from './find-bug.testkit.ts';
 

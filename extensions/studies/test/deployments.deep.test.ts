@@ -17,9 +17,10 @@ import { protocols } from '../../../impl/registry.ts';
 import { NEMESES, type PlannedFault } from '../../../nemesis/registry.ts';
 import { isDeploymentTrial } from '../../search/generate/deployment.ts';
 import { DEFAULT_SPACE, generateTrial } from '../../search/generate/generate-trial.ts';
-import { behaviourLookup, quickSettings, violatedBy } from '../../search/shrink/oracle.ts';
+import { violatedBy } from '../../search/shrink/oracle.testkit.ts';
+import { behaviourLookup, quickSettings } from '../../search/shrink/oracle.ts';
 import { shrink } from '../../search/shrink/shrink.ts';
-import { withSwaps } from '../../search/trial.ts';
+import { withSwaps } from '../../search/swaps.testkit.ts';
 import { rolloutOf } from '../benchmark/run-figures.ts';
 
 const swim = protocols.get('swim') as AnyProtocol;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { meanFieldResult } from '../../../impl/theory/coverage.ts';
+import { expectedCoverage, meanFieldResult } from '../../../impl/theory/expectations.testkit.ts';
 import { residueOfCounter } from '../../../impl/theory/residue.testkit.ts';
-import { expectedCoverage, roundsUntilAll } from '../../../impl/theory/rounds-distribution.ts';
+import { roundsUntilAll } from '../../../impl/theory/rounds-distribution.ts';
 import { FastRandom } from './fast-random.ts';
 import { LockStep } from './lock-step.ts';
 import { type DisseminationRequest, simulateDissemination } from './monte-carlo.ts';

@@ -11,7 +11,8 @@ import { antiEntropy } from '../../../impl/anti-entropy/anti-entropy.ts';
 import { rejectionOf } from '../../cli/wording.testkit.ts';
 import { UnavailableError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
-import { createOpenLocal, openLocal } from '../../subjects/protocols/open-protocols.ts';
+import { openLocal } from '../../subjects/protocols/open-local.testkit.ts';
+import { createOpenLocal } from '../../subjects/protocols/open-protocols.ts';
 import { split } from '../../util/rng.ts';
 import {
   bundleProgram,
@@ -294,7 +295,7 @@ describe('local cluster', () => {
 
 /** A standalone controller that runs its plan forever, pauses two members, and then prints `paused`. */
 const CONTROLLER = `
-  import { openLocal } from '../../subjects/protocols/open-protocols.ts';
+  import { openLocal } from '../../subjects/protocols/open-local.testkit.ts';
   import { deafEvents } from '../common/context.testkit.ts';
   const plan = JSON.parse(process.argv[2]);
   const cluster = await openLocal({ plan, events: deafEvents, directory: undefined });

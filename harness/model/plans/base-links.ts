@@ -27,9 +27,6 @@ export function baseDelays(plan: Pick<Plan, 'network'>): (from: string, to: stri
   return (from, to) => sumOf(blocks, blocksOf(from, to));
 }
 
-export const baseDelayOf = (plan: Pick<Plan, 'network'>, from: string, to: string): BaseDelay =>
-  baseDelays(plan)(from, to);
-
 function sumOf(blocks: readonly BaseLink[], indexes: readonly number[]): BaseDelay {
   let meanMs = 0;
   let maxMs = 0;

@@ -39,5 +39,3 @@ export function createOpenProtocols(openBackend: OpenBackend, options: ProtocolO
 
 export const createOpenLocal = ({ basePort, ...options }: ProtocolOptions & { basePort?: number }): OpenCluster =>
   createOpenProtocols(localBackend(basePort), options);
-
-export const openLocal = createOpenLocal({});

@@ -1,4 +1,4 @@
-/** The fault `preempt` exposes the seeded bugs of program/, and fails none of their corrections. */
+/** The fault `preempt` exposes the seeded bugs of test/races/, and fails none of their corrections. */
 // @module-tag slow
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
@@ -14,7 +14,9 @@ import { bareService } from '../bare-service.testkit.ts';
 import { hasGo } from '../build/go-modules.testkit.ts';
 
 let args: readonly string[] = [];
-const service = bareService('races', fileURLToPath(new URL('program', import.meta.url)), { command: () => ({ args }) });
+const service = bareService('races', fileURLToPath(new URL('../../test/races', import.meta.url)), {
+  command: () => ({ args }),
+});
 const protocols = new Map([[service.name, service]]);
 
 function planOf(seed: number, faults: FaultFlags): Plan {

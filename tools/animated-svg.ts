@@ -2,18 +2,19 @@
  * Renders a simulated run as a CSS-animated SVG file, for pages that allow no scripts. It is static under reduced
  * motion.
  */
-import { plural } from '../../../harness/util/format.ts';
-import { at } from '../../../reports/circle/at.ts';
-import { type PartitionLine, sideOf } from '../../../reports/circle/circle.ts';
-import { CIRCLE, circleDiagram, memberPositions } from '../../../reports/circle-diagram.ts';
-import { html, type Markup, trusted } from '../../../reports/html.ts';
-import { PALETTE } from '../../../reports/palette.ts';
-import { CIRCLE_STYLE, COLOURS } from '../../../reports/style.ts';
-import { captionOf } from './captions.ts';
-import { isByzantineAt } from './fault-labels.ts';
-import { PlaybackState } from './playback-state.ts';
-import type { Recording } from './recording.ts';
-import { isActiveAt } from './scenario-spec.ts';
+
+import { captionOf } from '../extensions/playground/view/captions.ts';
+import { isByzantineAt } from '../extensions/playground/view/fault-labels.ts';
+import { PlaybackState } from '../extensions/playground/view/playback-state.ts';
+import type { Recording } from '../extensions/playground/view/recording.ts';
+import { isActiveAt } from '../extensions/playground/view/scenario-spec.ts';
+import { plural } from '../harness/util/format.ts';
+import { at } from '../reports/circle/at.ts';
+import { type PartitionLine, sideOf } from '../reports/circle/circle.ts';
+import { CIRCLE, circleDiagram, memberPositions } from '../reports/circle-diagram.ts';
+import { html, type Markup, trusted } from '../reports/html.ts';
+import { PALETTE } from '../reports/palette.ts';
+import { CIRCLE_STYLE, COLOURS } from '../reports/style.ts';
 
 export interface AnimationRange {
   readonly fromMs: number;

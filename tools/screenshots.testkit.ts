@@ -1,11 +1,10 @@
-// Takes the screenshots in docs/: runs hearsay in the simulator, and opens the reports in Chromium.
-//   npm run build && node examples/make-picture.mjs   # in a checkout
+/** Takes the screenshots in docs/ of simulated runs' reports, in Chromium: `npm run -s tool -- screenshots`. */
 import { join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { pathToFileURL } from 'node:url';
 import { execa } from 'execa';
 import { chromium } from 'playwright-core';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+const root = join(import.meta.dirname, '..');
 const runs = join(root, 'runs', `screenshots-${Date.now()}`);
 const browser = await chromium.launch({
   executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
@@ -13,7 +12,7 @@ const browser = await chromium.launch({
 });
 
 /** Writes docs/NAME.png: the element that matches `selector`, or else the first screen. */
-async function screenshot(name, flags, selector) {
+async function screenshot(name: string, flags: readonly string[], selector?: string): Promise<void> {
   const run = join(runs, name);
   // One of the runs is invalid on purpose.
   await execa('node', ['dist/cli.js', 'nemesis', '--cluster', 'sim', ...flags, '--out', run], {

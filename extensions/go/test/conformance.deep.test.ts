@@ -1,5 +1,5 @@
 /**
- * Go services meet the same network and process in the simulator as on Linux. program/ reports what it sees in both.
+ * Go services meet the same network and process in the simulator as on Linux. conformance/ reports what it sees.
  */
 // @module-tag slow
 
@@ -11,18 +11,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { createOpenSim } from '../../../../harness/clusters/sim/sim.ts';
-import type { Plan } from '../../../../harness/model/plan.ts';
-import { makePlan } from '../../../../harness/plan/make-plan.ts';
-import { runPlanSync } from '../../../../harness/run/run-plan.ts';
-import { rerunIfStalled } from '../../../../harness/subjects/watchdog/watchdog.ts';
-import { type FaultFlags, propertyOf, requestOf, seedCount } from '../../../../harness/test/e2e/scenario.testkit.ts';
-import { syscallError } from '../../../../nemesis/syscall-error.ts';
-import { checkers, workloads } from '../../../../workloads/registry.ts';
-import { bareService } from '../bare-service.testkit.ts';
-import { hasGo } from '../build/go-modules.testkit.ts';
+import { createOpenSim } from '../../../harness/clusters/sim/sim.ts';
+import type { Plan } from '../../../harness/model/plan.ts';
+import { makePlan } from '../../../harness/plan/make-plan.ts';
+import { runPlanSync } from '../../../harness/run/run-plan.ts';
+import { rerunIfStalled } from '../../../harness/subjects/watchdog/watchdog.ts';
+import { type FaultFlags, propertyOf, requestOf, seedCount } from '../../../harness/test/e2e/scenario.testkit.ts';
+import { syscallError } from '../../../nemesis/syscall-error.ts';
+import { checkers, workloads } from '../../../workloads/registry.ts';
+import { bareService } from '../services/bare-service.testkit.ts';
+import { hasGo } from '../services/build/go-modules.testkit.ts';
 
-const PROGRAM = fileURLToPath(new URL('program', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('conformance', import.meta.url));
 const [PEER, PEER_ADDRESS] = [['peer', ':7000'], 'n2:7000'];
 
 /** The arguments of n1 in the current run. All other members are its peers. */
