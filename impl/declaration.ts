@@ -34,8 +34,6 @@ export interface Setting<T> {
   readonly integer?: boolean;
   /** For enumerations: every allowed value. */
   readonly values?: readonly T[];
-  /** The setting was added after some plans were stored. Plans that omit it get the default. */
-  readonly isLater?: true;
   /** The setting only shapes the cluster when it is formed, so an upgrade cannot change it. */
   readonly isFixed?: true;
   /** Values for a search to try, for numbers that default to 0 and so cannot be scaled. */

@@ -38,7 +38,6 @@ const settings: SettingsSpec<NodeSettings> = {
     min: 0,
     max: 1000,
     integer: true,
-    isLater: true,
   },
   patienceMs: {
     default: 10_000,
@@ -64,7 +63,6 @@ const settings: SettingsSpec<NodeSettings> = {
       'The program persists acknowledged data across restarts, in files or a service, so a kill may lose ' +
       'nothing. Otherwise data that no other node had yet is exempt',
     source: 'hearsay; most Maelstrom programs persist nothing',
-    isLater: true,
   },
   isolation: {
     default: 'read-committed',
@@ -72,7 +70,6 @@ const settings: SettingsSpec<NodeSettings> = {
     doc: 'Transaction isolation level. With read-uncommitted, only dirty writes are anomalies',
     source: 'Maelstrom --consistency-models',
     values: ['read-committed', 'read-uncommitted', 'serializable', 'strict-serializable'],
-    isLater: true,
   },
 };
 

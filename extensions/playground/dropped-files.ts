@@ -1,6 +1,7 @@
 /** Reads the run files that a user drops onto the playground. Each error is one sentence for the user. */
 
-import { HISTORY_FORMAT, HISTORY_VERSIONS, type HistoryLine } from '../../harness/model/history.ts';
+import { READABLE_HISTORY_VERSIONS } from '../../harness/migrations/history.ts';
+import { HISTORY_FORMAT, type HistoryLine } from '../../harness/model/history.ts';
 import { PLAN_FORMAT, type Plan } from '../../harness/model/plan.ts';
 import { type RunVerdict, VERDICT_FORMAT } from '../../harness/model/verdict.ts';
 import { HistoryHash } from '../../harness/run/store/history-hash.ts';
@@ -80,7 +81,7 @@ function linesOf(history: string): HistoryLine[] {
   // Drop the text after the last newline, which is empty or a truncated line.
   for (const [index, text] of history.split('\n').slice(0, -1).entries()) {
     const line = attempt((): HistoryLine => JSON.parse(text));
-    if (index === 0 && line?.type === 'environment' && !HISTORY_VERSIONS.includes(line.version))
+    if (index === 0 && line?.type === 'environment' && !READABLE_HISTORY_VERSIONS.includes(line.version))
       throw new Error('This history is from another version of hearsay, and its format is not supported.');
     if (line === undefined || lineProblem(line) !== undefined)
       throw new Error(`Line ${index + 1} of the history is invalid.`);

@@ -4,7 +4,6 @@
  */
 
 import type { Plan } from '../model/plan.ts';
-import { CAPACITY_SWITCHES, withStoredSwitches } from '../model/plans/plan-features.ts';
 import { withDeadline } from '../plan/make-plan.ts';
 import { withCrash } from './crash.ts';
 import { basePlan } from './load-plan.ts';
@@ -31,17 +30,11 @@ export function legacyPlan(setup: SystemSetup, spec: RunSpec, seed: string, run:
 }
 
 /** Several releases wrote version 1. Leaves out what the one that wrote this directory did not have. */
-function likeStoredPlan(plan: Plan, { subject, legacyDirectory }: SystemSetup): Plan {
+function likeStoredPlan(plan: Plan, { legacyDirectory }: SystemSetup): Plan {
   const stored = legacyDirectory?.planText;
   if (!stored) return plan;
   const storedHas = (name: string): boolean => stored.includes(`"${name}"`);
-  const isStoredOrSet = ([key, value]: [string, unknown]): boolean =>
-    storedHas(key) || value !== subject.only.settings[key]?.default;
-  const channels = plan.channels.map((channel) => ({
-    ...channel,
-    settings: Object.fromEntries(Object.entries(channel.settings).filter(isStoredOrSet)),
-  }));
-  const older = withStoredSwitches({ ...plan, channels }, CAPACITY_SWITCHES, stored);
+  const older = storedHas('tracksProcesses') ? plan : { ...plan, mayOverload: undefined };
   if (!storedHas('kill-1')) return older;
   // The oldest runs crash a member with a kill, and not with a host failure. They read no data back.
   const faults = older.faults.map((fault) =>

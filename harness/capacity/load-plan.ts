@@ -2,7 +2,6 @@
 
 import { planFromOptions } from '../app/options/plan-from-options.ts';
 import type { Plan, PlannedOperation } from '../model/plan.ts';
-import { CHECK_SWITCHES, withoutSwitches } from '../model/plans/plan-features.ts';
 import { withReadBack } from '../plan/read-back.ts';
 import { dataWorkloads, isLoaded, type Point } from './load.ts';
 import { networkAt } from './network.ts';
@@ -31,8 +30,8 @@ export function basePlan({ subject, config, options }: SystemSetup, point: Point
   };
   const plan = planFromOptions(subject, planOptions, { config });
   return {
-    // An overloaded cluster is measured although it fails these checks.
-    ...withoutSwitches(plan, CHECK_SWITCHES),
+    ...plan,
+    mayOverload: true,
     // Probes would add to the costs.
     probes: undefined,
     viewEveryMs: VIEW_EVERY_MS,

@@ -84,7 +84,7 @@ describe('the logs of a protocol', () => {
     expect([...facts.entries.keys()]).toEqual(['swim', 'serf']);
     expect([...facts.broadcasts.keys()]).toEqual(['kv', 'gossip', 'bracha', 'serf']);
     expect([...facts.writes.keys()]).toEqual(['kv']);
-    expect([facts.readBacks.size, facts.finalBroadcasts, facts.bandwidth]).toEqual([0, undefined, undefined]);
+    expect([facts.readBacks.size, facts.bandwidth]).toEqual([0, undefined]);
     expect([...test.facts({ systemData: { isCompared: true, readsPerSecond: 10 } }).readBacks.keys()]).toEqual(all);
   });
 
@@ -100,12 +100,13 @@ describe('the logs of a protocol', () => {
     expect(all.map((facts) => facts.propagationOf('gossip').length)).toEqual([0, 1, 1, 1]);
   });
 
-  it('ignore its Byzantine members and, in reliable broadcast, members that lose their state', () => {
+  it('ignore its Byzantine members and, in reliable broadcast, members that have lost their state', () => {
     const test = new FactsFixture({ faults: [BYZANTINE], conditions: { byzantine: ['n3'], livesLost: ['n2'] } });
     const channels = ['kv', 'gossip', 'bracha'];
     for (const channel of channels) for (const member of test.members) test.observe(100, member, channel, DELIVERY);
+    test.observe(150, 'n2', 'bracha', DELIVERY, 2);
     const facts = test.member('n1', 200, 'crash').facts();
-    expect(channels.map((channel) => facts.broadcasts.get(channel)?.deliveries)).toEqual([3, 2, 1]);
+    expect(channels.map((channel) => facts.broadcasts.get(channel)?.deliveries)).toEqual([3, 2, 2]);
     expect([...facts.correctAtEnd('gossip')]).toEqual([['n2', 1]]);
     expect([...facts.correctAtEnd('kv').keys()]).toEqual(['n2', 'n3']);
   });
@@ -255,7 +256,7 @@ describe('history lines', () => {
       .marks(400, 'n1', 'n2');
     const facts = test.facts({ closing: { ...test.plan.closing, hasFinalBroadcasts: true } });
     expect(facts.broadcasts.get('gossip')).toMatchObject({ operations: 1, deliveries: 1 });
-    expect(facts.finalBroadcasts?.logs.get('gossip')).toMatchObject({ operations: 1, deliveries: 2 });
+    expect(facts.finalBroadcasts.logs.get('gossip')).toMatchObject({ operations: 1, deliveries: 2 });
     expect(facts.views.get('swim')?.logs).toHaveLength(1);
   });
 });

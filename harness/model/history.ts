@@ -18,18 +18,12 @@ import type { InjectorCounts } from './recorded/injector.ts';
 import type { DroppedMulticast } from './recorded/multicast.ts';
 
 export const HISTORY_FORMAT = 'hearsay-history';
-/**
- * Version 3 adds `process` lines, version 4 `usage` lines, and version 5 `hosts`, `non-member` and `final-probe`
- * lines, the faults that copy members, `redeliver` and `relist`. Version 6 adds `step` and `applied` lines, and
- * version 7 `comparison` lines, `isCheck` and `read-repair`. A history has the lowest version that it can, so that
- * earlier releases can read it.
- */
-export const HISTORY_VERSIONS = [2, 3, 4, 5, 6, 7] as const;
+export const HISTORY_VERSION = 8;
 
 export interface EnvironmentLine {
   readonly type: 'environment';
   readonly format: typeof HISTORY_FORMAT;
-  readonly version: (typeof HISTORY_VERSIONS)[number];
+  readonly version: number;
   readonly cluster: string;
   readonly hearsay: string;
   /** The version that a real system prints. Undefined for protocols, or if the system prints none. */
@@ -41,6 +35,8 @@ export interface EnvironmentLine {
   readonly machine: string;
   /** ISO 8601; wall clock of the controller. */
   readonly startedAt: string;
+  /** The history has no `forget` observations, even if members removed entries from their views. */
+  readonly omitsRemovals?: true | undefined;
 }
 
 /**

@@ -35,8 +35,8 @@ export const isRaised = ({ isRaisedToMin, min = 0 }: Setting<unknown>, value: un
   isRaisedToMin === true && typeof value === 'number' && value > 0 && value < min;
 
 /**
- * Throws a UserError for the first unknown, missing or out-of-range setting. One marked `isLater` is newer than some
- * stored plans and may be missing. `where` is a path such as `channels[0].settings`.
+ * Throws a UserError for the first unknown, missing or out-of-range setting. `where` is a path such as
+ * `channels[0].settings`.
  */
 export function checkSettingValues(
   spec: AnySettingsSpec,
@@ -51,7 +51,6 @@ export function checkSettingValues(
   }
   for (const [key, setting] of Object.entries(spec)) {
     if (!Object.hasOwn(values, key)) {
-      if (setting.isLater === true) continue;
       throw new UserError(
         `${where} is missing the setting ${key}`,
         undefined,

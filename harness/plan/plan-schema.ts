@@ -115,7 +115,6 @@ export function createPlanSchema(z: typeof Zod) {
     addsTraffic: flag,
     isPaced: flag,
     isSparse: flag,
-    writesOneKey: flag,
   });
   const probes = z.strictObject({
     everyMs: z.number().min(10).max(200),
@@ -160,8 +159,6 @@ export function createPlanSchema(z: typeof Zod) {
       core: names.optional(),
       watchMs: timeMs.optional(),
       afterDetectionMs: timeMs.optional(),
-      waitRevision: z.int().min(0).optional(),
-      awaitsCompleteEpoch: z.literal(true).optional(),
       hasFinalBroadcasts: z.literal(true).optional(),
     }),
     network: z.strictObject({
@@ -198,9 +195,6 @@ export function createPlanSchema(z: typeof Zod) {
       .optional(),
     hasFormed: z.literal(true).optional(),
     caveats: z.array(z.string().regex(/^\P{Cc}*$/u)).optional(),
-    tracksRetention: z.literal(true).optional(),
-    tracksLimits: flag,
-    followsLinux: flag,
     systemData: z
       .strictObject({
         isCompared: z.boolean(),
@@ -212,10 +206,6 @@ export function createPlanSchema(z: typeof Zod) {
         writeOnceKeys: z.int().min(0).max(10_000).optional(),
       })
       .optional(),
-    tracksReadiness: flag,
-    tracksProcesses: flag,
-    checksRefutation: flag,
-    checksRecoveries: flag,
     overlay: perMember(z.strictObject({ member: name, knows: names })).optional(),
     shift: z.strictObject({ byMs: timeMs, windowMs: timeMs }).optional(),
     variant: z.strictObject({ number: z.int().min(1), idle: names.optional() }).optional(),
@@ -227,6 +217,7 @@ export function createPlanSchema(z: typeof Zod) {
       .optional(),
     probes: probes.optional(),
     viewEveryMs: z.number().min(10).max(1000).optional(),
+    mayOverload: flag,
     loadPollEveryMs: z.number().min(1000).max(60_000).optional(),
   });
 }

@@ -9,7 +9,6 @@ const second: PlannedFault = { ...step, id: 'b', targets: ['n1'], after: 'a', mi
 it('holds a step back again if the member before it does not stay ready', () => {
   let isReady = true;
   const chained = new ChainedFaults([first, second], {
-    canLoseReadiness: false,
     hasPassed: () => isReady,
     mayDeploy: () => true,
   });
@@ -24,11 +23,10 @@ it('holds a step back again if the member before it does not stay ready', () => 
 });
 
 /** `deployments` has, for each question whether a deployment may go on, the members that it has started. */
-function scenario(faults: readonly PlannedFault[], canLoseReadiness = true) {
+function scenario(faults: readonly PlannedFault[]) {
   const state = { unready: [] as string[], unstarted: [] as string[], mayDeploy: true };
   const deployments: string[][] = [];
   const chained = new ChainedFaults(faults, {
-    canLoseReadiness,
     hasPassed: (member, stage) => !(stage === 'ready' ? state.unready : state.unstarted).includes(member),
     mayDeploy(started) {
       deployments.push([...started].sort());
@@ -63,59 +61,40 @@ it.each<PlannedFault>([
   expect(released()).toEqual(['b']);
 });
 
-it.each([
-  [true, false],
-  [false, true],
-])(
-  'with canLoseReadiness %s, a release can be used after its precondition has ended: %s',
-  (canLoseReadiness, isUsable) => {
-    const { chained, state } = scenario([first, next], canLoseReadiness);
-    chained.ended(first);
-    const releases = chained.release();
-    state.unready = ['n2'];
-    expect([...releases, ...releases].map((release) => chained.use(release))).toEqual([isUsable, false]);
-  },
-);
+it('a release cannot be used after its precondition has ended', () => {
+  const { chained, state } = scenario([first, next]);
+  chained.ended(first);
+  const releases = chained.release();
+  state.unready = ['n2'];
+  expect([...releases, ...releases].map((release) => chained.use(release))).toEqual([false, false]);
+});
 
-it.each([
-  [true, [false, true]],
-  [false, [true]],
-])(
-  'with canLoseReadiness %s, a precondition that ends and holds again has the releases %j',
-  (canLoseReadiness, expected) => {
-    const { chained, state } = scenario([first, next], canLoseReadiness);
-    chained.ended(first);
-    const releases = [[], ['n2'], []].flatMap((unready) => {
-      state.unready = unready;
-      return chained.release();
-    });
-    expect(releases.map((release) => chained.use(release))).toEqual(expected);
-  },
-);
+it('a precondition that ends and holds again has a new release', () => {
+  const { chained, state } = scenario([first, next]);
+  chained.ended(first);
+  const releases = [[], ['n2'], []].flatMap((unready) => {
+    state.unready = unready;
+    return chained.release();
+  });
+  expect(releases.map((release) => chained.use(release))).toEqual([false, true]);
+});
 
 describe('the third step', () => {
   const third: PlannedFault = { ...step, id: 'c', targets: ['n3'], after: 'b' };
   const pause = { type: 'pause', atMs: 0, untilMs: 1 } as const;
 
-  it.each<[string, PlannedFault[], boolean, string[][]]>([
-    ['waits for the members of both earlier steps', [first, next, third], true, [['n1', 'n2']]],
+  it.each<[string, PlannedFault[], string[][]]>([
+    ['waits for the members of both earlier steps', [first, next, third], [['n1', 'n2']]],
     [
       'does not wait for those before a step that needed only a launch',
       [first, { ...next, gate: 'started' }, third],
-      true,
       [['n1']],
     ],
-    ['does not wait for those of another fault', [{ ...pause, id: 'a', targets: ['n2'] }, next, third], true, [['n1']]],
-    ['does not wait if it needs only a launch', [first, next, { ...third, gate: 'started' }], true, []],
-    [
-      'does not wait if it is no deployment',
-      [first, next, { ...pause, id: 'c', targets: ['n3'], after: 'b' }],
-      true,
-      [],
-    ],
-    ['does not wait if readiness is not tracked', [first, next, third], false, []],
-  ])('%s', (_, faults, canLoseReadiness, expected) => {
-    const { chained, state, deployments, released } = scenario(faults, canLoseReadiness);
+    ['does not wait for those of another fault', [{ ...pause, id: 'a', targets: ['n2'] }, next, third], [['n1']]],
+    ['does not wait if it needs only a launch', [first, next, { ...third, gate: 'started' }], []],
+    ['does not wait if it is no deployment', [first, next, { ...pause, id: 'c', targets: ['n3'], after: 'b' }], []],
+  ])('%s', (_, faults, expected) => {
+    const { chained, state, deployments, released } = scenario(faults);
     chained.ended(faults[0] as PlannedFault);
     for (const release of chained.release()) chained.use(release);
     chained.ended(faults[1] as PlannedFault);

@@ -7,11 +7,6 @@ import { targetsOf } from '../model/fault.ts';
 
 /** What preconditions need to know about members. */
 export interface MemberReadiness {
-  /**
-   * Whether readiness is a current state. Otherwise a process that was ready once stays ready, and only the previous
-   * step counts.
-   */
-  readonly canLoseReadiness: boolean;
   /** Whether the member's process is ready, or with `started` has been launched. Also true if it was removed. */
   hasPassed(member: string, stage: 'ready' | 'started'): boolean;
   /** Whether a deployment whose earlier steps started these members may go on. */
@@ -51,7 +46,7 @@ export class ChainedFaults {
 
   /** Revokes the releases whose precondition no longer holds, and returns one for each that has become true. */
   release(): Release[] {
-    if (this.#members.canLoseReadiness) for (const release of this.#released.keys()) this.#revokeIfUnmet(release);
+    for (const release of this.#released.keys()) this.#revokeIfUnmet(release);
     const releases: Release[] = [];
     for (const previous of this.#awaited) {
       const waiting = this.#waiting.get(previous.id) ?? [];
@@ -69,7 +64,7 @@ export class ChainedFaults {
 
   /** Returns whether the fault may start now. If not, it gets another release when its precondition holds again. */
   use(release: Release): boolean {
-    if (this.#members.canLoseReadiness || (release.fault.minReadyMs ?? 0) > 0) this.#revokeIfUnmet(release);
+    this.#revokeIfUnmet(release);
     return this.#released.delete(release);
   }
 
@@ -88,7 +83,7 @@ export class ChainedFaults {
   #isMet(fault: PlannedFault, previous: PlannedFault): boolean {
     const stage = fault.gate ?? 'ready';
     if (!startedBy(previous).every((name) => this.#members.hasPassed(name, stage))) return false;
-    if (stage === 'started' || !this.#members.canLoseReadiness || !isDeploymentStep(fault)) return true;
+    if (stage === 'started' || !isDeploymentStep(fault)) return true;
     const started = new Set<string>();
     let step: PlannedFault | undefined = previous;
     while (step !== undefined && isDeploymentStep(step)) {

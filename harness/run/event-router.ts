@@ -17,7 +17,6 @@ import type {
   TrafficLine,
   UsageLine,
 } from '../model/history.ts';
-import { hasFeature } from '../model/plans/plan-features.ts';
 import type { FaultInjector } from './fault-injector.ts';
 import type { Load } from './load.ts';
 import { Readiness } from './readiness.ts';
@@ -64,7 +63,7 @@ export class EventRouter implements ClusterEvents {
   #setReady(member: string, isReady: boolean, time: number): void {
     const { members } = this.#run;
     if (isReady) members.ready(member, time);
-    else if (members.canLoseReadiness) members.unready(member, time);
+    else members.unready(member, time);
     this.#faults.schedule.releaseChained();
   }
 
@@ -124,7 +123,6 @@ export class EventRouter implements ClusterEvents {
         this.observe(original, life, channel, observation, time);
       return;
     }
-    if (observation.kind === 'forget' && !hasFeature(run.plan, 'forgotten-members')) return;
     const line = observedLine(time, member, life, channel, observation);
     run.quiescence.observe(line);
     this.#faults.observe(member, channel, observation);

@@ -18,7 +18,6 @@ function scenario(faults: readonly PlannedFault[], extendMs?: number) {
     active,
     record: (line) => void (line.type === 'fault' && lines.push(`${line.time / MS} ${line.event} ${line.fault}`)),
     members: {
-      canLoseReadiness: true,
       hasPassed: () => state.isReady,
       mayDeploy: () => true,
       isTerminating: () => state.isTerminating,
@@ -123,7 +122,6 @@ it('a graceful stop of several members lasts until the last has exited', () => {
   const clock = fakeClock();
   const active = new Map<string, PlannedFault>();
   const members = {
-    canLoseReadiness: false,
     hasPassed: () => true,
     mayDeploy: () => true,
     isTerminating: (name: string) => name === 'n2',

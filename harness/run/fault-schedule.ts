@@ -115,7 +115,7 @@ export class FaultSchedule {
   /** Call after a member's process has exited, or a dependency has returned. */
   exited(): void {
     if (this.#options.isOpen() && this.#overdue.size > 0) this.end([...this.#overdue]);
-    else if (this.#options.members.canLoseReadiness) this.releaseChained();
+    else this.releaseChained();
   }
 
   /**

@@ -12,7 +12,6 @@ import type { Cluster } from '../model/cluster.ts';
 import type { ObserveLine } from '../model/history.ts';
 import { copiedMembers, withoutCopied } from '../model/plans/copied-members.ts';
 import { servingMembers } from '../model/plans/groups.ts';
-import { hasFeature } from '../model/plans/plan-features.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 
 const FIRST_ROUND = { count: 50, maxNs: 3000 * NS_PER_MS };
@@ -109,7 +108,7 @@ export function finalBroadcastChannels(context: CheckContext, upCount: number): 
   const { plan, conditions, channels } = context;
   const copied = copiedMembers(plan).size;
   // A protocol's Byzantine members remain so after the heal.
-  if (!hasFeature(plan, 'final-broadcasts') || conditions.byzantine.length > copied) return [];
+  if (!plan.closing.hasFinalBroadcasts || conditions.byzantine.length > copied) return [];
   if (upCount < plan.members.length - copied || servingMembers(plan).length < 2 || upCount < 2) return [];
   return channels.filter(
     ({ name, claims }) =>

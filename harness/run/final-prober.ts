@@ -14,7 +14,6 @@ import type { FinalProbeLine } from '../model/history.ts';
 import type { Plan, PlannedOperation } from '../model/plan.ts';
 import { copiedMembers } from '../model/plans/copied-members.ts';
 import { servingAmong } from '../model/plans/groups.ts';
-import { hasFeature } from '../model/plans/plan-features.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 import type { AdminOperations } from './admin-operations.ts';
 import type { RunState } from './run-state.ts';
@@ -147,10 +146,10 @@ function eventOf(outcome: Outcome, tookNs: number): FinalProbeLine['event'] {
 }
 
 /**
- * A simulated plan must keep its history, and one with `viewEveryMs` measures costs. With Byzantine members, the probes
- * of outages decide (harness/facts/resumed-service.ts).
+ * Only real clusters get them. A plan with `viewEveryMs` measures costs, to which they would add. With Byzantine
+ * members, the probes of outages decide (harness/facts/resumed-service.ts).
  */
-export function hasFinalProbes({ plan, cluster }: RunState): boolean {
-  const isRealSystem = hasFeature(plan, 'service-recovery') && cluster?.kind !== 'sim';
+export function hasFinalProbes({ plan, cluster, hasAdapter }: RunState): boolean {
+  const isRealSystem = hasAdapter && cluster?.kind !== 'sim';
   return isRealSystem && plan.viewEveryMs === undefined && copiedMembers(plan).size === 0;
 }

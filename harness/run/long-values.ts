@@ -9,20 +9,13 @@ const MAX_RECORDED_LENGTH = 512;
 
 const isLong = (value: unknown): value is string => typeof value === 'string' && value.length > MAX_RECORDED_LENGTH;
 
-/**
- * Returns a sink that records each long value of the plan as its digest. Any other text stays, and so differs. A
- * simulated history keeps the values, because a replay must have the hash that an earlier release stored.
- */
-export function withDigests(
-  { operations }: Pick<Plan, 'operations'>,
-  record: HistorySink,
-  isSimulated: () => boolean,
-): HistorySink {
+/** Returns a sink that records each long value of the plan as its digest. Any other text stays, and so differs. */
+export function withDigests({ operations }: Pick<Plan, 'operations'>, record: HistorySink): HistorySink {
   const planned = new Set(operations.map(carriedValue).filter(isLong).map(describeLong));
   if (planned.size === 0) return record;
   const shorten = (text: string): string => {
     const digest = isLong(text) ? describeLong(text) : text;
     return planned.has(digest) ? digest : text;
   };
-  return (line) => record(isSimulated() ? line : mapTexts(line, shorten));
+  return (line) => record(mapTexts(line, shorten));
 }

@@ -155,8 +155,7 @@ function scenario({ plan, members = 1, channel, respond, lateMs }: Setup = {}) {
 it.each<[Setup['channel'], number, string]>([
   [{ keys: 2 }, 2, 'n1 write 0, n1 write 1, n1 read 0, n1 read 1, n3 write 2, n3 write 3, n3 read 2, n3 read 3'],
   [{ coversShards: true }, 2, 'n1 write 0, n1 read 0, n3 write 0, n3 read 0'],
-  [{ keys: 2, writesOneKey: true }, 2, 'n1 write 0, n1 read 0, n1 read 1, n3 write 0, n3 read 2, n3 read 3'],
-  [{ keys: 0, writesOneKey: true }, 9, 'n1 write 0, n2 write 0, n3 write 0, n4 write 0, n5 write 0'],
+  [{ coversShards: true }, 9, [1, 2, 3, 4, 5].map((n) => `n${n} write 0, n${n} read 0`).join(', ')],
   [{ channel: 'other' }, 2, ''],
 ])('a round of %j at up to %i of 5 members', (channel = {}, members, expected) => {
   const plan = { members: [1, 2, 3, 4, 5].map((index) => ({ name: `n${index}`, startAtMs: 0 })) };
@@ -250,11 +249,12 @@ describe('paced probes', () => {
 
   it('are repeated after twice the last latency', () => {
     const { roundsOf, runUntil } = scenario({
-      channel: { ...channel, keys: 0, writesOneKey: true },
+      channel,
+      plan: { variant: { number: 1, idle: ['n1'] } },
       respond: (ms) => (ms === 100 ? [200, OK] : undefined),
     });
     runUntil(1150);
-    expect(roundsOf('n1 write 0')).toEqual([100, 300, 700, 1100]);
+    expect(roundsOf('n1 read 0')).toEqual([100, 300, 700, 1100]);
   });
 
   it('count dropped probes as failed until 250 ms after the last, if the next success is later', () => {

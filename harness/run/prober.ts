@@ -83,7 +83,7 @@ export class Prober {
     // Steps decide the times of their faults only during the run.
     this.#density = new ProbeDensity(plan.steps === undefined ? plan.faults.map(({ atMs }) => atMs) : []);
     this.#repeatedFaults = repeatedFaultsOf(plan);
-    this.#targets = written.flatMap(({ channel, keys, coversShards, isPaced = false, isSparse, writesOneKey }) =>
+    this.#targets = written.flatMap(({ channel, keys, coversShards, isPaced = false, isSparse }) =>
       members.map((planned, place) => {
         const member = planned?.name ?? '';
         // Where the shards are unknown, members probe different keys, to meet more of them.
@@ -98,8 +98,7 @@ export class Prober {
           const optional = plan.steps && isSparse && key !== first && { isOptional: true as const };
           target.paths.push({ ...optional, target, f, key, isFirstKey: key === first, streaks, pending: new Map() });
         };
-        if (plan.variant?.idle?.includes(member) !== true)
-          for (const key of writesOneKey === true ? [0] : numbers) addPath('write', key);
+        if (plan.variant?.idle?.includes(member) !== true) for (const key of numbers) addPath('write', key);
         for (const key of numbers) addPath('read', key);
         return target;
       }),

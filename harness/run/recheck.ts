@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import type { CheckContext } from '../facts/checker.ts';
+import { historyMigration } from '../migrations/history.ts';
 import { UserError } from '../model/errors.ts';
 import type { HistoryLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
@@ -15,7 +16,7 @@ import { FILES, writeResults } from './store/store.ts';
 
 export interface ReanalysisOptions extends ReadHistoryOptions {
   /** Loads the run's plan. A callback, so that its operations need not stay in memory while the history is read. */
-  loadPlan(): Promise<Plan>;
+  loadPlan(): Promise<{ readonly plan: Plan; readonly text: string }>;
   readonly runDirectory: string;
   readonly deps: AnalyzerDependencies;
   /** Returns the report and SLO hooks for the loaded plan. */
@@ -32,12 +33,17 @@ export interface ReanalysisOptions extends ReadHistoryOptions {
 export async function recheck(options: ReanalysisOptions): Promise<RunVerdict> {
   const { runDirectory } = options;
   const path = join(runDirectory, FILES.history);
-  const { analyzer, slosOf, report } = prepareRecheck(options, clusterOf(path, options), await loadRun(options));
+  const { analyzer, slosOf, report, migrate } = prepareRecheck(
+    options,
+    clusterOf(path, options),
+    await loadRun(options),
+  );
   const attachments = options.write ? await options.loadAttachments() : {};
   const { plan, cluster } = analyzer.context;
   const roster = new Set(plan.members.map((member) => member.name));
   let interrupted = false;
-  const visit = (line: HistoryLine): void => {
+  const visit = (stored: HistoryLine): void => {
+    const line = migrate(stored);
     checkMember(line, roster, path);
     analyzer.line(line);
     report?.draft.line(line);
@@ -55,12 +61,16 @@ export async function recheck(options: ReanalysisOptions): Promise<RunVerdict> {
   return verdict;
 }
 
-type LoadedRun = { readonly plan: Plan; readonly store: ArtifactWriters };
+type LoadedRun = {
+  readonly plan: Plan;
+  readonly store: ArtifactWriters;
+  readonly migrate: (line: HistoryLine) => HistoryLine;
+};
 
 async function loadRun(options: ReanalysisOptions): Promise<LoadedRun> {
-  const planned = await options.loadPlan();
+  const { plan: planned, text } = await options.loadPlan();
   const plan = hasOpenDecisions(planned) ? executedPlan(planned, decisionsIn(options)) : planned;
-  return { plan, store: await options.store(plan) };
+  return { plan, store: await options.store(plan), migrate: historyMigration(text) };
 }
 
 function decisionsIn(options: ReanalysisOptions): HistoryLine[] {
@@ -71,10 +81,10 @@ function decisionsIn(options: ReanalysisOptions): HistoryLine[] {
 }
 
 /** Does all the work that needs the full plan. Afterwards only the report, if any, retains the plan. */
-function prepareRecheck(options: ReanalysisOptions, cluster: string, { plan, store }: LoadedRun) {
+function prepareRecheck(options: ReanalysisOptions, cluster: string, { plan, store, migrate }: LoadedRun) {
   const analyzer = createAnalyzer(plan, cluster, options.deps);
   const draft = options.write ? guardDraft(store.createReport(plan, analyzer.context.facts)) : undefined;
-  return { analyzer, slosOf: store.prepareSlos(plan), report: draft && { draft, plan } };
+  return { analyzer, slosOf: store.prepareSlos(plan), report: draft && { draft, plan }, migrate };
 }
 
 /**

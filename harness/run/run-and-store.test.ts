@@ -184,7 +184,7 @@ describe('a recheck', () => {
       runDirectory,
       deps,
       write: false,
-      loadPlan: async () => plan,
+      loadPlan: async () => ({ plan, text: '' }),
       store: async () => report.store,
       loadAttachments,
       onChecked: (context) => void checked.push(context),
@@ -232,7 +232,7 @@ describe('a recheck', () => {
       event: 'start',
       found: ['n2'],
     };
-    const { verdict, checked } = start([header, started, end], { loadPlan: async () => planned });
+    const { verdict, checked } = start([header, started, end], { loadPlan: async () => ({ plan: planned, text: '' }) });
     await verdict;
     expect(checked[0]?.plan.faults).toMatchObject([{ targets: ['n2'] }]);
   });
@@ -244,7 +244,7 @@ describe('a recheck', () => {
   });
 
   it('rejects a file that is no history before it loads the plan', async () => {
-    const loadPlan = vi.fn(async () => plan);
+    const loadPlan = vi.fn(async () => ({ plan, text: '' }));
     await expect(start([up, end], { loadPlan }).verdict).rejects.toThrow('is not a hearsay history');
     expect(loadPlan).not.toHaveBeenCalled();
   });
@@ -307,24 +307,22 @@ describe('a verdict', () => {
   });
 });
 
-it('the header has version 3 only if processes are tracked, and only the labels that are given', () => {
+it('the header has only the labels that are given', () => {
   const labels = { cluster: 'sim', version: '1.2.3' };
   const text = expect.any(String);
   const common = {
     type: 'environment',
     format: HISTORY_FORMAT,
+    version: 8,
     cluster: 'sim',
     hearsay: '1.2.3',
     node: process.version,
   };
   const host = { platform: text, machine: text, startedAt: text };
-  expect(environmentOf({ ...labels, plan })).toStrictEqual({ ...common, ...host, version: 2 });
-  expect(
-    environmentOf({ ...labels, plan: { ...plan, tracksProcesses: true }, systemVersion: '7.0', run: 'run 3' }),
-  ).toStrictEqual({
+  expect(environmentOf(labels)).toStrictEqual({ ...common, ...host });
+  expect(environmentOf({ ...labels, systemVersion: '7.0', run: 'run 3' })).toStrictEqual({
     ...common,
     ...host,
-    version: 3,
     product: '7.0',
     run: 'run 3',
   });

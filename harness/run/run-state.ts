@@ -30,6 +30,8 @@ export class RunState {
   error: Error | undefined;
   readonly record: HistorySink;
   readonly quiescence: QuiescenceDetector;
+  /** The subject is a system behind an adapter. */
+  readonly hasAdapter: boolean;
   readonly activeFaults = new Map<string, PlannedFault>();
   /** Those reported so far, whoever caused them. The history's facts learn of them too late for a deadline. */
   readonly stalls = new Stalls();
@@ -46,10 +48,13 @@ export class RunState {
     this.uplinks = uplinkByMember(this.plan);
     this.record = record;
     this.quiescence = quiescence;
+    this.hasAdapter = quiescence.context.channels.some(({ hasAdapter }) => hasAdapter);
     this.nonMembers = new NonMembers(plan, record);
     this.dependencies = new DependencyFaults(this.nonMembers);
     this.foreign = new ForeignClusters(plan, record, this.nonMembers);
-    this.members = new MemberLives(plan, record, this.activeFaults, (address) => this.foreign.start(address));
+    this.members = new MemberLives(plan, record, this.activeFaults, this.hasAdapter, (address) =>
+      this.foreign.start(address),
+    );
     this.copies = new MemberCopies(this.nonMembers, this.members);
   }
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import type { MessageTransit } from '../model/nemesis.ts';
-import { Effects, withoutPeaks } from '../model/recorded/effects.ts';
+import { Effects } from '../model/recorded/effects.ts';
 import { LinkShaper } from './shaper.ts';
 
 const window = { atMs: 0, untilMs: 1000 };
@@ -28,7 +28,8 @@ function shapeUnder(faults: PlannedFault[], count = 20_000, seed = 's'): Message
   const passed = shapeMessages(shaper, count);
   const [only, ...others] = faults;
   if (only !== undefined && others.length === 0) {
-    expect(withoutPeaks(effects.take())).toEqual({ [only.id]: [count, passed.filter(isChanged).length] });
+    const counts = Object.entries(effects.take()).map(([id, [seen, affected]]) => [id, seen, affected]);
+    expect(counts).toEqual([[only.id, count, passed.filter(isChanged).length]]);
   }
   return passed;
 }

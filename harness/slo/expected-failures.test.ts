@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { PlannedFault } from '../../nemesis/registry.ts';
+import { withOrigins } from '../migrations/plan.ts';
 import type { PropertyResult } from '../model/verdict.ts';
-import { withOrigins } from '../plan/legacy-origins.ts';
 import { isSameForm, withExpectedFailures } from './expected-failures.ts';
 import { hasNoneOf, sampledKindOf } from './fault-kinds.ts';
 

@@ -51,7 +51,6 @@ export const antiEntropySettings: SettingsSpec<AntiEntropySettings> = {
     unit: '',
     doc: "An entry is accepted only with its writer's signature over key, version and value.",
     source: 'hearsay; Ed25519 (RFC 8032), keys from the plan',
-    isLater: true,
   },
 };
 

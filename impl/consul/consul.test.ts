@@ -110,7 +110,7 @@ it('gossip to a dead member stops after gossipToTheDeadMs, but reconnect attempt
 it.each([
   [4, true, 1],
   [12, true, 1],
-  [4, undefined, 3],
+  [4, false, 3],
 ])(
   '%i members with throttleReconnect=%s contact a dead one %i times per interval',
   (n, throttleReconnect, expected) => {

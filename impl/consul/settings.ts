@@ -26,14 +26,12 @@ export type ConsulGossipSettings = {
   readonly scaleProbeTimeout: boolean;
   readonly lhaSuspicion: boolean;
   readonly buddy: boolean;
-  /** Defaults to STATE_BYTES in older plans, which do not have it. */
-  readonly stateBytes?: number | undefined;
-  /** Off in older plans, which do not have it. */
-  readonly throttleReconnect?: boolean | undefined;
+  readonly stateBytes: number;
+  readonly throttleReconnect: boolean;
 };
 
 /** Bytes per member in a push-pull exchange, with the tags of a Consul agent. */
-export const STATE_BYTES = 78;
+const STATE_BYTES = 78;
 
 /**
  * The quick profile must let 7 members, partitioned 4 to 3, mark each other dead within 15 s, and detect a crash within
@@ -217,7 +215,6 @@ export const consulSettings: SettingsSpec<ConsulGossipSettings> = {
     source: 'measured with 10 to 98 Serf agents: 75 to 81, and 15 without tags',
     min: 0,
     max: 1000,
-    isLater: true,
   },
   throttleReconnect: {
     default: true,
@@ -225,7 +222,6 @@ export const consulSettings: SettingsSpec<ConsulGossipSettings> = {
     doc: 'Reconnect to a random dead peer with probability dead / alive members. If false, in every interval and round-robin.',
     source: 'Serf reconnect',
     variedIn: 'none',
-    isLater: true,
   },
 };
 

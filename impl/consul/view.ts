@@ -17,7 +17,6 @@ import { roomForUpdates, updateBytes } from '../primitives/membership-updates.ts
 import { INCARNATION, LIFE, NAME, STATUS } from '../primitives/update-fields.ts';
 import type { Data } from '../protocol.ts';
 import { syncPadding } from './messages.ts';
-import { STATE_BYTES } from './settings.ts';
 import { type ConsulContext, type ConsulState, type ConsulTimer, changeHealth } from './state.ts';
 import {
   confirm,
@@ -179,7 +178,7 @@ export function piggybackFor(
 /** Sends the full state, including this member, over a stream (push-pull). */
 export function sendSync(state: ConsulState, to: string, wantsReply: boolean, ctx: ConsulContext): void {
   const u = fullState(state);
-  const padding = syncPadding(u.length, ctx.settings.stateBytes ?? STATE_BYTES);
+  const padding = syncPadding(u.length, ctx.settings.stateBytes);
   ctx.stream(to, { k: 'sync', q: wantsReply, i: state.incarnation, u, d: padding });
 }
 

@@ -6,7 +6,6 @@
 import { errorLineOf } from '../../../harness/clusters/common/member-process.ts';
 import { OpaqueMessage } from '../../../harness/clusters/sim/opaque-message.ts';
 import { NO_HOLDER, ProgramExit } from '../../../harness/clusters/sim/program-environment.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Context, Data, Observation, ProtocolEvent } from '../../../impl/protocol.ts';
 import { changesSeeds } from '../../../nemesis/registry.ts';
@@ -34,6 +33,8 @@ export interface LibraryRun extends DrivenRun {
   readonly members: Map<string, LibraryMember>;
   /** The names of the members of other clusters. */
   readonly foreign: readonly string[];
+  /** The library declares a retention time, so its glue must report the entries that it removes. */
+  readonly forgetsMembers: boolean;
 }
 
 /** The JSON in an `event` frame from the program. */
@@ -127,7 +128,7 @@ export class LibraryMember implements ConnectionEndpoint {
     const seedIndexes = seeds.map((seed) => members.indexOf(seed));
     const lookups = this.#run.env.plan.faults.some(changesSeeds) && { seedsChange: true };
     const start = { name, life, members, seeds: seedIndexes, settings: settings as Data };
-    const tracksRetention = hasFeature(this.#run.env.plan, 'forgotten-members') || undefined;
+    const tracksRetention = this.#run.forgetsMembers || undefined;
     this.#program.push(eventFrame({ ...start, tracksRetention, ...lookups, ...this.#addressFields() }));
   }
 

@@ -38,6 +38,7 @@ export function createLibrary<Settings>(library: Library<Settings>, load: () => 
         start: prepare(),
         members: new Map(),
         foreign: foreignNamesOf(env.plan),
+        forgetsMembers: protocol.retentionMs !== undefined,
         running: undefined,
       };
       const onExit = (name: string): void => run.members.get(name)?.dispose();

@@ -92,7 +92,6 @@ const settings: SettingsSpec<LibrarySettings> = {
     max: 3_600_000,
     alternatives: [1, 1000],
     variedIn: 'deployments',
-    isLater: true,
   },
   label: {
     default: false,
@@ -100,7 +99,6 @@ const settings: SettingsSpec<LibrarySettings> = {
     doc: 'Each cluster has its own label, and drops packets and streams with another.',
     source: 'memberlist Label',
     variedIn: 'none',
-    isLater: true,
   },
   tcpTimeoutMs: {
     default: 10_000,
@@ -117,7 +115,6 @@ const settings: SettingsSpec<LibrarySettings> = {
     doc: "hearsay's wrapper keeps joining unknown seeds and, for memberlist, dead members. If false, it looks up the seeds and joins once.",
     source: 'hearsay; memberlist leaves rejoining to the application',
     variedIn: 'none',
-    isLater: true,
   },
 };
 
@@ -130,7 +127,6 @@ const serfTimeout = (doc: string, source: string) =>
     min: 1000,
     max: 365 * 86_400_000,
     variedIn: 'none',
-    isLater: true,
   }) as const;
 
 const serfSettings: SettingsSpec<LibrarySettings> = {

@@ -7,7 +7,6 @@ import { commandOf } from '../../../harness/adapters/member-command.ts';
 import { ProgramExit } from '../../../harness/clusters/sim/program-environment.ts';
 import { foreignNamesOf } from '../../../harness/model/plans/foreign-members.ts';
 import type { Inspection } from '../../../harness/model/plans/idle.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import type { Member, MemberCommand } from '../../../harness/model/system.ts';
 import { hasCalls } from '../../../harness/model/systems/api.ts';
 import type { Context, Data, Observation, Outcome, ProtocolEvent } from '../../../impl/protocol.ts';
@@ -24,6 +23,8 @@ export interface ServiceBuild {
   readonly name: string;
   readonly start: StartProgram;
   command(member: Member): MemberCommand;
+  /** The service declares a retention time, so its glue must report the entries that it removes. */
+  readonly forgetsMembers: boolean;
 }
 
 type GlueMessage =
@@ -111,7 +112,7 @@ export class ServiceMember {
     const others = roster.filter((other) => other !== name && !env.discovery.absent.includes(other)).map(located);
     const command = commandOf(this.#build, { ...identity, others, seeds: seeds.map(located) }, 'protocol');
     const api = { options: env.plan.channels[0]?.options, ...(hasCalls(env.plan) && { hasCalls: true }) };
-    const tracksRetention = hasFeature(env.plan, 'forgotten-members') || undefined;
+    const tracksRetention = this.#build.forgetsMembers || undefined;
     const forGlue = { ...identity, ...api, life, members: roster, seeds, tracksRetention };
     this.#ctx.emit({ kind: 'status', subject: name, subjectLife: life, status: 'alive', incarnation: 0 });
     addressBook.record(name);

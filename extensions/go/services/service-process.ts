@@ -7,7 +7,6 @@ import { readFileSync } from 'node:fs';
 import { errorLineOf } from '../../../harness/clusters/common/member-process.ts';
 import { ProgramCrash, ProgramExit } from '../../../harness/clusters/sim/program-environment.ts';
 import type { Inspection } from '../../../harness/model/plans/idle.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { resolvConf } from '../../../harness/model/plans/resolv-conf.ts';
 import { formatExitReason, parseExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import type { MemberCommand } from '../../../harness/model/system.ts';
@@ -185,7 +184,7 @@ export class ServiceProcess {
     // No fault affects the installation.
     disk.host = undefined;
     this.#writeFiles(disk);
-    if (hasFeature(this.#run.env.plan, 'simulated-linux')) disk.host = { cache, wallNs, errorOf: this.#diskError };
+    disk.host = { cache, wallNs, errorOf: this.#diskError };
     const machine: MemberMachine = createMachine(this.#run, this.#ctx, disk, (bytes) => machine.write(STDERR, bytes));
     Object.assign(machine, { process: this.#interface(), wallNs });
     const { start, extend } = this.#options;
@@ -204,7 +203,7 @@ export class ServiceProcess {
     const write = (path: string, content: string | Uint8Array): void => {
       const file = disk.open(path, { creates: true, truncates: true }) as DiskFile;
       disk.write(file, 0, Buffer.from(content));
-      if (hasFeature(this.#run.env.plan, 'simulated-linux')) file.modifiedNs ||= this.#ctx.now() * NS_PER_MS;
+      file.modifiedNs ||= this.#ctx.now() * NS_PER_MS;
     };
     for (const directory of DIRECTORIES) disk.makeDirectories(directory);
     if (disk.find('/dev/null') === undefined) disk.makeFile('/dev/null', { type: 'null' });

@@ -73,7 +73,8 @@ function protocolOf(service: AnyService, source: () => GoSource, mustStart: bool
     const members = new Map<string, ServiceMember>();
     const running = (version: ServiceProtocol): RunProtocol => {
       const { name, command = () => ({ args: [] }), settingsFor = (settings: object) => settings } = version;
-      const build: ServiceBuild = { name, start: version.prepare(), command };
+      const forgetsMembers = service.retentionMs !== undefined;
+      const build: ServiceBuild = { name, start: version.prepare(), command, forgetsMembers };
       return {
         ...version,
         init(ctx: Context<unknown, object>) {

@@ -1,7 +1,6 @@
 /** What the services of one simulated run share: the network, its names, and each member's disk and latest process. */
 
 import type { ProgramRunContext } from '../../../harness/clusters/sim/program-environment.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { split } from '../../../harness/util/rng.ts';
 import type { DrivenRun } from '../../maelstrom/drive.ts';
 import { MemoryDisk } from '../../sandbox/memory-disk.ts';
@@ -33,7 +32,7 @@ export class ServiceRun implements DrivenRun {
     this.preemption = new PreemptedRun(env);
     this.addressBook = new AddressBook(env.addresses);
     const resolve = (name: string, member: string) => this.names.resolve(name, member, env.discovery);
-    this.network = new SimNetwork(env, { resolve, kindOf, followsLinux: hasFeature(env.plan, 'simulated-linux') });
+    this.network = new SimNetwork(env, { resolve, kindOf });
     this.callFaults = new CallFaults(env, this.network);
     this.names = new MemberNames(env.plan, (member) => this.network.addressOf(member));
   }

@@ -177,11 +177,9 @@ describe.skipIf(!hasGo)('a Go service in the simulator (needs go)', () => {
   });
 
   it('may lose what it has not synced in a host failure, and only then', () => {
-    const outcomes = (type: 'kill' | 'host-failure', atMs: number, more: Partial<Plan> = {}) => {
+    const outcomes = (type: 'kill' | 'host-failure', atMs: number) => {
       const faults = [{ ...onPeer, ...onFirst, type, atMs, untilMs: atMs + 100 }];
-      const logs = [...'abcdef'].map(
-        (seed) => simulate(['durability'], { ...planOf(atMs + 2000, seed), faults, ...more }).n1,
-      );
+      const logs = [...'abcdef'].map((seed) => simulate(['durability'], { ...planOf(atMs + 2000, seed), faults }).n1);
       return new Set(logs.flatMap(resultsIn));
     };
     const intact = ['done: yes', 'synced: true true', 'unsynced-data: true true', 'unsynced-name: true true'];
@@ -189,7 +187,6 @@ describe.skipIf(!hasGo)('a Go service in the simulator (needs go)', () => {
     expect(outcomes('host-failure', 2000)).toEqual(new Set([...intact, ...losses]));
     expect(outcomes('kill', 2000)).toEqual(new Set(intact));
     expect(outcomes('host-failure', 32_000)).toEqual(new Set(intact));
-    expect(outcomes('host-failure', 2000, { followsLinux: undefined })).toEqual(new Set(intact));
   });
 
   it.each([

@@ -3,7 +3,6 @@
 import { UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { GOLDEN_RATIO } from '../../../harness/plan/fault-shift.ts';
-import { WAIT_REVISION } from '../../../harness/run/phases/wait-conditions.ts';
 import { hasNoneOf } from '../../../harness/slo/fault-kinds.ts';
 import { split } from '../../../harness/util/rng.ts';
 import { isCrash } from '../../../nemesis/registry.ts';
@@ -19,11 +18,8 @@ import { defaultStrategy, STRATEGIES } from './strategies/registry.ts';
 import { hasSurvivors } from './survivors.ts';
 import { type Draw, hasRole, isUnrestricted, type Strategy, systemOf, type Target } from './target.ts';
 
-/**
- * Stored with a search. Increase it whenever a seed yields other plans than in the last release. A new reason to wait
- * does so by itself.
- */
-export const GENERATOR_REVISION = 2 + WAIT_REVISION;
+/** Stored with a search. Increase it whenever a seed yields other plans than in the last release. */
+export const GENERATOR_REVISION = 2;
 
 /** Weights are scaled down if they add up to more, so that the default strategy keeps some trials. */
 const MAX_IN_TURN = 0.8;

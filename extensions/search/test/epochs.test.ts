@@ -16,11 +16,9 @@ function longPartition(): Plan {
   return planOf('epochs', {}, { protocols: ['swim', 'aggregation'], nodes: 4, timeMs: 16_000, plannedFaults: [fault] });
 }
 
-it('waits for an epoch that can be checked, unless the plan was stored without that', () => {
+it('waits for an epoch that can be checked', () => {
   const plan = longPartition();
   expect(estimateOf(plan)).toMatchObject({ verdict: 'valid', judged: 1 });
-  const stored = { ...plan, closing: { ...plan.closing, awaitsCompleteEpoch: undefined } };
-  expect(estimateOf(stored)?.verdict).toBe('unknown');
 });
 
 it('finds a member that stops taking part, although membership supplies the peers', () => {

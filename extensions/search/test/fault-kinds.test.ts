@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import { supportedBy } from '../../../harness/app/support/sampled-faults.ts';
+import { withOrigins } from '../../../harness/migrations/plan.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import { withOrigins } from '../../../harness/plan/legacy-origins.ts';
 import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { serf } from '../../systems/adapters/serf/serf.ts';

@@ -118,26 +118,22 @@ describe('a rollout', () => {
   });
 
   test.each([
-    ['pause', true, 9500],
-    ['kill', true, 9505],
-    ['kill', undefined, 8010],
-  ] as const)(
-    'after a %s of an earlier member, with tracksReadiness %s, min-ready ends at %i ms',
-    (type, tracksReadiness, expectedMs) => {
-      const plan = swimPlan({ rollout: 'min-ready=2s' });
-      const fault = {
-        type,
-        id: 'other',
-        targets: ['n4'],
-        restart: 'with-state',
-        atMs: 7000,
-        untilMs: 7500,
-      } as PlannedFault;
-      const { events, properties } = run({ ...plan, tracksReadiness, faults: [...plan.faults, fault] });
-      expect(events.find(({ member }) => member === 'n2')?.time).toBe(expectedMs * 1e6);
-      expect(propertyOf(properties, 'readiness')).toMatchObject({ verdict: 'valid', judged: 4 });
-    },
-  );
+    ['pause', 9500],
+    ['kill', 9505],
+  ] as const)('after a %s of an earlier member, min-ready ends at %i ms', (type, expectedMs) => {
+    const plan = swimPlan({ rollout: 'min-ready=2s' });
+    const fault = {
+      type,
+      id: 'other',
+      targets: ['n4'],
+      restart: 'with-state',
+      atMs: 7000,
+      untilMs: 7500,
+    } as PlannedFault;
+    const { events, properties } = run({ ...plan, faults: [...plan.faults, fault] });
+    expect(events.find(({ member }) => member === 'n2')?.time).toBe(expectedMs * 1e6);
+    expect(propertyOf(properties, 'readiness')).toMatchObject({ verdict: 'valid', judged: 4 });
+  });
 
   test('of all seeds at once, without state, leaves an added member nobody to join', () => {
     const plan = swimPlan({ scale: '+1' });

@@ -88,9 +88,14 @@ describe('the source of entries', () => {
     ['a protocol reports statuses', [[STATUS]], true],
     ['a real system reports only statuses', [[STATUS], {}, { isSystem: true }], false],
     ['removals are recorded', [[STATUS], {}, retaining], true],
-    ['removals are not recorded', [[STATUS], { tracksRetention: undefined }, retaining], false],
   ])('when %s', (_, args, exists) => {
     expect(entriesOf(...args).source !== undefined).toBe(exists);
+  });
+
+  it('is missing if the history omits the removals of a protocol that forgets members', () => {
+    const entries = entriesOf([STATUS], {}, retaining);
+    entries.areRemovalsRecorded = false;
+    expect(entries.source).toBeUndefined();
   });
 
   it('is entry lines, else lifecycle lines, else statuses', () => {

@@ -2,8 +2,6 @@
 
 import type { CheckedChannel } from '../../model/claims/channel-claims.ts';
 import type { ObserveLine } from '../../model/history.ts';
-import type { PlanWithoutOps } from '../../model/plan.ts';
-import { hasFeature } from '../../model/plans/plan-features.ts';
 import type { Timeline } from '../timeline.ts';
 import type { ViewHistory } from '../views.ts';
 import { Addresses } from './addresses.ts';
@@ -17,23 +15,20 @@ export class EntryHistory {
   readonly addresses: Addresses;
   /** The operator steps that took effect, in order. */
   readonly steps: Extract<ObserveLine, { kind: 'operator' }>[] = [];
+  /** False if the history's header says that it has no `forget` lines. */
+  areRemovalsRecorded = true;
   readonly #lifecycle: ReportedEntries;
   readonly #statuses: StatusEntries;
   readonly #views: ViewHistory;
-  /**
-   * Whether status lines account for all entries. A real system's do not, nor do those of a protocol whose removals go
-   * unrecorded.
-   */
-  readonly #areStatusesComplete: boolean;
+  readonly #channel: CheckedChannel;
 
-  constructor(plan: PlanWithoutOps, channel: CheckedChannel, views: ViewHistory, timeline: Timeline) {
+  constructor(channel: CheckedChannel, views: ViewHistory, timeline: Timeline) {
     this.reported = new ReportedEntries(timeline);
     this.addresses = new Addresses(this.reported, timeline);
     this.#lifecycle = new ReportedEntries(timeline);
     this.#statuses = new StatusEntries(views, timeline);
     this.#views = views;
-    this.#areStatusesComplete =
-      channel.isSystem !== true && (channel.retentionMs === undefined || hasFeature(plan, 'forgotten-members'));
+    this.#channel = channel;
   }
 
   add(line: ObserveLine): void {
@@ -52,6 +47,9 @@ export class EntryHistory {
     if (!this.reported.isEmpty) return this.reported;
     if (!this.#lifecycle.isEmpty) return this.#lifecycle;
     const isObserved = this.#views.isPreformed || this.#views.logs.length > 0;
-    return isObserved && this.#areStatusesComplete ? this.#statuses : undefined;
+    const { isSystem, retentionMs } = this.#channel;
+    // A real system's status lines do not account for all entries, nor do those of a protocol without its removals.
+    const areComplete = isSystem !== true && (retentionMs === undefined || this.areRemovalsRecorded);
+    return isObserved && areComplete ? this.#statuses : undefined;
   }
 }

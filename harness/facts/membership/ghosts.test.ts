@@ -138,9 +138,9 @@ describe('the retention time', () => {
     expect(isGhostPending(...setUp(crashed, channel), atMs * MS)).toBe(expected);
   });
 
-  it('is not waited for if the plan does not record removals', () => {
+  it('is not waited for if the history omits removals', () => {
     const [context, channel] = setUp(crashed);
-    const plan = { ...context.plan, tracksRetention: undefined };
-    expect(isGhostPending({ ...context, plan }, channel, 11_000 * MS)).toBe(false);
+    for (const entries of context.facts.entries.values()) entries.areRemovalsRecorded = false;
+    expect(isGhostPending(context, channel, 11_000 * MS)).toBe(false);
   });
 });

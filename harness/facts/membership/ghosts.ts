@@ -8,7 +8,6 @@ import type { DepartedEntry } from '../../../impl/protocol.ts';
 import { drainMs, operatorStepOf } from '../../../nemesis/registry.ts';
 import { type CheckedChannel, MAX_RETENTION_MS } from '../../model/claims/channel-claims.ts';
 import { copiedMembers } from '../../model/plans/copied-members.ts';
-import { hasFeature } from '../../model/plans/plan-features.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
 import { endOf, upAtEnd, uptimeAt } from '../timeline/uptimes.ts';
@@ -26,9 +25,11 @@ export interface RetainedGhost extends Ghost, DepartedEntry {
 }
 
 /** Whether the run records the removal of entries, and waits for it. */
-export function tracksGhosts({ plan, facts }: CheckContext, channel: CheckedChannel): boolean {
+export function tracksGhosts({ facts }: CheckContext, channel: CheckedChannel): boolean {
   const entries = facts.entries.get(channel.name);
-  return entries?.source !== undefined && (hasFeature(plan, 'forgotten-members') || !entries.reported.isEmpty);
+  if (entries?.source === undefined) return false;
+  const forgets = channel.isSystem !== true && channel.retentionMs !== undefined;
+  return !entries.reported.isEmpty || (forgets && entries.areRemovalsRecorded);
 }
 
 /**

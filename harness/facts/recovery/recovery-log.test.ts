@@ -95,8 +95,8 @@ class Recovering extends TestHistory {
   }
 
   recovery(fields: Partial<Plan> = { systemData: { isCompared: true } }) {
-    const context = this.phase(10_000, 'heal').end(12_000).context();
-    const facts = new Facts({ ...context, plan: { ...context.plan, tracksProcesses: true, ...fields } });
+    const context = this.launched().phase(10_000, 'heal').end(12_000).context();
+    const facts = new Facts({ ...context, plan: { ...context.plan, ...fields } });
     for (const line of this.lines.toSorted((a, b) => ('time' in a && 'time' in b ? a.time - b.time : 0)))
       facts.line(line);
     const recoveries = recoveriesOf(facts);

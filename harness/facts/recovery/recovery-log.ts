@@ -8,7 +8,6 @@ import type { CheckedChannel } from '../../model/claims/channel-claims.ts';
 import type { HistoryLine, LineType, ObserveLine, StepLine } from '../../model/history.ts';
 import { copiedMembers } from '../../model/plans/copied-members.ts';
 import { servingAmong } from '../../model/plans/groups.ts';
-import { hasFeature } from '../../model/plans/plan-features.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import { isRunning, uptimeAt } from '../timeline/uptimes.ts';
 import type { Timeline } from '../timeline.ts';
@@ -48,6 +47,8 @@ export class RecoveryLog {
   readonly service = new ServiceTimes();
   /** The driver has found keys that members agreed on only once they were read. */
   isRepairedByReads = false;
+  /** Only a run that follows a system's processes also asks whether they serve clients. */
+  #hasProcessLines = false;
   readonly #timeline: Timeline;
   readonly #tracked: ReadonlyMap<string, Tracked>;
   /** By the end of a check of a history before version 7: when it was served, if that took longer than agreement. */
@@ -91,6 +92,7 @@ export class RecoveryLog {
     else if (line.type === 'comparison') this.#tracked.get(line.channel)?.comparisons.add(line);
     else if (line.type === 'step') this.#step(line);
     else if (line.type === 'fault') this.schedule.fault(line);
+    else if (line.type === 'process') this.#hasProcessLines = true;
     if (line.type === 'environment' || !CLOCK_LINES.has(line.type)) return;
     for (const { views, broadcasts } of this.#tracked.values()) {
       views?.invalidate();
@@ -161,7 +163,7 @@ export class RecoveryLog {
   }
 
   #serviceTime({ channel }: Tracked, window: Window): PartTime {
-    if (!channel.isSystem || !hasFeature(this.context.plan, 'service-recovery')) return undefined;
+    if (!channel.isSystem || !this.#hasProcessLines) return undefined;
     const servedAt = window.check && this.#servedAt.get(window.end);
     if (servedAt !== undefined) return [servedAt, servedAt];
     const hasRequests = (this.context.planned.get(channel.name)?.size ?? 0) > 0;

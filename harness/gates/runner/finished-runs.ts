@@ -10,10 +10,12 @@ import { locateBuild } from '../../app/subjects/build-identity.ts';
 import { withFaultCaveats } from '../../app/subjects/subject.ts';
 import type { CheckContext } from '../../facts/checker.ts';
 import { removeFile } from '../../host/directories.ts';
+import { completePlan, migratePlanFields } from '../../migrations/plan.ts';
+import { canonicalJson } from '../../model/canonical-json.ts';
 import { InvariantError, UserError } from '../../model/errors.ts';
 import { type Plan, planText } from '../../model/plan.ts';
-import { CHECK_SWITCHES, withStoredSwitches } from '../../model/plans/plan-features.ts';
 import { FILES, MARKERS, writeAtomically } from '../../run/store/store.ts';
+import { attempt } from '../../util/attempt.ts';
 import { mask } from '../../util/mask.ts';
 import type { Arm, CheckedRun } from './arm.ts';
 import type { LegacyMarker, RunRecords } from './capabilities.ts';
@@ -86,12 +88,15 @@ export const lacksReport = (directory: string): boolean =>
 export function hasHistoryOf(arm: Arm, plan: Plan, directory: string): boolean {
   const stored = textIn(directory, FILES.plan);
   if (stored === undefined || !existsSync(join(directory, FILES.history))) return false;
-  const faults = /^ {3}"origin":/m.test(stored)
-    ? plan.faults
-    : plan.faults.map((fault) => ({ ...fault, origin: undefined }));
-  const asStored = withStoredSwitches({ ...plan, faults }, CHECK_SWITCHES, stored);
-  const planned = planText(withFaultCaveats(planForSlos(asStored, arm.target.slo), arm.target.subject));
-  if (mask(stored) === mask(planned)) return true;
+  const { slo, subject } = arm.target;
+  const planned = planText(withFaultCaveats(planForSlos(plan, slo), subject));
+  const inTodaysForm = (text: string): string =>
+    mask(
+      canonicalJson(
+        completePlan(migratePlanFields(JSON.parse(text)) as Plan, subject.registry.catalog.protocols) as never,
+      ),
+    );
+  if (mask(stored) === mask(planned) || attempt(() => inTodaysForm(stored)) === inTodaysForm(planned)) return true;
   throw new UserError('a stored run has other settings, times or seeds', directory, RESUME_HINT);
 }
 

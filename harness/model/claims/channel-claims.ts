@@ -14,7 +14,6 @@ import { mask } from '../../util/mask.ts';
 import { UserError } from '../errors.ts';
 import type { Plan, PlannedChannel } from '../plan.ts';
 import { copiedMembers } from '../plans/copied-members.ts';
-import { hasFeature } from '../plans/plan-features.ts';
 import { newSideOf } from '../plans/upgrade.ts';
 import { definitionOf } from '../properties/catalogue.ts';
 import type { AnySystem } from '../system.ts';
@@ -46,6 +45,8 @@ export interface CheckedChannel {
   readonly tolerates?: readonly Tolerance<unknown>[] | undefined;
   readonly words?: Words | undefined;
   readonly isSystem?: boolean | undefined;
+  /** It is a system behind an adapter, unlike a Maelstrom program. */
+  readonly hasAdapter?: boolean | undefined;
   readonly isProgram?: boolean | undefined;
   /**
    * The plan broadcasts through an adapter that reports deliveries. A member need not deliver its own broadcasts then.
@@ -139,8 +140,9 @@ export function checkedChannels(
     const { role, words } = protocol;
     const guarantees = guaranteesOf(channel, protocol);
     const { converges, tolerates } = guarantees;
+    const hasAdapter = 'connect' in protocol;
     const inThisPlan = (all: readonly Claim<unknown>[]): readonly Claim<unknown>[] =>
-      hasFeature(plan, 'implied-refutation') && isSystem(protocol) && role === 'membership' && converges
+      hasAdapter && role === 'membership' && converges && plan.mayOverload !== true
         ? withRefutation(all)
         : all.filter((claim) => !isDerived(claim));
     const claims = inThisPlan(withLostBroadcasts(plan, withLostWrites(plan, guarantees.claims))).map(withMaskedReason);
@@ -157,7 +159,7 @@ export function checkedChannels(
             );
     const implied = [
       ...(retentionMs === undefined ? [] : [GHOSTS_CLAIM]),
-      ...('connect' in protocol ? claimsOfBounds(bounds, conditions) : []),
+      ...(hasAdapter ? claimsOfBounds(bounds, conditions) : []),
     ].filter((one) => claims.every(({ property }) => property !== one.property));
     const common = {
       name: channel.name,
@@ -166,11 +168,12 @@ export function checkedChannels(
       converges,
       words,
       isSystem: isSystem(protocol),
+      hasAdapter,
       isProgram: isProgram(protocol),
       hasKeyPerMember: protocol.hasKeyPerMember,
-      dependencies: 'connect' in protocol ? dependencyNamesOf(protocol as AnySystem) : undefined,
+      dependencies: hasAdapter ? dependencyNamesOf(protocol as AnySystem) : undefined,
       hasAdapterDeliveries:
-        'connect' in protocol &&
+        hasAdapter &&
         conditions.load.has('broadcast') &&
         claims.some(({ property }) => definitionOf(property).checks === 'deliveries'),
       restartMs: protocol.restartMs,
@@ -182,7 +185,7 @@ export function checkedChannels(
     if (claims.length > 0) return { ...common, claims: [...claims, ...implied], tolerates, bounds, boundsUnder };
     const defaultBounds = { convergenceMs: DEFAULT_BOUND_MS, deliveryMs: DEFAULT_BOUND_MS };
     // Plans without final broadcasts need not last until the default bound.
-    const coverage = role === 'dissemination' && hasFeature(plan, 'final-broadcasts') ? [DEFAULT_COVERAGE] : [];
+    const coverage = role === 'dissemination' && plan.closing.hasFinalBroadcasts ? [DEFAULT_COVERAGE] : [];
     return {
       ...common,
       claims: [...inThisPlan(DEFAULT_CLAIMS), ...coverage, ...implied],

@@ -45,7 +45,7 @@ export function declarationOf<Known extends AnyDeclaration>(
   const named = [...declarations].filter(({ name }) => name === protocol);
   const namedSystem = named.find(isSystem);
   if (system === true) return namedSystem;
-  // Older plans lack the `system` flag, so fall back to a system.
+  // A request has only the name.
   return named.find((declaration) => !isSystem(declaration)) ?? namedSystem;
 }
 

@@ -20,12 +20,6 @@ export function recordDemand(tally: EffectTally, demand: number): void {
   tally.peak = Math.max(tally.peak ?? 0, demand);
 }
 
-/** Returns the counts for a plan without the feature `limit-peaks`. */
-export function withoutPeaks(counts: EffectCounts): EffectCounts {
-  const used = Object.entries(counts).filter(([, [seen]]) => seen > 0);
-  return Object.fromEntries(used.map(([fault, [seen, affected]]) => [fault, [seen, affected]]));
-}
-
 /** Whether the counts show that the fault is a limit that was enforced, and that dropped and stalled nothing. */
 export function stayedBelowLimit({ fault, limit }: PlannedEffect, counts: EffectCounts | undefined): boolean {
   const [, affected, peak] = counts?.[fault] ?? [];

@@ -1,6 +1,6 @@
 /**
  * Decides, after each poll, whether a healed run keeps waiting before its final read. To wait for something else, add
- * an entry to CONDITIONS, with the next `revision`. It can read the checkers' facts in `quiescence.context.facts`.
+ * an entry to CONDITIONS. It can read the checkers' facts in `quiescence.context.facts`.
  */
 import type { QuiescenceOptions } from '../../model/plan.ts';
 import type { QuiescenceDetector } from '../quiescence.ts';
@@ -16,7 +16,7 @@ export interface WaitState {
   readonly nowNs: number;
   readonly healedAtMs: number;
   readonly sinceHealMs: number;
-  readonly limits: Pick<QuiescenceOptions, 'deadlineMs' | 'pollEveryMs' | 'watchMs' | 'waitRevision'>;
+  readonly limits: Pick<QuiescenceOptions, 'deadlineMs' | 'pollEveryMs' | 'watchMs'>;
   /** How long after the heal a member was last seen starting. */
   readonly startingMs: number;
   /** How long after the heal the run's deadline began to count. */
@@ -47,8 +47,6 @@ interface WaitCondition<Reason extends string = string> {
   readonly reason: Reason;
   /** For the progress line. */
   readonly text: string;
-  /** A stored plan must keep its history, so this applies only to plans of this revision or later. Defaults to 0. */
-  readonly revision?: number;
   isPending(state: WaitState): boolean;
   /** Whether its time is up, so that the run goes on without it. */
   isOverdue(state: WaitState): boolean;
@@ -155,9 +153,6 @@ type PollReason = (typeof CONDITIONS)[number]['reason'];
 
 const conditions: readonly WaitCondition<PollReason>[] = CONDITIONS;
 
-/** New plans have this as their `closing.waitRevision`, unless it is 0. */
-export const WAIT_REVISION = Math.max(...conditions.map(({ revision = 0 }) => revision));
-
 const LATER_PHASES = {
   reads: 'waiting until all keys can be read',
   idle: 'waiting for the return to idle',
@@ -182,8 +177,7 @@ export interface Wait {
 
 /** Returns what the run waits for, or undefined if it is time for the final read. */
 export function decideWait(state: WaitState): Wait | undefined {
-  const holds = ({ revision = 0, isOverdue, isPending }: WaitCondition): boolean =>
-    revision <= (state.limits.waitRevision ?? 0) && !isOverdue(state) && isPending(state);
+  const holds = ({ isOverdue, isPending }: WaitCondition): boolean => !isOverdue(state) && isPending(state);
   const reason = conditions.find(holds)?.reason;
   return reason && { reason, restartsDeadline: conditions.some((one) => one.restartsDeadline && holds(one)) };
 }

@@ -2,7 +2,6 @@
 import { fieldsOf } from '../../facts/data-fields.ts';
 import type { RecoveryLog } from '../../facts/recovery/recovery-log.ts';
 import type { PlannedOperation } from '../../model/plan.ts';
-import { hasFeature } from '../../model/plans/plan-features.ts';
 import { isMutation } from '../../model/workload.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import { probedKinds } from '../final-prober.ts';
@@ -31,7 +30,7 @@ export class ServiceRequests {
     const { plan, quiescence } = run;
     const listing = plan.operations.filter(({ f }) => f === 'members').slice(0, 1);
     const kinds = [...probedKinds(plan).flatMap(([first]) => first ?? []), ...listing];
-    this.kinds = hasFeature(plan, 'service-recovery') && plan.steps !== undefined ? kinds : [];
+    this.kinds = run.hasAdapter && plan.steps !== undefined ? kinds : [];
     this.#run = run;
     this.#load = load;
     this.#log = log;

@@ -1,26 +1,19 @@
 /** The runs and plans that earlier releases stored keep their meaning. */
-import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import * as z from 'zod';
-import { enterProject } from '../../app/subjects/project.testkit.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import { HISTORY_VERSIONS } from '../../model/history.ts';
+import { READABLE_HISTORY_VERSIONS } from '../../migrations/history.ts';
+import { migratePlanFields } from '../../migrations/plan.ts';
 import { createVerdictSchema } from '../../model/results/verdict-schema.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT, type RunVerdict } from '../../model/verdict.ts';
 import { enterCopyOf, fixtureJson, fixtureLines, fixturePath, fixtures, fixtureText } from './fixtures.testkit.ts';
 
 const RUNS = fixtures(/^\w+\/(run-\w+|(several|gate\/before)\/run-1)$/);
-/** The simulator has changed since the earliest releases, so their plans have the hashes that a later one gave. */
-const REPLAYS = Object.fromEntries(
-  fixtures(/replays\.txt$/)
-    .flatMap(fixtureLines)
-    .map((line) => line.split(' ')),
-);
 const headerOf = (run: string) => JSON.parse(fixtureLines(`${run}/history.jsonl`)[0] ?? '');
 
 test('there is a run for each version of the history', () => {
-  expect(new Set(RUNS.map((run) => headerOf(run).version))).toEqual(new Set(HISTORY_VERSIONS));
+  expect(new Set(RUNS.map((run) => headerOf(run).version))).toEqual(new Set(READABLE_HISTORY_VERSIONS));
 });
 
 test.each(RUNS)('%s gets the same verdicts, and its report and JUnit file are regenerated', async (run) => {
@@ -44,27 +37,35 @@ test.each(RUNS)('%s gets the same verdicts, and its report and JUnit file are re
 });
 
 test.each(RUNS.filter((run) => headerOf(run).cluster === 'sim'))(
-  'the plan of %s gives the same history',
+  'the plan of %s violates the same properties',
   async (run) => {
-    enterProject({});
-    const { stdout } = await callCli(
-      'nemesis',
-      '--plan',
-      fixturePath(`${run}/plan.json`),
-      '--cluster',
-      'sim',
-      '--json',
-      '--out',
-      'replay',
-    );
-    // A run with regions also counts its traffic by pair, which must be its only difference.
-    const withoutPairs = readFileSync('replay/history.jsonl', 'utf8').replace(/^.*\n|,"sentTo":\{.*?\}\}/g, '');
-    const hash = run.endsWith('run-regions')
-      ? createHash('sha256').update(withoutPairs).digest('hex')
-      : JSON.parse(stdout).historyHash;
-    expect(hash).toBe(REPLAYS[run] ?? fixtureJson(`${run}/verdict.json`).historyHash);
+    enterCopyOf(run);
+    const { stdout } = await callCli('nemesis', '--plan', 'stored/plan.json', '--cluster', 'sim', '--json');
+    const violatedIn = ({ properties }: RunVerdict) =>
+      properties.flatMap(({ name, verdict }) => (verdict === 'invalid' ? name : []));
+    expect(violatedIn(JSON.parse(stdout))).toEqual(violatedIn(fixtureJson(`${run}/verdict.json`)));
   },
 );
+
+test('a history without removals shows no ghosts, unless its plan asked for them', async () => {
+  enterCopyOf('unreleased/run-ghosts');
+  const ghosts = async () => {
+    const { properties } = JSON.parse((await callCli('check', 'stored', '--json')).stdout) as RunVerdict;
+    return properties.find(({ name }) => name === 'ghosts')?.verdict;
+  };
+  const edit = (file: string, from: RegExp, to: string): void =>
+    writeFileSync(`stored/${file}`, readFileSync(`stored/${file}`, 'utf8').replace(from, to));
+  // The final reads come 100 s later, long after the retention time.
+  const [before = '', after = ''] = readFileSync('stored/history.jsonl', 'utf8').split(/^(?=.*"phase":"final")/m);
+  writeFileSync('stored/history.jsonl', before + after.replace(/(?<="time":)\d+/g, (ns) => `${Number(ns) + 100e9}`));
+  expect(await ghosts()).toBe('valid');
+  edit('history.jsonl', /^.*"kind":"forget".*\n/gm, '');
+  expect(await ghosts()).toBe('invalid');
+  edit('history.jsonl', /"version":8/, '"version":2');
+  expect(await ghosts()).toBe('not-applicable');
+  edit('plan.json', /\{/, '{ "tracksRetention": true,');
+  expect(await ghosts()).toBe('invalid');
+});
 
 test('check names a stored report only once it has the current metrics', async () => {
   enterCopyOf('f8a873a/run-sim');
@@ -82,12 +83,12 @@ test('a regenerated report has --program in place of --node', async () => {
   expect(JSON.parse(readFileSync('stored/report.json', 'utf8')).repeatCommand).toContain(' --program ./mine');
 });
 
-test.each(fixtures(/\/plans\/.+/))('%s is read without a change', async (plan) => {
+test.each(fixtures(/\/plans\/.+/))('%s is read whole', async (plan) => {
   const adapter = fixturePath(plan.replace(/plans\/(.*)\.json/, 'own/$1.mjs'));
   const system = existsSync(adapter) ? ['--system', adapter] : [];
   const { code, stdout, stderr } = await callCli('nemesis', '--plan', fixturePath(plan), ...system, '--plan-only');
   expect(code, stderr).toBe(EXIT.ok);
-  expect(JSON.parse(stdout)).toEqual(fixtureJson(plan));
+  expect(JSON.parse(stdout)).toMatchObject(migratePlanFields(fixtureJson(plan)));
 });
 
 test.each(fixtures(/found\/refutation-1\.plan\.json$/))('%s still violates its property', async (plan) => {

@@ -35,7 +35,7 @@ class TwinRun extends TestHistory {
       faults: [{ ...twin, atMs: 2000, untilMs: 10_000 }],
     });
     this.fault(2000, twin.id, 'twin', 'start').phase(10_000, 'heal').fault(10_001, twin.id, 'twin', 'end');
-    this.write(100, 'n2', 'old').read(200, 'n3', 'old');
+    this.launched().write(100, 'n2', 'old').read(200, 'n3', 'old');
   }
 
   write(atMs: number, member: string, value: string, copy?: string): this {
@@ -75,8 +75,6 @@ class TwinRun extends TestHistory {
     const plan: Plan = {
       ...this.plan,
       systemData: { isCompared: true },
-      tracksProcesses: true,
-      checksRefutation: true,
     };
     const protocols = [Object.create(adapter, { claims: { value: claims } })];
     const analyzer = createAnalyzer(plan, 'netns', { protocols, checkers });

@@ -58,18 +58,12 @@ it('passes the Akka model, which removes old incarnations', () => {
   expect([propertyOf(properties, 'ghosts').verdict, metrics.ghost_entries]).toEqual(['valid', 0]);
 });
 
-it('records removals only for plans that track retention', () => {
+it('records the removal of a member that left', () => {
+  const lines: HistoryLine[] = [];
   const plan = planOf('g', { scale: '-1' }, { protocols: ['cassandra'] });
-  const outcomes = [plan, { ...plan, tracksRetention: undefined }].map((one) => {
-    const lines: HistoryLine[] = [];
-    const { properties } = runOnSim(one, { record: (line) => lines.push(line) });
-    const hasRemovals = lines.some((line) => line.type === 'observe' && line.kind === 'forget');
-    return [propertyOf(properties, 'ghosts').verdict, hasRemovals];
-  });
-  expect(outcomes).toEqual([
-    ['valid', true],
-    ['not-applicable', false],
-  ]);
+  const { properties } = runOnSim(plan, { record: (line) => lines.push(line) });
+  expect(propertyOf(properties, 'ghosts').verdict).toBe('valid');
+  expect(lines).toContainEqual(expect.objectContaining({ kind: 'forget' }));
 });
 
 it('counts the entries of a pre-formed cluster', () => {

@@ -6,12 +6,9 @@ import { describe, expect, test } from 'vitest';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { fieldsOf } from '../../facts/data-fields.ts';
 import type { HistoryLine } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
 import { evidenceOf, harmOf, titleOf } from '../../model/results/harm.ts';
-import { environmentOf } from '../../run/run-and-store.ts';
 import { lineProblem } from '../../run/store/history-validation.ts';
 import { type Flaws, HEAL_MS, LOG, MS, planFor, RESTART_MS, run } from './fake-system.testkit.ts';
-import { planOf } from './scenario.testkit.ts';
 
 const eventsOf = (lines: readonly HistoryLine[], member: string): string[] =>
   lines.flatMap((line) =>
@@ -111,21 +108,8 @@ test('equal member lists with different values are reported and ranked as data',
   expect([harmOf(convergence), titleOf(convergence)]).toEqual(['data', expect.stringMatching(/^data/)]);
 });
 
-test('only a plan that tracks processes has process lines, and history version 3', () => {
-  const flaws = { killed: ['n2'], restartMs: 2000 };
-  const { tracksProcesses: _, ...older } = planFor(flaws);
-  const formatOf = (plan: Plan) => [
-    environmentOf({ plan, cluster: 'sim', version: '0' }).version,
-    run(flaws, plan).lines.some(({ type }) => type === 'process'),
-  ];
-  expect(formatOf(planFor(flaws))).toEqual([3, true]);
-  expect(formatOf(older)).toEqual([2, false]);
-  expect(planOf('1', {}).tracksProcesses).toBeUndefined();
-});
-
-test('a claim of convergence implies refutation, except in an older plan', () => {
+test('a claim of convergence implies refutation, unless the plan may overload the system', () => {
   const flaws = { falsePositiveAtMs: 3000 };
-  const { checksRefutation: _, ...older } = planFor(flaws);
   expect(run(flaws).property('refutation')).toMatchObject({ verdict: 'valid', judged: 2 });
-  expect(() => run(flaws, older).property('refutation')).toThrow();
+  expect(() => run(flaws, { ...planFor(flaws), mayOverload: true }).property('refutation')).toThrow();
 });

@@ -56,11 +56,7 @@ it.each<readonly [string, boolean, () => Epoch]>([
 ])('the run waits for a complete epoch if %s: %s', (_, expected, build) => {
   const run = build().phase(10_000, 'heal');
   const context = run.replay();
-  expect(watchEpochs(context)).toBeUndefined();
-  const watch = watchEpochs({
-    ...context,
-    plan: { ...run.plan, closing: { ...run.plan.closing, awaitsCompleteEpoch: true } },
-  });
+  const watch = watchEpochs(context);
   for (const line of run.lines) if (line.type === 'observe') watch?.observe(line);
   expect(watch?.isPending(context)).toBe(expected);
 });
@@ -135,8 +131,7 @@ it('the run stops waiting once the last member has ended the epoch, whatever oth
   const run = new Epoch().run('n2').phase(10_000, 'heal');
   const replayed = run.replay();
   const others = replayed.channels.map((channel) => ({ ...channel, name: 'q', role: 'map' }));
-  const plan = { ...run.plan, closing: { ...run.plan.closing, awaitsCompleteEpoch: true as const } };
-  const context = { ...replayed, plan, channels: [...others, ...replayed.channels] };
+  const context = { ...replayed, channels: [...others, ...replayed.channels] };
   const watch = watchEpochs(context);
   const pending = run.lines
     .filter((line) => line.type === 'observe')

@@ -1,14 +1,13 @@
 import type { CheckContext, EvidenceWatch } from '../../../harness/facts/checker.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { ObserveLine } from '../../../harness/model/history.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { faultFreeSince } from '../common/claims.ts';
 import { claimsFinalEstimate, findCompleteEpochs } from './aggregate-epochs.ts';
 import { AggregateLog } from './aggregate-log.ts';
 
-export const watchEpochs = ({ plan }: CheckContext): EvidenceWatch | undefined =>
-  hasFeature(plan, 'complete-epoch') ? new CompleteEpochWatch() : undefined;
+export const watchEpochs = ({ channels }: CheckContext): EvidenceWatch | undefined =>
+  channels.some(({ role }) => role === 'aggregation') ? new CompleteEpochWatch() : undefined;
 
 /**
  * Tracks whether an epoch since the last fault can be checked. The first one often cannot: delayed messages are still

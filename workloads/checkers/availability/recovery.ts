@@ -4,7 +4,6 @@ import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { names } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { claimOf, faultFreeSince } from '../common/claims.ts';
@@ -59,7 +58,7 @@ export function unrecoveredAt(context: CheckContext, channel: CheckedChannel, ti
   const lost = plan.members
     .map(({ name }) => name)
     .filter((name) => (timeline.lifeEndedAt(name, 1) ?? Infinity) < time);
-  if (lost.length === 0 || !hasFeature(plan, 'recovery-between-faults')) return lost;
+  if (lost.length === 0) return lost;
   const recoveries = new StateRecoveries(context, channel, recoveryMs(channel));
   return lost.filter((name) => !recoveries.hasRecovered(name, time));
 }

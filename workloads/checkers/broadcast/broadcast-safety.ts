@@ -22,7 +22,6 @@ import { UNKNOWN_ORIGIN } from '../../../harness/model/claims/broadcast-claims.t
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { ObserveLine } from '../../../harness/model/history.ts';
 import { nonServingOf } from '../../../harness/model/plans/groups.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import type { Form } from '../../../harness/model/properties/catalogue.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, plural } from '../../../harness/util/format.ts';
@@ -175,10 +174,7 @@ class SafetyChecker {
       const slot = log.instanceOp.get(instance);
       const delivered = log.firstValue.get(instance) >= 0;
       const isOriginCorrect = this.#isCorrect(origin);
-      const wasOriginCorrect =
-        hasFeature(plan, 'checks-before-exemptions') &&
-        !conditions.byzantine.includes(origin) &&
-        log.originLife.get(instance) === 1;
+      const wasOriginCorrect = !conditions.byzantine.includes(origin) && log.originLife.get(instance) === 1;
       if ((isOriginCorrect || wasOriginCorrect || origin === UNKNOWN_ORIGIN) && delivered)
         this.#checkIntegrity(instance, slot);
       const accepted = (isOriginCorrect || obliging.includes(origin)) && slot >= 0 && log.opOutcome.get(slot) !== FAIL;

@@ -206,7 +206,7 @@ class ConsensusChecker {
     return conclude(claimed, {
       checked,
       ...this.#violations.findings,
-      located: beforeExemptions(this.#context, claimed, this.#violations.located),
+      located: beforeExemptions(claimed, this.#violations.located),
       inapplicable: whyNotPlanned('proposals', this.#context, this.#channel.name),
       missing: checked === 0 ? 'no instance was decided' : undefined,
       validReason: `${plural(checked, 'instance')} decided with the same value everywhere, in ${plural(this.#decisions, 'decision')}`,

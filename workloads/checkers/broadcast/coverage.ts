@@ -82,7 +82,7 @@ function testFinalBroadcasts(
   claimedRate: number,
   stalls: Stalls | undefined,
 ): Findings | undefined {
-  const log = context.facts.finalBroadcasts?.logs.get(channel.name);
+  const log = context.facts.finalBroadcasts.logs.get(channel.name);
   if (log === undefined) return undefined;
   const test = (disturbed: Intervals): Findings =>
     testSample(context, channel, log, takeSample(context, channel, log, disturbed, stalls), { claimedRate });
@@ -280,7 +280,7 @@ function takeSample(
   // A fault that begins after a broadcast's bound does not lengthen it.
   const windowFrom = (sentAt: number): number =>
     Math.min(windowNs, boundUntilDeadline(boundAt, (ms) => sentAt + ms * 1e6) * 1e6);
-  const isFinal = log === context.facts.finalBroadcasts?.logs.get(channel.name);
+  const isFinal = log === context.facts.finalBroadcasts.logs.get(channel.name);
   const endAt = (isFinal ? timeline.finalProbesAt : timeline.finalAt) ?? timeline.lastTime;
   // The recovery that precedes the final broadcasts is in `disturbed`.
   const recoveryNs = isFinal ? 0 : reconnectMs(channel) * 1e6;

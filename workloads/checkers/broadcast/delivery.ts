@@ -128,7 +128,7 @@ function checkDelivery(context: CheckContext, channel: CheckedChannel, log: Broa
   return conclude(claimed, {
     checked: log.deliveries,
     ...violations.findings,
-    located: beforeExemptions(context, claimed, violations.located),
+    located: beforeExemptions(claimed, violations.located),
     inapplicable: whyNotPlanned('broadcasts', context, channel.name),
     missing: missingDeliveries(context, channel, log),
     validReason: `every broadcast was delivered unchanged and at most once (${plural(log.deliveries, 'delivery', 'deliveries')})`,
@@ -150,7 +150,7 @@ function checkViews(context: CheckContext, channel: CheckedChannel, log: Broadca
   const byzantineMembers = byzantineOn(context.plan.faults, channel.name);
   const polls = context.facts.polls.get(channel.name);
   // A member that stalled may respond to the final read, and deliver, after the final broadcasts have begun.
-  const logs = [log, context.facts.finalBroadcasts?.logs.get(channel.name) ?? []].flat();
+  const logs = [log, context.facts.finalBroadcasts.logs.get(channel.name) ?? []].flat();
   let listed = 0;
   for (const [name, { digest, time }] of polls?.last ?? []) {
     const member = log.memberIndex.get(name);

@@ -7,7 +7,6 @@ import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { ObserveLine } from '../../../harness/model/history.ts';
 import { servingMembers } from '../../../harness/model/plans/groups.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { type BoundBefore, boundBefore } from '../common/earlier-bounds.ts';
@@ -43,7 +42,7 @@ export class OverdueDeliveries {
     this.#context = context;
     this.#channel = channel;
     this.#boundBefore = boundBefore(context, [channel], 'deliveryMs');
-    const members = hasFeature(plan, 'recovery-between-faults') && plan.faults.length > 0 ? servingMembers(plan) : [];
+    const members = plan.faults.length > 0 ? servingMembers(plan) : [];
     this.#honest = new Set(members.map(({ name }) => name).filter((name) => !conditions.byzantine.includes(name)));
   }
 

@@ -6,7 +6,6 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import { targetsOf } from '../../../harness/model/fault.ts';
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import { outlastsHeal } from '../../../harness/model/plans/liveness-core.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { definitionOf, type PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import { missingEvidence } from '../../../harness/model/results/evidence.ts';
 import {
@@ -115,8 +114,7 @@ function byzantineExemptions(context: CheckContext, channel: CheckedChannel, { p
   const tolerance = whyToleranceExceeded(context, channel, property);
   if (tolerance === undefined) return [];
   const exemption = wholeRun('byzantine', `${TOLERANCE_EXCEEDED} (${tolerance})`);
-  const isTimed = hasFeature(context.plan, 'checks-before-exemptions');
-  const fromMs = isTimed ? toleranceExceededSinceMs(context, channel, property) : 0;
+  const fromMs = toleranceExceededSinceMs(context, channel, property);
   return [fromMs > 0 ? { ...exemption, fromMs } : exemption];
 }
 
@@ -282,13 +280,10 @@ export function concludeInModel(
 
 /** Returns the violations that no exemption can have caused, because they came first. */
 export function beforeExemptions(
-  { plan }: CheckContext,
   { exemptions }: ResolvedClaim,
   located: readonly LocatedViolation[],
 ): LocatedViolation[] {
-  return hasFeature(plan, 'checks-before-exemptions')
-    ? located.filter(({ time }) => time < (exemptions.ofAny[0]?.[0] ?? Infinity))
-    : [];
+  return located.filter(({ time }) => time < (exemptions.ofAny[0]?.[0] ?? Infinity));
 }
 
 /** Returns the operation types (`f`) that the plan has for a protocol. */

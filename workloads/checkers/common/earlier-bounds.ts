@@ -3,7 +3,6 @@
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { conditionsWithin } from '../../../harness/model/claims/conditions.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
@@ -24,7 +23,6 @@ export function boundBefore(
   const sum = (boundsOf: (channel: CheckedChannel) => Bounds): number =>
     channels.reduce((ms, channel) => ms + (boundsOf(channel)[key] ?? Infinity), 0);
   const overallMs = sum(({ bounds }) => bounds);
-  if (!hasFeature(plan, 'recovery-between-faults')) return () => overallMs;
   const faults = plan.faults.toSorted((a, b) => a.atMs - b.atMs);
   const known = new Map([[faults.length, overallMs]]);
   const under = (count: number): number =>

@@ -9,7 +9,6 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import { conditionsWithin } from '../../../harness/model/claims/conditions.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { definitionOf } from '../../../harness/model/properties/catalogue.ts';
 import { observedEffect } from '../../../harness/model/recorded/effects.ts';
 import { Sweep } from '../../../harness/util/sweep.ts';
@@ -107,12 +106,7 @@ const union = (a: readonly string[] = [], b: readonly string[] = []): string[] =
 /** Returns when members had lost their state and not yet recovered, ms. Undefined if the run cannot show that. */
 function stateLosses(context: CheckContext, channel: CheckedChannel, windows: readonly ActiveWindow[]) {
   const { plan, conditions } = context;
-  if (
-    !hasFeature(plan, 'recovery-between-faults') ||
-    plan.systemData === undefined ||
-    conditions.livesLost.length === 0
-  )
-    return undefined;
+  if (plan.systemData === undefined || conditions.livesLost.length === 0) return undefined;
   const recoveries = new StateRecoveries(context, channel, recoveryMs(channel));
   const marginMs = timingMarginMs(context);
   return windows

@@ -27,7 +27,7 @@ function twoFaults({ plan, faults = [], exempt = [], refusing = [], servingLater
       channels: [{ name: 'db', role: 'membership', converges: true, claims, bounds: { convergenceMs: 3000 } }],
       faults: [pause('n1', 2000, 4000), ...faults, pause('n3', 24_000, 25_000)],
     },
-    { checksRecoveries: true, systemData: { isCompared: true, readsPerSecond: 300 }, ...plan },
+    { systemData: { isCompared: true, readsPerSecond: 300 }, ...plan },
   );
   run.meet().phase(30_000, 'heal').phase(31_000, 'final');
   for (const member of MEMBERS) {
@@ -139,7 +139,7 @@ describe.each([
     { exempt: [{ why: 'split', fromMs: 2000, members: ['n1'] }] },
     { exempt: [{ why: 'split', fromMs: 2000, untilMs: 22_000 }] },
     { faults: [operatorStep('evict', 4000), operatorStep('join', 22_000)] },
-    { plan: { checksRecoveries: undefined } },
+    { plan: { mayOverload: true } },
   ])('is no violation with %j', (variation) => expect(outcomeOf(resultOf(twoFaults(variation)))).toBe('valid'));
 
   it.each([
@@ -324,7 +324,7 @@ it.each([
   [7000, 'not-applicable'],
 ])('with an exemption from 5 to 6 s, an invented delivery at %i ms is %s', (atMs, verdict) => {
   const claims = [claim('delivery', { exemptions: () => [{ why: 'restart', fromMs: 5000, untilMs: 6000 }] })];
-  const run = new Scenario({ channels: [{ name: 'p', role: 'dissemination', claims }] }, { checksRecoveries: true });
+  const run = new Scenario({ channels: [{ name: 'p', role: 'dissemination', claims }] });
   run.observe(atMs, 'n1', 'p', { kind: 'deliver', origin: 'n2', originLife: 1, sequence: 1, value: 'x' });
   expect(run.finish().check(createDeliveryChecker)[0]?.verdict).toBe(verdict);
 });

@@ -8,7 +8,6 @@
 
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { type Intervals, mergeIntervals, overlaps } from '../../../harness/facts/timeline/intervals.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { observedEffect } from '../../../harness/model/recorded/effects.ts';
 import { formatDuration } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
@@ -50,7 +49,7 @@ export function recoveryIntervals(
   widening: Widening,
 ): RecoveryIntervals {
   const { plan, timeline } = context;
-  if (!hasFeature(plan, 'recovery-between-faults') || timeline.healedAt === undefined || timeline.faults.length === 0)
+  if (plan.mayOverload || timeline.healedAt === undefined || timeline.faults.length === 0)
     return { groups: [], tooShort: [] };
   const spans = spansOf(faultsOf(context)).map((span) => ({ ...span, factor: widening(span.effects) }));
   const mild = spans.map(({ factor }) => factor).filter(Number.isFinite);

@@ -2,7 +2,6 @@
 import { expect, it } from 'vitest';
 import { completeAdapter } from '../../../harness/adapters/custom-adapter.ts';
 import { MEMBERS } from '../../../harness/facts/history.testkit.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import { isMostlyExempt } from '../../../harness/model/results/verdict-display.ts';
 import { createLinearizabilityChecker } from '../data/linearizability.ts';
 import { createRegisterChecker } from '../data/register.ts';
@@ -25,10 +24,9 @@ interface Variation {
   readonly splitMs?: number;
   readonly rejoins?: boolean;
   readonly writers?: readonly string[];
-  readonly plan?: Partial<Plan>;
 }
 
-function resultsOf({ secondMs = 6000, splitMs = Infinity, rejoins = true, writers = MEMBERS, plan }: Variation = {}) {
+function resultsOf({ secondMs = 6000, splitMs = Infinity, rejoins = true, writers = MEMBERS }: Variation = {}) {
   const kills = Object.entries({ n1: 2000, n2: secondMs });
   const run = new Scenario(
     {
@@ -36,7 +34,7 @@ function resultsOf({ secondMs = 6000, splitMs = Infinity, rejoins = true, writer
       conditions: { livesLost: ['n1', 'n2'] },
       faults: kills.map(([member, atMs]) => kill([member], atMs, atMs + 1000, 'without-state')),
     },
-    { checksRecoveries: true, systemData: { isCompared: true }, ...plan },
+    { systemData: { isCompared: true } },
   ).meet();
   const request = (atMs: number, member: string, f: string, key: string, value: number | null) =>
     run.complete(atMs + 1, run.invoke(atMs, member, 'register', 'db', f, { key, value }), 'ok', { value });
@@ -79,11 +77,8 @@ it.each([[['n3']], [['n1', 'n2']]])('waits for the bound if only %j accept write
   expect(resultsOf({ writers })).toMatchObject(both({ exemptions: [{ cause: 'state-loss', untilMs: 20_001 }] }));
 });
 
-it.each<Variation>([{ rejoins: false }, { plan: { checksRecoveries: undefined } }])(
-  'shows the properties as not checked with %j',
-  (variation) => {
-    const results = resultsOf({ ...variation, splitMs: 7000 });
-    expect(results.map((one) => one.verdict === 'not-applicable' || isMostlyExempt(one))).toEqual(both(true));
-    expect(results.map(({ exemptions }) => exemptions?.map(({ untilMs }) => untilMs))).toEqual(both([undefined]));
-  },
-);
+it('shows the properties as not checked if a member does not rejoin', () => {
+  const results = resultsOf({ rejoins: false, splitMs: 7000 });
+  expect(results.map((one) => one.verdict === 'not-applicable' || isMostlyExempt(one))).toEqual(both(true));
+  expect(results.map(({ exemptions }) => exemptions?.map(({ untilMs }) => untilMs))).toEqual(both([undefined]));
+});

@@ -79,7 +79,7 @@ it.each([
   const channel = { ...CHANNELS[0], converges: true, claims: [claim('convergence')], bounds: { convergenceMs: 3000 } };
   const faults = starts.map((atMs, index) => ({ ...attack('lie', `n${index + 3}`), id: `b${index}`, atMs }));
   const members = ['n1', 'n2', 'n3', 'n4'];
-  const run = new Scenario({ members, channels: [channel as TestChannel], faults }, { checksRecoveries: true });
+  const run = new Scenario({ members, channels: [channel as TestChannel], faults });
   run.meet().mark(1000, 'n1', 'n2', 'dead').finish();
   expect(outcomeOf(run.check(createConvergenceChecker)[0])).toBe(outcome);
 });

@@ -481,9 +481,9 @@ describe('the evidence for convergence', () => {
   it('includes the slowest recovery from a partition', () => {
     const cuts = linksBetween(['n1', 'n2'], ['n3']);
     const run = new Views({ faults: [{ id: 'p', type: 'partition', shape: 'one', cuts, atMs: 2000, untilMs: 4000 }] });
-    run.meet().mark(3000, 'n1', 'n3', 'dead').mark(5500, 'n1', 'n3', 'alive');
+    run.meet().mark(3000, 'n1', 'n3', 'dead').mark(4500, 'n1', 'n3', 'alive');
     expect(run.result(ALL, ALL, ALL)?.reason).toBe(
-      'all 3 views equal and correct at the end, partition recovery max 1.5 s; bound: 1 s',
+      'all 3 views equal and correct at the end, partition recovery max 500 ms; bound: 1 s',
     );
   });
 });

@@ -4,7 +4,6 @@ import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { groupByForm, mergeForms } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { plural, seconds } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { convergingInTurn, type Findings } from '../common/claims.ts';
@@ -26,7 +25,7 @@ const boundOf = (context: CheckContext, channel: CheckedChannel): BoundBefore =>
 /** Returns what can show lags of this subject, apart from the statuses in its members' views. */
 export function lagFindersOf(context: CheckContext, channel: CheckedChannel): LagFinder[] {
   const { plan, facts } = context;
-  if (!hasFeature(plan, 'recovery-between-faults') || plan.faults.length === 0) return [];
+  if (plan.faults.length === 0) return [];
   if (plan.systemData?.isCompared) {
     const keys = new KeyHistory(channel.name, copiedMembers(plan));
     const within: LagFinder['within'] = (group) => [

@@ -26,10 +26,10 @@ it.each<[string, string, (run: Scenario) => unknown, true?]>([
   ['has another digest while clients write', 'valid', (run) => [polls(run), write(run, 4500), write(run, 6500)]],
 ])('if a member %s, convergence is %s', (_, outcome, amend, deleted) => {
   const channel = { name: 'map', role: 'map', converges: true, bounds: { convergenceMs: 2000 } };
-  const run = new Scenario(
-    { channels: [{ ...channel, claims: [claim('convergence')] }], faults: [pause('n3', 9000, 9500)] },
-    { checksRecoveries: true },
-  );
+  const run = new Scenario({
+    channels: [{ ...channel, claims: [claim('convergence')] }],
+    faults: [pause('n3', 9000, 9500)],
+  });
   write(run, 3000);
   for (const member of ['n1', 'n2']) apply(run, 3000, member, 'v2', deleted);
   amend(run);

@@ -311,7 +311,7 @@ class FinalValuesChecker {
     const result = conclude(claimed, {
       checked: observed.length,
       ...phantoms.findings,
-      located: beforeExemptions(context, claimed, phantoms.located),
+      located: beforeExemptions(claimed, phantoms.located),
       inapplicable: whyNotPlanned('writes', context, this.#channel.name),
       missing: observed.length === 0 ? 'no key was read' : undefined,
       validReason: `every value in ${plural(observed.length, 'read')} was written`,

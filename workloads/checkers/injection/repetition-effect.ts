@@ -3,13 +3,11 @@
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { linksOf } from '../../../harness/model/fault.ts';
 import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { stepsByFault } from '../../../harness/model/plans/steps.ts';
 import { kindOf, type PlannedFault } from '../../../nemesis/registry.ts';
 
 /** Returns the repetitions that affected nothing, where more than half of their series did. */
 export function idleRepetitions({ plan, facts }: CheckContext): PlannedFault[] {
-  if (plan.steps === undefined && !hasFeature(plan, 'effect-of-repetitions')) return [];
   const steps = stepsByFault(plan.steps);
   const seriesOf = (fault: PlannedFault): string => {
     const step = steps.get(fault.id);

@@ -332,11 +332,11 @@ describe('the amount of ghosts', () => {
 
 it.each<readonly [string, string[], Partial<TestChannel>, livesLost: string[]]>([
   ['a real system', ['the history has no view entries'], {}, ['n3']],
-  ['a real system with an old plan', ['the history has no view entries'], { retentionMs: undefined }, ['n3']],
+  ['a real system without a retention time', ['the history has no view entries'], { retentionMs: undefined }, ['n3']],
   ['a protocol', ['the history has no view entries'], { isSystem: false }, ['n3']],
   [
-    'a protocol with an old plan',
-    ['the plan lacks "tracksRetention": true'],
+    'a protocol without a retention time',
+    ['the protocol declares no retentionMs'],
     { isSystem: false, retentionMs: undefined },
     ['n3'],
   ],

@@ -11,7 +11,6 @@ import { groupByForm } from '../../../harness/facts/violations.ts';
 import { type CheckedChannel, MAX_RETENTION_MS } from '../../../harness/model/claims/channel-claims.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import type { Form } from '../../../harness/model/properties/catalogue.ts';
 import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import {
@@ -66,8 +65,8 @@ function checkGhosts(context: CheckContext, channel: CheckedChannel): readonly P
   if (claimed === undefined && channel.isSystem !== true) return [];
   if (!tracksGhosts(context, channel)) {
     if (claimed === undefined || conditions.livesLost.length === 0) return [];
-    const isOldPlan = channel.isSystem !== true && !hasFeature(plan, 'forgotten-members');
-    const inapplicable = isOldPlan ? 'the plan lacks "tracksRetention": true' : 'the history has no view entries';
+    const hasNoRetention = channel.isSystem !== true && channel.retentionMs === undefined;
+    const inapplicable = hasNoRetention ? 'the protocol declares no retentionMs' : 'the history has no view entries';
     return [conclude(claimed, { ...NOTHING_CHECKED, inapplicable })];
   }
   const time = timeline.finalAt ?? timeline.lastTime;

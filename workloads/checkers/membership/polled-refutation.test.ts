@@ -22,9 +22,9 @@ class SystemRun extends Scenario {
     bounds = { refutationMs: 2000, convergenceMs: 6000 },
     faults = [pause('n1', 1000, 5000)],
   }: Setup = {}) {
-    const system = { name: 'chat', role: 'membership', isSystem: true, converges: true };
-    super({ channels: [{ ...system, claims: withRefutation(claims), bounds }], faults }, { checksRefutation: true });
-    this.meet(this.members, 0);
+    const system = { name: 'chat', role: 'membership', isSystem: true, hasAdapter: true, converges: true };
+    super({ channels: [{ ...system, claims: withRefutation(claims), bounds }], faults });
+    this.launched().meet(this.members, 0);
   }
 
   lists(atMs: number, status: MemberStatus, incarnation = 0, observer = 'n2'): this {
@@ -154,4 +154,13 @@ it('keeps a run without convergence going until its suspicions are cleared', () 
     return watchSuspicions(context)?.isPending(context);
   };
   expect([isPending(), isPending(6000)]).toEqual([true, false]);
+});
+
+it.each([
+  ['convergence', undefined],
+  ['refutation', 'invalid'],
+])('without process lines, a lasting suspicion under a claim of %s is %s', (property, verdict) => {
+  const run = new SystemRun({ claims: [claim(property)] }).suspects();
+  run.lines.splice(0, run.members.length);
+  expect(run.result()?.verdict).toBe(verdict);
 });

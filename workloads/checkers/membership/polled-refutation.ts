@@ -13,7 +13,6 @@ import { isDerived } from '../../../harness/model/claims/refutation-claim.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import { VIEW_EVERY_MS } from '../../../harness/model/plan.ts';
 import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import { formatDuration, plural } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
@@ -53,8 +52,9 @@ export function createPolledChecker(
 
 /** A run that does not wait for convergence must still wait until false suspicions are cleared. */
 export function watchSuspicions(context: CheckContext): EvidenceWatch | undefined {
-  const channel = hasFeature(context.plan, 'implied-refutation') ? systemOf(context) : undefined;
-  if (channel === undefined || (channel.converges && declaredClaim(channel, 'convergence'))) return undefined;
+  const channel = systemOf(context);
+  if (channel?.hasAdapter !== true || context.plan.mayOverload) return undefined;
+  if (channel.converges && declaredClaim(channel, 'convergence')) return undefined;
   const claims = channel.claims.filter(({ property }) => property === 'refutation' || property === 'reinstatement');
   if (!claims.some(({ property }) => isGuaranteedAtEnd(context, channel, property))) return undefined;
   return {
@@ -106,6 +106,8 @@ class PolledChecker implements Checker {
   }
 
   end() {
+    // A member that hangs is rightly suspected, and only its process lines show that.
+    if (isDerived(this.#claim) && !this.#context.facts.hasProcessLines) return [];
     const claimed = claimOf(this.#context, this.#channel, this.#claim.property);
     return claimed === undefined ? [] : concludeInModel(this.#context, claimed, (exempt) => this.#find(exempt));
   }

@@ -11,7 +11,8 @@ class Processes extends Scenario {
     const channels = [
       { name: 'p', role: 'membership', isSystem: true, claims: [claim('convergence', { exemptions })] },
     ];
-    super({ channels, deadlineMs: 50_000, ...options }, { tracksProcesses: true });
+    super({ channels, deadlineMs: 50_000, ...options });
+    this.launched();
   }
 
   hang(member: string, atMs = 5000): this {
@@ -153,4 +154,9 @@ it.each<readonly [string, RegExp, (run: Processes) => Processes]>([
   ],
 ])('uses only the views of responding peers if %s', (_, expected, build) => {
   expect(build(new Processes().hang('n3')).results[0]?.witness?.summary).toMatch(expected);
+});
+
+it('concludes nothing from a history without process lines', () => {
+  const run = new Scenario({ channels: [{ name: 'p', role: 'membership', isSystem: true }] });
+  expect(run.finish().check(createResponsivenessChecker)).toEqual([]);
 });

@@ -12,7 +12,6 @@ import { type CheckedChannel, responseBoundMs } from '../../../harness/model/cla
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import { whyTooFewRun } from '../../../harness/model/plans/groups.ts';
 import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
-import { hasFeature } from '../../../harness/model/plans/plan-features.ts';
 import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, plural } from '../../../harness/util/format.ts';
 import { conclude, declaredClaim, exemptionsOf, whyIncomplete } from '../common/claims.ts';
@@ -22,8 +21,8 @@ import { lastErrors, lastState } from '../common/forms.ts';
 type SilentMember = Silence & { readonly member: string };
 
 export function createResponsivenessChecker(context: CheckContext): Checker {
-  const system = hasFeature(context.plan, 'process-lifecycle') && context.channels.find(({ isSystem }) => isSystem);
-  return { end: () => (system ? [check(context, system)] : []) };
+  const system = context.channels.find(({ isSystem }) => isSystem);
+  return { end: () => (system && context.facts.hasProcessLines ? [check(context, system)] : []) };
 }
 
 function check(context: CheckContext, channel: CheckedChannel): PropertyResult {

@@ -6,17 +6,13 @@ import { type FaultFlags, planOf } from '../../../../harness/test/e2e/scenario.t
 import { type Claim, settingsOf } from '../../../../impl/protocol.ts';
 import { createConvergenceChecker } from '../../../../workloads/checkers/convergence/convergence.ts';
 import { dskitBounds, dskitClaims } from './claims.ts';
-import { type DskitSettings, dskitFlags, dskitSettings } from './settings.ts';
+import { dskitFlags, dskitSettings } from './settings.ts';
 
 const DEFAULTS = settingsOf(dskitSettings, 'default');
 const conditionsUnder = (faults: FaultFlags) => conditionsOf(planOf('dskit', faults, { protocols: ['dskit'] }), 'sim');
 
-it('gives a plan without the later settings their defaults', () => {
-  const released = Object.entries(DEFAULTS).filter(([key]) => !dskitSettings[key as keyof DskitSettings].isLater);
-  const stored = Object.fromEntries(released) as DskitSettings;
-  expect(dskitFlags(stored, 'ours')).toEqual(dskitFlags(DEFAULTS, 'ours'));
-  expect(dskitFlags(stored, 'ours')).toContain('-ring.heartbeat-timeout=60000ms');
-  expect(dskitBounds(stored, conditionsUnder({}))).toEqual(dskitBounds(DEFAULTS, conditionsUnder({})));
+it('passes its settings as flags', () => {
+  expect(dskitFlags(DEFAULTS, 'ours')).toContain('-ring.heartbeat-timeout=60000ms');
 });
 
 /** Checks convergence for a run in which n3 and the others mark each other dead for good. */

@@ -47,7 +47,7 @@ const FLAGS: Readonly<Record<keyof DskitSettings, string>> = {
 
 const DURATION = { unit: 'ms', min: 1000, max: HOUR_MS } as const;
 const OPTIONAL_DURATION = { ...DURATION, default: 0, min: 0 } as const;
-const SWITCH = { unit: 'flag', isLater: true } as const;
+const SWITCH = { unit: 'flag' } as const;
 
 const UNSOURCED: { readonly [K in keyof DskitSettings]: Omit<Setting<DskitSettings[K]>, 'source'> } = {
   heartbeatMs: { ...DURATION, default: 5000, quick: 2000, doc: 'Time between two heartbeats of a member.' },
@@ -80,13 +80,11 @@ const UNSOURCED: { readonly [K in keyof DskitSettings]: Omit<Setting<DskitSettin
     default: 30_000,
     quick: 6000,
     shortRetention: 6000,
-    isLater: true,
     doc: 'How long a store remembers that a key was deleted.',
   },
   gossipToDeadMs: {
     ...DURATION,
     default: 30_000,
-    isLater: true,
     doc: "How long a dead member still gets gossip. Like memberlist's probes, it is the same in the quick profile.",
   },
   unregisterOnShutdown: {
@@ -101,26 +99,22 @@ const UNSOURCED: { readonly [K in keyof DskitSettings]: Omit<Setting<DskitSettin
     min: 1,
     max: 4096,
     integer: true,
-    isLater: true,
     doc: 'Tokens of each member.',
   },
   joinAfterMs: {
     ...OPTIONAL_DURATION,
     alternatives: [2000],
-    isLater: true,
     doc: 'A new member is PENDING for this long, before it picks tokens.',
   },
   finalSleepMs: {
     ...OPTIONAL_DURATION,
     alternatives: [2000],
-    isLater: true,
     doc: 'A member is LEAVING for this long before it exits.',
   },
   gossipIntervalMs: {
     ...DURATION,
     default: 200,
     min: 50,
-    isLater: true,
     variedIn: 'none',
     doc: 'Time between two rounds of gossip.',
   },
@@ -130,7 +124,6 @@ const UNSOURCED: { readonly [K in keyof DskitSettings]: Omit<Setting<DskitSettin
     min: 1,
     max: 16,
     integer: true,
-    isLater: true,
     variedIn: 'none',
     doc: 'Members that get each round of gossip.',
   },

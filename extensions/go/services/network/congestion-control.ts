@@ -12,18 +12,9 @@ export interface Loss {
   readonly inFlight: number;
 }
 
-export interface CongestionControl {
-  readonly window: number;
-  /** Whether a segment is retransmitted as soon as later ones have clearly overtaken it, without a timer. */
-  readonly retransmitsFast: boolean;
-  acknowledged(now: number, sentAt: number, inFlight: number): void;
-  lost(now: number, loss: Loss): void;
-}
-
 /** Linux's default. */
-export class Cubic implements CongestionControl {
+export class Cubic {
   window = INITIAL_WINDOW;
-  readonly retransmitsFast = true;
   #threshold = Number.POSITIVE_INFINITY;
   #windowAtLoss = 0;
   #reducedAt = Number.NEGATIVE_INFINITY;
@@ -48,19 +39,5 @@ export class Cubic implements CongestionControl {
       this.window = this.#threshold;
     }
     if (isTimeout) this.window = 1;
-  }
-}
-
-/** For plans without `followsLinux`: there is no congestion avoidance. */
-export class SlowStart implements CongestionControl {
-  window = INITIAL_WINDOW;
-  readonly retransmitsFast = false;
-
-  acknowledged(): void {
-    this.window++;
-  }
-
-  lost(_: number, { isTimeout, inFlight }: Loss): void {
-    this.window = isTimeout ? 1 : Math.max(2, inFlight);
   }
 }

@@ -13,14 +13,12 @@ type Protocol = 'tcp' | 'udp';
 type Bound = TcpListener | UdpSocket;
 
 /** What a host needs from the network. */
-export interface Uplink
-  extends Pick<PacketPort, 'followsLinux' | 'now' | 'after' | 'isLossy' | 'isDown' | 'backlogNs' | 'send'> {
+export interface Uplink extends Pick<PacketPort, 'now' | 'after' | 'isLossy' | 'isDown' | 'backlogNs' | 'send'> {
   /** The host's current address. */
   ip(): number;
 }
 
 export class SimHost implements PacketPort {
-  readonly followsLinux: boolean;
   readonly ip: Uplink['ip'];
   readonly now: PacketPort['now'];
   readonly after: PacketPort['after'];
@@ -33,7 +31,6 @@ export class SimHost implements PacketPort {
   #ephemeralCount = 0;
 
   constructor(uplink: Uplink) {
-    this.followsLinux = uplink.followsLinux;
     this.ip = uplink.ip;
     this.now = uplink.now;
     this.after = uplink.after;

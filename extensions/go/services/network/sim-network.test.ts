@@ -27,9 +27,8 @@ class Pair {
   readonly #queue = new EventQueue<() => void>();
   #now = 0;
 
-  constructor(followsLinux = true) {
+  constructor() {
     this.network = new SimNetwork(this, {
-      followsLinux,
       resolve: (name) => (name === 'late' ? { addresses: ['10.0.0.2'], delayMs: 500, fault: 'f' } : { addresses: [] }),
     });
     this.a = this.network.hostOf('a');
@@ -141,11 +140,8 @@ describe('TCP', () => {
     expect(listener.accept()).toBeUndefined();
   });
 
-  it.each([
-    [[0, 1, 2, 3, 4, 5, 7], true],
-    [[0, 1, 3, 7], false],
-  ])('sends a SYN at %j s if followsLinux is %s', (expected, followsLinux) => {
-    const pair = new Pair(followsLinux);
+  it('repeats a SYN every second at first, and then backs off', () => {
+    const pair = new Pair();
     const seconds: number[] = [];
     pair.delays = () => {
       seconds.push(pair.now() / 1e9);
@@ -153,7 +149,7 @@ describe('TCP', () => {
     };
     pair.dial();
     pair.wait(10_000);
-    expect(seconds).toEqual(expected);
+    expect(seconds).toEqual([0, 1, 2, 3, 4, 5, 7]);
   });
 
   it('takes 3 to 6 s for a megabyte at 2% loss and a round trip of 40 ms, where Linux takes about 5', () => {
@@ -164,15 +160,6 @@ describe('TCP', () => {
     transfer(pair, client, server, Buffer.alloc(5e6), () => 64 * KIB);
     expect(pair.now() / 5e9).toBeGreaterThan(3);
     expect(pair.now() / 5e9).toBeLessThan(6);
-  });
-
-  it('keeps the simulated time of a lossy transfer in a plan without followsLinux', () => {
-    const random = split('loss', 'tcp');
-    const pair = new Pair(false);
-    const [client, server] = pair.connected();
-    pair.delays = () => (random.next() < 0.02 ? [] : [20]);
-    transfer(pair, client, server, Buffer.alloc(1e6), () => 64 * KIB);
-    expect(pair.now() / MS).toBe(2030);
   });
 
   it('blocks a writer whose peer does not read, for as long as it takes, even if the window update is lost', () => {

@@ -27,7 +27,6 @@ export type NetworkContext = Pick<
 >;
 
 export interface NetworkOptions {
-  readonly followsLinux?: boolean | undefined;
   /** Returns what a name resolves to, for this member. */
   resolve(name: string, member: string): DnsRecord;
   /** Returns a datagram's kind, for traffic accounting. Defaults to `udp`. */
@@ -104,7 +103,6 @@ export class SimNetwork {
       isDown,
       backlogNs: () => (member === undefined ? 0 : env.uplinkBacklogNs(member)),
       send,
-      followsLinux: this.#options.followsLinux === true,
     });
     return host;
   }

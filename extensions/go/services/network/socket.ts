@@ -47,8 +47,6 @@ export const ignoreChange = (): void => undefined;
 
 /** What a socket needs from its host. */
 export interface PacketPort {
-  /** Whether the plan has the feature `simulated-linux`. */
-  readonly followsLinux: boolean;
   now(): number;
   after(delayNs: number, callback: () => void): void;
   /** Whether faults can affect packets to this address. */

@@ -4,7 +4,7 @@
  */
 
 import { ByteQueue } from '../../../sandbox/byte-queue.ts';
-import type { CongestionControl } from './congestion-control.ts';
+import { Cubic } from './congestion-control.ts';
 
 /** Linux tunes its buffers. These are typical sizes for a peer that does not read. */
 const SEND_BUFFER_BYTES = 256 * 1024;
@@ -43,14 +43,13 @@ export class TcpSender {
   #sentBytes = 0;
   #nextIndex = 0;
   #limit = RECEIVE_BUFFER_BYTES;
-  readonly #congestion: CongestionControl;
+  readonly #congestion = new Cubic();
   #inFlight = 0;
   #fin: 'none' | 'queued' | 'sent' = 'none';
   /** The smoothed round-trip time. */
   roundTripNs = 0;
 
-  constructor(maxSegmentBytes: number, congestion: CongestionControl) {
-    this.#congestion = congestion;
+  constructor(maxSegmentBytes: number) {
     this.#maxSegmentBytes = maxSegmentBytes;
   }
 
@@ -130,7 +129,7 @@ export class TcpSender {
     }
     while (this.#unacknowledged[0]?.state === 'received')
       this.#bufferedBytes -= (this.#unacknowledged.shift() as Unacknowledged).bytes.length;
-    if (this.#congestion.retransmitsFast && latest > next) {
+    if (latest > next) {
       const overtaken = this.#unacknowledged.filter(({ lastSentAt }) => lastSentAt < overtakenBefore);
       this.#lose(overtaken, false, now);
     }

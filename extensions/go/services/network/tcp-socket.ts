@@ -4,7 +4,6 @@
 
 import { NS_PER_MS, NS_PER_SECOND } from '../../../../harness/util/time-units.ts';
 import { ByteQueue } from '../../../sandbox/byte-queue.ts';
-import { Cubic, SlowStart } from './congestion-control.ts';
 import { type Endpoint, ERRNO, ignoreChange, type PacketPort, type Socket } from './socket.ts';
 import { type Acknowledgement, type DataSegment, RECEIVE_BUFFER_BYTES, TcpSender } from './tcp-sender.ts';
 
@@ -114,10 +113,7 @@ export class TcpSocket implements Socket {
     this.local = local;
     this.peer = peer;
     this.#isLossy = host.isLossy(peer.ip);
-    this.#sender = new TcpSender(
-      this.#isLossy ? ETHERNET_SEGMENT_BYTES : LOCAL_SEGMENT_BYTES,
-      host.followsLinux ? new Cubic() : new SlowStart(),
-    );
+    this.#sender = new TcpSender(this.#isLossy ? ETHERNET_SEGMENT_BYTES : LOCAL_SEGMENT_BYTES);
     this.#state = incoming === undefined ? 'connecting' : 'accepting';
     this.#listener = incoming?.listener;
     this.#other = incoming?.from;
@@ -221,7 +217,7 @@ export class TcpSocket implements Socket {
   }
 
   get #linearRetries(): number {
-    return this.#state === 'connecting' && this.#host.followsLinux ? LINEAR_SYN_RETRIES : 0;
+    return this.#state === 'connecting' ? LINEAR_SYN_RETRIES : 0;
   }
 
   #synArrives(host: PacketPort): void {

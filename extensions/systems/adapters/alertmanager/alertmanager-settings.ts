@@ -68,7 +68,6 @@ export const alertmanagerSettings: SettingsSpec<AlertmanagerSettings> = {
     source: 'alertmanager --cluster.tcp-timeout',
     min: 100,
     max: HOUR_MS,
-    isLater: true,
   },
   reconnectIntervalMs: {
     default: 10_000,
@@ -92,14 +91,12 @@ export const alertmanagerSettings: SettingsSpec<AlertmanagerSettings> = {
     unit: 'flag',
     doc: 'Each cluster has its own label, and drops packets and streams with another. Needs version 0.26.',
     source: 'alertmanager --cluster.label',
-    isLater: true,
   },
   tls: {
     default: false,
     unit: 'flag',
     doc: 'All gossip uses TLS over TCP, and each cluster has its own CA.',
     source: 'alertmanager --cluster.tls-config',
-    isLater: true,
     variedIn: 'none',
   },
   tlsVerify: {
@@ -108,7 +105,6 @@ export const alertmanagerSettings: SettingsSpec<AlertmanagerSettings> = {
     doc: 'With tls: whose certificate is verified in a connection between members.',
     source: 'alertmanager --cluster.tls-config: client_auth_type, insecure_skip_verify',
     values: ['both', 'server', 'client', 'none'],
-    isLater: true,
     variedIn: 'none',
   },
   stableNames: {
@@ -116,7 +112,6 @@ export const alertmanagerSettings: SettingsSpec<AlertmanagerSettings> = {
     unit: 'flag',
     doc: 'A peer has the name of its member, instead of a random one at each start. Needs version 0.30.',
     source: 'alertmanager --cluster.peer-name',
-    isLater: true,
     variedIn: 'none',
   },
   retentionMs: {
@@ -145,6 +140,5 @@ export const alertmanagerSettings: SettingsSpec<AlertmanagerSettings> = {
     source: 'alertmanager --alerts.gc-interval',
     min: 1000,
     max: 24 * HOUR_MS,
-    isLater: true,
   },
 };

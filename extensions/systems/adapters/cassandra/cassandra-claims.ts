@@ -37,7 +37,6 @@ export const cassandraSettings: SettingsSpec<CassandraSystemSettings> = {
     unit: 'flag',
     doc: "A foreign member's cluster has another name.",
     source: 'cassandra.yaml, cluster_name',
-    isLater: true,
   },
   consistency: {
     default: 'QUORUM',

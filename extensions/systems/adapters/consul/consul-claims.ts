@@ -88,7 +88,6 @@ export const consulSettings: SettingsSpec<ConsulSettings> = {
     min: 1,
     max: 100,
     integer: true,
-    isLater: true,
   },
   retryIntervalMs: {
     default: 30_000,
@@ -106,7 +105,6 @@ export const consulSettings: SettingsSpec<ConsulSettings> = {
     source: 'consul agent, reconnect_timeout',
     min: 1000,
     max: 365 * 86_400_000,
-    isLater: true,
   },
   raftMultiplier: {
     default: 5,
@@ -132,14 +130,12 @@ export const consulSettings: SettingsSpec<ConsulSettings> = {
     unit: 'flag',
     doc: 'RPC and Raft use TLS, with certificates that are made for the run.',
     source: 'consul agent, tls.internal_rpc',
-    isLater: true,
   },
   acl: {
     default: false,
     unit: 'flag',
     doc: 'Requests are authorized by ACLs, with tokens that are made for the run.',
     source: 'consul agent, acl.enabled',
-    isLater: true,
   },
   cleanupDeadServers: {
     default: true,
@@ -153,13 +149,11 @@ export const consulSettings: SettingsSpec<ConsulSettings> = {
     doc: 'The members that leave the cluster on SIGTERM. The others exit as if they had crashed.',
     source: 'consul agent, leave_on_terminate',
     values: ['clients', 'all', 'none'],
-    isLater: true,
   },
   mixedRoles: {
     default: false,
     unit: 'flag',
     doc: 'Any member may be a server, as in an attached cluster. Otherwise the first members are.',
-    isLater: true,
     source: 'hearsay',
     isFixed: true,
   },

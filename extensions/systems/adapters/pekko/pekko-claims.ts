@@ -69,7 +69,6 @@ export const pekkoSettings: SettingsSpec<PekkoSettings> = {
     unit: 'flag',
     doc: "A foreign member's actor system has another name.",
     source: 'hearsay',
-    isLater: true,
   },
   actorSystem: {
     default: 'hearsay',

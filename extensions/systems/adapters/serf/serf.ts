@@ -132,7 +132,6 @@ const settings: SettingsSpec<SerfSettings> = {
     source: 'serf agent, tombstone_timeout',
     min: 1000,
     max: 365 * 86_400_000,
-    isLater: true,
   },
   snapshot: {
     default: false,
@@ -145,7 +144,6 @@ const settings: SettingsSpec<SerfSettings> = {
     unit: 'flag',
     doc: 'Members leave the cluster on SIGTERM. Otherwise they exit as if they had crashed.',
     source: 'serf agent, leave_on_terminate',
-    isLater: true,
   },
   seedsAtReturn: {
     default: true,
@@ -161,7 +159,6 @@ const settings: SettingsSpec<SerfSettings> = {
     unit: 'flag',
     doc: 'A member tries its seeds once, and exits if none responds.',
     source: 'serf agent, start_join',
-    isLater: true,
     variedIn: 'none',
   },
   tagsFile: {
@@ -169,7 +166,6 @@ const settings: SettingsSpec<SerfSettings> = {
     unit: 'flag',
     doc: 'Members persist their tags, and restore them after a restart.',
     source: 'serf agent, tags_file',
-    isLater: true,
     variedIn: 'none',
   },
   rpcAuth: {
@@ -177,7 +173,6 @@ const settings: SettingsSpec<SerfSettings> = {
     unit: 'flag',
     doc: 'Clients must authenticate, with the token "hearsay".',
     source: 'serf agent, rpc_auth',
-    isLater: true,
     variedIn: 'none',
   },
   newAddressAtReturn: {

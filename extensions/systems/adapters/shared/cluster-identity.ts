@@ -17,7 +17,6 @@ export const encryptSetting = (source: string): Setting<boolean> => ({
   unit: 'flag',
   doc: 'Gossip is encrypted, and each cluster has its own key.',
   source,
-  isLater: true,
 });
 
 /** Returns the claim of a system that only gossip encryption protects from other clusters. */
