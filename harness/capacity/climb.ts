@@ -26,8 +26,19 @@ export interface Executor {
 }
 
 /** Members that all wake at once wait for each other on an idle host too, so contention alone is not enough. */
-const strainsHost = (run: MeasuredRun): boolean =>
+export const strainsHost = (run: MeasuredRun): boolean =>
   isHostLimit(run.limit) || (run.contention !== undefined && coresOf(run) > (SHARE / 2) * run.contention.cores);
+
+/** Whether a run with the long warm-up replaces the same run with the short one. */
+export const isWarmBetter = ({ isSteady, spec }: MeasuredRun): boolean => isSteady || spec.ratePerSecond === undefined;
+
+/** Replaces each run by its repeat, if it has one. */
+export function withRepeats(runs: readonly TimedRun[]): TimedRun[] {
+  // A repeat that the host did not carry has no values, while the first attempt still has its traffic.
+  const all = runs.filter(({ spec, limit }) => !(spec.isRepeat && isHostLimit(limit)));
+  const repeatOf = (run: TimedRun) => all.find(({ spec }) => spec.isRepeat && isSamePoint(spec, run.spec));
+  return [...new Set(all.map((run) => repeatOf(run) ?? run))];
+}
 
 export class Climb {
   readonly #design: Design;
@@ -52,12 +63,7 @@ export class Climb {
     const { mode, sizes, target, host } = this.#design;
     const ended = await this.#ascend();
     if (this.#size > 0) await this.#complete();
-    const all = [...this.#runs]
-      .filter(({ spec }) => mode !== 'exact' || sizes.includes(spec.members))
-      // A repeat that the host did not carry has no values, while the first attempt still has its traffic.
-      .filter(({ spec, limit }) => !(spec.isRepeat && isHostLimit(limit)));
-    const repeatOf = (run: TimedRun) => all.find(({ spec }) => spec.isRepeat && isSamePoint(spec, run.spec));
-    const runs = [...new Set(all.map((run) => repeatOf(run) ?? run))];
+    const runs = withRepeats([...this.#runs].filter(({ spec }) => mode !== 'exact' || sizes.includes(spec.members)));
     const reference = loadOf(this.#specAt(this.#size));
     const limit = ended ?? (isSameLoad(reference, this.#asked) ? undefined : 'cpu');
     if (limit === undefined || target === Infinity) return { runs, reference };
@@ -219,7 +225,7 @@ export class Climb {
     this.#hasTriedWarmUp = true;
     const [warm] = await this.#run(spec);
     if (warm === undefined) return run;
-    const isBetter = warm.isSteady || spec.ratePerSecond === undefined;
+    const isBetter = isWarmBetter(warm);
     this.#runs.delete(isBetter ? run : warm);
     return isBetter ? warm : run;
   }

@@ -15,7 +15,7 @@ import { withFixedMix } from './store-load.ts';
 export const VIEW_EVERY_MS = 500;
 
 /** The load is that of `nemesis` with the same options. */
-export function basePlan({ subject, config, options }: SystemSetup, point: Point, seed: string, timeMs: number): Plan {
+function basePlan({ subject, config, options }: SystemSetup, point: Point, seed: string, timeMs: number): Plan {
   const viewReads = subject.only.workloads.filter((name) => name === 'membership');
   const planOptions = {
     ...options,

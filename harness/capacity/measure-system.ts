@@ -2,7 +2,8 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { createOutputDirectory, fileError, readText, writeOutputFiles } from '../app/execution/files.ts';
+import type { ClusterName } from '../app/cluster-registry.ts';
+import { createOutputDirectory, fileError, writeOutputFiles } from '../app/execution/files.ts';
 import { publishDirectory } from '../app/execution/latest-link.ts';
 import { defaultRunDirectory } from '../app/execution/run-directory.ts';
 import { generateSeed } from '../app/options/parse-options.ts';
@@ -17,12 +18,12 @@ import { uplinkByMember } from '../model/plans/network.ts';
 import { OVERLOADED } from '../model/recorded/overload.ts';
 import { isConfigCaveat } from '../model/systems/omitted-keys.ts';
 import { bytesText } from '../model/units.ts';
-import { FILES, writeAllAtomically } from '../run/store/store.ts';
+import { writeAllAtomically } from '../run/store/store.ts';
 import { plural } from '../util/format.ts';
 import { shellQuote } from '../util/shell-quote.ts';
 import { type CatchUp, catchUpKeys } from './catch-up.ts';
-import { Climb } from './climb.ts';
 import type { Stop } from './design.ts';
+import { filesOfNewDirectory, type ReadOnlyDirectory, readOnlyDirectoryAt, storedSeedIn } from './directory.ts';
 import { Estimates } from './estimates.ts';
 import { figureOf } from './largest-cluster.ts';
 import { loadOf, pointText, roundTo } from './load.ts';
@@ -32,40 +33,20 @@ import { Progress } from './progress.ts';
 import { findRate, searchedSpec, USUAL_SEARCH_RUNS } from './rate-search.ts';
 import { atFoundRate, loadsOf } from './request.ts';
 import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.ts';
-import type { LegacyDirectory } from './run-spec.ts';
 import { lossFaults } from './simulated-runs.ts';
+import { StoredRuns } from './stored-runs.ts';
 import { checkTimeLimit, designOf } from './system-design.ts';
 import { systemPlan } from './system-plan.ts';
 import { systemRows, withoutUndecidedAttempts, withUsableMetrics } from './system-rows.ts';
-import { SystemRuns } from './system-runs.ts';
-
-/** Marks a directory that can be resumed, and holds the seed of its runs. */
-const SEED_FILE = 'capacity-seed.txt';
-/** A directory of version 1 lacks this file. The runs of version 2 have no idle phase. */
-const VERSION_FILE = 'capacity-version.txt';
-
-const VERSION = 3;
+import { type RunSource, SystemRuns } from './system-runs.ts';
 
 const sizeDirectories = (out: string): string[] =>
   readdirSync(out).flatMap((name) => (/^\d+-members$/.test(name) ? join(out, name) : []));
 
-function readStored(out: string | undefined): { version: number; seed?: string; legacyDirectory?: LegacyDirectory } {
-  if (out === undefined || !existsSync(join(out, SEED_FILE))) return { version: VERSION };
-  const seed = readText(join(out, SEED_FILE), 'the seed of the stored runs').trim();
-  const versionFile = join(out, VERSION_FILE);
-  if (existsSync(versionFile))
-    return { seed, version: Number(readText(versionFile, 'the version of the stored runs')) };
-  const plans = sizeDirectories(out).map((directory) => join(directory, 'run-1', FILES.plan));
-  const file = plans.find(existsSync);
-  return { seed, version: 1, legacyDirectory: { planText: file && readText(file, "the run's plan") } };
-}
-
 /** Checks the options before the first run. Rejects with a UserError. */
 export async function prepareSystem(name: string, given: CapacityOptions, { protocols, log }: CapacityContext) {
-  const { binary, image, context, dockerHost } = given;
-  const { seed: earlierSeed, version, legacyDirectory } = readStored(given.out);
-  // Version 1 has the subject's default backend, whichever hearsay.yaml names.
-  const cluster = legacyDirectory && given.file !== undefined && given.cluster !== 'sim' ? undefined : given.cluster;
+  const { binary, image, cluster, context, dockerHost } = given;
+  const earlierSeed = storedSeedIn(given.out);
   const subject = await resolveSystem(name, { binary, image, cluster, context, dockerHost });
   if (cluster === 'sim' && !subject.simulation.isSimulated)
     throw new UserError(
@@ -74,11 +55,9 @@ export async function prepareSystem(name: string, given: CapacityOptions, { prot
       'leave it out',
     );
   const config = await loadSystemConfig(given.config, subject);
-  if (legacyDirectory && (given.find ?? given.messageSize ?? given.rate?.[1]) !== undefined)
-    throw new UserError('an earlier release stored these runs, at one rate and size', given.out, OUT_HINT);
-  const options = legacyDirectory ? given : withSystemLoad(given, subject);
+  const options = withSystemLoad(given, subject);
   const seed = options.seed ?? earlierSeed ?? generateSeed();
-  const request = requestOf(options, seed, subject, legacyDirectory !== undefined);
+  const request = requestOf(options, seed, subject);
   const target = await resolvePlacement(subject, { cluster, dockerHost }, Math.max(...request.members), log);
   const { profile, set, workload, time, expect, groups, regions, rtt, uplink, congestionControl } = options;
   const network = { regions, rtt, uplink, congestionControl, members: request.asked[0] };
@@ -86,8 +65,6 @@ export async function prepareSystem(name: string, given: CapacityOptions, { prot
     subject,
     config,
     expect,
-    legacyDirectory,
-    measuresIdle: version >= VERSION,
     options: { profile, set, workload, time, groups, ...network, faults: lossFaults(request.loss) },
   };
   const planAt = (members = 0) =>
@@ -115,27 +92,14 @@ export async function measureSystem(
   const prepared = await prepareSystem(name, options, context);
   const { setup, request, slos, out, seed, earlierSeed } = prepared;
   const created = earlierSeed === undefined ? createOutputDirectory(out, OUT_HINT) : undefined;
-  if (created !== undefined) writeOutputFiles(created, { [SEED_FILE]: `${seed}\n`, [VERSION_FILE]: `${VERSION}\n` });
+  if (created !== undefined) writeOutputFiles(created, filesOfNewDirectory(seed));
   if (setup.config !== undefined) log(`${setup.config.summary}\n`);
-  const hasTag = setup.subject.identity
-    .inputs(prepared.plan)
-    .some((input) => input.type === 'given' && input.part.kind === 'image' && input.part.digest === undefined);
-  const resuming = hasTag
-    ? 'this cannot be resumed, unless --image has the form NAME@sha256:DIGEST'
-    : `to resume, repeat the command with --out ${shellQuote(out)}`;
-  log(`measuring real clusters; ${resuming}\n`);
-  if (setup.legacyDirectory)
-    log('note: an earlier release stored these runs, so their build is matched by version and file times\n');
+  const stored = earlierSeed === undefined ? undefined : readOnlyDirectoryAt(out);
+  log(`${stored ? readingNote(stored) : resumingNote(prepared)}\n`);
   const target = { ...prepared.target, keepsLogs: true };
-  const runs = new SystemRuns({
-    setup,
-    target,
-    seeds: request.seeds,
-    out,
-    parallel: options.parallel,
-    signal,
-    progress,
-  });
+  const runs = stored
+    ? await StoredRuns.open(stored, setup, seed)
+    : new SystemRuns({ setup, target, seeds: request.seeds, out, parallel: options.parallel, signal, progress });
   // A failure must not discard the directory, which holds the runs.
   const write = (files: Readonly<Record<string, string>>): string => {
     try {
@@ -146,7 +110,7 @@ export async function measureSystem(
     return publishDirectory(out, options.out);
   };
   try {
-    return { ...(await measure(prepared, options, runs)), slos, protocols, write };
+    return { ...(await measure(prepared, options, runs, stored)), slos, protocols, write };
   } catch (error) {
     if (sizeDirectories(out).length === 0) created?.discard();
     if (error instanceof InterruptedError) return undefined;
@@ -154,10 +118,24 @@ export async function measureSystem(
   }
 }
 
+const readingNote = ({ environment }: ReadOnlyDirectory): string =>
+  `reading the runs that hearsay ${environment.hearsay} stored; to measure more, ${OUT_HINT}`;
+
+function resumingNote({ setup, plan, out }: Prepared): string {
+  const hasTag = setup.subject.identity
+    .inputs(plan)
+    .some((input) => input.type === 'given' && input.part.kind === 'image' && input.part.digest === undefined);
+  const resuming = hasTag
+    ? 'this cannot be resumed, unless --image has the form NAME@sha256:DIGEST'
+    : `to resume, repeat the command with --out ${shellQuote(out)}`;
+  return `measuring real clusters; ${resuming}`;
+}
+
 async function measure(
-  { setup, target, slos, out, plan, request: given }: Prepared,
+  { setup, target, slos, out, plan, seed, request: given }: Prepared,
   options: CapacityOptions,
-  runs: SystemRuns,
+  runs: RunSource,
+  stored: ReadOnlyDirectory | undefined,
 ) {
   const { subject, config } = setup;
   // Only SLOs are worth the further runs that a random order of senders needs.
@@ -174,20 +152,18 @@ async function measure(
   const rateRuns = [...runs.measured.values()].filter((_, i, all) => !all[i + 1]?.spec.isRepeat).map(withUsableMetrics);
   const searchRuns = runs.measured.size;
   const request = atFoundRate(given, rate);
-  const isStore = setup.legacyDirectory === undefined && request.workloads?.includes('register');
+  const isStore = request.workloads?.includes('register');
   const states = isStore ? catchUpKeys(loadsOf(request), [subject.only]) : undefined;
   const design = designOf(options, request, setup, target, states?.length ?? 0);
-  runs.budgetMs = design.budgetMs;
-  const climb = new Climb(design, runs);
-  const sampled = await climb.sample();
+  const { sampled, runMsAt } = await runs.sample(design);
   if (sampled.runs.length === 0) throw nothingMeasured(runs, sampled.stop);
   const uplinkBytesPerSecond = Math.min(...uplinkByMember(plan).values()) / 8;
   const rows = { ...systemRows(sampled, slos?.map(figureOf)), uplinkBytesPerSecond };
   const { capacity } = rows;
   const caveats = storedCaveats(sampled.runs).filter(isConfigCaveat);
   const system = {
-    build: (await subject.identity.version()) ?? subject.only.name,
-    cluster: target.cluster,
+    build: (stored ? stored.environment.product : await subject.identity.version()) ?? subject.only.name,
+    cluster: (stored?.environment.cluster as ClusterName | undefined) ?? target.cluster,
     config: config?.planned.file,
     ...(caveats.length > 0 && { caveats }),
     phases: capacity.sizes.flatMap(
@@ -196,11 +172,12 @@ async function measure(
   };
   const members = capacity.sizes.map((size) => size.members);
   // Repeats for which there was no time did not run.
-  const seeds = request.seeds.slice(0, Math.max(...capacity.sizes.map((size) => size.runs)));
+  const length = Math.max(...capacity.sizes.map((size) => size.runs));
+  const seeds = stored ? Array.from({ length }, (_, index) => `${seed}-${index + 1}`) : request.seeds.slice(0, length);
   const study = {
     rate,
     rateRuns,
-    out,
+    out: stored ? undefined : out,
     request: { ...request, members, seeds, system },
     byLoad: design.loads.map((load) => new Estimates(capacity, () => subject.only.syncIntervalScale, load, rows)),
     // A run that gives no values still has its verdict. Those of a search are meant to fail.
@@ -208,7 +185,7 @@ async function measure(
       [...runs.measured.values()].filter((run, at) => at >= searchRuns || sampled.runs.includes(run)),
     ),
     failed: [...runs.failed.values()],
-    runMsAt: (members: number) => climb.needs(members).runMs,
+    runMsAt,
   };
   const largest = Math.max(...members);
   // A catch-up would only time the host, if that carried no load at the largest size.
@@ -222,7 +199,7 @@ async function measure(
   return { ...study, catchUp };
 }
 
-function nothingMeasured({ failed }: SystemRuns, stop?: Stop): UnavailableError {
+function nothingMeasured({ failed }: RunSource, stop?: Stop): UnavailableError {
   if (stop?.limit === 'cpu' || stop?.limit === 'memory') {
     const [needs, has] = [stop.needs, stop.host].map(({ cores, memoryBytes }) =>
       stop.limit === 'cpu'

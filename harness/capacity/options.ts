@@ -23,7 +23,7 @@ export const DEFAULTS = {
   fit: [10, 20, 30, 50],
   runs: 5,
   systemMembers: [100],
-  /** A system runs these only if it cannot climb: in a directory of version 1, or with --exact and no size. */
+  /** A system runs these only if it cannot climb: with --exact and no size. */
   systemFit: [6, 12, 18, 24, 48],
   /** For a system whose members take seconds of CPU to start. */
   heavyFit: [3, 4, 5, 6],
@@ -153,8 +153,7 @@ export function withSystemLoad(options: CapacityOptions, { only, choices }: Syst
 const MAX_REPEATED_SIZE = 9;
 
 /** Whether hearsay chooses a system's sizes, and may stop below the one in question. */
-export const climbs = ({ exact, fit, find }: CapacityOptions, isVersion1: boolean): boolean =>
-  !exact && !isVersion1 && (fit ?? find) === undefined;
+export const climbs = ({ exact, fit, find }: CapacityOptions): boolean => !exact && (fit ?? find) === undefined;
 
 /** Returns the sizes that the user asks about, and those to run for them or, in a climb, to check the options with. */
 function sizesOf(
@@ -179,15 +178,9 @@ function sizesOf(
   return { asked, members: valuesOf([...run, ...(needsFit ? fit : [])], (size) => size) };
 }
 
-/** A directory of version 1 has the same defaults with a load as without. */
-export function requestOf(
-  options: CapacityOptions,
-  seed: string,
-  system?: SystemSubject,
-  isVersion1 = false,
-): CapacityRequest {
+export function requestOf(options: CapacityOptions, seed: string, system?: SystemSubject): CapacityRequest {
   checkBetween(options.regions, options.rtt);
-  const isClimb = system !== undefined && climbs(options, isVersion1);
+  const isClimb = system !== undefined && climbs(options);
   const sizes = sizesOf(options, system, isClimb);
   const loads = (options.preload ?? [undefined]).flatMap((preloadKeys) =>
     (options.rate ?? [undefined]).flatMap((ratePerSecond) =>
@@ -198,7 +191,7 @@ export function requestOf(
   const points = (isClimb ? sizes.asked : sizes.members).length * loads.length;
   const hasManyPoints =
     (isClimb && (sizes.asked.at(-1) ?? Infinity) > MAX_REPEATED_SIZE) ||
-    (!isVersion1 && isLoaded(options.workload) && (points >= MIN_SIZES || options.find !== undefined));
+    (isLoaded(options.workload) && (points >= MIN_SIZES || options.find !== undefined));
   const runs = options.runs ?? (system === undefined ? DEFAULTS.runs : hasManyPoints ? 1 : DEFAULTS.systemRuns);
   const seeds = Array.from({ length: runs }, (_, index) => `${seed}-${index + 1}`);
   // Each seed must be valid for `hearsay nemesis --seed`.

@@ -32,16 +32,6 @@ export interface SystemSetup {
   >;
   /** An SLO needs the propagation of writes, even if the system's writes are not read back by default. */
   readonly timesWrites?: boolean | undefined;
-  /** False in a directory of version 1 or 2, whose runs have no idle phase. */
-  readonly measuresIdle?: boolean | undefined;
-  /** Set if the command resumes such a directory. */
-  readonly legacyDirectory?: LegacyDirectory | undefined;
-}
-
-/** A capacity directory of version 1. Its runs have other plans (legacy-plan.ts). */
-export interface LegacyDirectory {
-  /** The plan of one of its runs, if it has any. */
-  readonly planText: string | undefined;
 }
 
 export interface RunSpec extends Point {

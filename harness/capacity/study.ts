@@ -22,7 +22,7 @@ export interface Study {
   readonly rateRuns?: readonly MeasuredRun[] | undefined;
   /** For each size of a store's state, in the largest cluster that ran. */
   readonly catchUp?: readonly CatchUp[] | undefined;
-  /** Where the runs are stored, if they are. */
+  /** Where the runs are stored, if a later call can add to them. */
   readonly out?: string | undefined;
   /** Forecasts how long one run of this size takes. */
   runMsAt(members: number): number;

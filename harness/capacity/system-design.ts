@@ -30,7 +30,7 @@ export function designOf(
   { cluster }: Pick<RunTarget, 'cluster'>,
   laterRuns: number,
 ): Design {
-  const isClimb = climbs(options, setup.legacyDirectory !== undefined);
+  const isClimb = climbs(options);
   const isRemote = cluster === 'kubernetes' || options.dockerHost?.some((host) => !host.startsWith('unix:'));
   const usualMax = cluster === 'sim' ? MAX_SIMULATED_SIZE : isRemote ? MAX_REMOTE_MEMBERS : Infinity;
   // The times of a plan do not depend on its rate, but the work to make it does.
@@ -48,11 +48,11 @@ export function designOf(
       throw error;
     }
   };
-  // A search has run the size already, and a directory of version 1 has no smaller runs.
-  const smallest = (options.find ?? setup.legacyDirectory) ? Infinity : (STEPS.find(isPlannable) ?? Infinity);
+  // A search has run the size already.
+  const smallest = options.find ? Infinity : (STEPS.find(isPlannable) ?? Infinity);
   const maxMembers = Math.min(maxMembersOn(cluster), isClimb ? usualMax : Infinity);
   const target = request.asked.at(-1) ?? Infinity;
-  const isOnHost = cluster !== 'sim' && !isRemote && setup.legacyDirectory === undefined;
+  const isOnHost = cluster !== 'sim' && !isRemote;
   const runs = request.seeds.length;
   const firstSize = Math.max(smallest, FIRST_SIZE[setup.subject.startMs === undefined ? 'usual' : 'heavy']);
   const usualLimitMs = (): number => {
@@ -67,7 +67,7 @@ export function designOf(
     sizes: isClimb ? valuesOf([...request.asked, request.asked.at(-1) ?? maxMembers], (size) => size) : request.members,
     target,
     loads: loadsOf(request),
-    mode: isClimb ? 'climb' : options.exact || setup.legacyDirectory ? 'exact' : 'fit',
+    mode: isClimb ? 'climb' : options.exact ? 'exact' : 'fit',
     steps: STEPS.filter((size) => size >= smallest && size <= maxMembers),
     firstSize,
     maxMembers,
@@ -77,7 +77,7 @@ export function designOf(
     },
     budgetMs: budgetOf(limitMs),
     isLimited: options.timeLimit !== undefined,
-    endsIdle: (setup.measuresIdle && request.ratePerSecond !== undefined && isLoaded(request.workloads)) || undefined,
+    endsIdle: (request.ratePerSecond !== undefined && isLoaded(request.workloads)) || undefined,
     runs: { min: options.runs ?? 1, max: runs },
     laterRuns,
     plannedMs: (spec) => (cluster === 'sim' ? 0 : plannedMs({ ...spec, members: Math.min(spec.members, maxMembers) })),

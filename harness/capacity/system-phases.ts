@@ -48,7 +48,7 @@ export const shiftOf = (run: number, windowMs: number): number => Math.floor(((r
 const roundUp = (ms: number, periodMs: number): number => Math.ceil(ms / periodMs) * periodMs;
 
 /** An idle cluster's traffic is all periodic, so its phases are long enough to include every timer. */
-export function idlePhases({ longestMs, periodMs }: Timers): SystemPhases {
+function idlePhases({ longestMs, periodMs }: Timers): SystemPhases {
   return {
     // A periodic timer first fires after a random part of its period plus one period.
     warmUpMs: longestMs + periodMs,
@@ -70,7 +70,7 @@ function loadedPhases(timers: Timers, detectionMs: number): SystemPhases {
 }
 
 /** `--time` replaces the usual length of the steady state. */
-export const steadyMsOf = ({ options }: SystemSetup, { kind }: RunSpec, usualMs: number): number =>
+const steadyMsOf = ({ options }: SystemSetup, { kind }: RunSpec, usualMs: number): number =>
   (options.time ?? usualMs) * (kind === 'confirmation' ? 2 : 1);
 
 /** `withCrash` is any plan of the run that has a crash. It gives the bound of failure detection. */

@@ -1,9 +1,6 @@
-import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { builtinProtocols } from '../app/protocol-registry.ts';
-import { sha256 } from '../app/subjects/identity/digest.ts';
 import { enterProject } from '../app/subjects/project.testkit.ts';
-import { planText } from '../model/plan.ts';
 import { prepareSystem } from './measure-system.ts';
 import type { CapacityOptions } from './options.ts';
 import { writtenKeysOf } from './store-load.ts';
@@ -12,25 +9,6 @@ import { systemPlan } from './system-plan.ts';
 
 const prepare = (system: string, options: CapacityOptions) =>
   prepareSystem(system, { members: [3], ...options }, { protocols: builtinProtocols(), log: () => undefined });
-
-// The digests are of the plans that 0.6.0 stored.
-test.each([
-  ['serf', { workload: ['broadcast'], rate: [2] }, '29e76262', '660739aa34df1ec9'],
-  ['redis', { workload: ['register'] }, '55fb3ddd', '2117c2849d8570e4'],
-])('a directory of version 1 resumes with the plans that it has: %s', async (system, load, seed, digest) => {
-  enterProject({ 'capacity-seed.txt': seed });
-  const planned = async () =>
-    sha256(planText((await prepare(system, { ...load, profile: 'quick', time: 3000, out: '.' })).plan));
-  expect(await planned()).toContain(digest);
-  writeFileSync('capacity-version.txt', '2');
-  expect(await planned()).not.toContain(digest);
-});
-
-test('a directory of version 1 keeps the default backend, whichever hearsay.yaml names', async () => {
-  enterProject({ 'capacity-seed.txt': 'x' });
-  const { target } = await prepare('serf', { file: 'hearsay.yaml', cluster: 'local', out: '.' });
-  expect(target.cluster).toBe('netns');
-});
 
 test('neither reads of views nor read-backs add to the load whose cost is measured', async () => {
   const { setup } = await prepare('redis', { workload: ['register'], profile: 'quick' });
@@ -67,15 +45,6 @@ test.each(['steady', 'crash'] as const)('the idle phase follows all load and fau
   expect(lastMs).toBeGreaterThan(((windows.restart ?? windows.steady)?.[1] ?? 0) - 1000);
   expect(fromMs - lastMs).toBeGreaterThanOrEqual(5000);
   expect([untilMs - fromMs, untilMs]).toEqual([phases.steadyMs, plan.closing.healAtMs]);
-});
-
-test('a directory of version 2 resumes without idle phases, which its runs lack', async () => {
-  enterProject({ 'old/capacity-seed.txt': 'x', 'old/capacity-version.txt': '2\n' });
-  const endsIdle = async (out: string) => {
-    const { request, setup, target } = await prepare('serf', { rate: [5], out });
-    return designOf({}, request, setup, target, 0).endsIdle;
-  };
-  expect([await endsIdle('old'), await endsIdle('new')]).toEqual([undefined, true]);
 });
 
 test('a time limit that allows no run is refused, with one that does', async () => {

@@ -12,7 +12,6 @@ import { PRELOAD_VALUE_BYTES } from '../model/plans/preload.ts';
 import { withDeadline } from '../plan/make-plan.ts';
 import { withCatchUp } from './catch-up.ts';
 import { withCrash } from './crash.ts';
-import { legacyPlan } from './legacy-plan.ts';
 import { loadPlan, withoutLoadFrom } from './load-plan.ts';
 import { withEvenLoad } from './network.ts';
 import type { PhasedPlan, RunSpec, SystemPhases, SystemSetup } from './run-spec.ts';
@@ -36,7 +35,6 @@ interface Draft {
  * UserError.
  */
 export function systemPlan(setup: SystemSetup, spec: RunSpec, seed: string, run: number): PhasedPlan {
-  if (setup.legacyDirectory !== undefined) return legacyPlan(setup, spec, seed, run);
   const timers = timersOf(setup, spec.members);
   const loadFor = (timeMs: number): Plan => loadPlan(setup, spec, seed, timeMs);
   const sample = withCrash(loadFor(3000), 1000, 2000);

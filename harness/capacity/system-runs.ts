@@ -6,21 +6,22 @@ import { entryOf } from '../../impl/primitives/entries.ts';
 import type { RunTarget } from '../app/execution/run-once.ts';
 import { identifyBuild } from '../app/subjects/build-identity.ts';
 import type { Arm } from '../gates/runner/arm.ts';
-import type { LegacyMarker } from '../gates/runner/capabilities.ts';
 import { runExperiment } from '../gates/runner/experiment.ts';
+import { isFinished } from '../gates/runner/finished-runs.ts';
 import { waitProgress } from '../gates/runner/wait-progress.ts';
 import { trapInterrupt } from '../host/interrupt.ts';
 import { InterruptedError, isStartFailure } from '../model/errors.ts';
 import type { Build } from '../model/recorded/build.ts';
 import { OVERLOADED } from '../model/recorded/overload.ts';
-import { readHistory } from '../run/store/history-file.ts';
-import { FILES, MARKERS, writeAtomically } from '../run/store/store.ts';
-import type { Executor } from './climb.ts';
+import { writeAtomically } from '../run/store/store.ts';
+import { Climb, type Executor } from './climb.ts';
+import type { Design, Sampled } from './design.ts';
+import { runDirectoryOf } from './directory.ts';
 import type { TimedRun } from './forecast.ts';
 import { isLoaded } from './load.ts';
 import { measureStored } from './measured-run.ts';
 import type { Progress } from './progress.ts';
-import type { RunSpec, SystemSetup } from './run-spec.ts';
+import type { PhasedPlan, RunSpec, SystemSetup } from './run-spec.ts';
 import { systemPlan } from './system-plan.ts';
 
 /** A run that gave no result. */
@@ -28,6 +29,19 @@ export interface FailedRun {
   readonly spec: RunSpec;
   readonly directory: string;
   readonly reason: string;
+}
+
+/** Where the runs that answer a question come from. */
+export interface RunSource {
+  /** Both by directory. */
+  readonly measured: ReadonlyMap<string, TimedRun>;
+  readonly failed: ReadonlyMap<string, FailedRun>;
+  expect(runs: number): void;
+  run(spec: RunSpec, runs?: number, budgetMs?: number): Promise<TimedRun[]>;
+  /** Of a specification that has run. */
+  planOf(spec: RunSpec): PhasedPlan;
+  /** Chooses the runs from which the estimates follow. `runMsAt` forecasts how long a run of a size takes. */
+  sample(design: Design): Promise<{ sampled: Sampled; runMsAt(members: number): number }>;
 }
 
 export interface SystemExecution {
@@ -43,27 +57,17 @@ export interface SystemExecution {
 /** Holds how long a run took, with the start of its cluster. */
 const ELAPSED_FILE = 'elapsed-ms.txt';
 
-/** Returns the file that marks a run as finished. */
-const markerIn = (directory: string): string | undefined =>
-  [MARKERS.finished, MARKERS.build].map((name) => join(directory, name)).find((file) => existsSync(file));
-
-function legacyMarkerIn(directory: string): LegacyMarker | undefined {
-  const [file, history] = [markerIn(directory), join(directory, FILES.history)];
-  if (file === undefined || !existsSync(history)) return undefined;
-  let version: string | undefined;
-  readHistory(history, (line) => {
-    if (line.type === 'environment') version = line.product;
-  });
-  return { file, version };
+export function elapsedMsOf(directory: string): number {
+  const file = join(directory, ELAPSED_FILE);
+  return (existsSync(file) && Number(readFileSync(file, 'utf8'))) || 0;
 }
 
-export class SystemRuns implements Executor {
-  /** Both by directory. */
+export class SystemRuns implements Executor, RunSource {
   readonly measured = new Map<string, TimedRun>();
   readonly failed = new Map<string, FailedRun>();
   spentMs = 0;
   /** Of the whole call, for the progress. */
-  budgetMs = Infinity;
+  #budgetMs = Infinity;
   readonly #execution: SystemExecution;
   /** By the directory of a first run. A build that cannot be identified gets another digest each time it is asked. */
   readonly #builds = new Map<string, Promise<Build>>();
@@ -76,6 +80,12 @@ export class SystemRuns implements Executor {
     this.#execution.progress.expect(runs);
   }
 
+  async sample(design: Design) {
+    this.#budgetMs = design.budgetMs;
+    const climb = new Climb(design, this);
+    return { sampled: await climb.sample(), runMsAt: (members: number) => climb.needs(members).runMs };
+  }
+
   /**
    * Returns the runs of this specification that finished, after executing the missing ones. Rejects with a UserError
    * if a stored run has another plan or build, since one fit must not mix them.
@@ -83,13 +93,13 @@ export class SystemRuns implements Executor {
   async run(spec: RunSpec, runs = 1, budgetMs = Infinity, formByMs = budgetMs): Promise<TimedRun[]> {
     const directories = Array.from({ length: runs }, (_, index) => this.#directoryOf(spec, index + 1));
     const open = directories.filter((directory) => !this.measured.has(directory) && !this.failed.has(directory));
-    const missing = open.filter((directory) => markerIn(directory) === undefined);
+    const missing = open.filter((directory) => !isFinished(directory));
     const startedAt = performance.now();
     const within = { endMs: budgetMs - this.spentMs, formMs: formByMs - this.spentMs };
     const reason = open.length === 0 ? undefined : await this.#execute(spec, runs, within);
     const eachMs = Math.ceil((performance.now() - startedAt) / missing.length);
     for (const directory of open) {
-      if (markerIn(directory) !== undefined)
+      if (isFinished(directory))
         this.#read(spec, directories.indexOf(directory) + 1, missing.includes(directory) ? eachMs : undefined);
       else if (reason !== undefined) this.failed.set(directory, { spec, directory, reason });
       this.spentMs += this.measured.get(directory)?.elapsedMs ?? eachMs;
@@ -104,8 +114,7 @@ export class SystemRuns implements Executor {
     const measured = measureStored(setup, this.planOf(spec, run), { spec, directory, cluster: target.cluster });
     const file = join(directory, ELAPSED_FILE);
     if (runMs !== undefined) writeAtomically(file, `${Math.ceil(runMs + performance.now() - startedAt)}\n`);
-    const elapsedMs = (existsSync(file) && Number(readFileSync(file, 'utf8'))) || 0;
-    this.measured.set(directory, { ...measured, elapsedMs });
+    this.measured.set(directory, { ...measured, elapsedMs: elapsedMsOf(directory) });
   }
 
   planOf(spec: RunSpec, run = 1) {
@@ -113,30 +122,14 @@ export class SystemRuns implements Executor {
   }
 
   #directoryOf(spec: RunSpec, run: number): string {
-    const { setup, out } = this.#execution;
-    const parts = [
-      spec.ratePerSecond && `${spec.ratePerSecond}-per-second`,
-      spec.messageBytes && `${spec.messageBytes}-bytes`,
-      spec.preloadKeys && `${spec.preloadKeys}-keys`,
-      spec.kind !== 'crash' && spec.kind,
-      spec.endsIdle && 'idle',
-      spec.awaitsTimers && 'warm',
-      spec.isInTurns && 'turns',
-      spec.isRepeat && 'repeat',
-    ];
-    return join(
-      out,
-      `${spec.members}-members`,
-      setup.legacyDirectory ? '' : parts.filter(Boolean).join('-'),
-      `run-${run}`,
-    );
+    return runDirectoryOf(this.#execution.out, spec, run);
   }
 
   /** Returns why a run gave no result, if one is missing. A run that the time limit ends has not failed. */
   async #execute(spec: RunSpec, runs: number, within: { endMs: number; formMs: number }): Promise<string | undefined> {
     const { setup, target, parallel, signal, progress } = this.#execution;
     const identify = () => identifyBuild(setup.subject, this.planOf(spec).plan);
-    const endMs = performance.now() + this.budgetMs - this.spentMs;
+    const endMs = performance.now() + this.#budgetMs - this.spentMs;
     const timeout = new AbortController();
     const [endTimer, formTimer] = [within.endMs, within.formMs].map((ms) =>
       ms < 2 ** 31 ? setTimeout(() => timeout.abort(), Math.max(0, Math.ceil(ms))).unref() : undefined,
@@ -169,7 +162,6 @@ export class SystemRuns implements Executor {
       // Clusters under load would add to each other's latency.
       parallel: parallel ?? (hasLoad ? 1 : undefined),
       log: progress.log,
-      records: { legacyMarkerIn, isOfOtherRelease: setup.legacyDirectory !== undefined },
       measure: () => true,
       // The traffic of an overloaded run still counts. Only one that had others beside it is repeated here.
       isConclusive: () => hasLoad || runs === 1,

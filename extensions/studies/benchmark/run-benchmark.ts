@@ -12,13 +12,13 @@ import { storedSummary } from '../../../harness/gates/multi-run/stored-runs.ts';
 import { type Arm, type CheckedRun, concurrencyOf } from '../../../harness/gates/runner/arm.ts';
 import type { RunObserver, RunRecords } from '../../../harness/gates/runner/capabilities.ts';
 import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
-import { buildStateOf, otherBuildError } from '../../../harness/gates/runner/finished-runs.ts';
+import { isOfBuild, otherBuildError } from '../../../harness/gates/runner/finished-runs.ts';
 import type { StopReason } from '../../../harness/gates/runner/schedule.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { Build } from '../../../harness/model/recorded/build.ts';
 import { machineText } from '../../../harness/run/run-and-store.ts';
 import { MARKERS, writeAtomically } from '../../../harness/run/store/store.ts';
-import { SUMMARY_FILE, type Summary } from '../../../harness/slo/summary.ts';
+import type { Summary } from '../../../harness/slo/summary.ts';
 import { planOf } from './cell-plan.ts';
 import {
   type BenchmarkCell,
@@ -52,13 +52,7 @@ export interface BenchmarkRuns {
  * A run's summary stands for it. The stored definitions vouch for its plan, whose fault times may be those of another
  * `--runs`.
  */
-const RECORDS: RunRecords<Summary> = {
-  resultIn: storedSummary,
-  legacyMarkerIn(directory) {
-    const summary = storedSummary(directory);
-    return summary && { file: join(directory, SUMMARY_FILE), version: summary.subject?.version };
-  },
-};
+const RECORDS: RunRecords<Summary> = { resultIn: storedSummary };
 
 /**
  * Returns the run numbers in van der Corput order: 1, 9, 5, 3, 7, ... A run's number decides its fault times, so in
@@ -117,7 +111,7 @@ async function checkedArms({ cells, setups, runs, out }: BenchmarkRuns): Promise
     if (setup === undefined) continue;
     const arm = await cellArm(cell, setup, runs, out);
     for (const directory of storedRuns(out, cell).map(({ folder }) => join(out, folder))) {
-      if ((await buildStateOf(arm, directory, RECORDS)) === 'other-build') throw otherBuildError(directory);
+      if (!isOfBuild(arm, directory)) throw otherBuildError(directory);
     }
     if (cells.includes(cell)) arms.push(arm);
   }

@@ -137,20 +137,16 @@ it('shows invalid runs beside the numbers, in every format', async () => {
   }
 });
 
-it('resumes runs that have no digest, and says what they do not prove', async () => {
+it('neither resumes nor overwrites runs that have no digest', async () => {
   const dir = join(root, 'without-digest');
   const flags = ['--system', system, '--cases', scenario, '--default-only', '--out', dir];
   await callCli('benchmark', ...flags, '--runs', '1');
   const run = join(dir, 'swim/default/short-death/run-1');
-  const { build: _, ...summary } = JSON.parse(readFileSync(join(run, 'summary.json'), 'utf8'));
-  const store = (content: object) => writeFileSync(join(run, 'summary.json'), JSON.stringify(content));
+  const summary = readFileSync(join(run, 'summary.json'), 'utf8');
   rmSync(join(run, 'finished.txt'));
-  store({ ...summary, subject: { ...summary.subject, version: 'another' } });
-  expect((await callCli('benchmark', ...flags, '--runs', '2')).code).toBe(64);
-  store(summary);
-  const { code, stdout, stderr } = await callCli('benchmark', ...flags, '--runs', '2');
-  expect([code, stderr]).toEqual([0, expect.stringContaining('no digest for 1 of them')]);
-  expect(stdout).toContain('may be of another build');
+  const { code, stderr } = await callCli('benchmark', ...flags, '--runs', '2');
+  expect([code, stderr]).toEqual([64, expect.stringContaining('another build')]);
+  expect(readFileSync(join(run, 'summary.json'), 'utf8')).toBe(summary);
 });
 
 it('refuses a case that applies to none of the systems', async () => {

@@ -1,6 +1,6 @@
 /** A benchmark of two builds of Serf never shows the stored runs of another build. */
 // @module-tag slow
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -45,13 +45,4 @@ it.skipIf(skipReason !== undefined)('refuses the runs of a binary that has chang
   expect(await benchmark()).toMatchObject({ exitCode: 69, stdout: '' });
   install('next', SERF);
   expect(await benchmark()).toMatchObject({ stdout: first.stdout, stderr: expect.stringContaining('reusing 2') });
-
-  // A run without a digest, and then a rebuild that prints the same version.
-  const run = join(cwd, 'out/next/default/short/run-1');
-  rmSync(join(run, 'finished.txt'));
-  const { build: _, ...summary } = JSON.parse(readFileSync(join(run, 'summary.json'), 'utf8'));
-  writeFileSync(join(run, 'summary.json'), JSON.stringify(summary));
-  expect(await benchmark()).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('no digest') });
-  install('next', `true\n${SERF}`);
-  expect(await benchmark()).toMatchObject(refused);
 });

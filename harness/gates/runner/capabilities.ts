@@ -23,19 +23,8 @@ export interface RunObserver<A, Result> {
   discarded?(reason: string, arm: A): void;
 }
 
-/**
- * The file that marked a run as finished in a release that stored no digests, and the version that the system printed.
- */
-export interface LegacyMarker {
-  readonly file: string;
-  readonly version: string | undefined;
-}
-
 /** For a command that keeps files of its own in a run's directory. */
 export interface RunRecords<Result> {
-  /** A digest covers hearsay itself, so those of another release never match, and the marker decides instead. */
-  readonly isOfOtherRelease?: boolean;
-  legacyMarkerIn(directory: string): LegacyMarker | undefined;
   /** Replaces the check of a finished run's plan and history. A run without a result is repeated. */
-  resultIn?(directory: string): Result | undefined;
+  resultIn(directory: string): Result | undefined;
 }

@@ -26,9 +26,10 @@ import { mask } from '../../util/mask.ts';
 import { type Arm, type CheckedRun, concurrencyOf } from './arm.ts';
 import type { ExecutedRun, Executor, RunObserver, RunRecords } from './capabilities.ts';
 import {
-  buildStateOf,
   completeStoredRun,
   hasHistoryOf,
+  isFinished,
+  isOfBuild,
   lacksReport,
   markFinished,
   otherBuildError,
@@ -259,29 +260,24 @@ export class Runner<A extends Arm, Result> {
     const { arms, records, replacesOtherBuilds, log } = this.#experiment;
     const reusable: { arm: A; run: number; directory: string; result: Result | undefined }[] = [];
     const outdated: string[] = [];
-    let withoutDigest = 0;
     for (const arm of arms.filter(({ build }) => build !== undefined)) {
       for (const run of range(1, last)) {
         const directory = arm.directoryOf?.(run);
-        const state = directory === undefined ? 'unfinished' : await buildStateOf(arm, directory, records);
-        if (directory === undefined || state === 'unfinished') continue;
+        if (directory === undefined || !isFinished(directory)) continue;
         this.hasRuns = true;
-        if (state === 'other-build') {
+        if (!isOfBuild(arm, directory)) {
           if (replacesOtherBuilds !== true) throw otherBuildError(directory);
           outdated.push(directory);
           continue;
         }
-        const result = records?.resultIn?.(directory);
-        if (records?.resultIn ? result === undefined : !hasHistoryOf(arm, await arm.planOf(run), directory)) continue;
+        const result = records?.resultIn(directory);
+        if (records ? result === undefined : !hasHistoryOf(arm, await arm.planOf(run), directory)) continue;
         reusable.push({ arm, run, directory, result });
-        if (state === 'same-version') withoutDigest++;
       }
     }
     if (outdated.length > 0) log(`replacing ${plural(outdated.length, 'stored run')} of another build`);
     for (const directory of outdated) removeResults(directory);
     if (reusable.length > 0) log(`reusing ${plural(reusable.length, 'finished run')}`);
-    if (withoutDigest > 0)
-      log(`note: no digest for ${withoutDigest} of them, so the build was matched only by version and file times`);
     for (const arm of arms) this.#reused.set(arm, new Map());
     for (const { arm, run, directory, result } of reusable) {
       if (result !== undefined && lacksReport(directory)) this.#unreported.set(directory, this.#targetOf(arm, run));
