@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HttpRequest, HttpResult } from './guest/contract.ts';
 import { HttpClient, type StreamEvents } from './http-client.ts';
+import { ResponseReader } from './response-reader.ts';
 
 function fixture() {
   const connections: { events: StreamEvents; sent: string; isClosed: boolean }[] = [];
@@ -66,6 +67,31 @@ test('a connection is not used again while it is busy, or once either side has c
   expect(connections.map(({ isClosed }) => isClosed)).toEqual([true, true, true, false]);
   expect(summaries()).toEqual(['200 a', '200 b']);
 });
+
+test('keeps the headers and a body whose bytes the sender reuses', () => {
+  const reader = new ResponseReader('GET');
+  const bytes = Buffer.from(`${OK}X-Name: \xe4\r\nContent-Length: 2\r\n\r\na`, 'latin1');
+  reader.push(bytes);
+  expect(reader.push(bytes.fill('b').subarray(-1))).toEqual({
+    status: 200,
+    statusText: 'OK',
+    headers: [
+      ['x-name', 'ä'],
+      ['content-length', '2'],
+    ],
+    body: Buffer.from('ab'),
+  });
+});
+
+test.each([`${OK}Content-Length: 1\r\n\r\nb`, 'junk\r\n'])(
+  'a connection is dropped if %j follows a response',
+  (extra) => {
+    const { connections, request, summaries } = fixture();
+    request();
+    connections[0]?.events.data(Buffer.from(`${OK}Content-Length: 1\r\n\r\na${extra}`));
+    expect([summaries(), connections[0]?.isClosed]).toEqual([['200 a'], true]);
+  },
+);
 
 test.each([
   [`${OK}\r\nall`, undefined, '200 all'],

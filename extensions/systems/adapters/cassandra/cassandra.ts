@@ -3,7 +3,7 @@
  * so each member runs Jolokia, a JMX-to-HTTP bridge.
  */
 
-import { setTimeout as delay } from 'node:timers/promises';
+import pRetry from 'p-retry';
 import { namesByAddress } from '../../../../harness/adapters/names-by-address.ts';
 import { SEEDS } from '../../../../harness/model/claims/conditions.ts';
 import type {
@@ -144,16 +144,9 @@ class CassandraClient implements ObservingClient {
    * Reads all rows, with retries: reads that involve a member that has just restarted fail briefly, which must not fail
    * the final reads.
    */
-  async #selectAll(): Promise<Rows> {
-    const deadline = performance.now() + FINAL_READ_RETRY_MS;
-    for (;;) {
-      try {
-        return await this.#select('', []);
-      } catch (error) {
-        if (performance.now() > deadline) throw error;
-        await delay(100);
-      }
-    }
+  #selectAll(): Promise<Rows> {
+    const schedule = { retries: Infinity, factor: 1, minTimeout: 100, maxRetryTime: FINAL_READ_RETRY_MS };
+    return pRetry(() => this.#select('', []), schedule);
   }
 
   /** Creates the keyspace and table that clients write to. */
