@@ -2,11 +2,13 @@
  * RPC client for an adapter object that a test defines in another local process. Calls travel as JSON lines over a
  * socket.
  */
+
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Data } from '../../impl/protocol.ts';
 import type { AnyClient, AnySystem, Member, MemberObservation } from '../model/system.ts';
 import { LineSplitter } from '../util/line-splitter.ts';
+import { PendingCalls } from '../util/pending-calls.ts';
 import type { RemoteStep } from './step-attempt.ts';
 import { listenTcpProxy } from './tcp-proxy.ts';
 
@@ -97,33 +99,23 @@ function clientOf(
 
 function createRpcCaller(path: string): RpcCall {
   const socket = connect(path);
-  const pending = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
+  const calls = new PendingCalls<unknown>();
   const splitter = new LineSplitter();
   socket.setEncoding('utf8');
   socket.on('data', (chunk: string) => {
     for (const line of splitter.push(chunk)) {
       const { id, value, error } = JSON.parse(line) as AdapterResponse;
-      const waiting = pending.get(id);
-      pending.delete(id);
-      if (error === undefined) waiting?.resolve(value);
-      else waiting?.reject(errorOf(error));
+      if (error === undefined) calls.resolve(id, value);
+      else calls.reject(id, errorOf(error));
     }
   });
-  let connectionError: Error | undefined;
-  const failPending = (error?: Error): void => {
-    connectionError ??= error ?? new Error("the adapter's process exited");
-    for (const { reject } of pending.values()) reject(connectionError);
-    pending.clear();
-  };
-  socket.on('error', failPending);
-  socket.on('close', () => failPending());
-  let lastId = 0;
-  return (method, args = [], client) => {
-    if (connectionError !== undefined) return Promise.reject(connectionError);
-    const id = ++lastId;
-    socket.write(`${JSON.stringify({ id, part: method, client, args } satisfies AdapterRequest)}\n`);
-    return new Promise((resolve, reject) => pending.set(id, { resolve, reject }));
-  };
+  socket.on('error', (error) => calls.close(error));
+  socket.on('close', () => calls.close(new Error("the adapter's process exited")));
+  return (part, args = [], client) =>
+    calls.call((id) =>
+      socket.write(`${JSON.stringify({ id, part, client, args } satisfies AdapterRequest)}
+`),
+    );
 }
 
 /** Rebuilds a remote error. A ReferenceError keeps its type, because it indicates a bug in the adapter itself. */

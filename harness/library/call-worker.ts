@@ -1,7 +1,9 @@
 /** The caller's handle to the worker thread of one library call. */
+
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { programPath } from '../host/program-path.ts';
+import { PendingCalls } from '../util/pending-calls.ts';
 import { cloneable, inThisRealm } from './cloneable.ts';
 import {
   type ClusterAddresses,
@@ -13,21 +15,15 @@ import {
 } from './messages.ts';
 import { deserializeError, serializeError } from './serialized-error.ts';
 
-interface PendingStep {
-  resolve(addresses: ClusterAddresses): void;
-  reject(error: Error): void;
-}
-
 export class CallWorker<Result> {
   /** Settles after the thread has exited. */
   readonly result: Promise<Result>;
+  readonly #start = Promise.withResolvers<ClusterAddresses>();
   /** Resolves when a cluster has started. Stays pending for a run, or if the start fails. */
-  readonly started: Promise<ClusterAddresses>;
+  readonly started = this.#start.promise;
   readonly #worker: Worker;
-  readonly #steps = new Map<number, PendingStep>();
-  #lastStep = 0;
+  readonly #steps = new PendingCalls<ClusterAddresses>();
   #isEnding = false;
-  #onStarted: PendingStep['resolve'] = () => undefined;
   #outcome: { readonly result: Result } | { readonly error: Error } | undefined;
 
   constructor(call: WorkerCall) {
@@ -40,21 +36,14 @@ export class CallWorker<Result> {
     this.#worker.on('error', (error) => {
       this.#outcome ??= { error: deserializeError(serializeError(error)) };
     });
-    this.started = new Promise((resolve) => {
-      this.#onStarted = resolve;
-    });
     this.result = new Promise<number>((resolve) => this.#worker.once('exit', resolve)).then((code) =>
       this.#exited(code),
     );
   }
 
   step(name: StepName, argument?: unknown): Promise<ClusterAddresses> {
-    return new Promise((resolve, reject) => {
-      if (this.#isEnding) throw this.#endedError();
-      const id = ++this.#lastStep;
-      this.#send({ type: 'step', id, name, argument: cloneable(argument, 4) });
-      this.#steps.set(id, { resolve, reject });
-    });
+    if (this.#isEnding) return Promise.reject(this.#endedError());
+    return this.#steps.call((id) => this.#send({ type: 'step', id, name, argument: cloneable(argument, 4) }));
   }
 
   /** Aborts a run, or ends a cluster. */
@@ -69,21 +58,17 @@ export class CallWorker<Result> {
 
   #receive(message: FromWorker): void {
     if (message.type === 'output') process[message.stream].write(message.chunk);
-    else if (message.type === 'started') this.#onStarted(inThisRealm(message.addresses));
+    else if (message.type === 'started') this.#start.resolve(inThisRealm(message.addresses));
     else if (message.type === 'done') this.#outcome = { result: inThisRealm(message.result as Result) };
     else if (message.type === 'failed') this.#outcome = { error: deserializeError(message.error) };
-    else {
-      const step = this.#steps.get(message.id);
-      this.#steps.delete(message.id);
-      if (message.type === 'step-done') step?.resolve(inThisRealm(message.addresses));
-      else step?.reject(deserializeError(message.error));
-    }
+    else if (message.type === 'step-done') this.#steps.resolve(message.id, inThisRealm(message.addresses));
+    else this.#steps.reject(message.id, deserializeError(message.error));
   }
 
   #exited(code: number): Result {
     this.#isEnding = true;
     this.#outcome ??= { error: new Error(`the run ended with exit code ${code}; does your code call process.exit()?`) };
-    for (const { reject } of this.#steps.values()) reject(this.#endedError());
+    this.#steps.close(this.#endedError());
     if ('error' in this.#outcome) throw this.#outcome.error;
     return this.#outcome.result;
   }

@@ -1,8 +1,10 @@
 /** RPC client with which the controller calls an agent. rpc.ts is the server side. */
+
 import { readFileSync } from 'node:fs';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { programPath } from '../../host/program-path.ts';
 import { attempt } from '../../util/attempt.ts';
+import { PendingCalls } from '../../util/pending-calls.ts';
 import { compareClocks, type MeasuredClockOffset } from './clock-comparison.ts';
 import LAUNCHER from './launch-agent.cjs?raw' with { type: 'text' };
 import type { BuiltinMethods, Methods, ProgramEvent, RpcRequest, RpcResponse } from './rpc.ts';
@@ -30,14 +32,14 @@ type ParamsOf<F> = F extends () => unknown ? undefined : F extends (params: infe
 type ResultOf<F> = F extends (params: never) => infer R ? Awaited<R> : never;
 
 export class AgentClient<M extends Methods> {
+  readonly #loss = Promise.withResolvers<string>();
   /** Resolves to the reason if the agent exits before `end` is called, or misses a heartbeat. */
-  readonly lost: Promise<string>;
+  readonly lost = this.#loss.promise;
   readonly #connection: RunningProgram;
-  readonly #pending = new Map<number, (response: RpcResponse) => void>();
+  readonly #calls = new PendingCalls<unknown>();
   readonly #programs = new Map<number, (event: ProgramEvent) => void>();
   readonly #heartbeat: NodeJS.Timeout | undefined;
-  #onLost: (reason: string) => void = () => undefined;
-  #lastId = 0;
+  #lastProgram = 0;
   #oldNode: string | undefined;
   /** Why further calls are rejected. Undefined while the connection is open. */
   #closeReason: string | undefined;
@@ -45,7 +47,6 @@ export class AgentClient<M extends Methods> {
   /** `connection` is attached to the agent's stdin and stdout. */
   constructor(connection: RunningProgram, { sendsHeartbeat }: { readonly sendsHeartbeat: boolean }) {
     this.#connection = connection;
-    this.lost = new Promise((resolve) => (this.#onLost = resolve));
     connection.onLine((line) => this.#receive(line));
     void connection.ended.then((output) => this.#markLost(output || 'it exited'));
     const ping = () => this.#request('ping', undefined, HEARTBEAT_RESPONSE_MS);
@@ -82,7 +83,7 @@ export class AgentClient<M extends Methods> {
    * is lost.
    */
   addProgram(listener: (event: ProgramEvent) => void): number {
-    const program = ++this.#lastId;
+    const program = ++this.#lastProgram;
     this.#programs.set(program, listener);
     const status = this.#closeReason;
     if (status !== undefined) queueMicrotask(() => this.#dispatch({ program, type: 'exit', status }));
@@ -104,19 +105,13 @@ export class AgentClient<M extends Methods> {
   }
 
   #request(method: string, params: unknown, timeoutMs: number): Promise<unknown> {
-    if (this.#closeReason !== undefined) return Promise.reject(new AgentError(this.#closeReason));
-    const id = ++this.#lastId;
-    return new Promise((resolve, reject) => {
-      const settle = ({ result, error }: RpcResponse): void => {
-        clearTimeout(timer);
-        this.#pending.delete(id);
-        if (error === undefined) resolve(result);
-        else reject(new AgentError(error));
-      };
-      const timer = setTimeout(settle, timeoutMs, { id, error: `no response within ${timeoutMs / 1000} s` });
-      this.#pending.set(id, settle);
+    let timer: NodeJS.Timeout | undefined;
+    const send = (id: number): void => {
+      const expire = () => this.#calls.reject(id, new AgentError(`no response within ${timeoutMs / 1000} s`));
+      timer = setTimeout(expire, timeoutMs);
       this.#connection.write(JSON.stringify({ id, method, params } satisfies RpcRequest));
-    });
+    };
+    return this.#calls.call(send).finally(() => clearTimeout(timer));
   }
 
   #receive(line: string): void {
@@ -125,7 +120,8 @@ export class AgentClient<M extends Methods> {
     if (message === undefined) return;
     if ('oldNode' in message) this.#refuseNode(message.oldNode);
     else if ('program' in message) this.#dispatch(message);
-    else this.#pending.get(message.id)?.(message);
+    else if (message.error === undefined) this.#calls.resolve(message.id, message.result);
+    else this.#calls.reject(message.id, new AgentError(message.error));
   }
 
   #refuseNode(version: string): void {
@@ -140,7 +136,7 @@ export class AgentClient<M extends Methods> {
   }
 
   #markLost(reason: string): void {
-    if (this.#closeReason === undefined) this.#onLost(reason);
+    if (this.#closeReason === undefined) this.#loss.resolve(reason);
     this.#close(reason);
   }
 
@@ -148,7 +144,7 @@ export class AgentClient<M extends Methods> {
   #close(reason: string): void {
     this.#closeReason ??= reason;
     clearInterval(this.#heartbeat);
-    for (const [id, settle] of this.#pending) settle({ id, error: this.#closeReason });
+    this.#calls.close(new AgentError(this.#closeReason));
     for (const program of this.#programs.keys()) this.#dispatch({ program, type: 'exit', status: this.#closeReason });
   }
 }
