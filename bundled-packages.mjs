@@ -1,9 +1,8 @@
 // Lists the packages that esbuild has bundled. An audit of a user's lock file does not see them.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
-const root = fileURLToPath(new URL('.', import.meta.url));
+const root = import.meta.dirname;
 const read = (directory, file) => readFileSync(join(root, directory, file), 'utf8');
 
 function manifestIn(directory) {

@@ -1,10 +1,10 @@
 // Bundles and runs a development program: npm run tool -- NAME [ARGUMENT...]. tools/README.md says what each does.
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { pathToFileURL } from 'node:url';
 import { build, transform } from 'esbuild';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+const root = dirname(import.meta.dirname);
 const EXIT_USAGE = 64;
 const [name = ''] = process.argv.splice(2, 1);
 const names = readdirSync(join(root, 'tools')).flatMap((file) => file.match(/^.+(?=\.testkit\.ts$)/) ?? []);

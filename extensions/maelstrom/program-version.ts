@@ -1,7 +1,9 @@
 /** Identifies the version of a user's program by hashing the files that its command names. */
+
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
+import { findUp } from '../../harness/host/find-up.ts';
 import { languageOf } from '../sandbox/languages.ts';
 
 /** Returns a label such as `node, program 3f2a91c0`; undefined if the command names no file. */
@@ -18,9 +20,8 @@ function filesOf(path: string): readonly string[] {
   const language = languageOf(path);
   if (language === undefined) return statSync(path).isDirectory() ? [] : [path];
   // Hash the whole module, because the program may import its other packages.
-  let dir = resolve(path);
-  while (!existsSync(join(dir, language.root)) && dirname(dir) !== dir) dir = dirname(dir);
-  if (!existsSync(join(dir, language.root))) return [];
+  const dir = findUp(language.root, resolve(path));
+  if (dir === undefined) return [];
   return readdirSync(dir, { recursive: true, encoding: 'utf8' })
     .filter((name) => language.sources.test(basename(name)))
     .sort()

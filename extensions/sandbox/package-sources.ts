@@ -1,8 +1,10 @@
 /** Lists the source files of a Go or Rust program without compiling it. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { isDirectory } from '../../harness/app/execution/files.ts';
 import { filesBelow } from '../../harness/app/subjects/identity/dependencies.ts';
+import { findUp } from '../../harness/host/find-up.ts';
 import { go } from './build-go.ts';
 import { rust } from './build-rust.ts';
 import { parseObjects, runGo, SIMULATOR_TARGET } from './go-command.ts';
@@ -28,11 +30,7 @@ function goSources(program: string, env: Readonly<Record<string, string>>): stri
   );
 }
 
-function crateOf(file: string): string {
-  for (let directory = dirname(file); directory !== dirname(directory); directory = dirname(directory))
-    if (existsSync(join(directory, rust.root))) return directory;
-  return dirname(file);
-}
+const crateOf = (file: string): string => findUp(rust.root, dirname(file)) ?? dirname(file);
 
 /** Includes the crates that it depends on by path. */
 function crateSources(crate: string, seen = new Set<string>()): string[] {

@@ -23,8 +23,7 @@ export async function attemptStep(
   if ('attempt' in step) return step.attempt(member, options).catch((error) => ({ refused: messageOf(error) }));
   const { abortAfter, isRepeat } = options;
   let commands = 0;
-  let abort: (isAborted: true) => void = () => undefined;
-  const aborted = new Promise<true>((resolve) => (abort = resolve));
+  const { promise: aborted, resolve: abort } = Promise.withResolvers<true>();
   const count = async <T>(send: () => Promise<T>): Promise<T> => {
     if (commands === abortAfter) {
       abort(true);

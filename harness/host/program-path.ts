@@ -1,8 +1,8 @@
 /** Locates the compiled programs in this package's `dist/`, whether this module runs from source or compiled. */
-import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+
+import { join } from 'node:path';
 import { UnavailableError } from '../model/errors.ts';
+import { findUp } from './find-up.ts';
 
 /** Programs built by esbuild.config.mjs. */
 type DistProgram =
@@ -33,10 +33,7 @@ type DistProgram =
 
 /** Throws UnavailableError if the program was not built. */
 export function programPath(file: DistProgram): string {
-  for (let directory = dirname(fileURLToPath(import.meta.url)); ; directory = dirname(directory)) {
-    const path = join(directory, 'dist', file);
-    if (existsSync(path)) return path;
-    if (dirname(directory) === directory) break;
-  }
+  const root = findUp(join('dist', file), import.meta.dirname);
+  if (root !== undefined) return join(root, 'dist', file);
   throw new UnavailableError(`the compiled program dist/${file} is missing`, undefined, 'run npm run build');
 }

@@ -20,7 +20,8 @@ export class AttachedProcess implements MemberHandle {
   readonly #logAbort = new AbortController();
   /** Undefined while the process is not running. */
   #handle: ProcessHandle | undefined;
-  #onExit: (exitReason: string) => void = () => undefined;
+  /** Resolves to the reason for the exit. */
+  readonly #exit = Promise.withResolvers<string>();
   #killedAtMs: number | undefined;
   /** Serializes signals, and delays them until the process is running. */
   #signalQueue: Promise<void>;
@@ -39,8 +40,7 @@ export class AttachedProcess implements MemberHandle {
     this.#platform = platform;
     this.#log = createWriteStream(log, { flags: 'a' }).on('error', () => undefined);
     let infraError: UserError | undefined;
-    const exited = new Promise<string>((resolve) => (this.#onExit = resolve));
-    this.ended = exited.then(async (exitReason) => {
+    this.ended = this.#exit.promise.then(async (exitReason) => {
       this.#logAbort.abort();
       await this.#handle?.release().catch(() => undefined);
       this.#handle = undefined;
@@ -52,11 +52,11 @@ export class AttachedProcess implements MemberHandle {
       this.#handle = handle;
       if (handle.readUsage !== undefined) events.measurable?.(handle.readUsage);
       await platform.followLogs(server, this.#log, this.#logAbort.signal);
-      void this.#handle.exited.then(this.#onExit);
+      void this.#handle.exited.then(this.#exit.resolve);
     });
     this.#signalQueue = acquiring.catch((error: unknown) => {
       if (error instanceof UserError) infraError = error;
-      this.#onExit(`its container: ${platform.reasonOf(error)}`);
+      this.#exit.resolve(`its container: ${platform.reasonOf(error)}`);
     });
     this.acquired = new Promise((resolve) => acquiring.then(resolve, () => undefined));
   }
@@ -75,7 +75,7 @@ export class AttachedProcess implements MemberHandle {
 
   /** Detaches from the member, leaving it running, once all queued signals are delivered. */
   release(): void {
-    this.#signalQueue = this.#signalQueue.then(() => this.#onExit(DETACHED));
+    this.#signalQueue = this.#signalQueue.then(() => this.#exit.resolve(DETACHED));
   }
 
   async isStopped(): Promise<boolean> {

@@ -4,13 +4,13 @@ import type { InjectionTarget, Injector } from '../../../harness/clusters/agents
 import type { ContainerLocation, Platform } from './platform.ts';
 
 export class InjectorPool {
+  readonly #loss = Promise.withResolvers<string>();
   /** Resolves to a message when the first injector is lost. That injector's faults end then, so the run must abort. */
-  readonly lost: Promise<string>;
+  readonly lost = this.#loss.promise;
   /** Processes that were already stopped before the run. Set this before the first call to `target`. */
   alreadyStopped: readonly ProcessId[] = [];
   readonly #platform: Pick<Platform, 'locate' | 'startInjector'>;
   readonly #injectors = new Map<string, Promise<Injector>>();
-  #onLost: (message: string) => void = () => undefined;
   readonly #isSuccessor: boolean;
   #hasLost = false;
   #isEnded = false;
@@ -19,7 +19,6 @@ export class InjectorPool {
   constructor(platform: Pick<Platform, 'locate' | 'startInjector'>, { isSuccessor = false } = {}) {
     this.#isSuccessor = isSuccessor;
     this.#platform = platform;
-    this.lost = new Promise((resolve) => (this.#onLost = resolve));
   }
 
   get hasLost(): boolean {
@@ -71,7 +70,7 @@ export class InjectorPool {
         await lost;
         this.#injectors.delete(host);
         this.#hasLost = true;
-        this.#onLost(`lost the connection to the injector on ${host}`);
+        this.#loss.resolve(`lost the connection to the injector on ${host}`);
       },
       () => this.#injectors.delete(host),
     );

@@ -44,7 +44,7 @@ export class MemberPod {
     const agent = this.#agent;
     const reader = new ReportReader(events);
     const output = createWriteStream(log, { flags: 'a' }).on('error', () => undefined);
-    let onEnded: () => void = () => undefined;
+    const { promise: ended, resolve: onEnded } = Promise.withResolvers<void>();
     const program = agent.addProgram((event) => {
       if (event.type !== 'exit')
         return event.type === 'stdout' ? reader.push(event.text) : void output.write(event.text);
@@ -60,7 +60,7 @@ export class MemberPod {
     );
     return {
       pid: undefined,
-      ended: new Promise((resolve) => (onEnded = resolve)),
+      ended,
       send: (command) => agent.notify('write', { program, line: JSON.stringify(command) }),
       signal: (signal) => agent.notify('signalProgram', { program, signal }),
       isStopped: () => agent.call('isProgramStopped', { program }).catch(() => false),

@@ -97,8 +97,7 @@ export class SystemPod {
     /** Container-local pids, as reported by the shell: `program`, and `waiting` for the subshell that waits for it. */
     const pids = new Map<string, number>();
     let hasExited = false;
-    let found: (pid: number) => void = () => undefined;
-    const pid = new Promise<number>((resolve) => (found = resolve));
+    const { promise: pid, resolve: found } = Promise.withResolvers<number>();
     const ended = new Promise<void>((resolve) => {
       const end = async (exitReason: string, infraError?: UnavailableError): Promise<void> => {
         if (hasExited) return;

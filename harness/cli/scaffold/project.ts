@@ -7,6 +7,7 @@ import { readText } from '../../app/execution/files.ts';
 import { packagePath } from '../../app/execution/self-command.ts';
 import { tryGit } from '../../app/revisions/git.ts';
 import { environmentFor } from '../../host/environment.ts';
+import { findUp } from '../../host/find-up.ts';
 import { shellQuote } from '../../util/shell-quote.ts';
 import type { NewFile } from './write-files.ts';
 
@@ -18,10 +19,7 @@ interface Manifest {
 }
 
 /** Returns the root of the repository, or the current directory outside one. */
-export function repositoryRoot(dir = resolve()): string {
-  if (existsSync(join(dir, '.git'))) return dir;
-  return dirname(dir) === dir ? resolve() : repositoryRoot(dirname(dir));
-}
+export const repositoryRoot = (): string => findUp('.git', resolve()) ?? resolve();
 
 /** Returns the nearest directory that has the file, up to the root of the repository. */
 export function directoryWith(file: string, dir = resolve()): string | undefined {

@@ -74,8 +74,7 @@ function startProgram(
   const lines = new LineSplitter();
   let onLine: (line: string) => void = () => undefined;
   let stderr = '';
-  let onExit: (output: string) => void = () => undefined;
-  const ended = new Promise<string>((resolve) => (onExit = resolve));
+  const { promise: ended, resolve: onExit } = Promise.withResolvers<string>();
   const program = injector.addProgram((event) => {
     if (event.type === 'exit') onExit(event.code === 0 ? '' : stderr || event.status);
     else if (event.type === 'stderr') stderr += event.text;

@@ -51,9 +51,10 @@ export class Boot {
   exitReason: string | undefined;
   /** The fatal error that the process reported, if any. */
   failure: StartFailure | undefined;
-  ready: (failure: StartFailure | undefined) => void = () => undefined;
+  readonly #start = Promise.withResolvers<StartFailure | undefined>();
+  readonly ready = this.#start.resolve;
   /** Resolves once the process has bound its sockets, or to the reason why it could not. */
-  readonly readiness = new Promise<StartFailure | undefined>((resolve) => (this.ready = resolve));
+  readonly readiness = this.#start.promise;
   onProgress: ((alive: number) => void) | undefined;
   #paused = false;
   #resumes = 0;

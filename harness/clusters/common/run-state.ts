@@ -42,9 +42,10 @@ export class RunState {
   activeFaults: readonly PlannedFault[] = [];
   /** Once this is set, members' reports and exits are no longer passed on as events. */
   isShuttingDown = false;
+  readonly #outcome = Promise.withResolvers<Error | undefined>();
   /** Ends the run, which rejects with the error if there is one. Only the first call counts. */
-  end: (error: Error | undefined) => void = () => undefined;
-  readonly ended = new Promise<Error | undefined>((resolve) => (this.end = resolve));
+  readonly end = this.#outcome.resolve;
+  readonly ended = this.#outcome.promise;
 
   constructor(setup: RealSetup) {
     this.setup = setup;

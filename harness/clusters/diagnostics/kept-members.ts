@@ -71,8 +71,7 @@ export class KeptMembers {
 
   #startKeepable(task: MemberTask, events: MemberEvents): MemberHandle {
     let hasEnded = false;
-    let resolve = (): void => undefined;
-    const ended = new Promise<void>((done) => (resolve = done));
+    const { promise: ended, resolve } = Promise.withResolvers<void>();
     const end: MemberEvents['ended'] = (status, details) => {
       if (!hasEnded) events.ended(status, details);
       hasEnded = true;

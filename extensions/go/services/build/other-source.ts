@@ -2,10 +2,12 @@
  * Resolves a checkout or a version of a Go program, or of one of its dependencies, as `--binary` and `--upgrade-to`
  * name them.
  */
+
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
-import { dirname, join, posix, relative, resolve } from 'node:path';
+import { join, posix, relative, resolve } from 'node:path';
 import { isDirectory } from '../../../../harness/app/execution/files.ts';
 import { portablePath } from '../../../../harness/app/execution/self-command.ts';
+import { findUp } from '../../../../harness/host/find-up.ts';
 import { UserError } from '../../../../harness/model/errors.ts';
 import { type GoSource, isPublished } from '../../../../harness/model/systems/go-source.ts';
 import { locatePackage } from './locate-package.ts';
@@ -74,8 +76,8 @@ function fullName(given: string, flag: string, usualPath: string | undefined): s
 function moduleAround(given: string): Readonly<Record<'root' | 'module' | 'importPath', string>> | undefined {
   if (!isDirectory(given)) return undefined;
   const directory = realpathSync(given);
-  let root = directory;
-  for (; !existsSync(join(root, 'go.mod')); root = dirname(root)) if (root === dirname(root)) return undefined;
+  const root = findUp('go.mod', directory);
+  if (root === undefined) return undefined;
   const [, module] = /^\s*module[\s("]+([^\s")]+)/m.exec(readFileSync(join(root, 'go.mod'), 'utf8')) ?? [];
   return module === undefined ? undefined : { root, module, importPath: posix.join(module, relative(root, directory)) };
 }

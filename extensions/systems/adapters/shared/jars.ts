@@ -2,10 +2,11 @@
  * Returns the program and install command of an unpackaged JVM system. The installer downloads the jars and writes a
  * start script.
  */
+
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { dirname, join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join, relative } from 'node:path';
+import { findUp } from '../../../../harness/host/find-up.ts';
 import { UnavailableError } from '../../../../harness/model/errors.ts';
 import type { System } from '../../../../harness/model/system.ts';
 
@@ -30,10 +31,7 @@ export function javaAgentPath(name: string, agent: string, why: string): string 
 /** Locates the system's install.sh in this package, from both the source tree and the build. */
 function installerOf(name: string): string {
   const file = join('examples', name, 'install.sh');
-  for (let dir = dirname(fileURLToPath(import.meta.url)); dir !== dirname(dir); dir = dirname(dir)) {
-    if (!existsSync(join(dir, file))) continue;
-    const path = relative(process.cwd(), join(dir, file));
-    return path.startsWith('..') ? join(dir, file) : path;
-  }
-  return file;
+  const path = join(findUp(file, import.meta.dirname) ?? '', file);
+  const near = relative('', path);
+  return near.startsWith('..') ? path : near;
 }

@@ -1,7 +1,9 @@
 /** Finds and reads a project's hearsay.yaml. */
+
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { isDirectory, readText } from '../../../app/execution/files.ts';
+import { findUp } from '../../../host/find-up.ts';
 import { UserError } from '../../../model/errors.ts';
 import { attempt } from '../../../util/attempt.ts';
 import { SUITE_FILE } from '../suite.ts';
@@ -32,8 +34,7 @@ function findSuiteFile(dir = resolve()): string | undefined {
 }
 
 /** Outside a repository a parent's file may be somebody else's, and its `build` is a shell command. */
-const isInRepository = (dir: string): boolean =>
-  existsSync(join(dir, '.git')) || (dirname(dir) !== dir && isInRepository(dirname(dir)));
+const isInRepository = (dir: string): boolean => findUp('.git', dir) !== undefined;
 
 /** `given` is a file or its directory. Throws a UserError. */
 export function readSuiteText(given: string | undefined): { readonly text: string; readonly path: string } {
