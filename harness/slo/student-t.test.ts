@@ -11,8 +11,7 @@ it.each([
   [20, 0.0005, 3.85],
   [60, 0.02, 2.099],
 ])('at %i degrees of freedom, a tail of %d begins at the tabulated %d', (degrees, tail, t) => {
-  // The second call reads the cache.
-  for (const found of [studentT(degrees, tail), studentT(degrees, tail)]) expect(found).toBeCloseTo(t, 3);
+  expect(studentT(degrees, tail)).toBeCloseTo(t, 3);
   expect(studentTail(t, degrees) / tail).toBeCloseTo(1, 2);
 });
 

@@ -105,9 +105,9 @@ it('says "no regression" only if each is ruled out, and otherwise says what is e
     expect(line).toMatch(/detection at most ×1\.\d.*exit code 0$/);
 });
 
-it('fails a far larger time although two runs of ten are unchanged, among any number of scenarios', () => {
+it('fails a far larger time although two runs of ten are unchanged, and never passes it among many scenarios', () => {
   const pairs = tenOf((i) => [timed(1000), timed(i < 2 ? 990 : 9000)]);
-  expect(exitCodeOf(compareRuns(...sidesOf(pairs, 10, 100)))).toBe(3);
+  expect([10, 100].map((scenarios) => exitCodeOf(compareRuns(...sidesOf(pairs, 10, scenarios))))).toEqual([3, 2]);
 });
 
 it('needs more evidence in one of many scenarios than in a single gate', () => {

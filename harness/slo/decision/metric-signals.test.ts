@@ -130,8 +130,8 @@ describe('the margin', () => {
     [740, 990, 'unclear'],
     [760, 330, 'unclear'],
     [740, 330, 'better'],
-  ])('must be exceeded by median and mean: 12 pairs at %i and 8 at %i are %s', (most, rest, change) => {
-    const row = rowOf(times(20, 1000), [...times(12, most), ...times(8, rest)], { pairs: 20 });
+  ])('must be exceeded by median and mean: 18 pairs at %i and 12 at %i are %s', (most, rest, change) => {
+    const row = rowOf(times(30, 1000), [...times(18, most), ...times(12, rest)], { pairs: 30 });
     expect(row?.change).toBe(change);
   });
 
@@ -176,7 +176,7 @@ describe('an unclear change', () => {
   ])(
     'from 1000 to %i, of which the host explains %i, is far worse from five margins: %s',
     (after, floor, isFarWorse) => {
-      const row = rowOf([900, 1000, 1100], times(3, after), { floorsOf: () => [floor, 0] });
+      const row = rowOf([980, 1000, 1020], times(3, after), { floorsOf: () => [floor, 0] });
       expect([row?.change, row?.isFarWorse]).toEqual(['unclear', isFarWorse]);
     },
   );

@@ -10,7 +10,7 @@ const shiftOf = (before: readonly number[], after: readonly number[], pairs = 0)
   testShift({ figure, test: 'typical', before: withLogs(before), after: withLogs(after) }, pairs);
 const near = (value: number, digits = 3) => expect.closeTo(value, digits);
 
-it("is Student's test of two samples below seven runs", () => {
+it("is Welch's test of two samples below seven runs", () => {
   // Both variances are 1, so t = 3 / sqrt(2 / 3) = 3.674. t(0.975, 4) = 2.7764.
   const shift = shiftOf([1, 2, 3], [4, 5, 6]);
   const error = Math.sqrt(2 / 3);
@@ -27,6 +27,15 @@ it("is Student's test of two samples below seven runs", () => {
   );
 });
 
+it('keeps the variances of the builds apart', () => {
+  // The variances of the means are 4/3 and 1/15, so the degrees are (7/5)² / ((4/3)²/2 + (1/15)²/5).
+  const shift = shiftOf(
+    [1, 3, 5],
+    [4.4, 4.4, 5, 5, 5.6, 5.6].map((log) => 5 + (log - 5) * Math.sqrt(0.4 / 0.288)),
+  );
+  expect(shift).toMatchObject({ rise: near(2), error: near(Math.sqrt(7 / 5)), degrees: near(2.2028) });
+});
+
 it("is Yuen's test from seven runs, which trims by value", () => {
   // Each side keeps five values, and its winsorized sum of squares is 18.
   const shift = shiftOf([3, 70, 1, 5, 0.1, 2, 4], [0.2, 3, 4, 5, 6, 7, 30]);
@@ -40,7 +49,7 @@ it('uses the pairs only where they remove most of the variance', () => {
     error: near(0.1 / Math.sqrt(3)),
     degrees: 2,
   });
-  expect(shiftOf([1, 2, 3], [3.3, 2.2, 1.1], 3).degrees).toBe(4);
+  expect(shiftOf([1, 2, 3], [3.3, 2.2, 1.1], 3).degrees).toEqual(near(4, 1));
 });
 
 it('takes one value from each cluster: its geometric mean, or its mean', () => {
@@ -68,17 +77,23 @@ it('knows nothing from one run of each build, and finds no evidence in equal val
 });
 
 it('ranks an event that never completed above all others', () => {
-  expect(shiftOf([1, 1.1, 1.2], [Infinity, Infinity, Infinity]).higherP).toBeLessThan(0.001);
+  expect(shiftOf([1, 1.1, 1.1, 1.2], Array(4).fill(Infinity)).higherP).toBeLessThan(0.001);
   expect(shiftOf([Infinity, Infinity], [Infinity, Infinity])).toMatchObject({ varies: false, rise: 0 });
 });
 
-it.each([4, 8, 14])('about keeps its level on log-normal values of %i runs', (runs) => {
-  const random = split('shift', String(runs));
+it.each([
+  [4, 4, 1],
+  [8, 8, 1],
+  [14, 14, 1],
+  [8, 14, 0.15],
+  [14, 8, 6],
+])('about keeps its level on log-normal values of %i and %i runs, with spreads of 1 and %d', (old, next, spread) => {
+  const random = split('shift', String(old));
   const normal = (): number => Math.sqrt(-2 * Math.log(1 - random.next())) * Math.cos(2 * Math.PI * random.next());
-  const side = () => Array.from({ length: runs }, () => 7 + normal());
-  const wrong = Array.from({ length: 2000 }, () => shiftOf(side(), side(), runs)).filter(
-    ({ higherP }) => higherP <= 0.05,
-  );
+  const side = (runs: number, sigma: number) => Array.from({ length: runs }, () => 40 + sigma * normal());
+  const wrong = Array.from({ length: 2000 }, () =>
+    shiftOf(side(old, 1), side(next, spread), Math.min(old, next)),
+  ).filter(({ higherP }) => higherP <= 0.05);
   // Three standard deviations of the count are 29.
   expect(Math.abs(wrong.length - 100)).toBeLessThan(30);
 });
@@ -86,6 +101,6 @@ it.each([4, 8, 14])('about keeps its level on log-normal values of %i runs', (ru
 it('takes a few very slow clusters for no proof of a higher mean', () => {
   const clusters = (slow: number) => samplesOf(Array.from({ length: 8 }, (_, index) => [index < slow ? 10_000 : 200]));
   const { higherP } = testShift({ figure, test: 'mean', before: clusters(0), after: clusters(4) }, 0);
-  // t = sqrt(7) with 14 degrees. On the logarithm of the mean alone, p is below 1e-5.
-  expect(higherP).toEqual(near(0.0096, 4));
+  // t = sqrt(7) with 7 degrees, since the old build does not vary. On the logarithm of the mean alone, p is below 1e-5.
+  expect(higherP).toEqual(near(0.0166, 4));
 });

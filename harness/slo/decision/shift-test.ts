@@ -1,4 +1,4 @@
-/** The test of times and costs: Student's t on one logarithm for each cluster. */
+/** The test of times and costs: Welch's t on one logarithm for each cluster. */
 import { meanOf, sumOf } from '../../util/statistics.ts';
 import { studentT, studentTail } from '../student-t.ts';
 import { type Sample, SIDES, type Signal } from './signal.ts';
@@ -33,13 +33,17 @@ function centreOf(values: readonly number[], trim: number) {
   return { mean: meanOf(kept), size: kept.length, squares: sumOf(winsorized.map((value) => (value - middle) ** 2)) };
 }
 
-/** Estimates the sum of the groups' means. */
+/** Estimates the sum of the groups' means. Each has its own variance, and the degrees of freedom are Welch's. */
 function estimateOf(groups: readonly (readonly number[])[], trim: number): Estimate {
   const centres = groups.map((group) => centreOf(group, trim));
-  const degrees = sumOf(centres.map(({ size }) => size - 1));
-  const variance = sumOf(centres.map(({ squares }) => squares)) / degrees;
-  const error = degrees < 1 ? Infinity : Math.sqrt(variance * sumOf(centres.map(({ size }) => 1 / size)));
-  return { rise: sumOf(centres.map(({ mean }) => mean)), error, degrees: Math.max(1, degrees) };
+  const rise = sumOf(centres.map(({ mean }) => mean));
+  if (centres.some(({ size }) => size < 2)) return { rise, error: Infinity, degrees: 1 };
+  const parts = centres.map(({ squares, size }) => ({ variance: squares / (size * (size - 1)), degrees: size - 1 }));
+  const variance = sumOf(parts.map((part) => part.variance));
+  // Without any variance, the groups count alike.
+  const degrees =
+    1 / sumOf(parts.map((part) => (variance ? part.variance / variance : 1 / parts.length) ** 2 / part.degrees));
+  return { rise, error: Math.sqrt(variance), degrees };
 }
 
 const present = (values: readonly number[]): number[] => values.filter((value) => !Number.isNaN(value));
