@@ -4,6 +4,7 @@ import type { Command } from '@commander-js/extra-typings';
 import { publishDirectory } from '../../app/execution/latest-link.ts';
 import { parseRuns, parseSeed, parseTimeLimit } from '../../app/options/parse-options.ts';
 import { uncomparedRelease } from '../../app/revisions/previous-release.ts';
+import { withOtherSubjects } from '../../gates/suite/baseline/old-suite.ts';
 import { withBuilds } from '../../gates/suite/builds.ts';
 import { checkSlos } from '../../gates/suite/check-slos.ts';
 import { checkSteps } from '../../gates/suite/check-steps.ts';
@@ -111,10 +112,11 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
       const isSelection = suite.scenarios.length < all.scenarios.length;
       const progress = gateProgress(io, flags.verbose);
       const inputs = await inputsOf(suite, flags);
+      const built = flags.against === undefined ? suite : withOtherSubjects(suite, all);
       const ran =
         flags.combine !== undefined
           ? combineSuite(suite, flags.combine, { ...flags, inputs, isSelection })
-          : await withBuilds(suite, { ...flags, log: progress.log }, async (builds) => {
+          : await withBuilds(built, { ...flags, log: progress.log }, async (builds) => {
               await checkSlos(all, suite);
               return runSuite(suite, {
                 ...flags,

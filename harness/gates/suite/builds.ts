@@ -19,10 +19,14 @@ import { imagesOf, type OldBuild } from './baseline/build-revision.ts';
 import { checkNoRevision } from './baseline/check-no-revision.ts';
 import { type LocatedSide, locateSide } from './baseline/locate-side.ts';
 import type { Revision } from './baseline/prepare-checkout.ts';
+import { changesWithEffect } from './no-effect.ts';
 import type { Scenario, Suite, SuiteResult } from './suite.ts';
 
 export interface Builds
-  extends Pick<SuiteResult, 'revision' | 'against' | 'notCompared' | 'untestedChanges' | 'changedFiles'> {
+  extends Pick<
+    SuiteResult,
+    'revision' | 'against' | 'notCompared' | 'untestedChanges' | 'missedChanges' | 'changedFiles'
+  > {
   baselineOf?(scenario: Scenario): GateFlags['against'];
   /** The old side's abbreviated commit, or the value of `--against` if that is no revision. */
   readonly oldName?: string | undefined;
@@ -142,9 +146,11 @@ async function compareBuilds(
       `note: ${label} and the working tree give the same build${isSame ? '' : ` for ${same.join(', ')}`}` +
         (suite.build === undefined ? `; ${suite.path} has no build command` : ''),
     );
+  const missed = isSame ? changesWithEffect(old.sources, suite) : [];
   return {
     against: isSame ? `${label}, the same build` : label,
     ...(isSame && old.sources.changed.length > 0 && { untestedChanges: old.sources.changed }),
+    ...(missed.length > 0 && { missedChanges: missed }),
     changedFiles: old.sources.changed,
     baselineOf: ({ name }) => old.sides.get(name) as LocatedSide,
   };

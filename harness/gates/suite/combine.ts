@@ -48,6 +48,7 @@ const PART = z.object({
   against: optionalText,
   notCompared: optionalText,
   untestedChanges: z.array(z.string()).optional(),
+  missedChanges: z.array(z.string()).optional(),
   changedFiles: z.array(z.string()).optional(),
   inputs: z.record(z.string(), z.unknown()),
   scenarios: z.array(
@@ -139,6 +140,8 @@ export function combineSuite(
   const current = parts.filter((part) => differenceOf(part, inputs) === undefined);
   const all = (key: 'seed' | 'revision' | 'against' | 'notCompared'): string[] =>
     [...new Set(current.flatMap((part) => part[key] ?? []))].sort();
+  // Each part has compared the builds of all the file's subjects.
+  const missedChanges = current.find((part) => part.missedChanges)?.missedChanges;
   return {
     dir,
     seed: all('seed').length === 1 ? all('seed')[0] : undefined,
@@ -147,8 +150,9 @@ export function combineSuite(
     against: all('against')[0],
     notCompared: all('notCompared')[0],
     untestedChanges: current.every((part) => part.untestedChanges) ? current[0]?.untestedChanges : undefined,
+    missedChanges,
     changedFiles: current[0]?.changedFiles,
     scenarios,
-    exitCode: exitCodeOfScenarios(scenarios),
+    exitCode: exitCodeOfScenarios(scenarios, missedChanges),
   };
 }

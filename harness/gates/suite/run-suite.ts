@@ -5,7 +5,7 @@ import { generateSeed } from '../../app/options/parse-options.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { InterruptedError, StartError, UserError } from '../../model/errors.ts';
-import { exitCodeOfSuite } from '../../model/results/exit-code.ts';
+import { exitCodeFor, exitCodeOfSuite } from '../../model/results/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { StepError } from '../../plan/steps/requested-steps.ts';
 import { UNKNOWN_RUNS } from '../../slo/slo-file.ts';
@@ -49,14 +49,18 @@ export interface SuiteOptions
 
 type Planned = PlannedScenario | PlannedUpgrade;
 
-export const exitCodeOfScenarios = (outcomes: readonly Outcome[]): number =>
-  exitCodeOfSuite(outcomes.map((each) => ('series' in each ? each.series.model.result.exitCode : each.exitCode)));
+export const exitCodeOfScenarios = (outcomes: readonly Outcome[], missedChanges?: readonly string[]): number =>
+  exitCodeOfSuite([
+    ...outcomes.map((each) => ('series' in each ? each.series.model.result.exitCode : each.exitCode)),
+    exitCodeFor({ unknown: missedChanges !== undefined }),
+  ]);
 
 /**
  * Rejects with a UserError if a scenario cannot be planned. One whose cluster does not start leaves the others running.
  */
 export async function runSuite(suite: Suite, options: SuiteOptions): Promise<SuiteResult> {
-  const { out, builds: { revision, against, notCompared, untestedChanges, changedFiles } = {} } = options;
+  const { out, builds: { revision, against, notCompared, untestedChanges, missedChanges, changedFiles } = {} } =
+    options;
   const seed = options.seed ?? commonSeed(suite) ?? resumedSeed(out) ?? generateSeed();
   const limit = options.timeLimit === undefined ? undefined : { ms: options.timeLimit, startMs: performance.now() };
   const planned = await planAll(suite, seed, options);
@@ -79,9 +83,10 @@ export async function runSuite(suite: Suite, options: SuiteOptions): Promise<Sui
       scenarios.push(...(await runAll(next, dir, options, limit)));
       next = await planAll({ ...suite, scenarios: options.moreScenarios?.(scenarios) ?? [] }, seed, options);
     }
-    const exitCode = exitCodeOfScenarios(scenarios);
+    const exitCode = exitCodeOfScenarios(scenarios, missedChanges);
     if (exitCode !== EXIT.interrupted && !scenarios.some((each) => 'error' in each)) seal();
-    return { dir, seed, revision, against, notCompared, untestedChanges, changedFiles, scenarios, exitCode };
+    const changes = { untestedChanges, missedChanges, changedFiles };
+    return { dir, seed, revision, against, notCompared, ...changes, scenarios, exitCode };
   });
 }
 

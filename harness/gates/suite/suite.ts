@@ -47,6 +47,10 @@ export interface Suite {
   /** A shell command that builds the subject, run in the file's directory. */
   readonly build?: string | undefined;
   readonly timeLimitMs?: number | undefined;
+  /** Patterns as in a .gitignore at the repository's root: the files whose change may leave the build the same. */
+  readonly noEffect?: readonly string[] | undefined;
+  /** The SLO files that the scenarios name. */
+  readonly ownFiles?: readonly string[] | undefined;
   readonly scenarios: readonly Scenario[];
 }
 
@@ -89,6 +93,8 @@ export interface SuiteResult {
   readonly notCompared?: string | undefined;
   /** The tracked files that differ between the revisions, if both sides ran the same build all the same. */
   readonly untestedChanges?: readonly string[] | undefined;
+  /** Those of them that should have changed the build, if any. They keep the test from passing. */
+  readonly missedChanges?: readonly string[] | undefined;
   /** The tracked files that differ between the revisions. */
   readonly changedFiles?: readonly string[] | undefined;
   /** Set if the scenarios ran for another command than `test`. Its own result then heads the page. */

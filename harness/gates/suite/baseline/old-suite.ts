@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { migrateSuiteFile } from '../../../migrations/suite-file.ts';
 import { readSuiteText } from '../file/find-file.ts';
 import { parseFile } from '../file/read-suite.ts';
-import type { Suite } from '../suite.ts';
+import type { Scenario, Suite } from '../suite.ts';
 
 /** What is tested. All other options say how, and both sides must share them. */
 const TESTED_KEYS = ['system', 'protocol', 'program', 'binary', 'image', 'config', 'set'];
@@ -27,6 +27,18 @@ export function readOldSuite(suite: Suite, dir: string, oldPath: string | undefi
     return { ...scenario, options: { ...scenario.options, ...tested } };
   });
   return { path: oldPath ?? suite.path, build: old.build, scenarios };
+}
+
+/**
+ * Adds one of the file's other scenarios for each further subject. A change that only another subject has is no sign of
+ * a stale build.
+ */
+export function withOtherSubjects(selected: Suite, all: Suite): Suite {
+  const subjectOf = ({ options }: Scenario): string =>
+    JSON.stringify(TESTED_KEYS.map((key) => (options as Mapping)[key]));
+  const others = new Map(all.scenarios.filter(({ options }) => !options.attach).map((each) => [subjectOf(each), each]));
+  for (const scenario of selected.scenarios) others.delete(subjectOf(scenario));
+  return { ...selected, scenarios: [...selected.scenarios, ...others.values()] };
 }
 
 /** For a new scenario: applies to the old subject what the scenario changes in the `shared` one. */

@@ -1,4 +1,4 @@
-/** Reads the keys `primary`, `sloBudget` and `timeLimit`. */
+/** Reads the keys `primary`, `noEffect`, `sloBudget` and `timeLimit`. */
 import { parseTimeLimit } from '../../../app/options/parse-options.ts';
 import { UserError, unknownName } from '../../../model/errors.ts';
 import { PLAN_LIMITS } from '../../../model/plans/plan-limits.ts';
@@ -16,6 +16,13 @@ export function primaryOf(entry: Entry | undefined): string[] | undefined {
     const hint = 'name a compared time or cost without its statistic, such as convergence_ms';
     throw unknownName(`${entry.where}: this metric cannot be primary`, name, PRIMARY_CHOICES, hint);
   });
+}
+
+export function noEffectOf(entry: Entry | undefined): string[] | undefined {
+  if (entry === undefined) return undefined;
+  if (isOff(entry.value)) return [];
+  const items = entry.value.type === 'list' ? entry.value.items : [entry.value];
+  return items.map((value) => textOf({ ...entry, value }, '["*.md", docs/]').replace(/^(!?)\.\//, '$1/'));
 }
 
 export function sloBudgetOf(entry: Entry | undefined): number | undefined {

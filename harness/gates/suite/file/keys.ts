@@ -95,6 +95,7 @@ export const PLACES = {
       'sloBudget',
       'sloConfidence',
       'timeLimit',
+      'noEffect',
       'scenarios',
       'capacity',
       'explore',

@@ -10,7 +10,7 @@ import { type Slo, UNKNOWN_RUNS } from '../../../slo/slo-file.ts';
 import type { Scenario, Suite } from '../suite.ts';
 import { acceptedLogsOf } from './accepted-logs.ts';
 import { readSuiteText } from './find-file.ts';
-import { checkOneBudget, primaryOf, sloBudgetOf, timeLimitOf } from './gate-keys.ts';
+import { checkOneBudget, noEffectOf, primaryOf, sloBudgetOf, timeLimitOf } from './gate-keys.ts';
 import { atEntry } from './key-errors.ts';
 import { EXTENSION_KEY, keysOf, PLACES, type Place, RESERVED_NAMES, SCENARIO_NAME } from './keys.ts';
 import { checkScenarioCount, createTotalsCheck } from './limits.ts';
@@ -54,9 +54,9 @@ export function readSuite(path?: string): Suite {
 }
 
 export function parseSuite(text: string, path: string): Suite {
-  const { build, timeLimitMs, scenarios, scenariosAt } = parseFile(text, path);
+  const { build, timeLimitMs, noEffect, ownFiles, scenarios, scenariosAt } = parseFile(text, path);
   checkKeysAreUsed(scenarios);
-  if (scenarios.length > 0) return { path, build, timeLimitMs, scenarios };
+  if (scenarios.length > 0) return { path, build, timeLimitMs, noEffect, ownFiles, scenarios };
   throw new UserError(`${scenariosAt}: there are no scenarios`, undefined, `write scenarios: ${SCENARIOS_EXAMPLE}`);
 }
 
@@ -88,7 +88,7 @@ const find = (entries: readonly Entry[], name: string): Entry | undefined => ent
 
 /** The paths of options start at `base`, which is another checkout for `--against`. */
 export function parseFile(text: string, path: string, base = dirname(path), migrate = (root: Tree) => root) {
-  const slosOf = createSloReader(dirname(path));
+  const { slosOf, filesRead } = createSloReader(dirname(path));
   const root = migrate(parseYaml(text.replace(/\r\n?/g, '\n'), path));
   if (root.type !== 'mapping') {
     const what = isNull(root) ? 'the file is empty' : 'the file must be a mapping';
@@ -154,6 +154,8 @@ export function parseFile(text: string, path: string, base = dirname(path), migr
   return {
     build: build === undefined || isOff(build.value) ? undefined : textOf(build, '"COMMAND && COMMAND"'),
     timeLimitMs,
+    noEffect: noEffectOf(find(top, 'noEffect')),
+    ownFiles: filesRead(),
     shared: withResolvedPaths(shared, base),
     scenariosAt: listed?.where ?? `${path}:1`,
     scenarios: scenarios.map(

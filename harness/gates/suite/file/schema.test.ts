@@ -98,6 +98,7 @@ const SECTIONS: Readonly<Record<string, string>> = {
   sloBudget: 'metrics.md#slos-on-recoveries',
   sloConfidence: 'metrics.md#slos-on-recoveries',
   timeLimit: 'gate-rules.md#what-runs',
+  noEffect: 'comparisons.md#the-same-build',
   capacity: '#capacity-and-explore',
   explore: '#capacity-and-explore',
   expect: '#expected-failures',

@@ -104,6 +104,10 @@ export const OTHER_KEYS: Readonly<Record<string, { readonly description: string;
     description: 'with --against, the metrics whose doubling a pass must exclude',
     ...orOff(PRIMARY, { type: 'array', items: PRIMARY }),
   },
+  noEffect: {
+    description: 'with --against, the files that may change although both sides run the same build',
+    ...orOff(ref('text'), { type: 'array', items: ref('text') }),
+  },
   sloBudget: {
     description: 'without `timeLimit`, how long further runs may start for an undecided SLO; the default is 15m',
     ...orOff(ref('text')),

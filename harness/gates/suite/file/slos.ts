@@ -14,7 +14,7 @@ import { type Entry, entriesOf, isEmpty, isOff, itemsOf, parseYaml, withCanonica
 const EXAMPLE = '{ convergence_ms.max: "< 8s" }';
 
 /**
- * `dir` is the directory of hearsay.yaml. The reader returns an entry's own SLOs, and those of `inherited` that it
+ * `dir` is the directory of hearsay.yaml. `slosOf` returns an entry's own SLOs, and those of `inherited` that it
  * neither overrides nor switches off.
  */
 export function createSloReader(dir: string) {
@@ -25,10 +25,11 @@ export function createSloReader(dir: string) {
     const path = pathFrom(dir, entry.value.text);
     return entryOf(files, resolve(path), () => readThresholds(entry, path));
   };
-  return (entry: Entry | undefined, inherited: readonly Slo[] = []) => {
+  const slosOf = (entry: Entry | undefined, inherited: readonly Slo[] = []) => {
     if (entry !== undefined && isOff(entry.value) && !isEmpty(entry.value)) return { sharedSlos: [], slos: [] };
     return overrideSlos(inherited, entry === undefined ? [] : withCanonicalKeys(thresholdsOf(entry), canonicalSloName));
   };
+  return { slosOf, filesRead: () => [...files.keys()] };
 }
 
 function overrideSlos(inherited: readonly Slo[], entries: readonly Entry[]) {
@@ -45,7 +46,7 @@ function overrideSlos(inherited: readonly Slo[], entries: readonly Entry[]) {
   }
   return {
     sharedSlos: inherited.filter(({ name }) => !overridden.has(name)),
-    slos: entries.filter(({ value }) => !isOff(value)).flatMap(slosOf),
+    slos: entries.filter(({ value }) => !isOff(value)).flatMap(parseEntry),
   };
 }
 
@@ -58,7 +59,7 @@ function readThresholds(entry: Entry, path: string): readonly Entry[] {
   throw new UserError(`${entry.where}: the SLO file sets no threshold`, path, `write a mapping such as ${EXAMPLE}`);
 }
 
-function slosOf(entry: Entry): readonly Slo[] {
+function parseEntry(entry: Entry): readonly Slo[] {
   const { key, where, value } = entry;
   // A custom subject's name is known only once it is built and loaded, so `slosForPlan` checks the names in scopes.
   const scope = parseScope(key.slice(0, Math.max(0, key.lastIndexOf('/'))));

@@ -3,8 +3,10 @@
 import { loadCharts } from '../../../../reports/chart.ts';
 import { suiteJunit } from '../../../../reports/junit.ts';
 import { suiteMetrics } from '../../../../reports/open-metrics.ts';
+import type { Outcome } from '../../../../reports/summary/model.ts';
 import { withHighestPeaks } from '../../../../reports/summary/runs.ts';
 import { SUITE_RESULT_FILE } from '../../../app/execution/suite-directory.ts';
+import { exitCodeFor } from '../../../model/results/exit-code.ts';
 import { HEARSAY_VERSION } from '../../../model/version.ts';
 import { FILES, writeAllAtomically } from '../../../run/store/store.ts';
 import { eventsJson } from '../../multi-run/event-findings.ts';
@@ -12,7 +14,7 @@ import { screenMarkdown } from '../screen/markdown.ts';
 import { screenOf } from '../screen/screen.ts';
 import type { SuiteResult } from '../suite.ts';
 import { suitePage } from './suite-page.ts';
-import { type SuiteSummary, summarizeSuite } from './suite-summary.ts';
+import { missedText, type SuiteSummary, summarizeSuite } from './suite-summary.ts';
 
 export async function writeSuiteFiles(suite: SuiteResult): Promise<void> {
   const summary = summarizeSuite(suite);
@@ -25,19 +27,26 @@ export async function writeSuiteFiles(suite: SuiteResult): Promise<void> {
   writeAllAtomically(suite.dir, {
     [FILES.report]: suitePage(summary, screen, await loadCharts()),
     [FILES.markdown]: screenMarkdown(screen),
-    [FILES.junit]: suiteJunit(
-      measured.map(({ outcome }) => outcome),
-      { ...(seed && { seed }), ...(revision && { revision }), ...(against && { against }) },
-    ),
+    [FILES.junit]: suiteJunit([...measured.map(({ outcome }) => outcome), ...missedOutcomes(suite)], {
+      ...(seed && { seed }),
+      ...(revision && { revision }),
+      ...(against && { against }),
+    }),
     [FILES.openMetrics]: suiteMetrics(measured, revision),
     [SUITE_RESULT_FILE]: `${JSON.stringify(suiteJson(suite, summary), null, 1)}\n`,
   });
 }
 
-export function suiteJson(
-  { seed, revision, against, notCompared, untestedChanges, changedFiles, inputs, timeLimitMs, exitCode }: SuiteResult,
-  { rows }: SuiteSummary,
-) {
+/** No scenario has this result, so JUnit needs a suite for it. */
+function missedOutcomes({ missedChanges }: SuiteResult): Outcome[] {
+  if (missedChanges === undefined) return [];
+  const result = { exitCode: exitCodeFor({ unknown: true }), reason: missedText(missedChanges, 'values') };
+  return [{ name: 'build', subject: '', result, changes: [], caveats: [] }];
+}
+
+export function suiteJson(suite: SuiteResult, { rows }: SuiteSummary) {
+  const { seed, revision, against, notCompared, inputs, timeLimitMs, exitCode } = suite;
+  const { untestedChanges, missedChanges, changedFiles } = suite;
   const scenarios = rows.map(({ name, word, report, series, upgrade, outcome: { result, changes, caveats } }) => ({
     name,
     result: word,
@@ -65,6 +74,7 @@ export function suiteJson(
     against,
     notCompared,
     untestedChanges,
+    missedChanges,
     changedFiles,
     inputs,
     timeLimitMs,

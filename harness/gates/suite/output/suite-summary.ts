@@ -178,12 +178,22 @@ function briefsOf(rows: readonly ScenarioRow[]): NonNullable<Finding['brief']>[]
   );
 }
 
+const NOTHING_TO_COMPARE = 'nothing to compare';
+
 function resultOf(
-  { exitCode, seed, notCompared, untestedChanges }: SuiteResult,
+  { exitCode, seed, notCompared, untestedChanges, missedChanges }: SuiteResult,
   listed: readonly ScenarioRow[],
 ): Result {
   const rows = listed.filter(({ word }) => word !== 'not due');
   const red = rows.filter(({ word }) => word !== 'valid').map(({ name }) => name);
+  if (missedChanges !== undefined && red.length === 0) {
+    const reasonAt = (detail: Detail): string =>
+      detail === 'counts'
+        ? 'the change was not tested, since both sides ran the same build'
+        : missedText(missedChanges, detail);
+    return fitResult(wordOf(exitCode), exitCode, reasonAt, undefined, seed);
+  }
+  const isSame = untestedChanges !== undefined && missedChanges === undefined;
   const expectations = rows.flatMap(({ series }) => ownExpectations(series?.runs.summary));
   const flaky = rows.filter((row) => flakyCount(row) > 0);
   const known = countFailures(failuresOf(rows), 'known');
@@ -224,10 +234,10 @@ function resultOf(
       ...(red.length > 0 || detail === 'counts'
         ? []
         : thinEvidencePhrase(rows.flatMap(({ series }) => series?.model.slos ?? []))),
-      passText(compared, detail !== 'values'),
+      isSame ? NOTHING_TO_COMPARE : passText(compared, detail !== 'values'),
       notCompared !== undefined && (detail === 'counts' ? 'not compared' : notCompared),
       notCompared === undefined && alone.length > 0 && `${alone.length} not compared${inBrackets(alone, detail)}`,
-      untestedChanges && sameBuildPhrase(untestedChanges, detail),
+      missedChanges && sameBuildPhrase(missedChanges, detail),
       accepted > 0 && `${plural(accepted, 'regression')} accepted`,
       ...discardedPhrase(sumOf(rows.map(({ series }) => series?.model.discardedRuns ?? 0))),
       known > 0 && plural(known, 'known defect'),
@@ -236,12 +246,15 @@ function resultOf(
     ]
       .filter(Boolean)
       .join(', ') + configPhrase(rows.flatMap(({ outcome }) => outcome.caveats));
-  const fitted = (reason: typeof reasonAt): Result => fitResult(wordOf(exitCode), exitCode, reason, undefined, seed);
+  const isViolated = exitCode === EXIT.interrupted && rows.some(({ word }) => word === 'invalid');
+  const fitted = (reason: typeof reasonAt): Result =>
+    fitResult(isViolated ? 'invalid' : wordOf(exitCode), exitCode, reason, undefined, seed);
   // The screen has what these leave out.
   const counts = [
     red.length === 0 ? `${all} passed` : `${red.length} of ${all} did not pass`,
     red.length === 0 && flaky.length > 0 && flakyAt('counts'),
     red.length === 0 && known > 0 && plural(known, 'known defect'),
+    red.length === 0 && isSame && NOTHING_TO_COMPARE,
     red.length === 0 && (notCompared !== undefined || alone.length > 0) && 'not compared',
   ]
     .filter(Boolean)
@@ -267,6 +280,9 @@ export function sameBuildPhrase(changed: readonly string[], detail: Detail): str
   const more = changed.length > shown.length ? ` and ${changed.length - shown.length} more` : '';
   return `the same build although ${shown.join(', ').replace(/\p{Cc}/gu, '?')}${more} changed`;
 }
+
+export const missedText = (changed: readonly string[], detail: Detail): string =>
+  `not tested: both sides ran ${sameBuildPhrase(changed, detail)}`;
 
 /** These come first, the last of them at the top. */
 const NOTE_ORDER: readonly Note['kind'][] = ['outage', 'data-loss', 'setup', 'host', 'expected'];

@@ -5,6 +5,7 @@ import { shorten } from '../../../../reports/html.ts';
 import { installedPrefix } from '../../../app/execution/self-command.ts';
 import { wrapped } from '../../../app/text/terminal-text.ts';
 import { thresholdsByName } from '../../../slo/slo-file.ts';
+import { USUAL_NO_EFFECT } from '../no-effect.ts';
 import type { Scenario, Suite } from '../suite.ts';
 import { type StandardScenarios, supportedOf } from './alternatives.ts';
 import { DEFAULT_LIMIT_MS } from './fit.ts';
@@ -55,6 +56,7 @@ export function newSuiteText({ options, build, scenarios, workloads = [], packag
       ...options,
       timeLimit: limitText(DEFAULT_LIMIT_MS),
       acceptOldFailures: options.system !== undefined || undefined,
+      noEffect: USUAL_NO_EFFECT,
       scenarios: supportedOf(scenarios),
       capacity:
         options.program === undefined
@@ -71,6 +73,7 @@ export function newSuiteText({ options, build, scenarios, workloads = [], packag
         : [],
     timeLimit: [LIMIT_COMMENT],
     acceptOldFailures: ['With --against, a failure is repeated on both builds, and a known or flaky one passes.'],
+    noEffect: ['With --against, a change to any other file must change the build. These are .gitignore patterns.'],
     scenarios: [
       `Run them: ${installedPrefix()} test`,
       `Measure them again, and get new thresholds: ${installedPrefix()} init`,

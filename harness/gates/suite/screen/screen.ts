@@ -7,7 +7,7 @@ import { MAX_COLUMNS } from '../../../../reports/summary/result.ts';
 import { EXIT } from '../../../model/verdict.ts';
 import { names } from '../../../util/format.ts';
 import { setupChanges } from '../../multi-run/comparison-text.ts';
-import { changedFirst, findingsOf, type SuiteSummary } from '../output/suite-summary.ts';
+import { changedFirst, findingsOf, missedText, type SuiteSummary } from '../output/suite-summary.ts';
 import type { SuiteResult } from '../suite.ts';
 import { acceptedItems } from './accepted.ts';
 import { causeItems } from './causes.ts';
@@ -69,6 +69,15 @@ function changedText({ changedFiles = [] }: SuiteResult, { rows }: SuiteSummary)
   return all.length === 0 ? undefined : shorten(names(all, 3), MAX_COLUMNS - 12);
 }
 
+function missedItems({ missedChanges }: SuiteResult): Item[] {
+  if (missedChanges === undefined) return [];
+  const details = [
+    'make build in hearsay.yaml rebuild what has changed, without a cache that ignores it',
+    'if a file has no effect on what the members run, list it under noEffect',
+  ];
+  return [{ status: 'unknown', text: missedText(missedChanges, 'names'), details }];
+}
+
 export function screenOf(suite: SuiteResult, summary: SuiteSummary): Screen {
   const { result, facts, rows } = summary;
   const findings = findingsOf(summary);
@@ -76,7 +85,11 @@ export function screenOf(suite: SuiteResult, summary: SuiteSummary): Screen {
   const [failures, doubts] = [having('invalid', 'missed'), having('unknown')];
   // A gate that has failed ends early, which leaves other scenarios undecided. An error is a finding of its own.
   const undecided = failures.length === 0 ? [] : doubts.filter(({ scenario }) => scenario.word !== 'error');
-  const found = causeItems([...failures, ...doubts.filter((each) => !undecided.includes(each))]);
+  const found = [
+    ...causeItems(failures),
+    ...missedItems(suite),
+    ...causeItems(doubts.filter((each) => !undecided.includes(each))),
+  ];
   // `init` passes with failures, which it writes into the file as expected.
   const [causes, tolerated] = result.exitCode === EXIT.ok ? [[], found] : [found, []];
   const accepted = [

@@ -29,7 +29,7 @@ function upgradeGaps({ upgrade }: ScenarioRow): string[] {
 
 /** `undecided` are the doubts of a gate that has failed for another reason. */
 export function untestedLines(
-  { against, notCompared, untestedChanges, omitted = [], ranFor }: SuiteResult,
+  { against, notCompared, untestedChanges, missedChanges, omitted = [], ranFor }: SuiteResult,
   rows: readonly ScenarioRow[],
   undecided: readonly SuiteFinding[],
 ): string[] {
@@ -48,7 +48,9 @@ export function untestedLines(
     ...(against === undefined && ranFor === undefined
       ? [notCompared ?? 'regressions, since there is no --against']
       : []),
-    ...(untestedChanges ? [`the change, since both sides ran ${sameBuildPhrase(untestedChanges, 'names')}`] : []),
+    ...(untestedChanges && !missedChanges
+      ? [`the change, since both sides ran ${sameBuildPhrase(untestedChanges, 'names')}`]
+      : []),
     ...line('scenarios that were not selected', omitted),
     ...line('scenarios that had no result when the gate failed', scenariosOf(undecided)),
     ...byText(rows, ({ outcome }) => [outcome.notCompared === notCompared ? undefined : outcome.notCompared]),
