@@ -376,6 +376,8 @@ export interface RunVerdict extends Measurements {
   readonly historyHash: string;
   /** Names, without a full stop, a stall that made a violated property `unknown`. Undefined if none did. */
   readonly overrun?: string | undefined;
+  /** The run ended before its plan did, so it can show a violation, but not the absence of one. */
+  readonly isInterrupted?: true | undefined;
   /** Something other than the members overloaded the host, or a stall changed a result. */
   readonly isOverloaded?: true | undefined;
   /** Set if the members themselves overloaded the host. */

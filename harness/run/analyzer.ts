@@ -210,6 +210,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...(multicast?.cause && { multicastCause: multicast.cause }),
         ...(configReadBack && { configReadBack }),
         ...(systemVersion === undefined ? {} : { product: systemVersion }),
+        ...(timeline.end === 'interrupted' && { isInterrupted: true as const }),
         ...(overrun === undefined ? {} : { overrun }),
         ...(((isSaturated && contention === undefined) || overrun !== undefined) && { isOverloaded: true as const }),
         ...((isSaturated || overrun !== undefined) && contention && { contention }),

@@ -1,4 +1,5 @@
 /** Selects the runs of two summaries that are compared. */
+import { completedRuns } from './interrupted-runs.ts';
 import { countedRuns, type SummarizedRun, type Summary } from './summary.ts';
 
 type Side = Pick<Summary, 'runs' | 'pairing'>;
@@ -18,12 +19,13 @@ export function selectRuns(before: Side, after: Side): SelectedRuns {
   if (after.pairing === undefined || before.pairing?.id !== after.pairing.id)
     return { before: countedRuns(before.runs), after: countedRuns(after.runs), pairs: 0 };
   // The runs of a repeated plan all have its seed, and pair up in their order.
-  const bySeed = Map.groupBy(after.runs, (run) => run.seed);
-  const partners = before.runs.map(({ seed }) => bySeed.get(seed)?.shift());
-  const [old, next] = [before.runs.filter((_, index) => partners[index]), partners.filter((run) => run !== undefined)];
+  const [allOld, allNew] = [completedRuns(before.runs), completedRuns(after.runs)];
+  const bySeed = Map.groupBy(allNew, (run) => run.seed);
+  const partners = allOld.map(({ seed }) => bySeed.get(seed)?.shift());
+  const [old, next] = [allOld.filter((_, index) => partners[index]), partners.filter((run) => run !== undefined)];
   return {
-    before: [...new Set([...old, ...before.runs])],
-    after: [...new Set([...next, ...after.runs])],
+    before: [...new Set([...old, ...allOld])],
+    after: [...new Set([...next, ...allNew])],
     pairs: old.length,
   };
 }

@@ -50,7 +50,8 @@ export class RunTotalsRecorder {
   }
 
   add(run: RunVerdict): void {
-    for (const { name, channel, verdict, expected } of run.properties)
+    const decided = run.properties.filter(({ verdict }) => !run.isInterrupted || verdict !== 'unknown');
+    for (const { name, channel, verdict, expected } of decided)
       entryOf(this.#properties, `${name} ${channel}`, () => ({ name, verdicts: new Set<Verdict>() })).verdicts.add(
         expected === undefined ? verdict : 'invalid',
       );
@@ -61,7 +62,7 @@ export class RunTotalsRecorder {
       bounds: slo.bounds,
     });
     this.#slos.push(new Map(run.slos.map((slo) => [sloKey(slo), inRun(slo)])));
-    if (run.isOverloaded === true) return;
+    if (run.isOverloaded || run.isInterrupted) return;
     this.#runs++;
     for (const [key, metric] of this.#shown(run.metrics)) {
       const name = typeof metric === 'number' ? key : `${key}.p50`;

@@ -297,6 +297,7 @@ function footerLines(
     all: '',
     budget: `; stopped after the budget of ${formatMinutes(budget.budgetMs)}`,
     interrupted: '; interrupted',
+    error: '; a cluster could not run',
   };
   return [
     `${min === max ? '' : `${min} to `}${plural(max, 'run')} of each setting${stopReasons[done.ended]}`,

@@ -31,7 +31,7 @@ export const recoveryWindows = (source: Source): RecoveryWindow[] =>
   source.facts.steps.hasChecks ? withLeaderChanges(byChecks(source), source) : byFaults(source);
 
 function byChecks(source: Source): RecoveryWindow[] {
-  const planned = faultsById(source);
+  const [planned, { timeline }] = [faultsById(source), source];
   const victimsOf = ({ step }: StepRun): readonly string[] =>
     step.type === 'inject'
       ? step.faults.flatMap((id) => planned.get(id) ?? []).flatMap((fault) => victimsOfFault(fault, step.select))
@@ -45,10 +45,13 @@ function byChecks(source: Source): RecoveryWindow[] {
       continue;
     }
     const first = steps.find((each) => each.step.type === 'inject' && each.step.faults.length > 0);
-    if (first !== undefined && end !== undefined) {
+    // An interruption heals all faults, which starts a clock that belongs to no check.
+    const until = end?.time ?? (timeline.end === 'interrupted' ? (timeline.healedAt ?? Infinity) - 1 : undefined);
+    if (first !== undefined && until !== undefined) {
       const shape = steps.map((each) => each.step.text.replace(/ (within|onTimeout) \S+/g, '')).join(', ');
       const victims = [...new Set(steps.flatMap(victimsOf))];
-      windows.push({ from: first.from, until: end.time, checkedAtMs: Math.ceil(end.time / NS_PER_MS), shape, victims });
+      const checked = end && { checkedAtMs: Math.ceil(end.time / NS_PER_MS) };
+      windows.push({ from: first.from, until, ...checked, shape, victims });
     }
     steps = [];
   }

@@ -73,7 +73,8 @@ export function judgeViolations(
 
 /** A run that an accepted violation has left unknown is no further failure. */
 export function judgeUnknownRuns(before: readonly SummarizedRun[], after: readonly SummarizedRun[]): OpenFailure[] {
-  const isUnknown = ({ verdict, expected }: SummarizedRun): boolean => verdict === 'unknown' && expected === undefined;
+  const isUnknown = ({ verdict, expected, isInterrupted }: SummarizedRun): boolean =>
+    verdict === 'unknown' && expected === undefined && !isInterrupted;
   const frequencyIn = (runs: readonly SummarizedRun[]) => ({ count: runs.filter(isUnknown).length, runs: runs.length });
   const index = after.findIndex(isUnknown);
   if (index < 0) return [];

@@ -13,6 +13,7 @@ import { gateDirectories } from '../multi-run/output-files.ts';
 import {
   addRun,
   beginSeries,
+  hasFailed,
   type SeriesArm,
   type SeriesRequest,
   seriesArm,
@@ -103,7 +104,7 @@ export async function runGate(
   const isSimulated = after.target.cluster === 'sim';
   const trackRuns = new StoredTrackRuns({
     ...gate,
-    ...seriesRules(arms),
+    ...seriesRules(arms, budget.evidence.oldFailures),
     arms: { before, after },
     leastMs: isSimulated ? 0 : gate.after.planOf(1).closing.healAtMs,
     onStart(run, model) {
@@ -146,7 +147,7 @@ export async function runGate(
     budget.evidence,
   );
   const whyEnded = await budget.join(scenario ?? '', [track]);
-  const { cutOff, isOverdue } = await trackRuns.end();
+  const { cutOff, isOverdue, error } = await trackRuns.end();
   if (gate.signal.aborted) {
     // The stored summary must not pass a violation off as expected because it was still being repeated.
     track.conclude(undefined);
@@ -157,6 +158,8 @@ export async function runGate(
   if (isSloLate && gate.sloBudgetMs)
     gate.log('an SLO needs more runs than there was time for; raise sloBudget in hearsay.yaml');
   track.conclude(whyEnded, isOverdue);
+  if (error && !track.hasFailed() && !hasFailed(after)) throw error;
+  if (error) gate.log(`warning: ${error.message}`);
   if (cutOff.before + cutOff.after > 0) after.series.record({ cutOff: cutOff.before + cutOff.after });
   for (const arm of before ? [before, after] : [after]) storeSummary(arm.dir, arm.series.summary());
   return { before, after };

@@ -2,6 +2,7 @@
 import { type Expectation, expectationLabel } from '../../model/results/expectation.ts';
 import { VARIANT_COUNT } from '../../plan/variants.ts';
 import { PRIORITIES, RUNS } from '../../slo/decision/levels.ts';
+import { completedRuns, hasOverdueRecovery } from '../../slo/interrupted-runs.ts';
 import { toleratesUnknownRuns } from '../../slo/outcome.ts';
 import type { SloOverRuns } from '../../slo/over-runs.ts';
 import type { JudgedFailure, Summary } from '../../slo/summary.ts';
@@ -101,16 +102,19 @@ export class ScenarioTrack implements Track {
     const shortfall = hasFailed || missingRuns() === 0 ? undefined : [doubt, whyEnded].filter(Boolean).join('; ');
     this.#sides.after.record({ ...(failures.length > 0 && { failures }), ...(shortfall && { shortfall }) });
     if (!failures.every(isKept)) this.#sides.after.record({ toleratesUnknown: undefined });
-    if (isOverdue) this.#recordOverdue(failures, whyEnded);
+    const { before, after } = this.#sides;
+    const slow = after.runs.findIndex((run) => hasOverdueRecovery(run, [...(before?.runs ?? []), ...after.runs]));
+    if (slow >= 0) this.#recordOverdue(failures, whyEnded, 'a recovery took far longer than the others', slow + 1);
+    else if (isOverdue)
+      this.#recordOverdue(failures, whyEnded, 'a cluster ran far longer than the others', after.runs.length + 1);
   }
 
   /** Like one unknown run, it is flaky. But it may be the slow cluster that a measured scenario looks for. */
-  #recordOverdue(failures: readonly JudgedFailure[], whyEnded: string | undefined): void {
+  #recordOverdue(failures: readonly JudgedFailure[], whyEnded: string | undefined, text: string, run: number): void {
     const [{ before, after }, { acceptsOldFailures, failsOnFlaky, planned }] = [this.#sides, this.#rules];
-    const text = 'a cluster ran far longer than the others';
     const isMeasured = planned.some(({ priority }) => priority === 'measurement');
-    const run = after.runs.length + 1;
-    const counts = { before: { count: 0, runs: before?.runs.length ?? 0 }, after: { count: 1, runs: run } };
+    const runs = Math.max(run, after.runs.length);
+    const counts = { before: { count: 0, runs: before?.runs.length ?? 0 }, after: { count: 1, runs } };
     if (before && acceptsOldFailures && !failsOnFlaky && !isMeasured)
       after.record({ failures: [...failures, { status: 'flaky', text, run, ...counts }] });
     else after.record({ shortfall: `${text}; ${whyEnded ?? 'the time limit ended it'}` });
@@ -118,15 +122,15 @@ export class ScenarioTrack implements Track {
 
   #decision(): Decision {
     const { before, after } = this.#sides;
-    const counts = { before: before?.runs.length ?? 0, after: after.runs.length };
     const keyOf = (failures = 0): string =>
       [
-        before && counts.before,
-        counts.after,
+        before?.runs.length,
+        after.runs.length,
         failures && this.#shared.oldFailures.size,
         this.#loggedByBoth().length,
       ].join();
     if (this.#decided?.key !== keyOf(this.#decided?.decision.failures.length)) {
+      const counts = { before: completedRuns(before?.runs ?? []).length, after: completedRuns(after.runs).length };
       const decision = this.#decide(counts);
       this.#decided = { key: keyOf(decision.failures.length), decision };
     }
@@ -168,7 +172,7 @@ export class ScenarioTrack implements Track {
       ...ofSlos,
       ...(isComplete && comparison && !isRegression ? this.#wantOfComparison(comparison, counts) : []),
     ];
-    const unknown = summary.runs.filter(({ verdict }) => verdict === 'unknown').length;
+    const unknown = completedRuns(summary.runs).filter(({ verdict }) => verdict === 'unknown').length;
     const lacksValidRuns = failures.length > 0 && unknown > 0 && !toleratesUnknownRuns(summary);
     const events = comparison?.newFailures ?? [];
     const wants: Want[] = [

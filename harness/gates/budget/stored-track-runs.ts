@@ -1,10 +1,11 @@
 /** Executes the jobs of one track with the runner, and reports each build's runs in the order of their numbers. */
 import { existsSync } from 'node:fs';
 import { removeResults } from '../../app/execution/remove-results.ts';
-import { isMemberStartFailure } from '../../model/errors.ts';
+import { isMemberStartFailure, isStartFailure } from '../../model/errors.ts';
 import { SIDES, type Side } from '../../slo/decision/signal.ts';
 import { type Arm, concurrencyOf } from '../runner/arm.ts';
 import { type Experiment, Runner } from '../runner/experiment.ts';
+import { planNumberIn } from '../runner/finished-runs.ts';
 import { RunDurations } from './run-durations.ts';
 import type { SharedBudget } from './shared-budget.ts';
 import type { Counts, Job, Model, TrackRuns, Want } from './track.ts';
@@ -16,6 +17,8 @@ export interface TrackExperiment<A extends StoredArm, Result>
     Experiment<A, Result>,
     'measure' | 'isConclusive' | 'onDiscard' | 'parallel' | 'output' | 'log' | 'logDetail'
   > {
+  /** See `Experiment`. */
+  showsFailure(result: Result, arm: A): boolean;
   readonly arms: { readonly before?: A | undefined; readonly after: A };
   readonly budget: SharedBudget;
   readonly signal: AbortSignal;
@@ -40,6 +43,8 @@ export class StoredTrackRuns<A extends StoredArm, Result> implements TrackRuns {
   readonly #underWay = new Set<{ readonly startMs: number }>();
   readonly #durations = new RunDurations();
   #hasControl: boolean;
+  /** How many runs of the new build had finished when the time limit ended the others. */
+  #afterAtLimit = Infinity;
 
   constructor(experiment: TrackExperiment<A, Result>) {
     const { arms, budget, signal } = experiment;
@@ -47,6 +52,9 @@ export class StoredTrackRuns<A extends StoredArm, Result> implements TrackRuns {
     this.#hasControl = arms.before !== undefined;
     const all = { ...experiment, arms: SIDES.flatMap((side) => arms[side] ?? []), runs: 1, replacesOtherBuilds: true };
     const ends = AbortSignal.any([signal, budget.cutOff, this.#failure.signal]);
+    budget.cutOff.addEventListener('abort', () => {
+      this.#afterAtLimit = this.finished.after + this.#waiting.after.size;
+    });
     this.#runner = new Runner({ ...all, keepsFewPages: budget.limit !== undefined }, budget.host, ends, budget.cutOff);
   }
 
@@ -87,8 +95,9 @@ export class StoredTrackRuns<A extends StoredArm, Result> implements TrackRuns {
     void this.#run(arms, run, sides.includes('after') ? model : undefined)
       .then((ended) => {
         const ms = performance.now() - job.startMs;
-        if (ended === 'all' && isFresh) this.#durations.addFinished(ms);
-        if (ended !== 'all' && sides.includes('after')) this.#durations.addCutOff(ms);
+        const isCutOff = ended !== 'all' || this.#experiment.budget.cutOff.aborted;
+        if (!isCutOff && isFresh) this.#durations.addFinished(ms);
+        if (isCutOff && sides.includes('after')) this.#durations.addCutOff(ms);
       })
       .catch((error: unknown) => this.#failure.abort(error))
       .finally(() => {
@@ -98,12 +107,16 @@ export class StoredTrackRuns<A extends StoredArm, Result> implements TrackRuns {
   }
 
   async #run(arms: readonly A[], run: number, model: Model | undefined) {
-    if (model !== undefined) this.#experiment.onStart?.(run, model);
+    if (model !== undefined) {
+      // An earlier call may have moved the model to a lower number.
+      const origin = planNumberIn(this.#experiment.arms.after.directoryOf(model.run) ?? '') ?? model.run;
+      if (origin < run) this.#experiment.onStart?.(run, { ...model, run: origin });
+    }
     return this.#runner.runAdmitted(arms, run, {
       onResult: (result, arm) => {
         const side = this.#sideOf(arm);
         this.#waiting[side].set(run, result);
-        while (this.#waiting[side].has(this.finished[side] + 1)) this.#report(side, this.finished[side] + 1);
+        this.#reportInOrder(side);
       },
       onError: (error, arm) => {
         const { onControlFailure } = this.#experiment;
@@ -113,6 +126,10 @@ export class StoredTrackRuns<A extends StoredArm, Result> implements TrackRuns {
         this.#hasControl = false;
       },
     });
+  }
+
+  #reportInOrder(side: Side): void {
+    while (this.#waiting[side].has(this.finished[side] + 1)) this.#report(side, this.finished[side] + 1);
   }
 
   #report(side: Side, run: number): void {
@@ -130,26 +147,48 @@ export class StoredTrackRuns<A extends StoredArm, Result> implements TrackRuns {
   }
 
   /**
-   * Removes the runs that the time limit ended, lets the later ones take their numbers, and writes the reports. Rejects
-   * with the error that ended the track.
+   * Reports the runs that wait for an earlier one that has no result, and writes the reports. Rejects with the error
+   * that ended the track, unless a cluster could not run after others had: their failures outrank that `error`.
    */
-  async end(): Promise<{ readonly cutOff: Counts; readonly isOverdue: boolean }> {
+  async end(): Promise<{ readonly cutOff: Counts; readonly isOverdue: boolean; readonly error: Error | undefined }> {
     const { arms, signal, output } = this.#experiment;
-    if (this.isClosed && !this.#runner.hasRuns && !arms.after.target.keepsLogs) output?.discard();
-    this.#failure.signal.throwIfAborted();
+    const error: Error | undefined = this.#failure.signal.reason;
+    if (error && !this.#runner.hasRuns && !arms.after.target.keepsLogs) output?.discard();
+    if (error && !(this.#runner.hasRuns && isStartFailure(error))) throw error;
     const cutOff = { before: 0, after: 0 };
-    for (const arm of signal.aborted ? [] : this.#armsOf(SIDES)) {
-      const side = this.#sideOf(arm);
-      const last = Math.max(this.started[side], this.#stored[side]);
-      for (let run = this.finished[side] + 1; run <= last || existsSync(arm.directoryOf(run) ?? ''); run++) {
-        if (this.#waiting[side].has(run)) {
-          this.#runner.renumber(arm, run, this.finished[side] + 1);
-          this.#report(side, run);
-        } else removeResults(arm.directoryOf(run) ?? '');
-      }
-      cutOff[side] = this.started[side] - this.finished[side];
+    for (const arm of this.#armsOf(SIDES)) {
+      if (signal.aborted || error) this.#reportFailures(arm);
+      else cutOff[this.#sideOf(arm)] = this.#closeGaps(arm);
     }
     await this.#runner.writeReports();
-    return { cutOff, isOverdue: cutOff.after > 0 && this.#durations.isOverdue };
+    return { cutOff, isOverdue: this.started.after > this.#afterAtLimit && this.#durations.isOverdue, error };
+  }
+
+  /** Removes the runs that the time limit ended without a failure, and returns how many. Later ones take their numbers. */
+  #closeGaps(arm: A): number {
+    const side = this.#sideOf(arm);
+    const last = Math.max(this.started[side], this.#stored[side]);
+    for (let run = this.finished[side] + 1; run <= last || existsSync(arm.directoryOf(run) ?? ''); run++) {
+      if (this.#waiting[side].has(run)) this.#reportAsNext(arm, run);
+      else removeResults(arm.directoryOf(run) ?? '');
+    }
+    return this.started[side] - this.finished[side];
+  }
+
+  /** The other runs keep their numbers, so that the command can resume. */
+  #reportFailures(arm: A): void {
+    const side = this.#sideOf(arm);
+    for (const [run, result] of [...this.#waiting[side]].sort(([a], [b]) => a - b)) {
+      if (!this.#waiting[side].has(run) || !this.#experiment.showsFailure(result, arm)) continue;
+      removeResults(arm.directoryOf(this.finished[side] + 1) ?? '');
+      this.#reportAsNext(arm, run);
+      this.#reportInOrder(side);
+    }
+  }
+
+  #reportAsNext(arm: A, run: number): void {
+    const side = this.#sideOf(arm);
+    this.#runner.renumber(arm, run, this.finished[side] + 1);
+    this.#report(side, run);
   }
 }

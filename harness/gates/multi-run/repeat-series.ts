@@ -13,7 +13,9 @@ import type { Expectation } from '../../model/results/expectation.ts';
 import { type RunVerdict, type SloResult, type SloStatus, sloStatus } from '../../model/verdict.ts';
 import { FILES, MARKERS } from '../../run/store/store.ts';
 import { verdictExpecting } from '../../slo/expectations.ts';
+import { evidenceIn, hasOverdueRecovery } from '../../slo/interrupted-runs.ts';
 import { SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
+import { unexpectedIn } from '../budget/judge-failures.ts';
 import type { Arm } from '../runner/arm.ts';
 import { type Experiment, runExperiment } from '../runner/experiment.ts';
 import { resumeAttempts } from '../runner/kept-attempts.ts';
@@ -39,6 +41,8 @@ export interface SeriesRequest extends Pick<Arm, 'isControl' | 'progressOf'> {
 
 export interface SeriesArm extends Arm, Pick<SeriesRequest, 'dir' | 'name' | 'pairing'> {
   readonly series: RunSeries;
+  /** What the file expects. A gate's series also expects the violations that it is still repeating. */
+  readonly expect?: SeriesRequest['expect'];
   directoryOf(run: number): string;
 }
 
@@ -79,7 +83,7 @@ export interface SeriesRun {
 }
 
 export interface SeriesExperiment
-  extends Omit<Experiment<SeriesArm, SeriesRun>, 'measure' | 'isConclusive' | 'onRound' | 'onDiscard' | 'onError'> {
+  extends Omit<Experiment<SeriesArm, SeriesRun>, keyof SeriesRules | 'onRound' | 'onError'> {
   onRun(verdict: RunVerdict, run: number, arm: SeriesArm): void;
 }
 
@@ -126,17 +130,34 @@ export function beginSeries(arms: readonly SeriesArm[], output: SeriesExperiment
   }
 }
 
-export const seriesRules = (
-  arms: readonly SeriesArm[],
-): Pick<Experiment<SeriesArm, SeriesRun>, 'measure' | 'isConclusive' | 'onDiscard'> => ({
+type SeriesRules = Required<
+  Pick<Experiment<SeriesArm, SeriesRun>, 'measure' | 'isConclusive' | 'showsFailure' | 'onDiscard'>
+>;
+
+/** `knownDefects` are the labels of the violations that need no further evidence. */
+export const seriesRules = (arms: readonly SeriesArm[], knownDefects?: ReadonlySet<string>): SeriesRules => ({
   measure: async ({ plan, verdict, context }, _, run) => ({
     verdict,
     events: eventLines(run, verdict.seed, context),
     logs: verdict.runDir === null ? undefined : await readLogs(verdict.runDir, plan, verdict),
   }),
-  isConclusive: ({ verdict }) => arms.every((arm) => standsUnderLoad(verdict, arm)),
+  isConclusive: ({ verdict }) =>
+    arms.every(
+      (arm) =>
+        standsUnderLoad(verdict, arm) ||
+        unexpectedIn(verdict, arm.expect ?? []).some((label) => !knownDefects?.has(label)),
+    ),
+  showsFailure: ({ verdict }, { expect }) =>
+    verdictExpecting(verdict, expect).verdict === 'invalid' ||
+    evidenceIn(verdict).slos.length > 0 ||
+    hasOverdueRecovery(
+      verdict,
+      arms.flatMap(({ series }) => series.runs),
+    ),
   onDiscard: (discarded, { series }) => series.discarded.push(discarded),
 });
+
+export const hasFailed = ({ series }: SeriesArm): boolean => series.runs.some(({ verdict }) => verdict === 'invalid');
 
 /** Stores the next run of a series, and returns its verdict as the series counts it. */
 export function addRun({ dir, series }: SeriesArm, result: SeriesRun): RunVerdict {
@@ -156,6 +177,7 @@ export async function runSeries({ onRun, ...experiment }: SeriesExperiment): Pro
     // series.
     parallel: experiment.parallel ?? (experiment.arms.length === 1 ? 1 : undefined),
     replacesOtherBuilds: true,
+    hasFailed: () => experiment.arms.length === 1 && experiment.arms.every(hasFailed),
     onRound(results, run) {
       for (const { arm, result } of results) onRun(addRun(arm, result), run, arm);
     },

@@ -7,6 +7,7 @@ import type { Measurements } from '../../model/results/measurements.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import type { DiscardedRun } from '../../slo/discarded-runs.ts';
 import { expectationResults, verdictExpecting, withoutExpectedStop } from '../../slo/expectations.ts';
+import { evidenceIn } from '../../slo/interrupted-runs.ts';
 import { MultiRunEvaluator } from '../../slo/over-runs.ts';
 import { PooledMetrics } from '../../slo/pooled.ts';
 import { RunTotalsRecorder } from '../../slo/run-totals.ts';
@@ -73,7 +74,8 @@ export class RunSeries {
   }
 
   /** Returns the verdict as the series counts it: without the expected failures. */
-  add(run: RunVerdict, logs?: SummarizedRun['logs']): RunVerdict {
+  add(checked: RunVerdict, logs?: SummarizedRun['logs']): RunVerdict {
+    const run = checked.isInterrupted ? evidenceIn(checked) : checked;
     const { expect, pairing } = this.#setup;
     if (pairing !== undefined && !this.#hasRunAllSteps && ranAllSteps(run)) {
       this.#hasRunAllSteps = true;
@@ -88,7 +90,7 @@ export class RunSeries {
     const isSelected = this.#setup.gate?.selected?.includes(this.runs.length);
     const slos = this.#tallies.slos?.add(verdict, isSelected) ?? verdict.slos;
     this.#tallies.totals.add({ ...verdict, slos });
-    if (verdict.isOverloaded !== true) this.#tallies.pooled.add(verdict);
+    if (!verdict.isOverloaded && !verdict.isInterrupted) this.#tallies.pooled.add(verdict);
     return verdict;
   }
 

@@ -12,14 +12,14 @@ import type { CheckContext } from '../../facts/checker.ts';
 import { removeFile } from '../../host/directories.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
-import { InvariantError, StartError } from '../../model/errors.ts';
+import { InvariantError, isStartFailure, StartError } from '../../model/errors.ts';
 import type { HistorySink } from '../../model/history.ts';
 import { singleSteps } from '../../model/plans/steps.ts';
 import { describeInjectorLimit } from '../../model/recorded/injector.ts';
 import { lackedCpu, OVERLOADED } from '../../model/recorded/overload.ts';
 import { readMetric } from '../../model/results/measurements.ts';
 import { EXIT } from '../../model/verdict.ts';
-import { FILES, MARKERS } from '../../run/store/store.ts';
+import { FILES } from '../../run/store/store.ts';
 import type { DiscardedRun } from '../../slo/discarded-runs.ts';
 import { names, plural } from '../../util/format.ts';
 import { mask } from '../../util/mask.ts';
@@ -33,6 +33,7 @@ import {
   lacksReport,
   markFinished,
   otherBuildError,
+  planNumberIn,
 } from './finished-runs.ts';
 import { Host } from './host.ts';
 import { keepAttempt, removeCiFiles } from './kept-attempts.ts';
@@ -64,6 +65,10 @@ export interface Experiment<A extends Arm, Result> {
   measure(checked: CheckedRun, arm: A, run: number): Result | Promise<Result>;
   /** Whether a result holds whatever the load, so that an overloaded run is kept. By default, an invalid run's does. */
   isConclusive?(result: NoInfer<Result>): boolean;
+  /** Whether the result speaks against its arm. An interrupted run counts, and is reused, only if it does. */
+  showsFailure?(result: NoInfer<Result>, arm: A): boolean;
+  /** Whether the results so far fail the command. A cluster that cannot run then only ends the experiment. */
+  hasFailed?(): boolean;
   readonly executor?: Executor<A, Result> | undefined;
   readonly records?: RunRecords<NoInfer<Result>>;
   readonly observer?: RunObserver<A, NoInfer<Result>>;
@@ -91,7 +96,9 @@ export async function runExperiment<A extends Arm, Result>(experiment: AnyExperi
     const ended = await runner.run().catch((error: unknown) => {
       // Between fork and setsid, a child still receives the terminal's SIGINT, so Ctrl-C can look like a failed start.
       if (error instanceof StartError && interrupt?.wasInterrupted()) return 'interrupted' as const;
-      throw error;
+      if (!isStartFailure(error) || !experiment.hasFailed?.()) throw error;
+      experiment.log(`warning: ${(error as Error).message}`);
+      return 'error' as const;
     });
     await runner.writeReports();
     return ended;
@@ -127,7 +134,7 @@ export class Runner<A extends Arm, Result> {
   readonly #cutOff: AbortSignal | undefined;
   #isPastLastStart = false;
 
-  /** The runs that `cutOff` ends get no report. `signal` must include it. */
+  /** The runs that `cutOff` ends get a report only if they show a failure. `signal` must include it. */
   constructor(experiment: AnyExperiment<A, Result>, host: Host, signal: AbortSignal, cutOff?: AbortSignal) {
     this.#cutOff = cutOff;
     this.#host = host;
@@ -216,8 +223,9 @@ export class Runner<A extends Arm, Result> {
     const [source, target] = [arm.directoryOf?.(from), arm.directoryOf?.(to)];
     if (source === undefined || target === undefined) return;
     renameSync(source, target);
-    // The verdict names its directory, so it is written again with the report. The plan is not that of its new number.
-    for (const file of [FILES.verdict, MARKERS.finished]) removeFile(join(target, file));
+    // The verdict names its directory, so it is written again with the report.
+    removeFile(join(target, FILES.verdict));
+    markFinished(arm, target, planNumberIn(target) ?? from);
     this.#unreported.delete(source);
     this.#unreported.set(target, this.#targetOf(arm, to));
   }
@@ -271,7 +279,8 @@ export class Runner<A extends Arm, Result> {
           continue;
         }
         const result = records?.resultIn(directory);
-        if (records ? result === undefined : !hasHistoryOf(arm, await arm.planOf(run), directory)) continue;
+        const planNumber = planNumberIn(directory) ?? run;
+        if (records ? result === undefined : !hasHistoryOf(arm, await arm.planOf(planNumber), directory)) continue;
         reusable.push({ arm, run, directory, result });
       }
     }
@@ -334,6 +343,7 @@ export class Runner<A extends Arm, Result> {
   async #runOnce(options: BatchRunOptions, arm: A, run: number): Promise<Outcome<Result> | undefined> {
     const directory = arm.directoryOf?.(run);
     let context: CheckContext | undefined;
+    let interrupted: CheckedRun | undefined;
     const verdict = await runOnce(
       {
         ...options,
@@ -345,15 +355,21 @@ export class Runner<A extends Arm, Result> {
         onChecked: (checked) => {
           context = checked;
         },
+        onInterrupted: (verdict, context) => {
+          interrupted = { plan: options.plan, verdict, context };
+        },
       },
       directory,
     );
-    if (verdict === undefined || context === undefined) return undefined;
+    const { showsFailure } = this.#experiment;
+    const checked = verdict && context ? { plan: options.plan, verdict, context } : showsFailure && interrupted;
+    const outcome = checked && (await this.#measure(checked, arm, run));
+    if (outcome === undefined || (interrupted && !showsFailure?.(outcome.result, arm))) return undefined;
     if (directory !== undefined && lacksReport(directory)) {
       this.#unreported.set(directory, this.#targetOf(arm, run));
       this.#host.unreported++;
     }
-    return this.#measure({ plan: options.plan, verdict, context }, arm, run);
+    return outcome;
   }
 
   async #measure(checked: CheckedRun, arm: A, run: number): Promise<Outcome<Result>> {
@@ -365,7 +381,8 @@ export class Runner<A extends Arm, Result> {
     return {
       result: await measure(checked, arm, run),
       isInvalid: verdict.verdict === 'invalid',
-      isOverloaded: lackedCpu(verdict),
+      // There is no time to repeat an interrupted run.
+      isOverloaded: lackedCpu(verdict) && !verdict.isInterrupted,
       overload: (injectorLimit && describeInjectorLimit(injectorLimit)) ?? host.load().overload ?? verdict.stall,
       cause: stalls.hasLoneStop && verdict.exitCode !== EXIT.ok ? 'stop' : 'host',
       cpuCores: readMetric(verdict, 'busiest_cpu_cores')?.value,

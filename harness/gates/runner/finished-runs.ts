@@ -25,13 +25,20 @@ function textIn(directory: string, file: string): string | undefined {
 
 export const isFinished = (directory: string): boolean => existsSync(join(directory, MARKERS.finished));
 
-export function markFinished(arm: Arm, directory: string): void {
-  if (arm.build !== undefined) writeAtomically(join(directory, MARKERS.finished), `${identityOf(arm)}\n`);
+/** `planNumber` is for a run that was moved, and so has the plan of another number. */
+export function markFinished(arm: Arm, directory: string, planNumber?: number): void {
+  const text = `${identityOf(arm)}\n${planNumber === undefined ? '' : `plan ${planNumber}\n`}`;
+  if (arm.build !== undefined) writeAtomically(join(directory, MARKERS.finished), text);
+}
+
+export function planNumberIn(directory: string): number | undefined {
+  const [, number] = /^plan (\d+)$/m.exec(textIn(directory, MARKERS.finished) ?? '') ?? [];
+  return number === undefined ? undefined : Number(number);
 }
 
 /** Whether a finished run is of the arm's build. Its digest covers hearsay itself. */
 export const isOfBuild = (arm: Arm, directory: string): boolean =>
-  textIn(directory, MARKERS.finished)?.trim() === identityOf(arm);
+  textIn(directory, MARKERS.finished)?.split('\n')[0] === identityOf(arm);
 
 export const otherBuildError = (directory: string): UserError =>
   new UserError(

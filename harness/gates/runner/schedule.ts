@@ -70,7 +70,7 @@ export interface Schedule<Arm, Result extends Attempt> {
   log(line: string): void;
 }
 
-export type StopReason = 'all' | 'budget' | 'interrupted';
+export type StopReason = 'all' | 'budget' | 'interrupted' | 'error';
 
 interface Task<Arm, Result> {
   readonly arm: Arm;

@@ -13,7 +13,7 @@ import { UNKNOWN_RUNS } from '../../slo/slo-file.ts';
 import { shellQuote } from '../../util/shell-quote.ts';
 import { type Gate, runGate } from '../budget/run-gate.ts';
 import { gateDirectories, storeBaseline, writeRunsPage } from '../multi-run/output-files.ts';
-import type { SeriesArm } from '../multi-run/repeat-series.ts';
+import { hasFailed, type SeriesArm } from '../multi-run/repeat-series.ts';
 import { writeSeriesFiles } from '../multi-run/result-files.ts';
 import type { SeriesSummary } from '../multi-run/series-summary.ts';
 import { loadedSlos, type PlannedScenario } from './plan-scenario.ts';
@@ -85,7 +85,10 @@ export async function writeScenario(
   const interruptedOf = signal.aborted ? Math.max(wanted, summary.runs.length) : undefined;
   const dir = before === undefined ? after.dir : gateDirectories(parent).comparison;
   makeDirectories(dir);
-  if (signal.aborted && before !== undefined) await writeSeriesFiles({ dir, summary, mode: 'gate', interruptedOf });
+  if (signal.aborted && before !== undefined) {
+    const uncompared = await writeSeriesFiles({ name, dir, summary, mode: 'gate', interruptedOf });
+    if (hasFailed(after)) return uncompared;
+  }
   if (signal.aborted && (before !== undefined || summary.runs.length === 0)) throw new InterruptedError();
   if (summary.runs.length === 0)
     throw Object.assign(new Error(`no run ended in time, so ${summary.gate?.shortfall?.split('; ').at(-1)}`), {

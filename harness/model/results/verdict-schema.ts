@@ -225,6 +225,7 @@ export function createVerdictSchema(z: typeof Zod) {
     runDir: z.string().nullable(),
     historyHash: z.string(),
     overrun: z.string().optional(),
+    isInterrupted: z.literal(true).optional(),
     isOverloaded: z.literal(true).optional(),
     contention: z.object({ cores: z.number(), usedCores: z.number(), wait: z.number() }).optional(),
     steps: steps.optional(),

@@ -36,3 +36,8 @@ export const RUNS = {
 /** What a gate spends its time on, most valuable first. */
 export const PRIORITIES = ['first', 'minimum', 'reproduction', 'measurement', 'finding', 'coverage', 'spare'] as const;
 export type Priority = (typeof PRIORITIES)[number];
+
+/** A recovery or a cluster is slow from this multiple of what is usual for its shape. */
+export const SLOW_FACTOR = 4;
+/** One retransmission, or a short wait for a CPU, multiplies a time below this. */
+export const MIN_USUAL_MS = 250;

@@ -6,15 +6,12 @@ import { meanOf, median } from '../../util/statistics.ts';
 import { DEFAULT_CHANGE } from '../compare.ts';
 import type { SelectedRuns } from '../compared-runs.ts';
 import { MARGINS } from '../margins.ts';
+import { MIN_USUAL_MS, SLOW_FACTOR } from './levels.ts';
 import type { MetricScope } from './metric-signals.ts';
 import { mapSamples, type Sample, type Side, type Signal, samplesOf, withShapes } from './signal.ts';
 
 /** If more of the old build's events never completed, the fault is too brief for them, or the failure is expected. */
 const MAX_CENSORED = 0.25;
-/** A recovery or a cluster is slow from this multiple of what is usual for its shape. */
-export const SLOW_FACTOR = 4;
-/** One retransmission, or a short wait for a CPU, multiplies a time below this. */
-const MIN_USUAL_MS = 250;
 
 /** Only the recoveries that end with a check have a shape. */
 export const isRepeated = ({ after }: SelectedRuns): boolean =>

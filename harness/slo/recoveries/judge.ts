@@ -74,7 +74,9 @@ function samplesOf({ metric, threshold }: Slo, clusters: readonly JudgedCluster[
   );
   if (!metric.endsWith('detection_ms')) return all;
   // A fault that ends before the threshold shows only the fast detections, so its shape is no evidence for a pass.
-  const brief = new Set(all.flatMap(({ shape, high, isMissed }) => (high === Infinity && !isMissed ? shape : [])));
+  const brief = new Set(
+    all.flatMap(({ shape, high, isMissed, isEvidence }) => (high === Infinity && !isMissed && isEvidence ? shape : [])),
+  );
   return all.map((each) => (each.isMissed || !brief.has(each.shape) ? each : { ...each, isEvidence: false }));
 }
 

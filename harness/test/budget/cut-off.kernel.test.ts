@@ -8,7 +8,7 @@ import { jsonIn, runNumbersIn } from './projects.testkit.ts';
 
 const fixture = (name: string): string => readFileSync(new URL(`../recoveries/${name}`, import.meta.url), 'utf8');
 
-/** In the first cluster that starts, a pause breaks the view of n1, and the check waits for it. */
+/** In the first cluster that starts, a pause breaks the view of n1, and a step waits for it. */
 const breakOnce = (root: string): string => `
 import { mkdirSync } from 'node:fs';
 try {
@@ -23,13 +23,13 @@ const ADAPTER = fixture('adapter.mjs').replace('convergenceMs: 2000', 'convergen
 const FILE = `system: ./adapter.mjs
 cluster: netns
 workload: membership
-scenarios: { only: { steps: [{ pause: n1, for: 2s }, check] } }
+scenarios: { only: { steps: [{ pause: n1, for: 2s }, { until: converged, within: 5m }, check] } }
 `;
 
 const CANNOT_RUN = (await whySystemCannotRun('node', 'install Node.js')) !== undefined;
 
 test.skipIf(CANNOT_RUN)(
-  'a run that the time limit cuts off leaves no directory, and no gap in the numbers',
+  'a run that the time limit cuts off without a failure leaves no directory, and no gap in the numbers',
   async (context) => {
     const skipIfOverloaded = watchHostLoad(context);
     const root = enterProject({ 'hearsay.yaml': FILE, 'adapter.mjs': ADAPTER });

@@ -47,15 +47,16 @@ export function pathRunOf({ verdict, context }: CheckedRun, slos: readonly Slo[]
     stop === undefined || isExplained
       ? []
       : [{ ...placeOf(stop), source: 'step', form: 'step', text: `${stop.end.reason}`, fraction: 1, evidence: [] }];
-  const stoppedAt = stop ? placeOf(stop).position : Infinity;
+  const last = stop ?? (verdict.isInterrupted && begun.findLast(({ end }) => end === undefined));
+  const stoppedAt = stop || verdict.isInterrupted ? placeOf(last).position : Infinity;
   const mixing = begun.find(({ phase }) => phase !== undefined && PHASES[phase].isRolling);
   return {
-    mixed: mixing && measureWhileMixed(verdict, slos, placeOf(mixing)),
+    mixed: verdict.isInterrupted ? undefined : mixing && measureWhileMixed(verdict, slos, placeOf(mixing)),
     failures: [...ofStop, ...ofCheckpoints, ...ofProperties].sort((a, b) => a.position - b.position),
     stoppedAt,
     hasReadAtStop: (stop?.end.checkpoint?.expected ?? 0) > 0,
     length: planned.length,
-    phases: countByPhase(begun, [stop?.phase, ...planned.slice(stoppedAt).map(phaseOf)]),
+    phases: countByPhase(begun, [last?.phase, ...planned.slice(stoppedAt).map(phaseOf)]),
     unknown: verdict.properties.flatMap(({ name, verdict }) => (verdict === 'unknown' ? name : [])),
   };
 }

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { identifyBuild } from '../../../app/subjects/build-identity.ts';
 import { makeDirectories } from '../../../host/directories.ts';
-import { InterruptedError, isMemberStartFailure } from '../../../model/errors.ts';
+import { InterruptedError, isMemberStartFailure, isStartFailure } from '../../../model/errors.ts';
 import { PHASES } from '../../../model/plans/upgrade-phases.ts';
 import { runLabel, scenarioLabel } from '../../../model/recorded/run-label.ts';
 import { exitCodeFor } from '../../../model/results/exit-code.ts';
@@ -39,13 +39,15 @@ export async function runUpgrade(planned: PlannedUpgrade, context: ScenarioConte
   const hasRun = paths.some(({ runs }) => runs.upgrade.length + runs.control.length > 0);
   if (isAccepted && !hasRun && errors.length > 0 && errors.every(isMemberStartFailure) && !context.signal.aborted)
     return { phases: [], pairs: 0, notes: errors.slice(0, 1).map(oldStartText) };
-  if (errors.length > 0) throw errors[0];
-  if (context.signal.aborted && paths.length > 0) throw new InterruptedError();
   const results = paths.map(({ result }) => result());
   const phases = results.flatMap((result) => result.phases);
+  const hasFailed = errors.every(isStartFailure) && phases.some(({ status }) => status === 'failed');
+  if (errors.length > 0 && !hasFailed) throw errors[0];
+  if (context.signal.aborted && paths.length > 0) throw new InterruptedError();
   const isCutShort = whyEnded !== undefined && phases.some(({ isOpen }) => isOpen);
   const hints = [
     ...(isCutShort ? [whyEnded] : []),
+    ...errors.map(({ message }) => message),
     ...planned.notes,
     ...breakNotes(planned, phases),
     ...adapterNotes(planned, phases),
@@ -120,6 +122,7 @@ async function openPath(path: PlannedPath, { scenario, policy, paths }: PlannedU
     }),
     // A failure counts only if it recurs.
     isConclusive: () => true,
+    showsFailure: ({ failures }) => failures.length > 0,
     onResult(run, { side }, number) {
       runs[side].push(run);
       logDetail(`${side} ${number} has ended`);
@@ -153,10 +156,11 @@ async function openPath(path: PlannedPath, { scenario, policy, paths }: PlannedU
     missingRuns: () => (state.exitCode === EXIT.unknown ? 2 * RUNS.recurrences : 0),
   };
   const end = async (): Promise<void> => {
-    await trackRuns.end();
+    const { error } = await trackRuns.end();
     // A run can be invalid in a scenario that passes.
     for (const arm of Object.values(arms))
       for (const index of runs[arm.side].keys()) removeCiFiles(arm.directoryOf(index + 1));
+    if (error) throw error;
   };
   return { runs, result, track, end };
 }

@@ -1,0 +1,66 @@
+import { afterEach, expect, test, vi } from 'vitest';
+import { enterProject } from '../../app/subjects/project.testkit.ts';
+import { UnavailableError } from '../../model/errors.ts';
+import type { Arm } from '../runner/arm.ts';
+import { Runner } from '../runner/experiment.ts';
+import { SharedBudget } from './shared-budget.ts';
+import { StoredTrackRuns } from './stored-track-runs.ts';
+
+afterEach(() => void vi.restoreAllMocks());
+
+/** The first run ends without a result, after the others have ended with theirs. */
+async function endAfter(cause: 'limit' | 'interruption' | 'error', results: readonly string[]) {
+  enterProject({});
+  const [interruption, first] = [new AbortController(), Promise.withResolvers<'interrupted'>()];
+  const arm = { target: {}, directoryOf: (run: number) => `run-${run}` } as Required<Arm>;
+  const moves = vi.spyOn(Runner.prototype, 'renumber').mockReturnValue();
+  vi.spyOn(Runner.prototype, 'runAdmitted').mockImplementation(async function (
+    this: Runner<Arm, unknown>,
+    _,
+    run,
+    { onResult },
+  ) {
+    if (run === 1) return first.promise;
+    this.hasRuns = true;
+    onResult(results[run - 2], arm);
+    return 'all';
+  });
+  const reported: string[] = [];
+  const runs = new StoredTrackRuns({
+    arms: { after: arm },
+    budget: new SharedBudget([''], interruption.signal),
+    signal: interruption.signal,
+    leastMs: 0,
+    log: () => undefined,
+    measure: () => '',
+    showsFailure: (result) => result === 'invalid',
+    onResult: (result) => void reported.push(result),
+  });
+  for (const _ of [undefined, ...results]) runs.start({ sides: ['after'] });
+  if (cause === 'interruption') interruption.abort();
+  if (cause === 'error') first.reject(new UnavailableError('no engine', undefined, 'start it'));
+  else first.resolve('interrupted');
+  await vi.waitUntil(() => !runs.isBusy, { timeout: 60_000, interval: 1 });
+  const { cutOff, error } = await runs.end();
+  return { reported, moves: moves.mock.calls.map(([, from, to]) => [from, to]), cutOff: cutOff.after, error };
+}
+
+test('after the time limit, all later runs move up', async () => {
+  expect(await endAfter('limit', ['valid', 'invalid'])).toEqual({
+    reported: ['valid', 'invalid'],
+    moves: [
+      [2, 1],
+      [3, 2],
+    ],
+    cutOff: 1,
+  });
+});
+
+test.each(['interruption', 'error'] as const)('after an %s, only a failure takes another number', async (cause) => {
+  expect(await endAfter(cause, ['valid', 'invalid', 'valid'])).toEqual({
+    reported: ['invalid', 'valid'],
+    moves: [[3, 1]],
+    cutOff: 0,
+    error: cause === 'error' ? expect.any(UnavailableError) : undefined,
+  });
+});
