@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Command } from '@commander-js/extra-typings';
 import { fileError, isDirectory, readText } from '../../harness/app/execution/files.ts';
-import { textFlag } from '../../harness/cli/common/flags.ts';
+import { text } from '../../harness/app/options/option-kinds.ts';
 import { addCommand, type CommandHelp } from '../../harness/cli/common/help.ts';
 import { type CliIo, isInteractive } from '../../harness/cli/common/io.ts';
 import { makeDirectories } from '../../harness/host/directories.ts';
@@ -25,14 +25,16 @@ const HELP: CommandHelp = {
   examples: [['play'], ['play runs/latest']],
 };
 
+const OPTIONS = {
+  out: text(
+    '<file|dir>',
+    `where to write the page (default: ${DEFAULT_PAGE}, or ${FILES.play} in the run's directory)`,
+  ),
+};
+
 export function addPlayCommand(program: Command, io: CliIo): void {
-  addCommand(program, 'play', HELP)
+  addCommand(program, 'play', HELP, OPTIONS)
     .argument('[run]', 'the directory of a run, of any subject')
-    .option(
-      '--out <file|dir>',
-      `where to write the page (default: ${DEFAULT_PAGE}, or ${FILES.play} in the run's directory)`,
-      textFlag('--out'),
-    )
     .action((run, options) => {
       const out = pagePathOf(options.out, run);
       const storedRun = run === undefined ? undefined : readRun(run);

@@ -19,7 +19,7 @@ export const contributions: readonly Contribution[] = [
       load: async () => (await import('./commands/shrink.ts')).addShrinkCommand,
     },
   ),
-  SEARCH_OPTIONS.providedBy(async () => (await import('./explore/parse-options.ts')).EXPLORE_PARSERS),
+  SEARCH_OPTIONS.providedBy(async () => (await import('./explore/parse-options.ts')).EXPLORE_OPTIONS),
   SEARCH_COMPARISON.providedBy(() => import('./commands/compare-searches.ts')),
   REPLAY_BREAK.providedBy(async () => (await import('./commands/replay-break.ts')).replayBreak),
 ];

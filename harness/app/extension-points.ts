@@ -12,6 +12,7 @@ import type { AnySystem } from '../model/system.ts';
 import type { GoSource } from '../model/systems/go-source.ts';
 import type { RunVerdict } from '../model/verdict.ts';
 import type { OtherBuilds, ProtocolBuilds } from '../subjects/protocol-sources.ts';
+import type { OptionTable } from './options/option-kinds.ts';
 import type { ProtocolSet } from './protocol-registry.ts';
 import type { Subject, SystemSubject } from './subjects/subject.ts';
 import type { PodFlags, SystemFlags } from './subjects/subject-flags.ts';
@@ -85,8 +86,5 @@ export const KNOWN_FAILURES = new ExtensionPoint<
   (system: string, plan: Plan, properties: readonly PropertyName[]) => Promise<string[]>
 >('known failures');
 
-/** The parsers of the options that only `explore` has, for its section of hearsay.yaml. */
-export const SEARCH_OPTIONS = new ExtensionPoint<Readonly<Record<string, (text: string) => unknown>>>(
-  'search',
-  PRELOADED,
-);
+/** The options of `explore`, for its section of hearsay.yaml. */
+export const SEARCH_OPTIONS = new ExtensionPoint<OptionTable>('search', PRELOADED);

@@ -1,9 +1,9 @@
-/** The options of `hearsay capacity`, and the request that they make. */
+/** Checks the options of `hearsay capacity`, and makes a request of them. */
+
 import { flagOf } from '../app/options/flag-names.ts';
+import type { Values } from '../app/options/option-kinds.ts';
 import { parseProtocols } from '../app/options/parse-options.ts';
-import type { PlanOptions } from '../app/options/plan-from-options.ts';
 import { readSlo, slosForPlan } from '../app/options/read-slo.ts';
-import type { BackendOptions } from '../app/options/run-options.ts';
 import { asFlag, refuseUnusedOptions } from '../app/options/unused-options.ts';
 import type { Subject, SystemSubject } from '../app/subjects/subject.ts';
 import { UserError } from '../model/errors.ts';
@@ -13,69 +13,17 @@ import { SIZED_WORKLOADS } from '../model/plans/message-size.ts';
 import { SEED_PATTERN } from '../model/plans/plan-limits.ts';
 import { checkBetween, sizeOf } from '../plan/regions.ts';
 import type { Slo } from '../slo/slo-file.ts';
-import type { Threshold } from '../slo/threshold.ts';
 import { MIN_SIZES } from './growth.ts';
 import { dataWorkloads, isLoaded, valuesOf } from './load.ts';
+import { type CAPACITY_OPTIONS, DEFAULTS } from './parse-options.ts';
 import { type CapacityRequest, hasProfiles, MAX_SIMULATED_SIZE, MAX_SIZE } from './request.ts';
 
-export const DEFAULTS = {
-  members: [10, 30, 100],
-  fit: [10, 20, 30, 50],
-  runs: 5,
-  systemMembers: [100],
-  /** A system runs these only if it cannot climb: with --exact and no size. */
-  systemFit: [6, 12, 18, 24, 48],
-  /** For a system whose members take seconds of CPU to start. */
-  heavyFit: [3, 4, 5, 6],
-  systemRuns: 3,
-} as const;
-
-type LoadOptions = Pick<
-  PlanOptions,
-  | 'time'
-  | 'protocol'
-  | 'profile'
-  | 'set'
-  | 'workload'
-  | 'seed'
-  | 'groups'
-  | 'regions'
-  | 'rtt'
-  | 'uplink'
-  | 'congestionControl'
->;
-
-export interface CapacityOptions extends LoadOptions, Pick<BackendOptions, 'cluster' | 'dockerHost'> {
+export interface CapacityOptions extends Omit<Values<typeof CAPACITY_OPTIONS>, 'slo'> {
   readonly expect?: CapacityRequest['expect'];
-  readonly system?: string | undefined;
-  readonly binary?: string | undefined;
-  readonly image?: string | undefined;
-  readonly config?: string | undefined;
-  readonly context?: string | undefined;
-  /** These three are ascending. */
-  readonly preload?: readonly number[] | undefined;
-  readonly rate?: readonly number[] | undefined;
-  readonly messageSize?: readonly number[] | undefined;
-  readonly find?: 'rate' | undefined;
   /** The path of an SLO file, or the SLOs of hearsay.yaml. */
   readonly slo?: string | readonly Slo[] | undefined;
   /** The hearsay.yaml that has supplied options. */
   readonly file?: string | undefined;
-  readonly members?: readonly number[] | undefined;
-  readonly fit?: readonly number[] | undefined;
-  readonly loss?: number | undefined;
-  readonly exact?: true | undefined;
-  readonly validate?: string | undefined;
-  readonly maxDetection?: Threshold | undefined;
-  readonly maxBandwidth?: Threshold | undefined;
-  readonly runs?: number | undefined;
-  /** In ms. */
-  readonly timeLimit?: number | undefined;
-  readonly parallel?: number | undefined;
-  readonly out?: string | undefined;
-  readonly verbose?: true | undefined;
-  readonly json?: true | undefined;
-  readonly markdown?: true | undefined;
 }
 
 const MODES = ['validate', 'maxDetection', 'maxBandwidth'] as const;

@@ -49,7 +49,7 @@ export const REPLAY_BREAK = new ExtensionPoint<
 export interface PodCleanup {
   cleanPods(
     runs: RunSelector,
-    flags: { readonly context?: string; readonly target?: string },
+    flags: { readonly context?: string | undefined; readonly target?: string },
   ): Promise<
     Pick<DockerCleanupResult, 'restored' | 'failed'> & {
       readonly removed: number;

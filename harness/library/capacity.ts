@@ -6,54 +6,21 @@ import { loadProtocols } from '../app/load-custom-protocols.ts';
 import { loadOf } from '../capacity/load.ts';
 import { measureCapacity } from '../capacity/measure.ts';
 import { checkConflicts } from '../capacity/options.ts';
-import { CAPACITY_PARSERS as PARSERS, SHARED_WITH_RUN } from '../capacity/parse-options.ts';
+import { CAPACITY_OPTIONS } from '../capacity/parse-options.ts';
 import { storeCapacity } from '../capacity/results.ts';
 import { scopedName } from '../capacity/rows.ts';
 import { InterruptedError } from '../model/errors.ts';
 import { groupInScope } from '../model/plans/groups.ts';
 import { EXIT } from '../model/verdict.ts';
 import { HEARSAY_VERSION } from '../model/version.ts';
-import { checkNames, readBoolean, readOptions } from './read-options.ts';
+import { readCall } from './read-options.ts';
 import type { CapacityOptions, CapacityResult } from './types.ts';
-
-const OWN_NAMES = [
-  'members',
-  'fit',
-  'loss',
-  'runs',
-  'cluster',
-  'exact',
-  'rate',
-  'messageSize',
-  'preload',
-  'find',
-  'timeLimit',
-] as const;
-const NAMES = [...SHARED_WITH_RUN, ...OWN_NAMES, 'slo', 'out'] satisfies (keyof CapacityOptions)[];
-
-const parsed = <T>(value: unknown, parse: (text: string) => T): T | undefined =>
-  value === undefined ? undefined : parse([value].flat().join(', '));
 
 /** Rejects with a UserError. */
 export async function readCapacityOptions(given: CapacityOptions) {
-  checkNames(given, 'capacity', NAMES);
-  const { members, fit, loss, runs, cluster, exact, rate, messageSize, preload, find, timeLimit, protocol, ...shared } =
-    given;
+  const { protocol } = given;
   const { protocols, names } = await loadProtocols([protocol ?? []].flat().map(String), process.env);
-  const options = {
-    ...readOptions({ ...shared, protocol: protocol && names }),
-    members: parsed(members, PARSERS.members),
-    fit: parsed(fit, PARSERS.fit),
-    rate: parsed(rate, PARSERS.rate),
-    messageSize: parsed(messageSize, PARSERS.messageSize),
-    preload: parsed(preload, PARSERS.preload),
-    find: parsed(find, PARSERS.find),
-    timeLimit: parsed(timeLimit, PARSERS.timeLimit),
-    loss: parsed(loss, PARSERS.loss),
-    runs: parsed(runs, PARSERS.runs),
-    cluster: parsed(cluster, PARSERS.cluster),
-    exact: readBoolean('exact', exact),
-  };
+  const options = readCall(CAPACITY_OPTIONS, { ...given, protocol: protocol && names });
   checkConflicts(options);
   return { options, protocols };
 }

@@ -2,18 +2,16 @@
 
 import { loadProtocols } from '../app/load-custom-protocols.ts';
 import { loadSystem } from '../app/systems/load-system.ts';
+import { COMPARE_OPTIONS } from '../gates/multi-run/compare-options.ts';
 import { checkComparisonFlags, compareStored } from '../gates/multi-run/compare-stored.ts';
 import { eventsJson } from '../gates/multi-run/event-findings.ts';
 import { seriesMarkdown } from '../gates/multi-run/series-summary.ts';
 import { UserError } from '../model/errors.ts';
-import { parseFraction } from '../model/units.ts';
 import { EXIT } from '../model/verdict.ts';
 import { HEARSAY_VERSION } from '../model/version.ts';
 import type { ComparedRow } from '../slo/compare.ts';
-import { checkNames, readBoolean, readOptions } from './read-options.ts';
+import { readCall } from './read-options.ts';
 import type { ComparedMetric, CompareOptions, CompareResult } from './types.ts';
-
-const NAMES = ['minChange', 'gate', 'allowRegression', 'system', 'out'] satisfies (keyof CompareOptions)[];
 
 export async function executeCompare(
   [before, after]: readonly unknown[],
@@ -25,13 +23,7 @@ export async function executeCompare(
       undefined,
       'call compare(before.folder, after.folder)',
     );
-  checkNames(options, 'compare', NAMES);
-  const { system, out } = readOptions({ system: options.system, out: options.out });
-  const flags = {
-    minChange: options.minChange === undefined ? undefined : parseFraction(String(options.minChange), '--min-change'),
-    gate: readBoolean('gate', options.gate),
-    allowRegression: readBoolean('allowRegression', options.allowRegression),
-  };
+  const { system, out, ...flags } = readCall(COMPARE_OPTIONS, options);
   checkComparisonFlags(flags);
   // Only runs of an earlier hearsay need the adapter, so a wrong path would go unnoticed until an update.
   if (system !== undefined) await loadSystem(system);

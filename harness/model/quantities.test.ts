@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import { CAPACITY_PARSERS } from '../capacity/parse-options.ts';
+import { flagOf } from '../app/options/flag-names.ts';
+import { CAPACITY_OPTIONS } from '../capacity/parse-options.ts';
 import { parseThreshold } from '../slo/threshold.ts';
 import { parsePreload } from './plans/preload.ts';
 import { parseBandwidth, parseBytes, parseRate } from './units.ts';
@@ -28,7 +29,7 @@ test('refuses what may be bits or bytes, unless a release has accepted it', () =
   expect(['1MB', '1Mi'].map(parsePreload)).toEqual([2048, 2048]);
 });
 
-const PARSERS = { ...CAPACITY_PARSERS, bandwidth: (text: string) => parseBandwidth(text, '--bandwidth') };
+const PARSERS = { ...CAPACITY_OPTIONS, bandwidth: { parse: parseBandwidth } };
 
 test.each([
   ['rate', '1,200/s', [1, 200], /1\/s, 200\/s.*1200\/s/],
@@ -44,7 +45,7 @@ test.each([
   ['preload', '200,1MB', [200, 2048], /^$/],
 ] as const)('warns only of a second valid reading: %s %s', (name, text, values, warning) => {
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
-  const [parsed, printed] = [PARSERS[name](text), write.mock.calls.join('')];
+  const [parsed, printed] = [PARSERS[name].parse(text, flagOf(name)), write.mock.calls.join('')];
   write.mockRestore();
   expect([parsed, printed]).toEqual([values, expect.stringMatching(warning)]);
 });

@@ -10,16 +10,16 @@ import type { MemberPollResult } from '../../../harness/adapters/driver/watch-me
 import { errorCode } from '../../../harness/app/execution/files.ts';
 import type { ReportedSettings } from '../../../harness/app/options/attached-settings.ts';
 import { readCredentials } from '../../../harness/app/options/credentials.ts';
+import { duration, parsed } from '../../../harness/app/options/option-kinds.ts';
+import { reworded, shared } from '../../../harness/app/options/run-options.ts';
 import { pickSubjectFlags } from '../../../harness/app/options/run-request.ts';
 import { createRegistry } from '../../../harness/app/registry.ts';
 import { resolveSystem } from '../../../harness/app/systems/real-system.ts';
 import { paragraphs, resultLine } from '../../../harness/app/text/terminal-text.ts';
-import { durationFlag, once } from '../../../harness/cli/common/flags.ts';
 import { addCommand, type CommandHelp, EXIT_HELP } from '../../../harness/cli/common/help.ts';
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
 import { jsonOutput } from '../../../harness/cli/common/json-output.ts';
 import { BASE_REQUEST } from '../../../harness/cli/common/plan-request.ts';
-import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
 import { trapInterrupt } from '../../../harness/host/interrupt.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
@@ -60,22 +60,25 @@ const HELP: CommandHelp = {
   },
 };
 
+const OPTIONS = {
+  system: {
+    ...shared('system').system,
+    help: 'what the members run: a built-in system, or your adapter',
+    isRequired: true as const,
+  },
+  ...shared('attach', 'context', 'namespace'),
+  addresses: parsed('<list>', parseMembers, "instead of --attach: the members' client addresses, as host:port"),
+  for: duration({ min: 1000 }, 'stop after this time (default: at Ctrl-C)'),
+  ...reworded({
+    set: 'a setting that cannot be read, such as redis.nodeTimeoutMs=5000; repeatable',
+    dockerHost: 'with --attach: the Docker engine (default: as docker)',
+  }),
+  ...shared('json'),
+};
+
 export function addWatchCommand(program: Command, streams: CliIo, finish: Finish): void {
-  addCommand(program, 'watch', HELP)
-    .requiredOption(...runFlag('system', 'what the members run: a built-in system, or your adapter'))
-    .option(...runFlag('attach'))
-    .option(...runFlag('context'))
-    .option(...runFlag('namespace'))
-    .option(
-      '--addresses <list>',
-      "instead of --attach: the members' client addresses, as host:port",
-      once('--addresses', parseMembers),
-    )
-    .option('--for <duration>', 'stop after this time (default: at Ctrl-C)', durationFlag('--for'))
-    .option(...runFlag('set', 'a setting that cannot be read, such as redis.nodeTimeoutMs=5000; repeatable'))
-    .option(...runFlag('dockerHost', 'with --attach: the Docker engine (default: as docker)'))
-    .option(...runFlag('json'))
-    .action(async ({ addresses: members, for: forMs, set = [], json, ...options }) => {
+  addCommand(program, 'watch', HELP, OPTIONS).action(
+    async ({ addresses: members, for: forMs, set = [], json, ...options }) => {
       const { io, printJson } = jsonOutput(streams, json);
       if ((members === undefined) === (options.attach === undefined)) {
         const hint = 'add --attach PROJECT, or --addresses HOST:PORT,...';
@@ -92,7 +95,8 @@ export function addWatchCommand(program: Command, streams: CliIo, finish: Finish
       const result = await watchCluster({ system, access, watched, reported, set, forMs }, io);
       printJson({ system: system.name, members: watched.members.map(({ name }) => name), ...result });
       finish(result.exitCode);
-    });
+    },
+  );
 }
 
 async function watchFromHost(system: string, named: WatchedCluster['members']): Promise<WatchedCluster> {

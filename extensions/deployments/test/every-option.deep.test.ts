@@ -5,15 +5,17 @@
  * The credentials are tested in credential-options.test.ts.
  */
 // @module-tag slow
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { type OptionName, RUN_OPTIONS } from '../../../harness/app/options/run-options.ts';
 import { prepareSimulation } from '../../../harness/capacity/measure.ts';
 import { prepareSystem } from '../../../harness/capacity/measure-system.ts';
 import { simulatedPlan } from '../../../harness/capacity/simulated-runs.ts';
 import { readCapacityOptions } from '../../../harness/library/capacity.ts';
-import { OPTION_NAMES, typeOfOption } from '../../../harness/library/read-options.ts';
+import { OPTION_NAMES } from '../../../harness/library/read-options.ts';
 import { type ResolvedCall, resolveCall } from '../../../harness/library/resolve-options.ts';
 import { prepareRun } from '../../../harness/library/run.ts';
 import { planStep, prepareCluster } from '../../../harness/library/start-cluster.ts';
@@ -239,9 +241,12 @@ it('has a sample for every option that is parsed', () => {
   expect(OPTION_NAMES.filter((name) => !(name in RUN))).toEqual(['signal']);
 });
 
-it.each([...OPTION_NAMES.filter((name) => typeOfOption(name) === 'boolean'), 'set'])('rejects %s: 1', async (name) => {
-  await expect(resolve('run', { attach: 'prod', [name]: 1 })).rejects.toThrow(`option ${name}`);
-});
+it.each([...OPTION_NAMES.filter((name) => RUN_OPTIONS[name as OptionName]?.type === 'boolean'), 'set'])(
+  'rejects %s: 1',
+  async (name) => {
+    await expect(resolve('run', { attach: 'prod', [name]: 1 })).rejects.toThrow(`option ${name}`);
+  },
+);
 
 it("reads a cluster's configuration file, and rejects a missing one", async () => {
   const start = async (config: string) => prepareCluster(await resolve('startCluster', { system: 'redis', config }));

@@ -1,63 +1,18 @@
-/** The flags of `hearsay explore` for real systems, and checks for incompatible flags. */
+/** Checks the flags of `hearsay explore` for combinations that a kind of search would ignore. */
 
-import type { Command } from '@commander-js/extra-typings';
-import type { ClusterName } from '../../../harness/app/cluster-registry.ts';
 import { flagOf } from '../../../harness/app/options/flag-names.ts';
-import type { PlanOptions } from '../../../harness/app/options/plan-from-options.ts';
-import type { SystemFlags } from '../../../harness/app/subjects/subject-flags.ts';
-import { once } from '../../../harness/cli/common/flags.ts';
-import { runFlag } from '../../../harness/cli/common/run-flags.ts';
+import type { Values } from '../../../harness/app/options/option-kinds.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { ScopedExpectation } from '../../../harness/model/results/expectation.ts';
-import { checkKinds, EXPLORE_PARSERS, type FaultSelection, SIMULATED_KINDS } from '../explore/parse-options.ts';
+import { checkKinds, type EXPLORE_OPTIONS, type FaultSelection, SIMULATED_KINDS } from '../explore/parse-options.ts';
 import { SAMPLED_KINDS, SIMULATED_SYSTEM_KINDS } from '../generate/weighted-faults.ts';
 
-type SearchLoadOptions = Pick<PlanOptions, 'set' | 'rate' | 'seed'>;
-
-export interface SystemSearchFlags extends SystemFlags, SearchLoadOptions {
-  readonly cluster?: ClusterName | undefined;
-  readonly upgradeTo?: readonly string[] | undefined;
-  readonly against?: string | undefined;
-  readonly for?: number | undefined;
-  readonly faults?: FaultSelection | undefined;
-  readonly profile?: 'quick' | 'production' | 'random' | undefined;
-  readonly parallel?: number | undefined;
-  readonly members?: readonly [number, number] | undefined;
-  readonly time?: readonly [number, number] | undefined;
-  readonly keepGoing?: true | undefined;
+export interface SystemSearchFlags extends Omit<Values<typeof EXPLORE_OPTIONS>, 'system'> {
   /** The expected failures of hearsay.yaml. */
   readonly expect?: readonly ScopedExpectation[] | undefined;
-  readonly out?: string | undefined;
-  readonly json?: true | undefined;
 }
 
 const MAX_CLUSTERS = 32;
-
-export function addSystemSearchFlags(command: Command): void {
-  command
-    .optionsGroup('With --system:')
-    .option(...runFlag('binary'))
-    .option(...runFlag('image', 'run members in this container image; with --job, the image of its pods'))
-    .option(...runFlag('strict'))
-    .option(
-      ...runFlag(
-        'upgradeTo',
-        'in sim, every plan has a rollout to this Go build, or to the configuration file or NAME=VALUE of a system',
-      ),
-    )
-    .option(
-      '--cluster <kind>',
-      'netns, docker, kubernetes with --image, or sim for a Go service (default: netns; docker with --image)',
-      once('--cluster', EXPLORE_PARSERS.cluster),
-    )
-    .optionsGroup('Plans:')
-    .option(
-      '--faults <kinds>',
-      `kinds of fault to sample, or none: ${SAMPLED_KINDS.join(', ')}, ... (default: all); all,-kill excludes one`,
-      once('--faults', EXPLORE_PARSERS.faults),
-    )
-    .option(...runFlag('set', 'override a setting; repeatable'));
-}
 
 const SYSTEM_ONLY_FLAGS = ['image', 'strict', 'cluster'];
 const PROTOCOL_ONLY_FLAGS = ['protocol', 'program', 'workload', 'job'];

@@ -3,13 +3,12 @@
 import { availableParallelism } from 'node:os';
 import type { Command } from '@commander-js/extra-typings';
 import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
-import { generateSeed, parseLoadRate, parseProtocols, parseSeed } from '../../../harness/app/options/parse-options.ts';
+import { generateSeed, parseProtocols } from '../../../harness/app/options/parse-options.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
-import { addFileFlags, withFile } from '../../../harness/cli/common/file-flags.ts';
-import { createOutDirectory, fractionFlag, integerFlag, once, textFlag } from '../../../harness/cli/common/flags.ts';
+import { fileOptions, withFile } from '../../../harness/cli/common/file-flags.ts';
+import { createOutDirectory } from '../../../harness/cli/common/flags.ts';
 import { addCommand, type CommandHelp, EXIT_HELP } from '../../../harness/cli/common/help.ts';
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
-import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { isGoProtocol } from '../../../harness/clusters/sim/program-environment.ts';
 import { prepareLibraries } from '../../../harness/gates/runner/threads.ts';
 import { UserError, unknownName } from '../../../harness/model/errors.ts';
@@ -21,22 +20,16 @@ import { withProgram } from '../../maelstrom/subject/program-as-protocol.ts';
 import { discoverApi } from '../api/discover.ts';
 import { MIN_TRIALS } from '../differential/result.ts';
 import { protocolBuilds, protocolsOf, systemBuilds } from '../explore/differential/builds.ts';
-import { EXPLORE_PARSERS } from '../explore/parse-options.ts';
+import { EXPLORE_OPTIONS } from '../explore/parse-options.ts';
 import type { Shard } from '../explore.ts';
 import { checkSpace, DEFAULT_SPACE } from '../generate/generate-trial.ts';
 import type { TrialSpace } from '../generate/trial-space.ts';
 import { exploreAgainst } from './explore-against.ts';
 import { simulatedSystemSpace } from './explore-simulated-system.ts';
 import { exploreSystem } from './explore-system.ts';
-import {
-  addSystemSearchFlags,
-  omittedFlags,
-  rejectIncompatibleFlags,
-  type SystemSearchFlags,
-} from './explore-system-flags.ts';
+import { omittedFlags, rejectIncompatibleFlags, type SystemSearchFlags } from './explore-system-flags.ts';
 import { exploreAndShow } from './explore-trials.ts';
 
-const MAX_PODS = 10_000;
 /** Default image for the pods of `--job`. */
 const NODE_IMAGE = 'node:26-slim';
 
@@ -75,86 +68,15 @@ const HELP: CommandHelp = {
 };
 
 export function addExploreCommand(program: Command, io: CliIo, finish: Finish, known: ProtocolSet): void {
-  const command = addCommand(program, 'explore', HELP)
-    .optionsGroup('What to search (default: --protocol suite):')
-    .option(...runFlag('protocol'))
-    .option(...runFlag('system', 'a real system, or your adapter'))
-    .option(...runFlag('program', 'a Maelstrom program for the simulator: Go, Rust or JavaScript source'))
-    .optionsGroup('Plans:')
-    .option(
-      '--workload <name>',
-      'with --program: broadcast (default), g-set, g-counter, ...',
-      once('--workload', EXPLORE_PARSERS.workload),
-    )
-    .option(
-      '--members <n|range>',
-      'cluster size: 7, or a range (default: 4-9; a simulated system: 3-4; otherwise with --against: 3-5)',
-      once('--members', EXPLORE_PARSERS.members),
-    )
-    .option(
-      '--time <duration|range>',
-      'duration of a run: 20s, or a range (default: 5s-30s, mostly short); a few plans need longer',
-      once('--time', EXPLORE_PARSERS.time),
-    )
-    .option(
-      '--profile <name>',
-      'quick, production or random settings (default: random for protocols, otherwise quick). On real clusters, quick retries a failure with production timeouts',
-      once('--profile', EXPLORE_PARSERS.profile),
-    )
-    .option(
-      '--rate <rate>',
-      'operations per workload, cluster-wide: 20/s (default: random)',
-      once('--rate', parseLoadRate),
-    )
-    .option('--seed <text>', 'same seed, same plans (default: random)', once('--seed', parseSeed))
-    .optionsGroup('Compare with an older build:')
-    .option(
-      '--against <build>',
-      "fail only on regressions from this Go checkout or version, or your protocol's old module",
-      textFlag('--against'),
-    )
-    .option(
-      '--min-change <p>',
-      `ignore smaller changes of metrics (default: ${100 * DEFAULT_CHANGE}%)`,
-      fractionFlag('--min-change'),
-    )
-    .option('--plan <file>', 'compare the builds on this plan only, and list what is worse', textFlag('--plan'))
-    .option('--fail-on-flaky', 'also fail on a new failure that does not recur')
-    .optionsGroup('Search and output:')
-    .option(
-      '--runs <n>',
-      'trials in the simulator (default: 1000; with --for, no limit)',
-      once('--runs', EXPLORE_PARSERS.runs),
-    )
-    .option(
-      '--for <duration>',
-      'how long to search (default: 30m on real clusters)',
-      once('--for', EXPLORE_PARSERS.for),
-    )
-    .option('--keep-going', 'collect all failures')
-    .option(
-      '--parallel <n>',
-      'worker threads, or maximum concurrent clusters of a system (default: 1 thread per CPU, or the clusters that the host carries)',
-      once('--parallel', EXPLORE_PARSERS.parallel),
-    )
-    .option(
-      '--shard <i/n>',
-      'run one part of the search, such as 2/4; hearsay merge combines the parts',
-      once('--shard', parseShard),
-    )
-    .option(
-      '--job <pods>',
-      'print a Kubernetes Job that shards the search over this many pods, for kubectl create --filename -',
-      integerFlag('--job', 1, MAX_PODS),
-    )
-    .option('--out <dir>', 'output directory (default: runs/TIME-SEED, only if something failed)', textFlag('--out'))
-    .option(...runFlag('json'));
-  addSystemSearchFlags(command);
-  addFileFlags(command);
+  const command = addCommand(program, 'explore', HELP, { ...EXPLORE_OPTIONS, ...fileOptions('explore') });
   command.action(async (flags) => {
-    const { options, protocols: loaded, section } = await withFile(command, { options: flags, protocols: known }, io);
+    const {
+      options,
+      protocols: loaded,
+      section,
+    } = await withFile('explore', EXPLORE_OPTIONS, { options: flags, protocols: known }, io);
     rejectIncompatibleFlags(options);
-    const { system, ...systemFlags }: SystemSearchFlags & { readonly system?: string } = options;
+    const { system, ...systemFlags }: SystemSearchFlags & { readonly system?: string | undefined } = options;
     if (system !== undefined && systemFlags.cluster !== 'sim')
       return finish(await exploreSystem(system, systemFlags, io));
     const { program: node, workload = 'broadcast' } = options;
@@ -244,14 +166,6 @@ function checkProtocolNames(names: readonly string[], protocols: ProtocolSet): r
   const unknown = names.find((name) => !all.includes(name));
   if (unknown === undefined) return names;
   throw unknownName('unknown --protocol', unknown, all, `use one or more of ${all.join(', ')}, or suite`);
-}
-
-function parseShard(text: string): Shard {
-  const match = /^(\d{1,6})\/(\d{1,6})$/.exec(text.trim());
-  const index = Number(match?.[1]);
-  const count = Number(match?.[2]);
-  if (match !== null && index >= 1 && index <= count) return { index, of: count };
-  throw new UserError('--shard must be I/N, with I from 1 to N', text, 'for example: --shard 2/4');
 }
 
 /** Throws a UserError unless the shards have an explicit shared seed and this shard has at least one trial. */

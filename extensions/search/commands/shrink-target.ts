@@ -32,7 +32,8 @@ import { FEW_REGENERATED, type ShrinkOptions } from '../shrink/shrink.ts';
 import { runsService, runTrial, violatedProperties } from '../trial.ts';
 import { EXPLORE_FILE } from './explore-trials.ts';
 
-export interface ShrinkTargetFlags extends Partial<SearchedSystem> {
+export interface ShrinkTargetFlags extends Omit<SearchedSystem, 'system'> {
+  readonly system?: string | undefined;
   readonly program?: string | undefined;
   readonly expect?: readonly ScopedExpectation[] | undefined;
 }

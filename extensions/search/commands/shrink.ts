@@ -11,18 +11,19 @@ import { executePlan } from '../../../harness/app/execution/execute.ts';
 import type { OutputDirectory } from '../../../harness/app/execution/files.ts';
 import { createRunDirectory } from '../../../harness/app/execution/run-directory.ts';
 import { recordMessages } from '../../../harness/app/explain/violation-context.ts';
+import { choice, duration, integer, parsed } from '../../../harness/app/options/option-kinds.ts';
 import { parseProperty } from '../../../harness/app/options/parse-property.ts';
+import { reworded, shared } from '../../../harness/app/options/run-options.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { protocolSubject } from '../../../harness/app/subjects/protocols.ts';
 import type { Subject } from '../../../harness/app/subjects/subject.ts';
 import { caveatText } from '../../../harness/app/text/caveat-lines.ts';
 import { paragraphs } from '../../../harness/app/text/terminal-text.ts';
 import { replay } from '../../../harness/cli/commands/replay.ts';
-import { choiceFlag, durationFlag, integerFlag, once } from '../../../harness/cli/common/flags.ts';
+import { ADAPTER_OPTION } from '../../../harness/cli/common/flags.ts';
 import { addCommand, type CommandHelp } from '../../../harness/cli/common/help.ts';
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
 import { jsonLine } from '../../../harness/cli/common/json-output.ts';
-import { ADAPTER_OPTION, runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { createOpenSim } from '../../../harness/clusters/sim/sim.ts';
 import { removeFile } from '../../../harness/host/directories.ts';
 import { UserError } from '../../../harness/model/errors.ts';
@@ -57,48 +58,32 @@ const HELP: CommandHelp = {
   notes: { 'Exit codes': ['0 shrunk', '64 usage error, or the plan violates nothing'] },
 };
 
+const OPTIONS = {
+  ...reworded({ program: 'the program, if the plan runs one' }),
+  ...ADAPTER_OPTION,
+  cluster: choice(
+    '<kind>',
+    ['sim', 'netns', 'docker'],
+    'sim, or for a system netns or docker (default: sim for what runs there)',
+  ),
+  ...reworded({ dockerHost: 'the Docker engine (default: as docker)' }),
+  ...shared('image', 'binary', 'strict'),
+  ...reworded({ upgradeTo: "the new build, if a system's plan upgrades to another; in sim, its Go source" }),
+  property: parsed('<name>', parseProperty, 'the property that must stay violated (default: the first one)'),
+  witness: parsed('<text>', parseWitness, 'text that the violation must contain, such as "Totality:"'),
+  maxRuns: integer(1, 10_000_000, 'maximum runs (default: 5000 in the simulator)'),
+  for: duration(
+    { min: 1000 },
+    'stop after this time, with the smallest plan so far (default: 2m, or no limit with --max-runs; 30m on a real cluster)',
+  ),
+  ...reworded({ out: 'output directory (default: runs/TIME-SEED)' }),
+  confirmOn: parsed('<cluster>', parseCluster, 'the result must also fail on this backend: local or netns'),
+  ...shared('json'),
+};
+
 export function addShrinkCommand(program: Command, io: CliIo, finish: Finish, loaded: ProtocolSet): void {
-  addCommand(program, 'shrink', HELP)
+  addCommand(program, 'shrink', HELP, OPTIONS)
     .argument('<plan>', 'a plan file, a file in corpus/, or the directory of a run')
-    .option(...runFlag('program', 'the program, if the plan runs one'))
-    .option(...ADAPTER_OPTION)
-    .option(
-      '--cluster <kind>',
-      'sim, or for a system netns or docker (default: sim for what runs there)',
-      choiceFlag('--cluster', ['sim', 'netns', 'docker']),
-    )
-    .option(...runFlag('dockerHost', 'the Docker engine (default: as docker)'))
-    .option(...runFlag('image'))
-    .option(...runFlag('binary'))
-    .option(...runFlag('strict'))
-    .option(...runFlag('upgradeTo', "the new build, if a system's plan upgrades to another; in sim, its Go source"))
-    .option(
-      '--property <name>',
-      'the property that must stay violated (default: the first one)',
-      once('--property', (name) => parseProperty(name)),
-    )
-    .option(
-      '--witness <text>',
-      'text that the violation must contain, such as "Totality:"',
-      once('--witness', parseWitness),
-    )
-    .option('--max-runs <n>', 'maximum runs (default: 5000 in the simulator)', integerFlag('--max-runs', 1, 10_000_000))
-    .option(
-      '--for <duration>',
-      'stop after this time, with the smallest plan so far (default: 2m, or no limit with --max-runs; 30m on a real cluster)',
-      durationFlag('--for'),
-    )
-    .option(
-      '--out <dir>',
-      'output directory (default: runs/TIME-SEED)',
-      once('--out', (text) => text),
-    )
-    .option(
-      '--confirm-on <cluster>',
-      'the result must also fail on this backend: local or netns',
-      once('--confirm-on', parseCluster),
-    )
-    .option(...runFlag('json'))
     .action(async (path, options) => {
       if (await shrinkReal(path, options, loaded, io)) return finish(EXIT.ok);
       if ((options.image ?? options.dockerHost) !== undefined)

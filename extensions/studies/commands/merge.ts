@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import type { Command } from '@commander-js/extra-typings';
 import { isDirectory, readText } from '../../../harness/app/execution/files.ts';
 import { createRunDirectory } from '../../../harness/app/execution/run-directory.ts';
+import { reworded, shared } from '../../../harness/app/options/run-options.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { createOutDirectory } from '../../../harness/cli/common/flags.ts';
 import { addCommand, type CommandHelp } from '../../../harness/cli/common/help.ts';
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
-import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { EXIT } from '../../../harness/model/verdict.ts';
 import { plural } from '../../../harness/util/format.ts';
 import { EXPLORE_FILE, showExploration } from '../../search/commands/explore-trials.ts';
@@ -27,11 +27,14 @@ const HELP: CommandHelp = {
   notes: { 'Exit codes': 'as for explore' },
 };
 
+const OPTIONS = {
+  ...reworded({ out: 'output directory (default: runs/TIME-SEED; a search needs one only if it failed)' }),
+  ...shared('json'),
+};
+
 export function addMergeCommand(program: Command, io: CliIo, finish: Finish, protocols: ProtocolSet): void {
-  addCommand(program, 'merge', HELP)
+  addCommand(program, 'merge', HELP, OPTIONS)
     .argument('<parts...>', 'directories, explore.json files, or the Job of explore --job: job/NAME')
-    .option('--out <dir>', 'output directory (default: runs/TIME-SEED; a search needs one only if it failed)')
-    .option(...runFlag('json'))
     .action(async (paths, options) => {
       if (paths.every(isBenchmark)) {
         const merged = createRunDirectory(options.out, 'benchmark', new Date());

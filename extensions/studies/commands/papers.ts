@@ -3,13 +3,13 @@
 import { join } from 'node:path';
 import type { Command } from '@commander-js/extra-typings';
 import { writeOutputFiles } from '../../../harness/app/execution/files.ts';
-import { parseSeed } from '../../../harness/app/options/parse-options.ts';
+import { texts, toggle } from '../../../harness/app/options/option-kinds.ts';
+import { reworded, shared } from '../../../harness/app/options/run-options.ts';
 import { resultLine } from '../../../harness/app/text/terminal-text.ts';
-import { createOutDirectory, once, textFlag } from '../../../harness/cli/common/flags.ts';
+import { createOutDirectory } from '../../../harness/cli/common/flags.ts';
 import { addCommand, type CommandHelp, EXIT_HELP } from '../../../harness/cli/common/help.ts';
 import { type CliIo, type Finish, terminalOf } from '../../../harness/cli/common/io.ts';
 import { jsonLine } from '../../../harness/cli/common/json-output.ts';
-import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { unknownName } from '../../../harness/model/errors.ts';
 import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
 import { formatChange, formatNumber } from '../../../harness/util/format.ts';
@@ -36,37 +36,37 @@ const HELP: CommandHelp = {
   notes: { 'Exit codes': ['0 all checked cells match', '1 some do not', EXIT_HELP.usage] },
 };
 
+const OPTIONS = {
+  only: texts('<names...>', `some of ${ALL_PAPERS.map((paper) => paper.name).join(', ')}`),
+  quick: toggle('use fewer runs'),
+  ...reworded({ seed: `seed of all random choices (default: ${DEFAULT_SEED})` }),
+  ...shared('json'),
+  ...reworded({ out: 'write papers.html and papers.csv here' }),
+};
+
 export function addPapersCommand(program: Command, io: CliIo, finish: Finish): void {
-  addCommand(program, 'papers', HELP)
-    .option('--only <names...>', `some of ${ALL_PAPERS.map((paper) => paper.name).join(', ')}`)
-    .option('--quick', 'use fewer runs')
-    .option('--seed <text>', `seed of all random choices (default: ${DEFAULT_SEED})`, once('--seed', parseSeed))
-    .option(...runFlag('json'))
-    .option('--out <dir>', 'write papers.html and papers.csv here', textFlag('--out'))
-    .action(async (options) => {
-      const outDir = createOutDirectory(options.out);
-      const tables: PaperTable[] = [];
-      for (const paper of selectPapers(options.only)) {
-        io.stderr.write(`${paper.name} ...\n`);
-        tables.push(paper.reproduce({ seed: options.seed ?? DEFAULT_SEED, quick: options.quick === true }));
-      }
-      if (outDir !== undefined) {
-        writeOutputFiles(outDir, {
-          'papers.csv': papersCsv(tables),
-          'papers.html': papersPage(tables, await loadCharts()),
-        });
-        io.stderr.write(`report: ${join(outDir.path, 'papers.html')}\n`);
-      }
-      const mismatches = tables.flatMap(({ cells }) => cells).filter((cell) => verdictOf(cell) === 'off').length;
-      const exitCode = exitCodeFor({ invalid: mismatches > 0 });
-      const terminal = terminalOf(io, io.stdout);
-      if (options.json === true) io.stdout.write(jsonLine({ tables: tables.map(withVerdicts), off: mismatches }));
-      else
-        io.stdout.write(
-          joinSections([...tables.map((paper) => tableLines(paper, terminal)), summary(tables, exitCode)]),
-        );
-      finish(exitCode);
-    });
+  addCommand(program, 'papers', HELP, OPTIONS).action(async (options) => {
+    const outDir = createOutDirectory(options.out);
+    const tables: PaperTable[] = [];
+    for (const paper of selectPapers(options.only)) {
+      io.stderr.write(`${paper.name} ...\n`);
+      tables.push(paper.reproduce({ seed: options.seed ?? DEFAULT_SEED, quick: options.quick === true }));
+    }
+    if (outDir !== undefined) {
+      writeOutputFiles(outDir, {
+        'papers.csv': papersCsv(tables),
+        'papers.html': papersPage(tables, await loadCharts()),
+      });
+      io.stderr.write(`report: ${join(outDir.path, 'papers.html')}\n`);
+    }
+    const mismatches = tables.flatMap(({ cells }) => cells).filter((cell) => verdictOf(cell) === 'off').length;
+    const exitCode = exitCodeFor({ invalid: mismatches > 0 });
+    const terminal = terminalOf(io, io.stdout);
+    if (options.json === true) io.stdout.write(jsonLine({ tables: tables.map(withVerdicts), off: mismatches }));
+    else
+      io.stdout.write(joinSections([...tables.map((paper) => tableLines(paper, terminal)), summary(tables, exitCode)]));
+    finish(exitCode);
+  });
 }
 
 function selectPapers(only: readonly string[] | undefined): readonly Paper[] {

@@ -4,15 +4,16 @@ import { join } from 'node:path';
 import type { Command } from '@commander-js/extra-typings';
 import { type ClusterName, clustersFor, SYSTEMS_CLUSTER } from '../../../harness/app/cluster-registry.ts';
 import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
+import { choice, integer } from '../../../harness/app/options/option-kinds.ts';
+import { reworded, shared } from '../../../harness/app/options/run-options.ts';
 import { openerOf } from '../../../harness/app/subjects/choose-subject.ts';
 import { resolveSystem } from '../../../harness/app/systems/real-system.ts';
 import { paragraphs } from '../../../harness/app/text/terminal-text.ts';
-import { choiceFlag, createOutDirectory, integerFlag, KEEP_RUNS_OPTION } from '../../../harness/cli/common/flags.ts';
+import { createOutDirectory, KEEP_RUNS_OPTION } from '../../../harness/cli/common/flags.ts';
 import { addCommand, type CommandHelp, EXIT_HELP } from '../../../harness/cli/common/help.ts';
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
 import { jsonOutput } from '../../../harness/cli/common/json-output.ts';
 import { createStepLogger } from '../../../harness/cli/common/progress.ts';
-import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { concurrencyOf } from '../../../harness/gates/runner/arm.ts';
 import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
 import { UserError } from '../../../harness/model/errors.ts';
@@ -63,24 +64,26 @@ const DEFAULT_RUNS = 5;
 /** Runs per failure when all failures of a system are reproduced. */
 const DEFAULT_RUNS_PER_FAILURE = 2;
 
+const OPTIONS = {
+  runs: integer(
+    1,
+    1000,
+    `runs of the failure, and as many of its control (default: ${DEFAULT_RUNS}; ${DEFAULT_RUNS_PER_FAILURE} for a whole system)`,
+  ),
+  ...reworded({ binary: 'run this build of the system' }),
+  cluster: choice(
+    '<kind>',
+    clustersFor('system', SYSTEMS_CLUSTER),
+    `netns or docker (default: ${SYSTEMS_CLUSTER}; docker with --image)`,
+  ),
+  ...shared('image', 'parallel'),
+  ...KEEP_RUNS_OPTION,
+  ...shared('json'),
+};
+
 export function addReproduceCommand(program: Command, streams: CliIo, finish: Finish): void {
-  addCommand(program, 'reproduce', HELP)
+  addCommand(program, 'reproduce', HELP, OPTIONS)
     .argument('[name]', 'a known failure, or a system for all of its failures')
-    .option(
-      '--runs <n>',
-      `runs of the failure, and as many of its control (default: ${DEFAULT_RUNS}; ${DEFAULT_RUNS_PER_FAILURE} for a whole system)`,
-      integerFlag('--runs', 1, 1000),
-    )
-    .option(...runFlag('binary', 'run this build of the system'))
-    .option(
-      '--cluster <kind>',
-      `netns or docker (default: ${SYSTEMS_CLUSTER}; docker with --image)`,
-      choiceFlag('--cluster', clustersFor('system', SYSTEMS_CLUSTER)),
-    )
-    .option(...runFlag('image'))
-    .option(...runFlag('parallel'))
-    .option(...KEEP_RUNS_OPTION)
-    .option(...runFlag('json'))
     .action(async (name, { json, ...options }) => {
       const { io, printJson } = jsonOutput(streams, json);
       if (name === undefined) {

@@ -3,9 +3,12 @@
 import { join } from 'node:path';
 import type { Command } from '@commander-js/extra-typings';
 import { writeSummary } from '../../../harness/app/execution/run-summary.ts';
+import { FAULT_OPTIONS, faultsOf } from '../../../harness/app/options/fault-options.ts';
+import { duration, repeated, under } from '../../../harness/app/options/option-kinds.ts';
 import { parseFault } from '../../../harness/app/options/parse-fault.ts';
 import { parseOverride } from '../../../harness/app/options/parse-options.ts';
 import { checkPlacement, type PlanOptions, requestFor } from '../../../harness/app/options/plan-from-options.ts';
+import { reworded, shared } from '../../../harness/app/options/run-options.ts';
 import { type ParsedOptions, toRunRequest } from '../../../harness/app/options/run-request.ts';
 import { loadSystemConfig, type SystemConfig, withConfig } from '../../../harness/app/options/system-config.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
@@ -14,11 +17,9 @@ import { chooseSubject } from '../../../harness/app/subjects/choose-subject.ts';
 import type { Subject } from '../../../harness/app/subjects/subject.ts';
 import { caveatLines, storedCaveats } from '../../../harness/app/text/caveat-lines.ts';
 import { paragraphs, resultLine } from '../../../harness/app/text/terminal-text.ts';
-import { addFaultFlags, FAULT_NOTES } from '../../../harness/cli/common/fault-flags.ts';
-import { createOutDirectory, durationFlag, integerFlag, KEEP_RUNS_OPTION } from '../../../harness/cli/common/flags.ts';
-import { addCommand, type CommandHelp, EXIT_HELP } from '../../../harness/cli/common/help.ts';
+import { createOutDirectory, KEEP_RUNS_OPTION } from '../../../harness/cli/common/flags.ts';
+import { addCommand, type CommandHelp, EXIT_HELP, FAULT_NOTES } from '../../../harness/cli/common/help.ts';
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
-import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { concurrencyOf } from '../../../harness/gates/runner/arm.ts';
 import { digestOf } from '../../../harness/model/canonical-json.ts';
 import { UserError } from '../../../harness/model/errors.ts';
@@ -35,7 +36,7 @@ import { countedRuns, describeConditions, uncountedLines } from '../../../harnes
 import { plural } from '../../../harness/util/format.ts';
 import { maskSetting } from '../../../harness/util/mask.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
-import { forecast, formatMinutes, MAX_RUNS, moreRunsHint } from '../tune/forecast.ts';
+import { forecast, formatMinutes, moreRunsHint } from '../tune/forecast.ts';
 import {
   CONDITIONS,
   type Condition,
@@ -76,44 +77,38 @@ interface TuneCommandOptions extends ParsedOptions {
   readonly maxRuns?: number | undefined;
 }
 
-export function addTuneCommand(program: Command, io: CliIo, finish: Finish, protocols: ProtocolSet): void {
-  const command = addCommand(program, 'tune', HELP);
-  command
-    .optionsGroup('What to tune:')
-    .option(...runFlag('system', 'a real system, or your adapter'))
-    .option(...runFlag('protocol'))
-    .option(...runFlag('profile'))
-    .option(...runFlag('set'))
-    .option(...runFlag('binary'))
-    .option(...runFlag('image'))
-    .option(...runFlag('config'))
-    .option(
-      '--try <key=value>',
-      'try only this value; repeatable (default: the settings that matter most, or all durations)',
+const OPTIONS = {
+  ...under('What to tune:', {
+    ...reworded({ system: 'a real system, or your adapter' }),
+    ...shared('protocol', 'profile', 'set', 'binary', 'image', 'config'),
+    try: repeated(
+      '<key=value>',
       (text: string, before: readonly SettingOverride[] = []) => [...before, parseOverride(text, '--try')],
-    )
-    .optionsGroup('Budget, cluster and load:')
-    .option('--for <duration>', `time for all runs (default: ${DEFAULTS.budget})`, durationFlag('--for'))
-    .option(
-      '--max-runs <n>',
-      `maximum runs per setting (default: ${DEFAULTS.runs})`,
-      integerFlag('--max-runs', 1, MAX_RUNS),
-    )
-    .option(...runFlag('parallel'));
-  command
-    .option(...runFlag('members', 'cluster size (default: 7; a system has its own)'))
-    .option(
-      ...runFlag('time', 'duration of load and faults (default: 20s, or as the subject, profile and checks need)'),
-    )
-    .option(...runFlag('workload'))
-    .option(...runFlag('rate'));
-  const faults = addFaultFlags(command);
-  command
-    .optionsGroup('Seed and output:')
-    .option(...runFlag('seed'))
-    .option(...KEEP_RUNS_OPTION)
-    .option(...runFlag('json'))
-    .action(async () => finish(await tune({ ...command.opts(), faults: faults() }, protocols, io)));
+      'try only this value; repeatable (default: the settings that matter most, or all durations)',
+    ),
+  }),
+  ...under('Budget, cluster and load:', {
+    for: duration({ min: 1000 }, `time for all runs (default: ${DEFAULTS.budget})`),
+    ...reworded({ maxRuns: `maximum runs per setting (default: ${DEFAULTS.runs})` }),
+    ...shared('parallel'),
+    ...reworded({
+      members: 'cluster size (default: 7; a system has its own)',
+      time: 'duration of load and faults (default: 20s, or as the subject, profile and checks need)',
+    }),
+    ...shared('workload', 'rate'),
+  }),
+  ...FAULT_OPTIONS,
+  ...under('Seed and output:', {
+    ...shared('seed'),
+    ...KEEP_RUNS_OPTION,
+    ...shared('json'),
+  }),
+};
+
+export function addTuneCommand(program: Command, io: CliIo, finish: Finish, protocols: ProtocolSet): void {
+  addCommand(program, 'tune', HELP, OPTIONS).action(async (options) =>
+    finish(await tune({ ...options, faults: faultsOf(options) }, protocols, io)),
+  );
 }
 
 async function tune(options: TuneCommandOptions, loaded: ProtocolSet, io: CliIo): Promise<number> {

@@ -1,11 +1,12 @@
 /**
- * Every option of a run, except the faults, which nemesis/registry.ts lists. The flags, the library's options, the keys
- * of hearsay.yaml and the types of the parsed values follow from this table. After changing it, run `npm test -- -u`.
+ * Every option of a run, except the faults, which nemesis/registry.ts lists. The tables of the other commands take what
+ * they share from this one. After changing it, run `npm test -- -u`.
  */
 
 import { parseMessageSize } from '../../model/plans/message-size.ts';
+import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
 import { parsePreload } from '../../model/plans/preload.ts';
-import { parseInteger } from '../../model/units.ts';
+import { parseRate } from '../../model/units.ts';
 import { parseGroupSizes } from '../../plan/plan-groups.ts';
 import { parseCongestionControl } from '../../plan/plan-network.ts';
 import { parseBetween, parseRegions } from '../../plan/regions.ts';
@@ -13,29 +14,29 @@ import { collectUplink } from '../../plan/uplinks.ts';
 import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
 import { parseCluster } from '../cluster-registry.ts';
 import { builtinSystems, canonicalSystemName } from '../subjects/builtin-systems.ts';
+import { FAULT_OPTIONS, PROCESS_FAULTS } from './fault-options.ts';
 import {
   commaList,
+  duration,
   integer,
+  type OptionSpec,
+  type OptionTable,
   parsed,
-  type RunOption,
   repeated,
   settings,
   type Tag,
   text,
+  texts,
   toggle,
+  under,
 } from './option-kinds.ts';
 import * as parsers from './parse-options.ts';
-
-const append = (value: string, earlier: readonly string[] = []): readonly string[] => [...earlier, value];
 
 const ATTACHED = ['subject', 'startCluster', 'needsAttach'] as const;
 const DISPLAY = ['output', 'cliOnly', 'noPreload'] as const;
 
-export const PROCESS_FAULTS = 'Process faults (default targets: minority):';
-
-/** By the headings of `hearsay nemesis --help`, in its order. `faultEvery` is the flag `--fault-every`. */
-export const OPTION_GROUPS = {
-  'What to test (default: --protocol suite):': {
+const SUBJECT_AND_LOAD = {
+  ...under('What to test (default: --protocol suite):', {
     protocol: commaList('<names>', parsers.parseProtocols, 'built-in protocols, or a file with your own', [
       'subject',
       'planning',
@@ -71,8 +72,8 @@ export const OPTION_GROUPS = {
       ),
       sharedHelp: 'override a setting, such as swim.probeIntervalMs=500; repeatable',
     },
-  },
-  'Cluster and load:': {
+  }),
+  ...under('Cluster and load:', {
     cluster: parsed(
       '<kind>',
       parseCluster,
@@ -80,14 +81,13 @@ export const OPTION_GROUPS = {
       ['subject', 'backend', 'startCluster', 'names', 'noPreload'],
     ),
     members: integer(
-      '<n>',
-      parsers.parseMemberCount,
+      2,
+      PLAN_LIMITS.members,
       'cluster size (default: 7; 5 for a program; systems and presets have their own)',
       ['planning', 'startCluster', 'noPreload'],
     ),
-    time: parsed(
-      '<duration>',
-      parsers.parseTime,
+    time: duration(
+      { min: 1000 },
       'duration of load and faults (default: 20s, or as the subject, profile and checks need)',
       ['planning', 'noPreload'],
     ),
@@ -97,7 +97,7 @@ export const OPTION_GROUPS = {
       'client workloads (default: all that apply; broadcast for a program; read-only in an attached cluster)',
       ['planning', 'names'],
     ),
-    rate: parsed('<rate>', parsers.parseLoadRate, 'operations per workload, cluster-wide: 20/s', [
+    rate: parsed('<rate>', parseRate, 'operations per workload, cluster-wide: 20/s', [
       'planning',
       'startCluster',
       'noPreload',
@@ -141,25 +141,26 @@ export const OPTION_GROUPS = {
       ['planning', 'startCluster'],
     ),
     preformed: toggle('skip the join phase (swim, consul)', ['planning', 'startCluster']),
-  },
-  [PROCESS_FAULTS]: {
+  }),
+};
+
+export const RUN_OPTIONS = {
+  ...SUBJECT_AND_LOAD,
+  ...under(PROCESS_FAULTS, {
     restartWithoutState: toggle('with --kill, --replace or --rollout: restart with empty state', ['planning']),
-    upgradeTo: repeated(
+    upgradeTo: texts(
       '<what>',
-      append,
       'what --rollout changes: a checkout, binary, image, module, configuration file or NAME=VALUE; repeatable',
       ['subject'],
     ),
     grace: parsed('<duration>', parsers.parseGrace, 'from SIGTERM to SIGKILL (default: 30s)', ['planning']),
-  },
-  'Schedule and replay:': {
-    faultEvery: parsed(
-      '<duration>',
-      parsers.parseFaultEvery,
-      'repeat each fault (default: once, in its default window)',
-      ['planning', 'noPreload'],
-    ),
-    faultFor: parsed('<duration>', parsers.parseFaultFor, 'duration of each repetition (default: half the period)', [
+  }),
+  ...under('Schedule and replay:', {
+    faultEvery: duration({ min: 10 }, 'repeat each fault (default: once, in its default window)', [
+      'planning',
+      'noPreload',
+    ]),
+    faultFor: duration({ min: 10 }, 'duration of each repetition (default: half the period)', [
       'planning',
       'noPreload',
     ]),
@@ -192,29 +193,26 @@ export const OPTION_GROUPS = {
       ['subject', 'planning', 'withPlan'],
     ),
     planOnly: toggle('write the plan to stdout or into --out, and exit', ['command', 'cliOnly', 'noPreload']),
-  },
-  'Gating and output:': {
+  }),
+  ...under('Gating and output:', {
     slo: text('<file>', 'exit with 3 if an SLO is missed', ['output', 'notInFile']),
-    runs: integer('<n>', parsers.parseRuns, 'repeat with n seeds and report on all of them', ['command', 'noPreload']),
-    against: repeated(
+    runs: integer(1, MAX_RUNS, 'repeat with n seeds and report on all of them', ['command', 'noPreload']),
+    against: texts(
       '<what>',
-      append,
       `run an older build side by side, ${GATE_DEFAULTS.runs} times by default, and exit with 3 on a regression: a binary, image, module, configuration file, checkout or NAME=VALUE; repeatable`,
       ['command', 'cliOnly'],
     ),
     maxRuns: integer(
-      '<n>',
-      (given) => parseInteger(given, '--max-runs', 1, MAX_RUNS),
+      1,
+      MAX_RUNS,
       `with --against: go on to n runs while undecided (default: ${GATE_DEFAULTS.budgetFactor} times --runs)`,
       ['command', 'cliOnly'],
     ),
     parallel: {
-      ...integer(
-        '<n>',
-        parsers.parseParallel,
-        'maximum concurrent clusters (default: what the host carries); 1 for --runs alone',
-        ['command', 'noPreload'],
-      ),
+      ...integer(1, MAX_RUNS, 'maximum concurrent clusters (default: what the host carries); 1 for --runs alone', [
+        'command',
+        'noPreload',
+      ]),
       sharedHelp: 'maximum concurrent clusters (default: what the host carries)',
     },
     baseline: text('<dir>', 'compare with earlier runs; exit with 3 on a regression', ['output', 'cliOnly']),
@@ -227,20 +225,17 @@ export const OPTION_GROUPS = {
     json: toggle('print the result as JSON on stdout, everything else on stderr', DISPLAY),
     markdown: toggle('print a summary for CI or a pull request', DISPLAY),
     verbose: toggle('also print the details that the summary leaves out', DISPLAY),
-  },
-  'Debugging, on netns or docker:': {
+  }),
+  ...under('Debugging, on netns or docker:', {
     capture: toggle("write the members' packets to pcap files, outside the results", ['backend', 'cliOnly']),
     break: toggle('if the run of a system fails, keep its members running until Ctrl-C', ['output', 'cliOnly']),
     breakAt: text('<step|fault>', 'end the run there, and keep its members and faults until Ctrl-C', [
       'output',
       'cliOnly',
     ]),
-    breakFor: parsed('<duration>', parsers.parseBreakFor, 'the longest that they are kept (default: 30m)', [
-      'output',
-      'cliOnly',
-    ]),
-  },
-  'With --system:': {
+    breakFor: duration({ max: 86_400_000 }, 'the longest that they are kept (default: 30m)', ['output', 'cliOnly']),
+  }),
+  ...under('With --system:', {
     binary: text('<file>', 'run this build; in sim, a Go checkout or version, also for a Go --protocol', [
       'subject',
       'startCluster',
@@ -259,8 +254,8 @@ export const OPTION_GROUPS = {
       ['planning', 'startCluster'],
     ),
     strict: toggle('also check properties that the system does not guarantee', ['subject', 'startCluster']),
-  },
-  'With --system and --attach (injects real faults into a running cluster):': {
+  }),
+  ...under('With --system and --attach (injects real faults into a running cluster):', {
     attach: text('<target>', 'Compose PROJECT[:SERVICE,...], container names, or statefulset/NAME', [
       'subject',
       'startCluster',
@@ -274,13 +269,9 @@ export const OPTION_GROUPS = {
       ATTACHED,
     ),
     yes: toggle('proceed even if the target looks like production', ATTACHED),
-  },
-  'Backends:': {
-    port: integer('<n>', parsers.parsePort, 'local: first UDP port (default: any free ports)', [
-      'backend',
-      'cliOnly',
-      'noPreload',
-    ]),
+  }),
+  ...under('Backends:', {
+    port: integer(1024, 65_535, 'local: first UDP port (default: any free ports)', ['backend', 'cliOnly', 'noPreload']),
     dockerHost: repeated(
       '<address>',
       parsers.collectDockerHost,
@@ -291,32 +282,43 @@ export const OPTION_GROUPS = {
       'subject',
       'startCluster',
     ]),
-  },
+  }),
 };
 
-type Group = (typeof OPTION_GROUPS)[keyof typeof OPTION_GROUPS];
-export type OptionName = Group extends infer Each ? (Each extends unknown ? keyof Each : never) : never;
-type Declared<Name extends OptionName> = Extract<Group, Record<Name, RunOption>>[Name];
+/** The options of `nemesis` in the order of its help, where the faults follow the subject and the load. */
+export const NEMESIS_OPTIONS: RunOptions = { ...SUBJECT_AND_LOAD, ...FAULT_OPTIONS, ...RUN_OPTIONS };
 
-export type OptionValue<Name extends OptionName> = ReturnType<Declared<Name>['parse']>;
+type RunOptions = typeof RUN_OPTIONS;
+export type OptionName = keyof RunOptions;
+
 export type NameWith<T extends Tag> = {
-  [Name in OptionName]: T extends Declared<Name>['tags'][number] ? Name : never;
+  [Name in OptionName]: T extends RunOptions[Name]['tags'][number] ? Name : never;
 }[OptionName];
 /** The parsed values of the options that have this tag. */
-export type OptionsWith<T extends Tag> = { readonly [Name in NameWith<T>]?: Readonly<OptionValue<Name>> | undefined };
+export type OptionsWith<T extends Tag> = {
+  readonly [Name in NameWith<T>]?: Readonly<ReturnType<RunOptions[Name]['parse']>> | undefined;
+};
 export type BackendOptions = OptionsWith<'backend'>;
 
-export const RUN_OPTIONS: Readonly<Record<OptionName, RunOption>> = Object.assign({}, ...Object.values(OPTION_GROUPS));
+const BY_NAME: OptionTable = RUN_OPTIONS;
 
 /** False for a name that is not in the table, such as that of a fault. */
 export const hasTag = (name: string, tag: Tag): boolean =>
-  Object.hasOwn(RUN_OPTIONS, name) && RUN_OPTIONS[name as OptionName].tags.includes(tag);
+  Object.hasOwn(BY_NAME, name) && BY_NAME[name]?.tags.includes(tag) === true;
 
 export const namesWith = <T extends Tag>(tag: T): NameWith<T>[] =>
   Object.keys(RUN_OPTIONS).filter((name): name is NameWith<T> => hasTag(name, tag));
 
-/** Sorts `names` as in `first`. Those that it leaves out follow. */
-export const inOrder = <Name>(names: readonly Name[], first: readonly unknown[]): Name[] =>
-  [...new Set([...first, ...names])].filter((name): name is Name => names.includes(name as Name));
+type Helps<Name extends OptionName> = Readonly<Record<Name, OptionSpec['help']>>;
 
-export const helpOf = ({ help }: RunOption): string => (typeof help === 'string' ? help : help());
+const sharedHelpOf = ({ sharedHelp, help }: OptionSpec) => sharedHelp ?? help;
+
+/** Returns options of a run, for the table of another command. */
+export const shared = <Name extends OptionName>(...names: readonly Name[]): Pick<RunOptions, Name> =>
+  reworded(Object.fromEntries(names.map((name) => [name, sharedHelpOf(RUN_OPTIONS[name])])) as Helps<Name>);
+
+/** Like `shared`, with that command's own help for each option. */
+export function reworded<Name extends OptionName>(helps: Helps<Name>): Pick<RunOptions, Name> {
+  const options = Object.entries(helps).map(([name, help]) => [name, { ...BY_NAME[name], help, heading: undefined }]);
+  return Object.fromEntries(options);
+}

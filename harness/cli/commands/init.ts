@@ -1,16 +1,14 @@
 /** `hearsay init`: sets a project up for `hearsay test`. */
 
 import type { Command } from '@commander-js/extra-typings';
-import { parseCluster } from '../../app/cluster-registry.ts';
 import { formatCommand } from '../../app/execution/artifacts.ts';
-import { parseMemberCount } from '../../app/options/parse-options.ts';
+import { choice, integer, negated, text, under } from '../../app/options/option-kinds.ts';
+import { reworded, shared } from '../../app/options/run-options.ts';
 import { MEASURED_RUNS } from '../../gates/suite/proposal/measure.ts';
 import { MIN_RUNS } from '../../gates/suite/proposal/propose-slos.ts';
 import { shellQuote } from '../../util/shell-quote.ts';
-import { choiceFlag, integerFlag, once, textFlag } from '../common/flags.ts';
 import { addCommand, type CommandHelp } from '../common/help.ts';
 import type { CliIo, Finish } from '../common/io.ts';
-import { runFlag } from '../common/run-flags.ts';
 import { initProject } from '../scaffold/init-project.ts';
 
 const HELP: CommandHelp = {
@@ -24,41 +22,41 @@ const HELP: CommandHelp = {
   ],
 };
 
-export function addInitCommand(program: Command, io: CliIo, finish: Finish): void {
-  addCommand(program, 'init', HELP)
-    .optionsGroup('What to test:')
-    .option(...runFlag('system', 'a built-in system, or your adapter; a missing .mjs file is written'))
-    .option(...runFlag('image'))
-    .option('--go <package>', 'a Go service or library: a directory, or import/path@version', textFlag('--go'))
-    .option('--protocol <names>', 'built-in protocols, or a file with your own', textFlag('--protocol'))
-    .option(...runFlag('program'))
-    .optionsGroup('Also written to the file:')
-    .option('--build <command>', 'a shell command that builds what is tested', textFlag('--build'))
-    .option(...runFlag('binary'))
-    .option(...runFlag('config'))
-    .option('--members <n>', "cluster size (default: the subject's)", once('--members', parseMemberCount))
-    .option(
-      '--profile <quick|production>',
+const OPTIONS = {
+  ...under('What to test:', {
+    ...reworded({ system: 'a built-in system, or your adapter; a missing .mjs file is written' }),
+    ...shared('image'),
+    go: text('<package>', 'a Go service or library: a directory, or import/path@version'),
+    protocol: text('<names>', 'built-in protocols, or a file with your own'),
+    ...shared('program'),
+  }),
+  ...under('Also written to the file:', {
+    build: text('<command>', 'a shell command that builds what is tested'),
+    ...shared('binary', 'config'),
+    ...reworded({ members: "cluster size (default: the subject's)" }),
+    profile: choice(
+      '<quick|production>',
+      ['quick', 'production'],
       'shortened or real timeouts (default: quick, unless --config is given)',
-      choiceFlag('--profile', ['quick', 'production']),
-    )
-    .option(...runFlag('set'))
-    .option('--workload <names>', "client workloads (default: the subject's)", textFlag('--workload'))
-    .option(
-      '--cluster <kind>',
-      'where members run (default: sim for protocols and --go)',
-      once('--cluster', parseCluster),
-    )
-    .optionsGroup('Measuring:')
-    .option(
-      '--runs <n>',
+    ),
+    ...shared('set'),
+    workload: text('<names>', "client workloads (default: the subject's)"),
+    ...reworded({ cluster: 'where members run (default: sim for protocols and --go)' }),
+  }),
+  ...under('Measuring:', {
+    runs: integer(
+      MIN_RUNS,
+      1000,
       `runs of a scenario that gets SLOs; fewer if it repeats its fault (default: ${MEASURED_RUNS.processes}; in containers ${MEASURED_RUNS.containers})`,
-      integerFlag('--runs', MIN_RUNS, 1000),
-    )
-    .option(...runFlag('seed'))
-    .option(...runFlag('parallel'))
-    .option('--no-measure', 'write the scenarios without SLOs')
-    .action(async ({ go, build, measure, runs, seed, parallel, set: overrides, ...given }) => {
+    ),
+    ...shared('seed', 'parallel'),
+    measure: negated('write the scenarios without SLOs'),
+  }),
+};
+
+export function addInitCommand(program: Command, io: CliIo, finish: Finish): void {
+  addCommand(program, 'init', HELP, OPTIONS).action(
+    async ({ go, build, measure, runs, seed, parallel, set: overrides, ...given }) => {
       const set =
         overrides && Object.fromEntries(overrides.map(({ protocol, key, text }) => [`${protocol}.${key}`, text]));
       const command = formatCommand(program.args.map(shellQuote).join(' '));
@@ -66,5 +64,6 @@ export function addInitCommand(program: Command, io: CliIo, finish: Finish): voi
       finish(
         await initProject({ options, go, build, measure: measure ? { runs, seed, parallel } : undefined, command }, io),
       );
-    });
+    },
+  );
 }

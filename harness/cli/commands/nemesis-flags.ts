@@ -1,16 +1,10 @@
-/** The flags and the help of `hearsay nemesis`. */
-import type { Command } from '@commander-js/extra-typings';
 import { flagOf } from '../../app/options/flag-names.ts';
-import { helpOf, OPTION_GROUPS, type OptionName, PROCESS_FAULTS, RUN_OPTIONS } from '../../app/options/run-options.ts';
 import type { ParsedOptions } from '../../app/options/run-request.ts';
 import { asFlag, refuseUnusedOptions } from '../../app/options/unused-options.ts';
 import type { Sweep } from '../../gates/sweep/parse-sweep.ts';
 import { UserError } from '../../model/errors.ts';
-import type { RequestedFault } from '../../plan/plan-request.ts';
-import { addFaultFlags, FAULT_NOTES } from '../common/fault-flags.ts';
-import { type CommandHelp, EXIT_CODES } from '../common/help.ts';
+import { type CommandHelp, EXIT_CODES, FAULT_NOTES } from '../common/help.ts';
 import { checkBreak } from '../common/hold-cluster.ts';
-import { runFlag } from '../common/run-flags.ts';
 
 export const NEMESIS_HELP: CommandHelp = {
   description: 'Run a cluster, inject faults, check its properties, and measure latency and bandwidth.',
@@ -34,21 +28,6 @@ export const NEMESIS_HELP: CommandHelp = {
     More: 'hearsay list NAME explains a fault, its default window, a property or a metric',
   },
 };
-
-/** Registers the flags. Returns a function that reads the requested faults. */
-export function addNemesisFlags(command: Command): () => RequestedFault[] {
-  const groups = Object.entries(OPTION_GROUPS);
-  const faultsAt = groups.findIndex(([heading]) => heading === PROCESS_FAULTS);
-  const addGroup = ([heading, options]: [string, object]): void => {
-    command.optionsGroup(heading);
-    for (const name of Object.keys(options) as OptionName[])
-      command.option(...runFlag(name, helpOf(RUN_OPTIONS[name])));
-  };
-  groups.slice(0, faultsAt).forEach(addGroup);
-  const faults = addFaultFlags(command);
-  groups.slice(faultsAt).forEach(addGroup);
-  return faults;
-}
 
 /** Throws a UserError if the flags do not say how often to run and against what, or if one has no effect. */
 export function checkRepetitionFlags(options: ParsedOptions, sweep: Sweep | undefined): void {

@@ -2,7 +2,9 @@
 
 import type { Command } from '@commander-js/extra-typings';
 import { publishDirectory } from '../../app/execution/latest-link.ts';
-import { parseRuns, parseSeed, parseTimeLimit } from '../../app/options/parse-options.ts';
+import { negated, parsed, text, toggle } from '../../app/options/option-kinds.ts';
+import { parseTimeLimit } from '../../app/options/parse-options.ts';
+import { reworded, shared } from '../../app/options/run-options.ts';
 import { uncomparedRelease } from '../../app/revisions/previous-release.ts';
 import { withOtherSubjects } from '../../gates/suite/baseline/old-suite.ts';
 import { withBuilds } from '../../gates/suite/builds.ts';
@@ -16,14 +18,12 @@ import { runSuite } from '../../gates/suite/run-suite.ts';
 import { SUITE_FILE, type Suite } from '../../gates/suite/suite.ts';
 import { UserError, unknownName } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
-import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
+import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
 import { findName } from '../../util/find-name.ts';
 import { shellQuote } from '../../util/shell-quote.ts';
-import { integerFlag, once, textFlag } from '../common/flags.ts';
 import { gateProgress } from '../common/gate-progress.ts';
 import { addCommand, type CommandHelp, EXIT_CODES } from '../common/help.ts';
 import { type CliIo, checkOneFormat, type Finish } from '../common/io.ts';
-import { runFlag } from '../common/run-flags.ts';
 import { showSuite } from '../common/show-suite.ts';
 import { printPreviousRelease } from './print-previous-release.ts';
 
@@ -36,50 +36,33 @@ const HELP: CommandHelp = {
   notes: { 'Exit codes': EXIT_CODES },
 };
 
+const OPTIONS = {
+  file: text('<file>', `the scenarios' file (default: the nearest ${SUITE_FILE})`),
+  against: text('<revision>', 'also build this git revision, and fail on a regression'),
+  ...reworded({
+    runs: `runs per scenario (default: as in the file, or ${DEFAULT_RUNS}, or one for each variant; with --against usually ${GATE_DEFAULTS.runs})`,
+    maxRuns: `with --against: go on to n runs while undecided (default: ${GATE_DEFAULTS.budgetFactor} times --runs)`,
+  }),
+  timeLimit: parsed(
+    '<time>',
+    parseTimeLimit,
+    'how long the test may take, without the builds (default: as in the file)',
+  ),
+  failOnFlaky: toggle('with --against: fail on a violation that neither recurs nor occurs in the old build'),
+  allowRegression: toggle('with --against: report regressions, but do not fail on them'),
+  build: negated("do not run the file's build command in the working tree"),
+  ...reworded({ seed: 'the seed of all scenarios (default: as in the file, or random)' }),
+  ...shared('parallel'),
+  ...reworded({ out: 'a new directory for the results, or that of an interrupted test' }),
+  list: toggle("print the scenarios' names, and run nothing"),
+  previousRelease: text('<tag>', 'print the commit of the release before this tag, for --against, and run nothing'),
+  combine: text('<dir>', 'run nothing, and combine the results of tests with the same flags in dir'),
+  ...shared('verbose', 'markdown', 'json'),
+};
+
 export function addTestCommand(program: Command, io: CliIo, finish: Finish): void {
-  addCommand(program, 'test', HELP)
+  addCommand(program, 'test', HELP, OPTIONS)
     .argument('[scenarios...]', 'the scenarios to run (default: all)')
-    .option('--file <file>', `the scenarios' file (default: the nearest ${SUITE_FILE})`, textFlag('--file'))
-    .option('--against <revision>', 'also build this git revision, and fail on a regression', textFlag('--against'))
-    .option(
-      '--runs <n>',
-      `runs per scenario (default: as in the file, or ${DEFAULT_RUNS}, or one for each variant; with --against usually ${GATE_DEFAULTS.runs})`,
-      once('--runs', parseRuns),
-    )
-    .option(
-      '--max-runs <n>',
-      `with --against: go on to n runs while undecided (default: ${GATE_DEFAULTS.budgetFactor} times --runs)`,
-      integerFlag('--max-runs', 1, MAX_RUNS),
-    )
-    .option(
-      '--time-limit <time>',
-      'how long the test may take, without the builds (default: as in the file)',
-      once('--time-limit', (text) => parseTimeLimit(text, '--time-limit')),
-    )
-    .option('--fail-on-flaky', 'with --against: fail on a violation that neither recurs nor occurs in the old build')
-    .option('--allow-regression', 'with --against: report regressions, but do not fail on them')
-    .option('--no-build', "do not run the file's build command in the working tree")
-    .option(
-      '--seed <seed>',
-      'the seed of all scenarios (default: as in the file, or random)',
-      once('--seed', parseSeed),
-    )
-    .option(...runFlag('parallel'))
-    .option('--out <dir>', 'a new directory for the results, or that of an interrupted test', textFlag('--out'))
-    .option('--list', "print the scenarios' names, and run nothing")
-    .option(
-      '--previous-release <tag>',
-      'print the commit of the release before this tag, for --against, and run nothing',
-      textFlag('--previous-release'),
-    )
-    .option(
-      '--combine <dir>',
-      'run nothing, and combine the results of tests with the same flags in dir',
-      textFlag('--combine'),
-    )
-    .option(...runFlag('verbose'))
-    .option(...runFlag('markdown'))
-    .option(...runFlag('json'))
     .action(async (names, flags, command) => {
       if (flags.previousRelease !== undefined) {
         const given = Object.keys(flags).filter((key) => key !== 'file' && command.getOptionValueSource(key) === 'cli');

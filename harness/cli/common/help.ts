@@ -1,7 +1,10 @@
 /** The layout that all help pages share: purpose and examples, then the flags in groups, then notes. */
+
 import { type Command, Help } from '@commander-js/extra-typings';
 import { MAX_COLUMNS } from '../../../reports/summary/result.ts';
 import { type Terminal, wrap } from '../../../reports/terminal/layout.ts';
+import type { OptionTable } from '../../app/options/option-kinds.ts';
+import { addFlags } from './add-flags.ts';
 
 type Example = readonly [command: string, remark?: string];
 
@@ -40,8 +43,19 @@ export const EXIT_CODES = [
   EXIT_HELP.interrupted,
 ] as const;
 
-export function addCommand(parent: Command, name: string, help: CommandHelp): Command {
-  const command = parent.command(name).description(introOf(help));
+export const FAULT_NOTES = {
+  Targets:
+    '2, 30%, n1,n3, a role (leader), a region, one, minority, majority, all\nOther faults take them after "at": --loss "10% at n1,n2", --cpu "1% at leader"',
+  Units: ['500ms, 30s, 2m', '0.1 or 10%', '10/s, 6/min', '64kbit, 1mbit (bits), 1mbps (bytes)'],
+} as const;
+
+export function addCommand<Table extends OptionTable>(
+  parent: Command,
+  name: string,
+  help: CommandHelp,
+  options: Table,
+) {
+  const command = addFlags(parent.command(name).description(introOf(help)), options);
   const { notes, commonFlags } = help;
   const isShort = (): boolean => commonFlags !== undefined && command.args.includes('-h');
   if (commonFlags !== undefined)

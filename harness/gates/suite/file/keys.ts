@@ -2,16 +2,17 @@
 
 import { SEARCH_OPTIONS } from '../../../app/extension-points.ts';
 import { isProtocolFile } from '../../../app/load-custom-protocols.ts';
-import type { OptionType } from '../../../app/options/option-kinds.ts';
-import { hasTag } from '../../../app/options/run-options.ts';
+import { faultsOf } from '../../../app/options/fault-options.ts';
+import { type OptionSpec, type OptionTable, without } from '../../../app/options/option-kinds.ts';
+import { readValues } from '../../../app/options/read-values.ts';
+import { NEMESIS_OPTIONS } from '../../../app/options/run-options.ts';
+import { parseSteps } from '../../../app/options/steps/parse-steps.ts';
 import { canonicalSystemName } from '../../../app/subjects/builtin-systems.ts';
 import { checkSystemName } from '../../../app/systems/load-system.ts';
-import { CAPACITY_PARSERS, SHARED_WITH_RUN } from '../../../capacity/parse-options.ts';
-import { OPTION_NAMES, readFaults, readOptions, typeOfOption } from '../../../library/read-options.ts';
+import { CAPACITY_OPTIONS } from '../../../capacity/parse-options.ts';
 
-export interface OptionKey {
+export interface OptionKey extends Pick<OptionSpec, 'type' | 'help' | 'tags'> {
   readonly name: string;
-  readonly type: OptionType;
   /** Throws a UserError if the command line would refuse the value. */
   check(value: unknown): void;
 }
@@ -25,7 +26,7 @@ export interface Place {
   readonly otherKeys: readonly string[];
 }
 
-function runOption(name: string): OptionKey {
+function keyOf(name: string, option: OptionSpec): OptionKey {
   const check = (value: unknown): void => {
     if (name === 'system') checkSystemName(String(value));
     // A custom protocol is loaded only after `build`, which may create it.
@@ -36,87 +37,64 @@ function runOption(name: string): OptionKey {
             .filter((part) => !isProtocolFile(part))
         : [value];
     for (const each of values) {
-      readOptions({ [name]: each });
-      readFaults({ [name]: each });
+      const parsed = readValues({ [name]: option }, { [name]: each });
+      if (option.type === 'fault') faultsOf(parsed);
     }
   };
-  return { name, type: typeOfOption(name), check };
+  return { ...option, name, check };
 }
 
-function ownOptions<Name extends string>(
-  parsers: Readonly<Record<Name, (text: string) => unknown>>,
-  types: Readonly<Partial<Record<NoInfer<Name>, OptionType>>>,
-): OptionKey[] {
-  return (Object.keys(parsers) as Name[]).map((name) => ({
-    name,
-    type: types[name] ?? 'text',
-    check: (value) => void parsers[name]([value].flat().join(', ')),
-  }));
-}
+const keysIn = (table: OptionTable): OptionKey[] =>
+  Object.entries(without(table, 'cliOnly', 'notInFile')).map(([name, option]) => keyOf(name, option));
 
-const booleanOption = (name: string): OptionKey => ({ name, type: 'boolean', check: () => undefined });
+const STEPS: OptionKey = {
+  name: 'steps',
+  type: 'steps',
+  help: 'a sequence of faults, waits and checks, in place of the fault keys and `time`',
+  tags: [],
+  check: parseSteps,
+};
 
 function place(label: string, command: string, options: readonly OptionKey[], otherKeys: readonly string[]): Place {
   return { label, command, options: new Map(options.map((option) => [option.name, option])), otherKeys };
 }
 
-const RUN_OPTIONS = OPTION_NAMES.filter((name) => name !== 'signal' && !hasTag(name, 'notInFile')).map(runOption);
-
-const CAPACITY_OPTIONS = [
-  ...SHARED_WITH_RUN.map(runOption),
-  ...ownOptions(CAPACITY_PARSERS, {
-    members: 'list',
-    fit: 'list',
-    rate: 'list',
-    messageSize: 'list',
-    preload: 'list',
-    runs: 'integer',
-  }),
-  booleanOption('exact'),
-];
-
-const exploreOptions = (): OptionKey[] => [
-  ...['system', 'protocol', 'program', 'binary', 'image', 'strict', 'upgradeTo', 'set', 'rate', 'seed'].map(runOption),
-  ...ownOptions(SEARCH_OPTIONS.optional ?? {}, { faults: 'list', runs: 'integer', parallel: 'integer' }),
-  booleanOption('keepGoing'),
-];
-
 export const PLACES = {
-  top: place(
-    'at the top of the file',
-    'nemesis',
-    RUN_OPTIONS.filter(({ type }) => type !== 'steps'),
-    [
-      'build',
-      'slo',
-      'acceptLogs',
-      'acceptOldFailures',
-      'primary',
-      'sloBudget',
-      'sloConfidence',
-      'timeLimit',
-      'noEffect',
-      'scenarios',
-      'capacity',
-      'explore',
-      '$schema',
-    ],
-  ),
-  scenario: place('in a scenario', 'nemesis', RUN_OPTIONS, [
+  top: place('at the top of the file', 'nemesis', keysIn(NEMESIS_OPTIONS), [
+    'build',
     'slo',
-    'expect',
     'acceptLogs',
     'acceptOldFailures',
     'primary',
     'sloBudget',
     'sloConfidence',
-    'upgradePaths',
-    'upgradePolicy',
+    'timeLimit',
+    'noEffect',
+    'scenarios',
+    'capacity',
+    'explore',
+    '$schema',
   ]),
-  capacity: place('under capacity', 'capacity', CAPACITY_OPTIONS, ['slo', 'expect']),
+  scenario: place(
+    'in a scenario',
+    'nemesis',
+    [...keysIn(NEMESIS_OPTIONS), STEPS],
+    [
+      'slo',
+      'expect',
+      'acceptLogs',
+      'acceptOldFailures',
+      'primary',
+      'sloBudget',
+      'sloConfidence',
+      'upgradePaths',
+      'upgradePolicy',
+    ],
+  ),
+  capacity: place('under capacity', 'capacity', keysIn(CAPACITY_OPTIONS), ['slo', 'expect']),
   // This module may be loaded before the extension is.
   get explore() {
-    return place('under explore', 'explore', exploreOptions(), ['expect']);
+    return place('under explore', 'explore', keysIn(SEARCH_OPTIONS.optional ?? {}), ['expect']);
   },
 };
 
@@ -125,10 +103,10 @@ export const keysOf = ({ options, otherKeys }: Place): string[] => [...otherKeys
 /**
  * Values are compared between scenarios, sections and revisions before they are parsed, so a name gets one spelling.
  */
-export function canonicalValue({ name, type }: OptionKey, text: string): string {
+export function canonicalValue({ name, tags }: OptionKey, text: string): string {
   if (name === 'system') return canonicalSystemName(text);
   if (name === 'protocol') return text.replace(/[^,]+/g, (part) => (part.includes('.') ? part : part.toLowerCase()));
-  return type === 'fault' || name === 'faults' || hasTag(name, 'names') ? text.toLowerCase() : text;
+  return tags.includes('names') ? text.toLowerCase() : text;
 }
 
 export const QUOTED_INTEGER = /^\s*\+?\d+(\.0*)?\s*$/;

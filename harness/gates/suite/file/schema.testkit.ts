@@ -6,8 +6,8 @@
 import { checkedProperties } from '../../../../workloads/registry.ts';
 import { scenarios } from '../../../../workloads/scenarios/registry.ts';
 import { CLUSTERS } from '../../../app/cluster-registry.ts';
-import { flagOf, optionKeyOf } from '../../../app/options/flag-names.ts';
-import { createProgram } from '../../../cli/program.testkit.ts';
+import { optionKeyOf } from '../../../app/options/flag-names.ts';
+import { helpOf } from '../../../app/options/option-kinds.ts';
 import { UserError } from '../../../model/errors.ts';
 import { PHASE_NAMES } from '../../../model/plans/upgrade-phases.ts';
 import { definitionOf } from '../../../model/properties/catalogue.ts';
@@ -25,9 +25,6 @@ import {
   SCENARIO_NAME,
 } from './keys.ts';
 import { stepDefinitions } from './steps-schema.testkit.ts';
-
-const silent = { stdout: { write: () => true }, stderr: { write: () => true }, environment: {} };
-const { commands } = createProgram(silent, () => undefined);
 
 const ref = (name: string) => ({ $ref: `#/definitions/${name}` });
 const orOff = (...forms: object[]) => ({ anyOf: [...forms, ref('off')] });
@@ -49,12 +46,10 @@ const RUN_DESCRIPTIONS: Readonly<Record<string, string>> = {
   parallel: 'maximum concurrent clusters of a scenario',
 };
 
-export function descriptionOf({ name }: OptionKey, { command, options }: Place): string {
-  if (name === 'steps') return 'a sequence of faults, waits and checks, in place of the fault keys and `time`';
+export function descriptionOf(option: OptionKey, { command, options }: Place): string {
+  const { name } = option;
   if (name === 'set') return 'settings by PROTOCOL.SETTING or SYSTEM.SETTING; null restores a default';
-  const flag = commands.find((each) => each.name() === command)?.options.find(({ long }) => long === flagOf(name));
-  if (flag === undefined) throw new RangeError(`${command} has no flag for ${name}`);
-  const text = (command === 'nemesis' && RUN_DESCRIPTIONS[name]) || flag.description;
+  const text = (command === 'nemesis' && RUN_DESCRIPTIONS[name]) || helpOf(option);
   return text
     .replace(/repeatable|repeat(?= for)/, 'a list')
     .replace(/--[a-z][\w-]*/g, (other) => (options.has(optionKeyOf(other)) ? `\`${optionKeyOf(other)}\`` : other));
