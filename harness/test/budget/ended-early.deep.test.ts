@@ -137,10 +137,10 @@ scenarios:
         return setFaults(faults);
       };
     });
-    const { code, stdout } = await callCli(...TEST, '--runs', '5');
+    const { code } = await callCli(...TEST, '--runs', '5');
     vi.restoreAllMocks();
     expect((await callCli('check', 'out/only')).code).toBe(code);
-    return { code, line: lastLine(stdout), summary: jsonIn('out/only/summary.json') };
+    return { code, summary: jsonIn('out/only/summary.json') };
   }
 
   test('is a censored sample, which misses an SLO that it has already exceeded', async () => {
@@ -155,8 +155,8 @@ scenarios:
   });
 
   test('leaves the test undecided if it is far longer than all others', async () => {
-    const { code, line } = await cutOff('convergence_ms.max: "< 60s"', 4000);
-    expect([code, line]).toEqual([2, expect.stringContaining('a recovery took far longer')]);
+    const { code, summary } = await cutOff('convergence_ms.max: "< 60s"', 4000);
+    expect([code, summary.gate.shortfall]).toEqual([2, expect.stringContaining('a recovery took far longer')]);
   });
 
   test('says nothing if it has only begun', async () => {
