@@ -11,6 +11,7 @@ import { ReusableCluster } from '../../../../harness/clusters/netns/reusable-clu
 import { isStartFailure } from '../../../../harness/model/errors.ts';
 import type { Plan } from '../../../../harness/model/plan.ts';
 import type { ScopedExpectation } from '../../../../harness/model/results/expectation.ts';
+import type { RunVerdict } from '../../../../harness/model/verdict.ts';
 import { withExpectedFailures } from '../../../../harness/slo/expected-failures.ts';
 import { kindOf, type PlannedFault } from '../../../../nemesis/registry.ts';
 import { outcomeOf, type SystemRun, violatedIn } from '../../systems/outcome.ts';
@@ -100,7 +101,11 @@ export class SystemSearchRunner implements Pick<SystemSearchEnv, 'run' | 'drop'>
     try {
       const needsReport = (verdict: Pick<SystemRun, 'properties'>): boolean => violatedIn(verdict).length > 0;
       const request = { plan, cluster, dockerHosts, subject: system, reusable, needsReport, signal, onProgress };
-      const verdict = await runIntoDirectory(request, runDir);
+      let violating: RunVerdict | undefined;
+      const onInterrupted = (verdict: RunVerdict): void => {
+        if (needsReport(verdict)) violating = verdict;
+      };
+      const verdict = (await runIntoDirectory({ ...request, onInterrupted }, runDir)) ?? violating;
       if (verdict !== undefined) return { ...verdict, runDir };
     } catch (error) {
       this.drop({ runDir });
