@@ -7,8 +7,8 @@ import { type EnteredNetwork, enterNetwork, QUEUE_COMMAND } from '../../../harne
 import type { Backend, BackendContext, MemberTask } from '../../../harness/clusters/common/backend.ts';
 import type { MemberReport } from '../../../harness/clusters/common/control.ts';
 import type { DeploymentClocks, MemberEvents, MemberHandle } from '../../../harness/clusters/common/deployment.ts';
-import { KernelFaults } from '../../../harness/clusters/common/kernel-faults.ts';
-import { SystemTrafficMeter } from '../../../harness/clusters/common/traffic-meter.ts';
+import type { KernelFaults } from '../../../harness/clusters/common/kernel-faults.ts';
+import { MemberNetworks } from '../../../harness/clusters/common/member-networks.ts';
 import type { Termination } from '../../../harness/model/cluster.ts';
 import { excerpt, InvariantError, UnavailableError } from '../../../harness/model/errors.ts';
 import type { TrafficLine } from '../../../harness/model/history.ts';
@@ -23,8 +23,6 @@ import { watchReadiness } from './platform-readiness.ts';
 import type { Restoration, RestorationSetup } from './restoration.ts';
 import { awaitServer, startIfNeeded } from './server-control.ts';
 
-/** Packet rules expire in the kernel this long after the run stops renewing them. */
-const LEASE_MS = 20_000;
 /** How often to check whether a member that exited is running again. */
 const POLL_INTERVAL_MS = 200;
 
@@ -63,7 +61,8 @@ export class AttachedBackend implements Backend {
   readonly clocks: DeploymentClocks | undefined;
   readonly #setup: AttachedSetup;
   readonly #slots: ReadonlyMap<string, AttachedSlot>;
-  readonly #traffic: SystemTrafficMeter;
+  readonly #networks: MemberNetworks;
+  readonly #resources = new AsyncDisposableStack();
   readonly #stops: GracefulStops;
   /** Current addresses of each member. */
   readonly #addresses: Map<string, readonly string[]>;
@@ -72,7 +71,6 @@ export class AttachedBackend implements Backend {
   /** Serializes restarts, so that one member cannot take another's address. */
   #restartQueue: Promise<unknown> = Promise.resolve();
   #hasReplaced = false;
-  #isClosing = false;
 
   constructor(setup: AttachedSetup) {
     const { session, capabilities, plan, endpoints, others, system, driver } = setup;
@@ -87,20 +85,18 @@ export class AttachedBackend implements Backend {
     this.#addresses = addresses;
     const clientAddressesOf = (member: string): string[] =>
       others.flatMap((client) => (client.pairedMember === member ? client.addresses : []));
-    this.faults = new KernelFaults({
+    this.#resources.defer(async () => void (await setup.restoration.finish()));
+    this.#networks = new MemberNetworks({
+      plan,
+      members: 'attached',
+      capabilities,
       addresses,
       multicast: {},
-      capabilities,
-      hasSteps: plan.steps !== undefined,
       queueCommand: QUEUE_COMMAND,
-      leaseMs: LEASE_MS,
-      seed: plan.seed,
-      expected: plan.faults,
       companions: new Map(endpoints.map(({ name }) => [name, clientAddressesOf(name)])),
     });
-    this.#traffic = new SystemTrafficMeter(system.name, `{ ${driver.addresses.join(', ')} }`, addresses, {
-      countsPairs: false,
-    });
+    this.faults = this.#resources.use(this.#networks).faults;
+    this.#networks.startCounting(system.name, driver.addresses);
   }
 
   /** Prepares the network namespaces of all members, and of the client containers that are partitioned with them. */
@@ -207,7 +203,7 @@ export class AttachedBackend implements Backend {
     const hasChainedFaults = steps !== undefined || faults.some(({ after }) => after !== undefined);
     const isChecked = (isRestart || hasChainedFaults) && slot.endpoint.isReady !== undefined;
     const watch = (onChange: (isReady: boolean) => void): void =>
-      void watchReadiness(session.platform, slot.endpoint.id, onChange, () => hasEnded || this.#isClosing);
+      void watchReadiness(session.platform, slot.endpoint.id, onChange, () => hasEnded || this.#resources.disposed);
     return Object.assign(process, { addressKnown, terminate, watchProbes: isChecked ? watch : undefined });
   }
 
@@ -219,14 +215,11 @@ export class AttachedBackend implements Backend {
   }
 
   countTraffic(line: TrafficLine, ageNs: number): Promise<TrafficLine | undefined> {
-    return this.#traffic.withCounts(line, ageNs);
+    return this.#networks.countTraffic(line, ageNs);
   }
 
-  async close(): Promise<void> {
-    this.#isClosing = true;
-    await this.#traffic.close();
-    await this.faults.close();
-    await this.#setup.restoration.finish();
+  close(): Promise<void> {
+    return this.#resources.disposeAsync();
   }
 
   #markReplaced(slot: AttachedSlot): void {
@@ -270,7 +263,7 @@ export class AttachedBackend implements Backend {
   /** Polls a member that has exited, and reports if the platform or the user restarts it. */
   async #awaitExternalRestart(slot: AttachedSlot, boot: number, events: MemberEvents): Promise<void> {
     const { control } = this.#setup;
-    while (!this.#isClosing && slot.bootCount === boot) {
+    while (!this.#resources.disposed && slot.bootCount === boot) {
       if ((await this.#isUp(slot.endpoint.id)) && (await control.isRunning(slot.endpoint).catch(() => false))) {
         events.restartedExternally?.();
         return;
@@ -331,13 +324,10 @@ export class AttachedBackend implements Backend {
     if (namespace === undefined || namespace.id === slot.namespace?.id) return;
     slot.namespace = namespace;
     const { shell } = namespace;
-    this.#traffic.started(name, shell);
     const devices = this.#setup.capabilities.features.has('netem') ? await devicesOf(shell, addresses) : [];
-    await this.faults.open(name, {
+    await this.#networks.open(name, {
       shell,
-      receivers: [name],
-      member: name,
-      sender: devices.length === 0 ? undefined : { name, devices },
+      devices,
       lost: async () => slot.namespace !== namespace || (await namespace.isGone()) || (await this.#isLost(id)),
     });
   }

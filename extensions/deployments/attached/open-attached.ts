@@ -5,11 +5,12 @@ import type { ProcessId } from '../../../harness/clusters/agents/container-proce
 import { probeHost } from '../../../harness/clusters/agents/injector-client.ts';
 import type { Backend, BackendContext, OpenBackend } from '../../../harness/clusters/common/backend.ts';
 import type { GuardianClient } from '../../../harness/clusters/common/guardian-client.ts';
+import { checkKernel } from '../../../harness/clusters/common/member-networks.ts';
 import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import type { KernelCapabilities } from '../../../nemesis/linux/capabilities.ts';
-import { isPacketFault, unsupportedFaults, unsupportedFaultsError } from '../../../nemesis/linux/unsupported.ts';
+import { isPacketFault } from '../../../nemesis/linux/unsupported.ts';
 import { longestGraceMs } from '../../../nemesis/registry.ts';
 import { AttachedBackend } from './attached-backend.ts';
 import { detectBypass } from './bypass-detector.ts';
@@ -99,8 +100,7 @@ async function open(
   const target = await injectors?.targetOf(members[0]?.id ?? '');
   // Assumes that all hosts run the same kernel.
   const capabilities = target === undefined ? NO_PACKET_FAULTS : await probeHost(target.injector);
-  const missing = unsupportedFaults(plan.faults, capabilities);
-  if (missing.length > 0) throw unsupportedFaultsError(missing);
+  checkKernel({ plan, members: 'attached', capabilities });
   const record = {
     members: endpoints.map(({ id, chosen }) => ({ id, chosen })),
     clients: others.map(({ id }) => id),

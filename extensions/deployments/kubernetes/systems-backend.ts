@@ -10,16 +10,11 @@ import {
   QUEUE_COMMAND,
 } from '../../../harness/clusters/agents/injector-client.ts';
 import type { Backend, OpenBackend, SystemPackage } from '../../../harness/clusters/common/backend.ts';
-import { CongestionControl } from '../../../harness/clusters/common/congestion-control.ts';
-import { KernelFaults } from '../../../harness/clusters/common/kernel-faults.ts';
-import { MulticastCounter } from '../../../harness/clusters/common/multicast-counter.ts';
-import { SystemTrafficMeter } from '../../../harness/clusters/common/traffic-meter.ts';
+import { checkKernel, MemberNetworks } from '../../../harness/clusters/common/member-networks.ts';
 import { checkNoLocalFiles } from '../../../harness/clusters/docker/image/system-image.ts';
 import { InvariantError, UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { sampleMember } from '../../../harness/model/systems/sample-member.ts';
-import { kernelNetworkOf } from '../../../nemesis/linux/network.ts';
-import { checkNetwork, unsupportedFaults, unsupportedFaultsError } from '../../../nemesis/linux/unsupported.ts';
 import { isGraceful } from '../../../nemesis/registry.ts';
 import { InjectorPool } from '../attached/injector-pool.ts';
 import type { Driver } from '../attached/platform.ts';
@@ -65,17 +60,11 @@ export const kubernetesSystemBackend = (kubectl: Kubectl, { image, hearsayImage 
     const injectors = new InjectorPool(new KubernetesPlatform(kubectl, run, hearsayImage));
     const pods: SystemPod[] = [];
     let driver: Driver | undefined;
-    let traffic: SystemTrafficMeter | undefined;
-    let faults: KernelFaults | undefined;
-    const congestion = new CongestionControl(plan.network.congestionControl);
-    const multicast = new MulticastCounter();
-    const close = async (): Promise<void> => {
-      await multicast.end();
-      await traffic?.close();
-      await faults?.close();
+    await using resources = new AsyncDisposableStack();
+    resources.defer(async () => void (await removeRun(kubectl, run).catch(() => undefined)));
+    resources.defer(async () => {
       await Promise.all([...pods.map((pod) => pod.end()), driver?.end(), injectors.end()]);
-      await removeRun(kubectl, run).catch(() => undefined);
-    };
+    });
     try {
       await removeOrphans(kubectl);
       const stopSignal = plan.faults.some(isGraceful) ? await findStopSignal(kubectl, image, run) : undefined;
@@ -93,37 +82,23 @@ export const kubernetesSystemBackend = (kubectl: Kubectl, { image, hearsayImage 
       const slots = new Map(plan.members.map(({ name }, index) => [name, started[index] as PodSlot]));
       const slotOf = (member: string): PodSlot => slots.get(member) as PodSlot;
       const capabilities = { ...(await probeHost((started[0] as PodSlot).injector)), ownsDevices: true };
-      const network = kernelNetworkOf(plan, true);
-      checkNetwork(plan.faults, capabilities, network);
-      const missing = unsupportedFaults(plan.faults, capabilities, network);
-      if (missing.length > 0) throw unsupportedFaultsError(missing);
+      const kernelPlan = { plan, members: 'system', capabilities } as const;
+      checkKernel(kernelPlan);
       const addresses = new Map([...slots].map(([name, { address }]) => [name, [address]]));
-      const { seed, faults: expected } = plan;
-      const kernel = new KernelFaults({
-        addresses,
-        multicast: {},
-        capabilities,
-        network,
-        seed,
-        expected,
-        hasSteps: plan.steps !== undefined,
-        queueCommand: QUEUE_COMMAND,
-      });
-      faults = kernel;
+      const networks = new MemberNetworks({ ...kernelPlan, addresses, multicast: {}, queueCommand: QUEUE_COMMAND });
+      resources.use(networks);
       // A pod keeps its network namespace while its member is down, so it is entered only once.
-      const enter = async ([name, slot]: readonly [string, PodSlot]) => {
+      const enter = async ([name, slot]: readonly [string, PodSlot]): Promise<void> => {
         const { shell } = await enterNetwork(slot);
-        await kernel.open(name, { shell, receivers: [name], member: name, sender: { name, devices: [DEVICE] } });
-        await congestion.set(shell);
-        await multicast.open(name, shell, [slot.address]);
-        return [name, shell] as const;
+        await networks.open(name, { shell, devices: [DEVICE], ownAddresses: [slot.address] });
       };
-      const shells = await Promise.all([...slots].map(enter));
+      await Promise.all([...slots].map(enter));
+      const opened = resources.move();
       return {
         kind: 'kubernetes',
-        faults: kernel,
-        reportHosts: async () => ({ congestionControl: congestion.used, droppedMulticast: await multicast.end() }),
-        close,
+        faults: networks.faults,
+        reportHosts: () => networks.report(),
+        close: () => opened.disposeAsync(),
         get clocks() {
           return driver?.clocks;
         },
@@ -132,14 +107,12 @@ export const kubernetesSystemBackend = (kubectl: Kubectl, { image, hearsayImage 
         async startDriver(systemSpec) {
           const members = [...slots.keys()];
           driver = await startDriverPod(kubectl, { image: hearsayImage, run, systemSpec, mode: 'remote', members });
-          traffic = new SystemTrafficMeter(system.name, `{ ${driver.addresses.join(', ')} }`, addresses);
-          for (const [name, shell] of shells) traffic.started(name, shell);
+          networks.startCounting(system.name, driver.addresses);
           return driver.program;
         },
-        countTraffic: async (line, ageNs) => (traffic === undefined ? line : traffic.withCounts(line, ageNs)),
+        countTraffic: (line, ageNs) => networks.countTraffic(line, ageNs),
       } satisfies Backend;
     } catch (error) {
-      await close();
       throw toStartupError(error);
     }
   };

@@ -15,6 +15,7 @@ import type { SystemLimits } from '../common/system-limits.ts';
 import type { LogFiles } from '../diagnostics/log-files.ts';
 import { agentUsageReader } from '../usage/agent-usage.ts';
 import { usageReader } from '../usage/usage-reader.ts';
+import type { ContainerNetworks } from './container-networks.ts';
 import type { DockerSetup, DockerSlot } from './docker-setup.ts';
 import {
   type ContainerHooks,
@@ -26,13 +27,12 @@ import { removeContainer } from './engine/engine.ts';
 import { clockShifterIn, type Helper, PROCESS_CAPABILITIES, startHelper } from './engine/sidecar.ts';
 import { NO_EXTERNAL_DNS } from './hosts/network.ts';
 import { checkAddresses, type Placement, withStaticAddress } from './member-container.ts';
-import type { MemberNetworks } from './member-networks.ts';
 import { putFiles, workingDirectoryOf } from './system-container.ts';
 
 /** The parts of the backend that all launches share. */
 export interface LaunchServices {
   readonly setup: DockerSetup;
-  readonly networks: MemberNetworks;
+  readonly networks: ContainerNetworks;
   readonly copies: MemberCopies;
   readonly logFiles: LogFiles;
   readonly wallClocks: WallClocks | undefined;

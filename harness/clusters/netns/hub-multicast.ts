@@ -1,17 +1,14 @@
-/** Carries a real system's multicast and broadcast through the hub, or counts what a kernel that cannot do so drops. */
+/** Carries a real system's multicast and broadcast through the hub, if the kernel can copy packets. */
 import type { KernelCapabilities } from '../../../nemesis/linux/capabilities.ts';
 import { fanOutBatch } from '../../../nemesis/linux/multicast.ts';
 import type { MulticastOptions } from '../../../nemesis/linux/namespace-faults.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
-import type { DroppedMulticast } from '../../model/recorded/multicast.ts';
-import { MulticastCounter } from '../common/multicast-counter.ts';
 import { BROADCAST, deviceIndexOf, hubDevice } from './star-topology.ts';
 
 export class HubMulticast {
   readonly #hub: NamespaceShell;
   readonly #names: readonly string[];
   readonly #addressOf: (host: string) => string;
-  readonly #dropped = new MulticastCounter();
   /** Undefined unless multicast is carried. */
   #installed: string | undefined;
   #updated: Promise<unknown> = Promise.resolve();
@@ -25,7 +22,7 @@ export class HubMulticast {
 
   /** Returns what faults need in order to act on the copies, or undefined if there are none. */
   async open({ features }: KernelCapabilities): Promise<MulticastOptions | undefined> {
-    if (!features.has('copy')) return void (await this.#dropped.open('the hub', this.#hub));
+    if (!features.has('copy')) return undefined;
     this.#installed = '';
     await this.follow();
     const devices = Object.fromEntries(this.#names.map((name, index) => [deviceIndexOf(index), name]));
@@ -41,9 +38,5 @@ export class HubMulticast {
     this.#installed = batch;
     this.#updated = this.#updated.then(() => this.#hub.run(['nft', '-f', '-'], batch));
     return this.#updated;
-  }
-
-  end(): Promise<DroppedMulticast | undefined> {
-    return this.#dropped.end();
   }
 }

@@ -7,12 +7,9 @@ import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
 import type { HostsReport } from '../../model/history.ts';
 import { isShaped } from '../../model/plans/network.ts';
 import type { MemberTask } from '../common/backend.ts';
-import { CongestionControl } from '../common/congestion-control.ts';
-import type { KernelFaults } from '../common/kernel-faults.ts';
 import type { MemberCopies } from '../common/member-copies.ts';
-import { MulticastCounter } from '../common/multicast-counter.ts';
+import type { MemberNetworks } from '../common/member-networks.ts';
 import type { TcpFaults } from '../common/tcp-faults.ts';
-import type { SystemTrafficMeter } from '../common/traffic-meter.ts';
 import { helperCounts, ProcessCounts } from './device-counts.ts';
 import { DEVICE, type DockerSetup, type DockerSlot, isDependency, PORT, slotOf } from './docker-setup.ts';
 import { ExecShell } from './engine/exec-shell.ts';
@@ -24,19 +21,15 @@ import { Neighbours, watchNeighbourTables } from './neighbours.ts';
 
 /** What acts in each namespace. */
 interface NetworkUsers {
-  readonly kernel: KernelFaults;
+  readonly networks: MemberNetworks;
   readonly copies: MemberCopies;
   readonly tcp: TcpFaults;
-  /** Only for a real system. */
-  readonly traffic: SystemTrafficMeter | undefined;
 }
 
-export class MemberNetworks {
+export class ContainerNetworks {
   readonly #setup: DockerSetup;
   readonly #slots: ReadonlyMap<string, DockerSlot>;
   readonly #users: NetworkUsers;
-  readonly #congestion: CongestionControl;
-  readonly #multicast = new MulticastCounter();
   readonly #neighbours: Neighbours;
   #countTableFulls: (() => Promise<number | undefined>) | undefined;
 
@@ -44,8 +37,7 @@ export class MemberNetworks {
     this.#setup = setup;
     this.#slots = slots;
     this.#users = users;
-    this.#congestion = new CongestionControl(setup.context.plan.network.congestionControl);
-    this.#neighbours = new Neighbours(slots, setup.network, users.traffic !== undefined);
+    this.#neighbours = new Neighbours(slots, setup.network, setup.channel !== undefined);
   }
 
   /**
@@ -58,7 +50,7 @@ export class MemberNetworks {
     const { plan, capture } = context;
     const hasDelays = isShaped(plan) && !isDependency(this.#setup, member);
     // A connection keeps the congestion control with which it was opened.
-    const changesRoutes = this.#congestion.differsFrom(access.congestionControl);
+    const changesRoutes = this.#users.networks.congestion?.differsFrom(access.congestionControl);
     const isLaunchedDuringRun = options !== undefined;
     const mayHaveRules =
       isLaunchedDuringRun &&
@@ -69,8 +61,8 @@ export class MemberNetworks {
 
   /** Sets up a new namespace: through `helper`, or else by entering that of `pid`. */
   async open(placement: Placement, pid: number, helper: Helper | undefined, lost: () => Promise<boolean>) {
-    const { kernel, copies, tcp, traffic } = this.#users;
-    const { hostAgents, context } = this.#setup;
+    const { networks, copies, tcp } = this.#users;
+    const { hostAgents, context, channel } = this.#setup;
     const { member } = placement;
     const slot = slotOf(this.#slots, member);
     const shell = helper === undefined ? shellOfPid(pid) : new ExecShell(slot.host.engine, helper.container);
@@ -86,18 +78,16 @@ export class MemberNetworks {
     }
     await copies.network.open(member, { shell, lost });
     await tcp.open(member, { shell, lost });
-    await this.#congestion.set(shell);
     await context.capture?.open(member, shell);
     if (isDependency(this.#setup, member)) {
+      await networks.congestion?.set(shell);
       const isTarget = asInjected(context.plan.faults).some(({ server }) => server === member);
-      if (isTarget) await kernel.open(member, { shell, receivers: [member], lost });
+      if (isTarget) await networks.faults.open(member, { shell, receivers: [member], lost });
       return;
     }
-    if (traffic !== undefined) await this.#multicast.open(member, shell, [slot.address, shared ?? []].flat());
     await slot.meter.begin(helper === undefined ? new ProcessCounts(pid) : helperCounts(helper));
-    traffic?.started(member, shell);
-    const sender = { name: member, devices: [DEVICE] };
-    await kernel.open(member, { shell, receivers: [member], member, sender, lost });
+    const ownAddresses = channel === undefined ? undefined : [slot.address, shared ?? []].flat();
+    await networks.open(member, { shell, lost, devices: [DEVICE], ownAddresses });
   }
 
   /** Sets up the namespace of the driver, which starts before all members. */
@@ -117,7 +107,7 @@ export class MemberNetworks {
   }
 
   applyActiveFaults(member: string): Promise<void> {
-    return this.#users.kernel.restarted(member);
+    return this.#users.networks.faults.restarted(member);
   }
 
   /** Call before the process is stopped, since the counters end with the namespace. Never rejects. */
@@ -129,14 +119,14 @@ export class MemberNetworks {
 
   /** Call when the process has exited. Resolves once nothing uses the namespace. */
   async close(member: string): Promise<void> {
-    const { kernel, copies, tcp } = this.#users;
+    const { networks, copies, tcp } = this.#users;
     const slot = slotOf(this.#slots, member);
     slot.meter.end();
     slot.shell = undefined;
     copies.network.forget(member);
     tcp.forget(member);
     const { capture } = this.#setup.context;
-    await Promise.all([kernel.ending(member), this.#multicast.close(member), capture?.close(member)]);
+    await Promise.all([networks.close(member), capture?.close(member)]);
   }
 
   setHostDown(member: string, isDown: boolean): Promise<void> {
@@ -145,16 +135,9 @@ export class MemberNetworks {
 
   async report(originMs: number): Promise<HostsReport> {
     return {
-      congestionControl: this.#congestion.used,
-      droppedMulticast: await this.#multicast.end(),
+      ...(await this.#users.networks.report()),
       connections: await this.#users.tcp.connections(originMs),
       neighbourTableFulls: await this.#countTableFulls?.(),
     };
-  }
-
-  /** Stops counting in all namespaces. */
-  async end(): Promise<void> {
-    await this.#users.traffic?.close();
-    await this.#multicast.end();
   }
 }
