@@ -20,7 +20,7 @@ const DROPPED_FOR_ALL = anyOf(
   'GIT_(LITERAL|GLOB|NOGLOB|ICASE)_PATHSPECS',
   // With it, `cd service` may enter a directory of that name elsewhere.
   'CDPATH',
-  // A guardian or watchdog must outlive the processes that are killed with a scratch directory.
+  // A guardian must outlive the processes that are killed with a scratch directory.
   SCRATCH_VARIABLE,
 );
 
@@ -45,7 +45,7 @@ const KEEPS_INDEX = { GIT_OPTIONAL_LOCKS: '0' };
 const POLICIES = {
   /** The user's `build`, hearsay's own commands, kubectl, whose caller pins the target, and tools such as `ip`. */
   command: {},
-  /** hearsay's guardian and watchdog. */
+  /** hearsay's guardian. */
   cleaner: { dropped: anyOf(NODE) },
   git: { set: () => KEEPS_INDEX },
   // go help environment. Go runs `git status` to stamp a binary.

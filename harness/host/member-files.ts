@@ -54,7 +54,7 @@ export class MemberFiles {
   /** Completes the copy of the logs, and removes the directory. Call once the members have exited. */
   remove(): void {
     this.logs?.close();
-    // This must not cost the run its verdict. The watchdog tries again when hearsay exits.
+    // This must not cost the run its verdict. The guardian tries again when hearsay exits.
     attempt(() => this.#scratch.remove());
   }
 

@@ -8,7 +8,6 @@ import { findUp } from './find-up.ts';
 type DistProgram =
   | 'member.js'
   | 'guardian.js'
-  | 'watchdog.js'
   | 'container-wrapper.js'
   | 'injector.cjs'
   | 'member-host.cjs'

@@ -1,18 +1,16 @@
 /**
- * Temporary directories, with the processes that work for them. Their owner removes them. If it dies, a watchdog does;
+ * Temporary directories, with the processes that work for them. Their owner removes them. If it dies, a guardian does;
  * and if that dies too, the next hearsay that needs one.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
-import type { Socket } from 'node:net';
 import { hostname, tmpdir } from 'node:os';
 import { basename, join, sep } from 'node:path';
 import { attempt } from '../util/attempt.ts';
 import { adoptDirectory, createNewDirectory, removeDirectory } from './directories.ts';
-import { type Environment, environmentFor, SCRATCH_VARIABLE } from './environment.ts';
+import { type Environment, SCRATCH_VARIABLE } from './environment.ts';
+import { GuardianClient } from './guardian-client.ts';
 import { isRunning, pidNamespace } from './process-stat.ts';
-import { programPath } from './program-path.ts';
 
 /**
  * The name has the owner's pid and the space in which that is valid. A file could be lost halfway through creation or
@@ -26,15 +24,6 @@ const pidSpace = (): string => createHash('sha256').update(`${hostname()} ${pidN
  */
 export const UNDO_FILE = 'hearsay-undo.json';
 
-/**
- * Reads the process group to kill until the pipe closes, which it does however the owner ends. A waiting shell costs
- * far less than Node.
- */
-const WATCHDOG = `trap '' HUP INT TERM
-while read -r line; do group=$line; done
-[ -z "$group" ] || kill -s KILL -- "-$group"
-exec "$@"`;
-
 const swept = new Set<string>();
 
 export class Scratch {
@@ -42,7 +31,8 @@ export class Scratch {
   readonly path: string;
   /** A process with this environment is killed if the owner dies, and so are its descendants. */
   readonly marker: Environment;
-  readonly #watchdog: ChildProcess | undefined;
+  /** Undefined in a search's pod, which has a single bundle, and whose files end with it. */
+  readonly #guard: GuardianClient | undefined;
 
   constructor(parent = tmpdir()) {
     const root = realpathSync(parent);
@@ -50,21 +40,23 @@ export class Scratch {
     swept.add(root);
     this.path = join(root, `hearsay-${process.pid}-${pidSpace()}${randomBytes(3).toString('hex')}`);
     this.marker = { [SCRATCH_VARIABLE]: this.path };
-    this.#watchdog = startWatchdog(this.path);
+    this.#guard = attempt(() => new GuardianClient({ standsBy: true }));
+    this.#guard?.removeScratchOnExit(this.path);
     try {
       createNewDirectory(this.path);
     } catch (error) {
-      this.#watchdog?.kill('SIGKILL');
+      this.#guard?.dismiss();
       throw error;
     }
   }
 
-  /**
-   * Has a process group killed if the owner dies, also where the marker cannot be read, as on macOS. Undefined
-   * withdraws that.
-   */
-  watchGroup(leader: number | undefined): void {
-    this.#watchdog?.stdin?.write(`${leader ?? ''}\n`);
+  /** Has a process group killed if the owner dies, also where the marker cannot be read, as on macOS. */
+  watchGroup(leader: number): void {
+    this.#guard?.watchGroup(leader);
+  }
+
+  releaseGroup(leader: number): void {
+    this.#guard?.release(leader);
   }
 
   killProcesses(): void {
@@ -73,7 +65,7 @@ export class Scratch {
 
   remove(): void {
     removeDirectory(this.path);
-    this.#watchdog?.kill('SIGKILL');
+    this.#guard?.dismiss();
   }
 
   /** For a directory that the process needs until it exits. */
@@ -94,21 +86,6 @@ export function withScratch<T>(use: (scratch: Scratch) => T): T {
 }
 
 export const isInScratch = (path: string): boolean => path.split(sep).some((name) => NAME.test(name));
-
-function startWatchdog(path: string): ChildProcess | undefined {
-  const program = attempt(() => programPath('watchdog.js'));
-  // A search's pod has a single bundle, and its files end with it.
-  if (program === undefined) return undefined;
-  const watchdog = spawn('/bin/sh', ['-c', WATCHDOG, 'hearsay-watchdog', process.execPath, program, path], {
-    stdio: ['pipe', 'ignore', 'ignore'],
-    // A separate session, so that signals to the owner's process group do not reach it.
-    detached: true,
-    ...environmentFor('cleaner'),
-  });
-  watchdog.on('error', () => undefined).unref();
-  (watchdog.stdin as Socket | null)?.on('error', () => undefined).unref();
-  return watchdog;
-}
 
 /** A process may fork between a scan and its signal. */
 const MAX_SCANS = 20;

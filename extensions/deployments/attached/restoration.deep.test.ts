@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { RestoredState } from '../../../harness/clusters/agents/fault-target.ts';
 import type { Injector } from '../../../harness/clusters/agents/injector-client.ts';
-import type { GuardianClient } from '../../../harness/clusters/common/guardian-client.ts';
+import type { GuardianClient } from '../../../harness/host/guardian-client.ts';
 import { summarizeRestoration } from '../subject/attached-system.ts';
 import { InjectorPool } from './injector-pool.ts';
 import type { AttachedEndpoint } from './member-endpoints.ts';

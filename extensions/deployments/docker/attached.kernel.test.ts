@@ -93,7 +93,12 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
     await until(async () => (await isPaused()) && !(await ping(1, 0)), 'the faults act', WAIT_MS);
     const [injector] = await injectors();
     const container = engine.getContainer(injector?.Id ?? '');
-    const guardian = await execa('pgrep', ['--parent', String(run.pid), '--full', 'guardian.js']);
+    const guardian = await execa('pgrep', [
+      '--parent',
+      String(run.pid),
+      '--full',
+      `^${process.execPath} .*guardian.js`,
+    ]);
     const pids = { controller: run.pid ?? 0, guardian: Number(guardian.stdout), injector: await pidOf(container) };
     expect(Object.values(pids).filter((pid) => pid > 1)).toHaveLength(3);
     return { ended: run.then((result) => result), container, pids };

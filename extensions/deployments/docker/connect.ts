@@ -1,9 +1,9 @@
 /** Prepares a Docker engine for a run that injects faults into the user's containers. */
 
-import type { GuardianClient } from '../../../harness/clusters/common/guardian-client.ts';
 import { removeLeftovers, removeRunObjects } from '../../../harness/clusters/docker/cleanup.ts';
 import { connectEngine } from '../../../harness/clusters/docker/engine/engine.ts';
 import { ensureImage } from '../../../harness/clusters/docker/image/image.ts';
+import type { GuardianClient } from '../../../harness/host/guardian-client.ts';
 import type { PlatformSession } from '../attached/platform.ts';
 import { DockerPlatform } from './docker-platform.ts';
 

@@ -1,6 +1,6 @@
 /** Prepares a Kubernetes cluster for a run that injects faults into the user's pods. */
 
-import type { GuardianClient } from '../../../harness/clusters/common/guardian-client.ts';
+import type { GuardianClient } from '../../../harness/host/guardian-client.ts';
 import type { PlatformSession } from '../attached/platform.ts';
 import { cleanRuns } from './cleanup.ts';
 import { type Kubectl, KubectlError, toStartupError } from './kubectl.ts';

@@ -45,7 +45,7 @@ async function keep(id: string | undefined, given: Omit<TagRecord, 'kept'>, clea
   writeAtomically(join(scratch.path, UNDO_FILE), JSON.stringify(record));
   cleanup.add({
     name: record.moved ? `the tag ${record.moved.name} from the other revision's image` : `the image ${record.kept}`,
-    // The watchdog must not try again when hearsay exits: by then the working tree's build may have moved the tag.
+    // The guardian must not try again when hearsay exits: by then the working tree's build may have moved the tag.
     remove: () => restoreTags(record).finally(() => scratch.remove()),
     exists: async () => (await isMoved(record)) || (await imageIdOf({ ...record, name: record.kept })) !== undefined,
   });

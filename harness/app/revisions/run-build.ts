@@ -45,7 +45,7 @@ export async function runBuild(
     stdio: ['ignore', 'pipe', 'pipe'],
     ...environmentFor('command', { ...variables, ...scratch.marker }),
   });
-  scratch.watchGroup(shell.pid);
+  if (shell.pid !== undefined) scratch.watchGroup(shell.pid);
   const printed = Promise.all([
     printMasked(shell.stdout as Socket, output, onLine),
     printMasked(shell.stderr as Socket, 'stderr', onLine),
@@ -65,7 +65,7 @@ export async function runBuild(
     signalBuild('SIGKILL');
     scratch.killProcesses();
   }
-  scratch.watchGroup(undefined);
+  if (shell.pid !== undefined) scratch.releaseGroup(shell.pid);
   forgetSearches();
   if (signal.aborted) throw new InterruptedError();
   return code === 0;

@@ -10,15 +10,14 @@ import { restoreLeftTags, restoreTags, type TagRecord } from './image-tags.ts';
 export async function undoAndRemove(directory: string, undoTags = restoreTags): Promise<void> {
   const file = join(directory, UNDO_FILE);
   if (existsSync(file)) {
-    const record: TagRecord | ContainerRecord | object = JSON.parse(readFileSync(file, 'utf8'));
-    // An earlier release may have left another kind of record.
+    const record: TagRecord | ContainerRecord = JSON.parse(readFileSync(file, 'utf8'));
     if ('kept' in record) await undoTags(record);
-    if ('id' in record) await removeContainers(record);
+    if ('engines' in record) await removeContainers(record);
   }
   removeDirectory(directory);
 }
 
-/** Removes what commands left that were killed together with their watchdogs. Never rejects. */
+/** Removes what commands left that were killed together with their guardians. Never rejects. */
 export async function removeLeftBuilds(log: (line: string) => void): Promise<void> {
   // If the engine is not running, a later command tries again.
   for (const directory of removeAbandoned(tmpdir()))

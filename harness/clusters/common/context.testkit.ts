@@ -45,11 +45,11 @@ export interface Process {
   readonly program: string;
 }
 
-/** Lists the member and guardian processes on this machine, excluding zombies. */
+/** Lists the member and guardian processes on this machine, excluding zombies and guardians that stand by. */
 export async function hearsayProcesses(): Promise<Process[]> {
   const { stdout } = await execa('/bin/ps', ['-A', '-o', 'pid=,ppid=,stat=,args=']);
   return stdout.split('\n').flatMap((line) => {
-    const match = /^\s*(\d+)\s+(\d+)\s+(\S+)\s+.*\/(member|guardian)\.m?js/.exec(line);
+    const match = /^\s*(\d+)\s+(\d+)\s+(\S+)\s+(?!\s|\/bin\/sh -c trap).*\/(member|guardian)\.m?js/.exec(line);
     if (match === null || match[3]?.startsWith('Z')) return [];
     return [{ pid: Number(match[1]), parent: Number(match[2]), program: match[4] ?? '' }];
   });

@@ -4,13 +4,13 @@ import { type KernelFeature, probeKernel } from '../../../nemesis/linux/capabili
 import { kernelNetworkOf } from '../../../nemesis/linux/network.ts';
 import { unsupportedFaults } from '../../../nemesis/linux/unsupported.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { GuardianClient } from '../../host/guardian-client.ts';
 import { programPath } from '../../host/program-path.ts';
 import type { Plan } from '../../model/plan.ts';
 import { NamespaceHolder } from '../netns/namespace-holder.ts';
 import { type DatagramArrival, SocketPeer } from '../netns/requirements.testkit.ts';
 import { addressOf, DEVICE, HUB } from '../netns/star-topology.ts';
 import { until } from './context.testkit.ts';
-import { GuardianClient } from './guardian-client.ts';
 import { KernelFaults } from './kernel-faults.ts';
 import { TrafficCounter } from './member-traffic.ts';
 

@@ -1,6 +1,7 @@
 /** The state that all parts of a real cluster share during one run, and the ways in which the run ends. */
 
 import type { PlannedFault } from '../../../nemesis/registry.ts';
+import type { GuardianClient } from '../../host/guardian-client.ts';
 import type { LogCopier } from '../../host/log-copier.ts';
 import type { ClusterEvents, ClusterOptions } from '../../model/cluster.ts';
 import type { Plan } from '../../model/plan.ts';
@@ -8,7 +9,6 @@ import type { Dependencies } from '../../model/plans/non-members.ts';
 import { Effects } from '../../model/recorded/effects.ts';
 import { SeenBatches } from './batch-dedup.ts';
 import type { Deployment } from './deployment.ts';
-import type { GuardianClient } from './guardian-client.ts';
 import { RunClock } from './run-clock.ts';
 
 export interface RealSetup {

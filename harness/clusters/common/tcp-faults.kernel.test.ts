@@ -5,11 +5,11 @@ import { swim } from '../../../impl/swim/swim.ts';
 import { whyNoTcpFaults } from '../../../nemesis/linux/tcp-probe.ts';
 import { linksBetween } from '../../../nemesis/targets.ts';
 import type { TcpFault, TcpMode } from '../../../nemesis/tcp-fault.ts';
+import { GuardianClient } from '../../host/guardian-client.ts';
 import { NamespaceHolder } from '../netns/namespace-holder.ts';
 import { netnsSkipReason } from '../netns/requirements.testkit.ts';
 import { addressOf } from '../netns/star-topology.ts';
 import { bundleProgram, planOf, until } from './context.testkit.ts';
-import { GuardianClient } from './guardian-client.ts';
 import { TcpFaults } from './tcp-faults.ts';
 
 const rootless = (await netnsSkipReason('rootless')) === undefined;

@@ -7,6 +7,7 @@ import { swim } from '../../../impl/swim/swim.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { linksBetween } from '../../../nemesis/targets.ts';
 import { createDirectory } from '../../host/directories.ts';
+import { GuardianClient } from '../../host/guardian-client.ts';
 import { MemberFiles } from '../../host/member-files.ts';
 import { readText } from '../../host/process-stat.ts';
 import { Scratch } from '../../host/scratch.ts';
@@ -16,7 +17,6 @@ import type { OpenBackend } from '../common/backend.ts';
 import { bundleProgram, planOf, ROOT, until } from '../common/context.testkit.ts';
 import { TestController } from '../common/controller.testkit.ts';
 import type { MemberHandle } from '../common/deployment.ts';
-import { GuardianClient } from '../common/guardian-client.ts';
 import { dockerBackend } from '../docker/docker.ts';
 import {
   leftoversOf,

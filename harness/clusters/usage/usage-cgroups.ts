@@ -6,8 +6,8 @@ import { randomUUID } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { cpuMounts, groupOf } from '../../../nemesis/linux/cpu.ts';
+import type { GuardianClient } from '../../host/guardian-client.ts';
 import { readText } from '../../host/process-stat.ts';
-import type { GuardianClient } from '../common/guardian-client.ts';
 
 const PREFIX = 'hearsay.usage-';
 

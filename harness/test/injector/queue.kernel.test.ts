@@ -6,9 +6,9 @@ import { PacketFilter, QUEUE_RULE } from '../../../nemesis/linux/packet-filter.t
 import { QueueProgram } from '../../../nemesis/linux/queue-client.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { until } from '../../clusters/common/context.testkit.ts';
-import { GuardianClient } from '../../clusters/common/guardian-client.ts';
 import { NamespaceHolder } from '../../clusters/netns/namespace-holder.ts';
 import { type DatagramArrival, netnsSkipReason, SocketPeer } from '../../clusters/netns/requirements.testkit.ts';
+import { GuardianClient } from '../../host/guardian-client.ts';
 import { programPath } from '../../host/program-path.ts';
 import type { InjectorReport } from '../../model/recorded/injector.ts';
 

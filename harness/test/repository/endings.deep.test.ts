@@ -30,13 +30,13 @@ describe.runIf(process.platform === 'linux')('test --against', () => {
     expect((await runWithoutTrace(world, world.environment, ending, AGAINST)).status).toBe(expected);
   });
 
-  test('if the watchdogs are killed too, the next command ends the build and removes the checkout', async () => {
+  test('if the guardians are killed too, the next command ends the build and removes the checkout', async () => {
     const world = enterWorld();
     writeFileSync(join(world.control, 'old-hangs'), '');
     const { child, output, ended } = startHearsay(world, world.environment, AGAINST);
     await vi.waitUntil(() => output.stderr.includes('old-began'), { timeout: 60_000 });
-    const watchdogs = processesOf(world).filter((line) => line.includes('hearsay-watchdog'));
-    for (const line of watchdogs) process.kill(Number.parseInt(line, 10), 'SIGKILL');
+    const guardians = processesOf(world).filter((line) => line.includes('guardian.js'));
+    for (const line of guardians) process.kill(Number.parseInt(line, 10), 'SIGKILL');
     child.kill('SIGKILL');
     await ended;
     expect([scratchesIn(world).length, processesOf(world).join()]).toEqual([1, expect.stringContaining('sleep 600')]);

@@ -6,8 +6,7 @@ import { BUILD_LABEL, type BuildEngine, orMissing } from './requests/build-engin
 /** Stored before an engine is changed, so that another process can clean up. */
 export interface ContainerRecord {
   readonly id: string;
-  /** A record of 0.9.0 has none, and is about the default engine. */
-  readonly engines?: readonly { readonly host: string | undefined; readonly anonymousVolumes: readonly string[] }[];
+  readonly engines: readonly { readonly host: string | undefined; readonly anonymousVolumes: readonly string[] }[];
 }
 
 /** The engine may be removing a container itself, or still be creating one for a client that has gone. */
@@ -16,7 +15,7 @@ const RETRY_MS = 250;
 
 /** Resolves to whether all are gone. */
 export async function removeContainers({ id, engines }: ContainerRecord): Promise<boolean> {
-  const results = (engines ?? [{ host: undefined, anonymousVolumes: [] }]).map(async ({ host, anonymousVolumes }) => {
+  const results = engines.map(async ({ host, anonymousVolumes }) => {
     const docker = await connectEngine(host);
     for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
       if (

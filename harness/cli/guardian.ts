@@ -1,29 +1,32 @@
 /**
- * The guardian (dist/guardian.js): a separate process that cleans up however the controller exits. It collects messages
- * (guardian-messages.ts) until stdin closes, then kills the members, even stopped ones, removes cgroups, and starts the
- * cleanup commands.
+ * The guardian (dist/guardian.js): a separate process that cleans up however its owner exits. Each real cluster and
+ * each scratch directory has one. It collects messages (harness/host/guardian-messages.ts) until stdin closes. Then it
+ * kills processes, even stopped ones, starts the cleanup commands, and removes cgroups and scratch directories.
  */
 
 import { spawn } from 'node:child_process';
 import { existsSync, openSync, rmdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { removeQuota } from '../../../nemesis/linux/cpu.ts';
-import { restoreCpuController } from '../../../nemesis/linux/cpu-controller.ts';
-import { environmentFor } from '../../host/environment.ts';
-import { readProcessStat } from '../../host/process-stat.ts';
-import { signalGroup } from '../../host/signal-group.ts';
-import { LineSplitter } from '../../util/line-splitter.ts';
-import { vacateUsageCgroup } from '../usage/usage-cgroups.ts';
-import { parseGuardianMessage } from './guardian-messages.ts';
-import { killInNetworks, networksOf } from './orphan-processes.ts';
+import { removeQuota } from '../../nemesis/linux/cpu.ts';
+import { restoreCpuController } from '../../nemesis/linux/cpu-controller.ts';
+import { killInNetworks, networksOf } from '../clusters/common/orphan-processes.ts';
+import { vacateUsageCgroup } from '../clusters/usage/usage-cgroups.ts';
+import { environmentFor } from '../host/environment.ts';
+import { parseGuardianMessage } from '../host/guardian-messages.ts';
+import { readProcessStat } from '../host/process-stat.ts';
+import { takeOver } from '../host/scratch.ts';
+import { signalGroup } from '../host/signal-group.ts';
+import { LineSplitter } from '../util/line-splitter.ts';
 
 const startTime = (pid: number): string | undefined => readProcessStat(pid)?.startTime;
 
 /** Process start times by pid, to detect pid reuse. */
 const members = new Map<number, string | undefined>();
+const groups = new Set<number>();
 /** Network namespaces, by their names in /proc. They are kept open so that no other namespace can reuse a name. */
 const networks = new Set<string>();
 const cgroups: string[] = [];
+const scratches: string[] = [];
 /** Arguments of the `hearsay` commands that clean up resources which signals cannot remove. */
 const commands: (readonly string[])[] = [];
 
@@ -46,14 +49,21 @@ function handle(line: string): void {
     case 'watch':
       members.set(message.pid, startTime(message.pid));
       break;
+    case 'group':
+      groups.add(message.pid);
+      break;
     case 'release':
       members.delete(message.pid);
+      groups.delete(message.pid);
       break;
     case 'networks':
       holdNetworks(message.pid);
       break;
     case 'cgroup':
       cgroups.push(message.path);
+      break;
+    case 'scratch':
+      scratches.push(message.path);
       break;
     case 'command':
       commands.push(message.args);
@@ -95,13 +105,19 @@ function killStrays(): void {
   }
 }
 
-function killAll(): never {
+async function cleanUp(): Promise<never> {
   cgroups.forEach(removeQuota);
   for (const [pid, started] of members) if (startTime(pid) === started) signalGroup(pid, 'SIGKILL');
+  for (const pid of groups) signalGroup(pid, 'SIGKILL');
   killStrays();
   // These commands restore the user's cluster, so a failure of the removals below must not block them.
   for (const args of commands) start(args);
   for (const group of cgroups) removeCgroup(group);
+  for (const path of scratches.filter(takeOver)) {
+    // The Docker client is loaded only here, so that a cluster's guardian starts quickly.
+    const { undoAndRemove } = await import('../app/revisions/undo.ts');
+    await undoAndRemove(path);
+  }
   process.exit(0);
 }
 
@@ -109,5 +125,5 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal
 const splitter = new LineSplitter();
 process.stdin.setEncoding('utf8');
 process.stdin.on('data', (chunk: string) => splitter.push(chunk).forEach(handle));
-process.stdin.on('end', killAll);
-process.stdin.on('error', killAll);
+process.stdin.on('end', cleanUp);
+process.stdin.on('error', cleanUp);
