@@ -3,27 +3,7 @@ import type { PlannedFault } from '../../nemesis/registry.ts';
 import { testPlan } from '../facts/metrics/metrics.testkit.ts';
 import { userErrorMessage } from '../model/user-error.testkit.ts';
 import { checkSameConditions, conditionsHeading, loadAndFaultsOf, loadTimeOf, runConditionsOf } from './conditions.ts';
-
-const side = (type: string, strength: string) => ({
-  ran: `5 members, 10 s, sim; ${type} ${strength}`,
-  conditions: { [type]: `${strength} for 5 s at 2 s` },
-});
-
-test.each([
-  ['kill', 'for good', 'permanently'],
-  ['leave', 'for good, the process runs on', 'permanently, the process keeps running'],
-  ['cpu', '5 % of a processor', '5 % of one CPU'],
-  ['reorder', '10 % held 50 ms', '10 % delayed by 50 ms'],
-])('a baseline that an earlier release stored with the fault %s is still comparable', (type, stored, current) => {
-  expect(() => checkSameConditions(side(type, stored), side(type, current))).not.toThrow();
-  expect(() => checkSameConditions(side(type, stored), side(type, 'other'))).toThrow('different conditions');
-});
-
-test('a baseline that an earlier release stored with a kill and restart is still comparable', () => {
-  const current = { ...side('kill', 'restart with state'), ran: '5 members, 10 s, sim; kill, restart with state' };
-  expect(() => checkSameConditions(side('kill', 'disk kept'), current)).not.toThrow();
-  expect(() => checkSameConditions(side('kill', 'disk lost'), current)).toThrow('different conditions');
-});
+import { DEFINITIONS } from './definitions.ts';
 
 const WINDOW = { id: 'f', atMs: 2000, untilMs: 5000 };
 const CUTS = [{ from: ['n1', 'n2'], to: ['n3'] }];
@@ -74,13 +54,14 @@ test('the conditions of a run say whether it has churn', () => {
   expect(runConditionsOf(testPlan(), 'sim')).toStrictEqual({
     ran: '4 members, 10 s, sim',
     conditions: { load: 'broadcast 1/s + register 1/s' },
+    definitions: DEFINITIONS,
   });
   expect(runConditionsOf(testPlan([], [pauseAt(1), CHURN]), 'sim').hasChurn).toBe(true);
 });
 
 test('a heading has the network before the faults', () => {
   const ran = '5 members, 10 s, sim; partition; loss 10 %';
-  expect(conditionsHeading({ ran })).toBe(ran);
+  expect(conditionsHeading({ ran, conditions: {} })).toBe(ran);
   expect(conditionsHeading({ ran, conditions: { RTT: '80 ms', uplink: '5 Mbit/s' } })).toBe(
     '5 members, 10 s, sim, RTT 80 ms, uplink 5 Mbit/s; partition; loss 10 %',
   );
@@ -90,7 +71,9 @@ test('reads the length of the load from the conditions', () => {
   expect(['5 members, 2.5 s, sim', 'other'].map((ran) => loadTimeOf({ ran }))).toEqual([2500, undefined]);
 });
 
-type Side = Parameters<typeof checkSameConditions>[0];
+type Side = Partial<Parameters<typeof checkSameConditions>[0]>;
+const BLANK = { ran: '', conditions: {}, definitions: DEFINITIONS };
+const check = (before: Side, after: Side) => checkSameConditions({ ...BLANK, ...before }, { ...BLANK, ...after });
 const SETUP = '5 members, 10 s, sim';
 const churning = (faults: string): Side => ({ ran: `${SETUP}; ${faults}`, hasChurn: true, conditions: {} });
 
@@ -103,29 +86,26 @@ test.each<[string, Side, Side]>([
     { ran: `${SETUP}; kill, restart without state` },
   ],
   ['before: leave; after: pause', churning('leave'), { ran: `${SETUP}; pause`, conditions: {} }],
-  ['before: leave; after: pause', churning('leave'), { ran: `${SETUP}; pause`, hasChurn: true }],
   [
     'a: 1 → 2; b: 3 → none; c: none → 4',
     { ran: SETUP, conditions: { a: '1', b: '3', same: '5' } },
     { ran: SETUP, conditions: { a: '2', c: '4', same: '5' } },
   ],
 ])('names the difference "%s"', (difference, before, after) => {
-  expect(userErrorMessage(() => checkSameConditions(before, after))).toBe(
+  expect(userErrorMessage(() => check(before, after))).toBe(
     `the two sides ran under different conditions (given: ${difference}); run both with the same flags`,
   );
 });
 
 test('points to --time if the durations differ', () => {
-  expect(() => checkSameConditions({ ran: SETUP }, { ran: '5 members, 20 s, sim' })).toThrow(
-    'same flags, including --time',
-  );
+  expect(() => check({ ran: SETUP }, { ran: '5 members, 20 s, sim' })).toThrow('same flags, including --time');
 });
 
-test('ignores the kinds of fault under churn, and details that one side does not store', () => {
+test('ignores the kinds of fault under churn, and the details of another revision', () => {
   const detailed = { ran: SETUP, conditions: { load: 'none' } };
-  expect(() => checkSameConditions(churning('leave'), churning('pause'))).not.toThrow();
-  expect(() => checkSameConditions({ ran: SETUP }, detailed)).not.toThrow();
-  expect(() => checkSameConditions(detailed, { ran: SETUP })).not.toThrow();
+  expect(() => check(churning('leave'), churning('pause'))).not.toThrow();
+  expect(() => check({ ran: SETUP, definitions: 1 }, detailed)).not.toThrow();
+  expect(() => check(detailed, { ran: SETUP, definitions: 1 })).not.toThrow();
 });
 
 test('runs with different message sizes are not comparable, even if the baseline has no details', () => {
@@ -133,7 +113,7 @@ test('runs with different message sizes are not comparable, even if the baseline
   const channel = { name: 'p', protocol: 'p', settings: {} };
   const sideOf = (messageBytes?: number) =>
     runConditionsOf({ ...plan, workloads: [], channels: [{ ...channel, messageBytes }] }, 'sim');
-  expect(() => checkSameConditions(sideOf(1000), sideOf(1000))).not.toThrow();
-  userErrorMessage(() => checkSameConditions(sideOf(1000), sideOf(1001)), '1 kB messages', '1.001 kB messages');
-  userErrorMessage(() => checkSameConditions({ ran: sideOf().ran }, sideOf(100)), '100 B messages');
+  expect(() => check(sideOf(1000), sideOf(1000))).not.toThrow();
+  userErrorMessage(() => check(sideOf(1000), sideOf(1001)), '1 kB messages', '1.001 kB messages');
+  userErrorMessage(() => check({ ran: sideOf().ran, definitions: 1 }, sideOf(100)), '100 B messages');
 });

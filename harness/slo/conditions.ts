@@ -13,6 +13,7 @@ import { groupSizesOf, groupSizesText } from '../model/plans/groups.ts';
 import { describePreload } from '../model/plans/preload.ts';
 import { describeRoleTargets } from '../model/plans/role-targets.ts';
 import { plural } from '../util/format.ts';
+import { areCurrent, DEFINITIONS } from './definitions.ts';
 import { describeConditions, hasChurn, type Summary } from './summary.ts';
 
 /** Describes each condition, by name: `load` is `broadcast 5/s`, and `partition` is `halves for 10 s at 4 s`. */
@@ -61,63 +62,44 @@ function detailsOf(fault: PlannedFault): string[] {
   return [strength, targets === undefined ? '' : `on ${targets}`];
 }
 
-type RunConditions = Pick<Summary, 'ran' | 'conditions' | 'hasChurn'>;
+type RunConditions = Pick<Summary, 'ran' | 'conditions' | 'hasChurn' | 'definitions'>;
 
 export function runConditionsOf(plan: Plan, cluster: string): RunConditions {
   return {
     ran: describeConditions(plan, cluster),
     conditions: loadAndFaultsOf(plan),
     ...(hasChurn(plan) && { hasChurn: true }),
+    definitions: DEFINITIONS,
   };
 }
 
 /** Returns `7 members, 20 s, sim, RTT 80 ms; partition`. The stored `ran` is compared, and lacks the network. */
-export function conditionsHeading({ ran, conditions }: RunConditions): string {
+export function conditionsHeading({ ran, conditions }: Pick<Summary, 'ran' | 'conditions'>): string {
   const [cluster, ...faults] = ran.split('; ');
   return [[cluster, ...networkHeading(conditions)].join(', '), ...faults].join('; ');
 }
 
 /** Returns the planned length of the load, in ms. */
-export function loadTimeOf({ ran }: RunConditions): number | undefined {
+export function loadTimeOf({ ran }: Pick<Summary, 'ran'>): number | undefined {
   const [, seconds] = /^\d+ members, (\d+(?:\.\d+)?) s,/.exec(ran) ?? [];
   return seconds === undefined ? undefined : Math.round(Number(seconds) * 1000);
 }
 
 /**
  * Throws a UserError that names the difference, unless both sides have the same cluster, members, duration, load and
- * faults.
+ * faults. Another revision may describe the details differently, but its values are not compared either.
  */
 export function checkSameConditions(before: RunConditions, after: RunConditions): void {
-  const [a, b] = [inCurrentWording(before), inCurrentWording(after)];
-  const difference = setupDifference(a, b) ?? detailDifference(a, b);
+  const difference =
+    setupDifference(before, after) ?? (areCurrent(before, after) ? detailDifference(before, after) : undefined);
   if (difference === undefined) return;
-  const hint = `run both with the same flags${loadTimeOf(a) === loadTimeOf(b) ? '' : ', including --time'}`;
+  const hint = `run both with the same flags${loadTimeOf(before) === loadTimeOf(after) ? '' : ', including --time'}`;
   throw new UserError('the two sides ran under different conditions', difference, hint);
-}
-
-/**
- * Summaries store each fault's strength as text. These are the phrases of earlier releases, with their current wording.
- */
-const LEGACY_STRENGTHS: readonly (readonly [legacy: string, current: string])[] = [
-  ['for good', 'permanently'],
-  ['kill disk ', 'kill, disk '],
-  ['disk kept', 'restart with state'],
-  ['disk lost', 'restart without state'],
-  ['the process runs on', 'the process keeps running'],
-  ['of a processor', 'of one CPU'],
-  ['% held ', '% delayed by '],
-];
-
-function inCurrentWording(side: RunConditions): RunConditions {
-  const reword = (text: string): string =>
-    LEGACY_STRENGTHS.reduce((result, [legacy, current]) => result.replaceAll(legacy, current), text);
-  const details = side.conditions && Object.entries(side.conditions).map(([name, text]) => [name, reword(text)]);
-  return { ...side, ran: reword(side.ran), ...(details && { conditions: Object.fromEntries(details) }) };
 }
 
 function setupDifference(before: RunConditions, after: RunConditions): string | undefined {
   // With churn, the kinds of fault that follow the setup vary with the seed.
-  const setupOnly = [before, after].every((side) => side.hasChurn && side.conditions);
+  const setupOnly = [before, after].every((side) => side.hasChurn);
   const partsOf = ({ ran }: RunConditions): string[] => (setupOnly ? (ran.split(';')[0] ?? '') : ran).split(/[;,] /);
   const [a, b] = [partsOf(before), partsOf(after)];
   const [onlyBefore, onlyAfter] = [a.filter((part) => !b.includes(part)), b.filter((part) => !a.includes(part))];
@@ -129,10 +111,7 @@ function setupDifference(before: RunConditions, after: RunConditions): string | 
 }
 
 function detailDifference({ conditions: a }: RunConditions, { conditions: b }: RunConditions): string | undefined {
-  if (a === undefined || b === undefined) return undefined;
-  // Summaries of earlier releases describe regions and round trips only by their link latencies.
-  const isEarlier = [a, b].some((side) => side['link latency'] !== undefined && side.RTT === undefined);
-  const ignored = isEarlier ? ['RTT', 'regions'] : a.RTT === b.RTT ? [] : ['link latency', 'regions'];
+  const ignored = a.RTT === b.RTT ? [] : ['link latency', 'regions'];
   const differing = Object.keys({ ...a, ...b }).filter((name) => a[name] !== b[name] && !ignored.includes(name));
   return differing.map((name) => `${name}: ${a[name] ?? 'none'} → ${b[name] ?? 'none'}`).join('; ') || undefined;
 }

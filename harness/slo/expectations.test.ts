@@ -86,7 +86,13 @@ it.each([
   const runsWith = (counts: number[]) =>
     Array.from({ length: 10 }, (_, run) => {
       const count = counts[run % counts.length] ?? 0;
-      return { seed: `${run}`, verdict: 'valid', figures: {}, expected: count === 0 ? undefined : { ghosts: count } };
+      return {
+        seed: `${run}`,
+        verdict: 'valid',
+        checked: [],
+        figures: {},
+        expected: count === 0 ? undefined : { ghosts: count },
+      };
     });
   const signals = anomalySignals({ before: runsWith(before), after: runsWith(after), pairs: 0 }, 0.1, true);
   const rows = judgeSignals(signals, { comparisons: 1, pairs: 0 }).map(({ row }) => row);

@@ -22,11 +22,11 @@ it.each<[string, string[], SloOverRuns[], number, number]>([
   ['a run that missed an SLO which the series meets', ['valid'], [slo('met')], EXIT.slo, 0],
   ['an interrupted run', ['valid'], [], EXIT.interrupted, EXIT.unknown],
 ])('the exit code of %s', (_, verdicts, slos, exitCode, expected) => {
-  const runs = verdicts.map((verdict) => ({ seed: '', figures: {}, verdict, exitCode }));
+  const runs = verdicts.map((verdict) => ({ seed: '', checked: [], figures: {}, verdict, exitCode }));
   expect(exitCodeOfRuns({ runs, slos })).toBe(expected);
 });
 
-const runWith = (verdict: string, exitCode = 0) => ({ seed: '', figures: {}, verdict, exitCode });
+const runWith = (verdict: string, exitCode = 0) => ({ seed: '', checked: [], figures: {}, verdict, exitCode });
 
 it.each([EXIT.slo, EXIT.unknown])('one run with the exit code %i decides a series that lists no SLOs', (code) => {
   expect(exitCodeOfRuns({ runs: [runWith('valid'), runWith('valid', code)] })).toBe(code);

@@ -28,6 +28,7 @@ function evaluateRuns(text: string, runs: readonly Run[]) {
     return {
       seed: 's',
       verdict,
+      checked: [],
       exitCode: exitCode(verdict, evaluation),
       figures: {},
       ...(verdict === 'unknown' && { why }),
@@ -54,11 +55,22 @@ it.for([
   const evaluator = new MultiRunEvaluator(slos);
   evaluator.add({ ...run, ...prepareSlos(slos, testPlan([operation]))(run), verdict: 'valid' });
   expect(evaluator.end()).toMatchObject([{ status }]);
-  expect(outcomeOf({ runs: [{ seed: 's', verdict: 'valid', figures: {}, backlog }] }).failures).toHaveLength(1);
+  expect(
+    outcomeOf({ runs: [{ seed: 's', verdict: 'valid', checked: [], figures: {}, backlog }] }).failures,
+  ).toHaveLength(1);
 });
 
 function outcomeOf(runs: Pick<Summary, 'runs' | 'slos'>) {
-  const { result, findings } = summarizeRuns({ format: 'hearsay-summary', version: 1, hearsay: '1', ran: '', ...runs });
+  const { result, findings } = summarizeRuns({
+    format: 'hearsay-summary',
+    version: 1,
+    hearsay: '1',
+    ran: '',
+    conditions: {},
+    subject: {},
+    definitions: 0,
+    ...runs,
+  });
   const texts = findings.map(({ text, runs: [first] }) =>
     first ? `${text} (run ${first.number}: ${first.detail})` : text,
   );
@@ -175,6 +187,7 @@ it('counts every violated property of a run, not only its first', () => {
   const run = (...names: string[]) => ({
     seed: 's',
     verdict: 'invalid',
+    checked: [],
     exitCode: EXIT.invalid,
     figures: {},
     why: reason(names[0] ?? ''),

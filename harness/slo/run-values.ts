@@ -20,11 +20,11 @@ export interface RunValues extends Pick<Measurements, 'countsSharedOnce' | 'reco
    * properties. A value may be only a lower bound, so read it with `readValue`.
    */
   readonly figures: { readonly [name: string]: number };
-  /** The values that are not exact, by the same names. Undefined if there are none, and in older files. */
+  /** The values that are not exact, by the same names. Undefined if there are none. */
   readonly bounds?: { readonly [name: string]: Bounds } | undefined;
   /** The percentiles of only the samples that completed, for distributions in which some did and some did not. */
   readonly completed?: { readonly [name: string]: number } | undefined;
-  /** Why the event that a metric measures did not occur, by key. Undefined in older files. */
+  /** Why the event that a metric measures did not occur, by key. */
   readonly notDue?: { readonly [key: string]: string } | undefined;
   /** The latencies as counted from the planned sending, if requests were late. */
   readonly fromPlan?: (RunValues & { readonly lag: Lag }) | undefined;

@@ -5,6 +5,7 @@ import type { Plan } from '../model/plan.ts';
 import { uncheckedName } from '../model/properties/catalogue.ts';
 import { EXIT, type PropertyResult, type Verdict } from '../model/verdict.ts';
 import { selectRuns } from './compared-runs.ts';
+import { DEFINITIONS } from './definitions.ts';
 import {
   anomalyLines,
   describeConditions,
@@ -23,7 +24,7 @@ const result = (name: string, verdict: Verdict, more: Partial<PropertyResult> = 
 const summaryOf = (verdict: 'valid' | 'invalid' | 'unknown', properties: PropertyResult[], more: object = {}) =>
   summarize({ seed: 's', verdict, properties, metrics: {}, ...more });
 const run = (seed: string, more: Partial<SummarizedRun> = {}): SummarizedRun =>
-  ({ seed, verdict: 'valid', figures: {}, ...more }) as const;
+  ({ seed, verdict: 'valid', checked: [], figures: {}, ...more }) as const;
 
 it('a plain valid run has no optional fields', () => {
   const expected = { seed: 's', verdict: 'valid', figures: { broken: 0 }, checked: ['c/a'] };
@@ -91,9 +92,12 @@ it('describes the conditions with each fault once, and the subject with its sett
 const intact = {
   format: SUMMARY_FORMAT,
   version: SUMMARY_VERSION,
+  hearsay: '1',
+  definitions: DEFINITIONS,
+  subject: {},
   ran: '',
   conditions: { load: '' },
-  pairing: { id: 'p', runs: 1, maxRuns: 1 },
+  pairing: { id: 'p', runs: 1, maxRuns: 1, minRuns: 1, primary: [], about: [] },
   runs: [run('1', { amounts: { a: [0, 1] }, excusedBy: { a: 0 }, bounds: { a: [1, null] }, notDue: { b: 'why' } })],
 };
 const parse = (change: object) => parseSummary(JSON.stringify({ ...intact, ...change }), 'summary.json');
@@ -128,7 +132,10 @@ it.each<object>([
 
 it('pairs the runs of one gate by seed, even overloaded ones, and otherwise leaves those out', () => {
   const [a, b, c, d] = [run('a'), run('b', { isOverloaded: true }), run('c'), run('d')] as const;
-  const side = (id: string, ...runs: SummarizedRun[]) => ({ runs, pairing: { id, runs: 2, maxRuns: 6 } });
+  const side = (id: string, ...runs: SummarizedRun[]) => ({
+    runs,
+    pairing: { id, runs: 2, maxRuns: 6, minRuns: 1, primary: [], about: [] },
+  });
   expect(selectRuns(side('p', a, c, b), side('p', d, b, a))).toEqual({ before: [a, b, c], after: [a, b, d], pairs: 2 });
   expect(selectRuns(side('p', a, b), side('q', b, c))).toEqual({ before: [a], after: [c], pairs: 0 });
 });

@@ -49,7 +49,7 @@ export function describeBuild({ parts, configuration, revision }: Build): string
   ].join(', ');
 }
 
-/** Names the builds of a comparison. Older summaries have none. */
+/** Names the builds of a comparison. A summary may lack its build. */
 export function comparedBuildLines(before: Build | undefined, after: Build | undefined): string[] {
   if (after !== undefined && isSameBuild(before, after))
     return [`both sides are the same build: ${describeBuild(after)}`];

@@ -173,7 +173,7 @@ function propertyFindings(runs: readonly SummarizedRun[], rows: readonly RunRow[
     });
 }
 
-/** Older summaries have only the first violation, or none. */
+/** A run that is not invalid has at most one reason. */
 export const reasonsOf = (run: SummarizedRun | undefined): NamedReason[] => [
   ...(run?.broken ?? [run?.why ?? { name: uncheckedName('a property'), reason: '' }]),
 ];

@@ -149,7 +149,7 @@ export interface SloRuns {
   readonly tally:
     | { readonly due: number; readonly met: number; readonly unknown?: number; readonly ofRecoveries?: true }
     | undefined;
-  /** The result in each run. Empty if the samples are pooled, and for older summaries. */
+  /** The result in each run. Empty if the samples are pooled, or the summary has no totals. */
   readonly each: readonly { readonly status: SloRow['status']; readonly measured: string | undefined }[];
 }
 

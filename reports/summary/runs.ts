@@ -58,7 +58,7 @@ export interface RunsContext {
 }
 
 export function summarizeRuns(summary: Summary, context: RunsContext = {}): RunsSummary {
-  const { totals, subject = {} } = summary;
+  const { totals, subject } = summary;
   const runs = summary.runs.map(({ seed, verdict }, index) => ({
     number: index + 1,
     seed,
@@ -116,7 +116,7 @@ const countDiscarded = ({ discarded = [] }: Summary, { comparison }: RunsContext
 /** Splits `7 members, 20 s, sim; partition; loss 10 %` into its parts. Steps have a table of their own. */
 function conditionsOf({ ran, conditions }: Summary): string[] {
   const [cluster = '', ...faults] = ran.split('; ');
-  return [...cluster.split(', '), ...networkHeading(conditions), ...(conditions?.steps === undefined ? faults : [])];
+  return [...cluster.split(', '), ...networkHeading(conditions), ...(conditions.steps === undefined ? faults : [])];
 }
 
 /** Formats the range of a value over the runs: `1.15-1.57 s`, or `1.15 s to > 12 s` if it is censored in a run. */
@@ -237,7 +237,7 @@ function resultOfRuns(
           )}`,
         ];
   };
-  // Older summaries have the exit code of each run, but no SLOs.
+  // The summary of a single run has its exit code, but no SLOs.
   const unlisted = slos.length === 0 && runsCode === EXIT.slo ? ['an SLO was missed'] : [];
   const excused = runs.reduce((sum, run) => sum + (run.excused ?? 0), 0);
   const unchecked = Math.max(0, ...runs.map((run) => run.unchecked ?? 0));

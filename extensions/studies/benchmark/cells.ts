@@ -64,12 +64,12 @@ export interface BenchmarkRun extends SummarizedRun {
   readonly folder: string;
   /** The version that the system reports. */
   readonly version: string | undefined;
-  /** Undefined in the runs of earlier releases. */
+  /** Undefined if the run did not identify it. */
   readonly build?: Summary['build'];
   /** The machine and date of the run. */
   readonly where: string;
   /** The revision of the definitions that the values follow. */
-  readonly definitions: number | undefined;
+  readonly definitions: number;
 }
 
 /** File in a cell's directory that records why its last run was discarded. */
@@ -82,7 +82,7 @@ function storedRun(out: string, cell: BenchmarkCell, run: number): BenchmarkRun 
   if (summary === undefined) return undefined;
   const { runs, subject, build, definitions } = summary;
   const machine = readText(join(out, dir, MARKERS.machine), "the run's machine").trim();
-  return runs[0] && { ...runs[0], folder: dir, version: subject?.version, build, where: machine, definitions };
+  return runs[0] && { ...runs[0], folder: dir, version: subject.version, build, where: machine, definitions };
 }
 
 /** Records why a run of the cell was discarded. An undefined `reason` clears the record. */

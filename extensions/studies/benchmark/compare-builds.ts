@@ -71,5 +71,5 @@ function differencesOf(results: readonly ScenarioResult[], [before, after]: Buil
 
 function summaryOf({ runs }: BenchmarkRow) {
   const outdated = runs.find(({ definitions }) => definitions !== DEFINITIONS);
-  return { runs, definitions: outdated === undefined ? DEFINITIONS : outdated.definitions };
+  return { runs, definitions: outdated?.definitions ?? DEFINITIONS };
 }

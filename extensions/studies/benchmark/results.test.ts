@@ -19,7 +19,15 @@ it.each([
     [undefined, undefined],
   ],
 ])('rows of the revisions %j have the values %j', (revisions, values) => {
-  const run = { seed: 's', verdict: 'valid', folder: '', version: '', where: '', figures: { forming_ms: 7 } };
+  const run = {
+    seed: 's',
+    verdict: 'valid',
+    checked: [],
+    folder: '',
+    version: '',
+    where: '',
+    figures: { forming_ms: 7 },
+  };
   const rows = revisions.map((definitions) => ({ cell: {} as BenchmarkCell, runs: [{ ...run, definitions }] }));
   expect(withOneRevision(rows).map(({ runs }) => runs[0]?.figures.forming_ms)).toEqual(values);
 });

@@ -6,6 +6,7 @@ import { FIGURES } from './run-figures.ts';
 export const runWith = (figures: BenchmarkRun['figures'], overrides: Partial<BenchmarkRun> = {}): BenchmarkRun => ({
   seed: 's',
   verdict: 'valid',
+  checked: [],
   figures: { [FIGURES.probedMembers]: 0, ...figures },
   folder: '',
   version: undefined,

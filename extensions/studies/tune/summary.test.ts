@@ -17,7 +17,7 @@ function measured(
   falsePositives = 0,
   verdict = 'valid',
 ): ConfigurationRuns {
-  const run = (metrics: Record<string, number>) => ({ seed: 'a', verdict, figures: metrics });
+  const run = (metrics: Record<string, number>) => ({ seed: 'a', verdict, checked: [], figures: metrics });
   return {
     faults: outageMs.map((write_outage_ms) => run({ write_outage_ms })),
     loss: outageMs.map((_, index) => run({ bytes_per_member_second: bytes + index })),

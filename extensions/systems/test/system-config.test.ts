@@ -95,7 +95,16 @@ describe("a real system's configuration file", () => {
     const subjectOf = async (text: string, system = 'redis') => {
       const { stdout } = await plan('--system', system, '--config', save('some.conf', text));
       const subject = describeSubject(JSON.parse(stdout), undefined);
-      return { format: SUMMARY_FORMAT, version: SUMMARY_VERSION, hearsay: '', ran: '', runs: [], subject } as const;
+      return {
+        format: SUMMARY_FORMAT,
+        version: SUMMARY_VERSION,
+        hearsay: '',
+        ran: '',
+        conditions: {},
+        definitions: 0,
+        runs: [],
+        subject,
+      } as const;
     };
     const before = await subjectOf('save 900 1\nsave 300 10');
     const after = await subjectOf('save 900 1\nmaxmemory 1gb');

@@ -23,14 +23,10 @@ export function isMultiRunDir(dir: string): boolean {
   return isDirectory(dir) && has(SUMMARY_FILE) && !has(FILES.plan) && !has(FILES.history);
 }
 
-/**
- * Regenerates the result files. Runs from older versions lack the events table and the exit codes in their summary;
- * both are rebuilt from the histories and stored.
- */
+/** Regenerates the result files, and the events table from the histories if it is missing. */
 export async function regenerateRunsReport(dir: string, options: RecheckOptions): Promise<SeriesSummary> {
   const stored = readSummary(dir);
-  const isComplete =
-    existsSync(join(dir, MARKERS.events)) && stored.runs.every(({ exitCode }) => exitCode !== undefined);
+  const isComplete = existsSync(join(dir, MARKERS.events));
   const summary = await withCurrentValues(dir, isComplete ? stored : await recheckRuns(dir, stored, options), options);
   return writeSeriesFiles({ ...storedSeries(dir, summary), report: join(dir, FILES.report) });
 }
@@ -66,7 +62,7 @@ async function withCurrentValues(dir: string, summary: Summary, options: Recheck
   return current;
 }
 
-/** Re-checks the runs that are still stored and updates the summary. Writes the events table if it is missing. */
+/** Re-checks the runs that are still stored and updates the summary. Also writes the events table. */
 async function recheckRuns(dir: string, summary: Summary, options: RecheckOptions): Promise<Summary> {
   const runs = [...summary.runs];
   const stored = [...runDirectoriesIn(dir)].filter(([number]) => number <= runs.length).sort(([a], [b]) => a - b);
@@ -84,8 +80,7 @@ async function recheckRuns(dir: string, summary: Summary, options: RecheckOption
       const { verdict } = await recheckStoredRun(join(dir, name), checkOptions);
       runs[number - 1] = { ...run, verdict: verdict.verdict, exitCode: verdict.exitCode, ...caveatsOf(verdict) };
     }
-    // Keep an existing table: it may cover runs whose directories have been deleted.
-    if (!existsSync(events)) renameSync(tempFile, events);
+    renameSync(tempFile, events);
   } finally {
     removeFile(tempFile);
   }

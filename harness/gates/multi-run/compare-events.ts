@@ -44,7 +44,7 @@ export const LOGS = { name: 'logs', doc: 'logs', least: 0 } as const;
 export const MAX_LOG_CHANGES = 20;
 const TITLE_WORDS = 6;
 
-type NewSide = Pick<Summary, 'runs' | 'acceptedLogs' | 'expectations' | 'subject' | 'gate'>;
+type NewSide = Pick<Summary, 'runs' | 'acceptedLogs' | 'expectations' | 'gate'> & Partial<Pick<Summary, 'subject'>>;
 
 /** `counts` include the signals of outliers. Returns a row for each regression, and each that may well be one. */
 export function compareEvents(after: NewSide, selected: SelectedRuns, counts: readonly Judged[], scope: Scope) {
@@ -108,7 +108,7 @@ function compareStoredLogs(after: NewSide, selected: SelectedRuns, scope: Scope)
   const compared = compareLogs(selected, scope, after.acceptedLogs, after.gate?.loggedByBoth);
   const written = selected.after.flatMap((run) => (run.logs?.lines ? run.logs : []));
   // Stack traces and phrases such as "failed to" need no level, and what they show is reported.
-  const hasLevels = written.length === 0 || written.some(({ hasLevels }) => hasLevels !== false);
+  const hasLevels = written.length === 0 || written.some(({ hasLevels }) => hasLevels);
   if (compared.changes.length > 0 || hasLevels) return { compared };
   return { reason: 'no line had a known level, such as INFO or ERROR' };
 }

@@ -54,7 +54,7 @@ it.each([DEFINITIONS - 1, DEFINITIONS + 1])('compares no value of revision %i, a
       { ...losing(20, 9000 + i), recoveries: recoveries(9000 + i), excusedBy: { accuracy: 9 } },
     ],
   );
-  const pairing = { id: 'gate', runs: 10, minRuns: 10, maxRuns: 10, primary: ['data_convergence_ms'] };
+  const pairing = { id: 'gate', runs: 10, minRuns: 10, maxRuns: 10, primary: ['data_convergence_ms'], about: [] };
   const [old, next] = sidesOf(pairs);
   const [before, after] = [
     { ...old, pairing },

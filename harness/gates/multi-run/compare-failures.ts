@@ -8,7 +8,7 @@ import { withShapes } from '../../slo/decision/signal.ts';
 import { areCurrent } from '../../slo/definitions.ts';
 import type { Summary } from '../../slo/summary.ts';
 
-type Side = Pick<Summary, 'definitions' | 'subject' | 'sampling'>;
+type Side = Pick<Summary, 'definitions' | 'sampling'> & Partial<Pick<Summary, 'subject'>>;
 
 export const OUTDATED = 'one side is from another version of hearsay, and could not be measured again; repeat its runs';
 const OTHER_SAMPLE = 'one side is from a version of hearsay that sampled fewer keys; repeat its runs to compare them';

@@ -12,7 +12,7 @@ import type { Summary } from '../../slo/summary.ts';
 import { isTime, waitFloorMs } from '../../slo/wait-floor.ts';
 import { OUTDATED, whySampledApart } from './compare-failures.ts';
 
-type Side = Pick<Summary, 'runs' | 'definitions' | 'subject' | 'sampling'>;
+type Side = Pick<Summary, 'runs' | 'definitions' | 'sampling'>;
 type Runs = Summary['runs'];
 
 export const keyOf = ({ name }: ComparedMetric): string => name.replace(/\..*/, '');

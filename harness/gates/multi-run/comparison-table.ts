@@ -189,7 +189,7 @@ function faultShiftLines({ faultShiftMs: before = 0 }: Summary, { faultShiftMs: 
 
 function headerOf({ before, after }: ComparisonTable): string[] {
   const changes = setupChanges(before, after);
-  const subject = after.subject?.protocols === undefined ? '' : `${after.subject.protocols}: `;
+  const subject = after.subject.protocols === undefined ? '' : `${after.subject.protocols}: `;
   return [
     `${subject}${conditionsHeading(after)}`,
     ...(changes.length === 0 ? [] : [`changed: ${changes.join('; ')}`]),

@@ -10,6 +10,7 @@ const sideOf = (losing: number, figures = {}) => ({
   runs: Array.from({ length: 7 }, (_, run) => ({
     seed: String(run),
     verdict: 'valid',
+    checked: [],
     figures: { broken: 0, ...figures },
     harm: run < losing ? ['acknowledged writes were lost'] : [],
   })),
@@ -42,7 +43,14 @@ describe('a paired gate', () => {
   it('pairs runs by seed, and only those of one gate', () => {
     const [before, after] = sidesOf(pairsOf(slower), 10);
     expect(exitCodeOf(compareRuns(before, { ...after, runs: after.runs.toReversed() }))).toBe(3);
-    expect(exitCodeOf(compareRuns(before, { ...after, pairing: { id: 'other', runs: 10, maxRuns: 30 } }))).toBe(0);
+    expect(
+      exitCodeOf(
+        compareRuns(before, {
+          ...after,
+          pairing: { id: 'other', runs: 10, maxRuns: 30, minRuns: 4, primary: [], about: [] },
+        }),
+      ),
+    ).toBe(0);
   });
 
   it('leaves out and counts a run with a missing value', () => {
@@ -123,5 +131,4 @@ it('a property that is no longer checked is a regression, unless it rarely was',
     (i: number): Pair => [{ checked: i % 10 < runs ? ['redis/failover'] : [] }, { checked: [] }];
   expect([2, 7, 10].map((runs) => storedCode(checkedIn(runs)))).toEqual([0, 3, 3]);
   expect(pairedGate(checkedIn(5)).code).toBe(3);
-  expect(storedCode(() => [{ checked: ['redis/failover'] }, {}])).toBe(0);
 });

@@ -32,17 +32,9 @@ import { describeChange, MAX_CHANGES_SHOWN, skippedLines } from './comparison-te
 
 export type ComparedSummary = Pick<
   Summary,
-  | 'gate'
-  | 'runs'
-  | 'discarded'
-  | 'definitions'
-  | 'pairing'
-  | 'subject'
-  | 'sampling'
-  | 'acceptedLogs'
-  | 'expectations'
-  | 'slos'
->;
+  'gate' | 'runs' | 'discarded' | 'definitions' | 'pairing' | 'sampling' | 'acceptedLogs' | 'expectations' | 'slos'
+> &
+  Partial<Pick<Summary, 'subject'>>;
 
 /** Relative changes below `margin` are ignored. The error levels are shared by `sharedBy` comparisons. */
 export function compareRuns(
@@ -54,12 +46,7 @@ export function compareRuns(
   const selected = selectRuns(before, after);
   const { before: a, after: b, pairs } = selected;
   const pairing = before.pairing?.id === after.pairing?.id ? after.pairing : undefined;
-  const {
-    primary: named = [],
-    about = [],
-    comparisons = 1,
-    minRuns = pairing ? RUNS.toPass : RUNS.toFail,
-  } = pairing ?? {};
+  const { primary: named = [], about = [], comparisons = 1, minRuns = RUNS.toFail } = pairing ?? {};
   const floors = waitedAlike(selected) ? undefined : floorsOf(a, b);
   const scope = {
     margin,

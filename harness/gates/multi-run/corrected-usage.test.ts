@@ -7,7 +7,7 @@ import { compareRuns, exitCodeOf } from './comparison.ts';
 /** Older histories do not count processes. */
 function sideOf(memoryBytes: number, processes?: number) {
   const values = runValuesOf(sampledRun(5, () => ({ memoryBytes, cpuMs: 0, openFiles: 9, diskBytes: 1, processes })));
-  const runs = Array.from({ length: 10 }, (_, run) => ({ seed: `${run}`, verdict: 'valid', ...values }));
+  const runs = Array.from({ length: 10 }, (_, run) => ({ seed: `${run}`, verdict: 'valid', checked: [], ...values }));
   return { definitions: DEFINITIONS, runs };
 }
 

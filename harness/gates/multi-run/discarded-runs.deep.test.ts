@@ -80,7 +80,7 @@ it('a comparison finds runs that only one side discarded, and a cluster that is 
   const { runs, discarded = [], ...rest } = await series(STALLED);
   const side = (count: number, fields = {}): Summary => ({
     ...rest,
-    pairing: { id: 'a', runs: 8, maxRuns: 8 },
+    pairing: { id: 'a', runs: 8, maxRuns: 8, minRuns: 4, primary: [], about: [] },
     runs: Array(8)
       .fill(runs[0])
       .map((run) => ({ ...run, ...fields })),

@@ -42,7 +42,7 @@ function clusterOf(events: readonly Event[], side: 1 | 2, sigma: number, random:
     const leaders = [{ role: 'leader', hasChanged, elections: Math.ceil(-Math.log(1 - random.next())) }];
     return { atMs: index, shape: SHAPES[index % SHAPES.length], victims: [], times: {}, leaders };
   });
-  return { seed: '', verdict: 'valid', figures: {}, recoveries, logs: { ...QUIET, messages } };
+  return { seed: '', verdict: 'valid', checked: [], figures: {}, recoveries, logs: { ...QUIET, messages } };
 }
 
 /** The gate of one of a file's scenarios. */

@@ -3,7 +3,10 @@ import { shownMetricsOf } from './metrics.ts';
 
 const shown = (metrics: Record<string, number>): Record<string, string> =>
   Object.fromEntries(
-    shownMetricsOf([{ seed: 's', verdict: 'valid', figures: metrics }]).map(({ metric }) => [metric.name, metric.doc]),
+    shownMetricsOf([{ seed: 's', verdict: 'valid', checked: [], figures: metrics }]).map(({ metric }) => [
+      metric.name,
+      metric.doc,
+    ]),
   );
 
 test('shows refutation time only alongside false suspicions or false positives', () => {

@@ -111,10 +111,19 @@ test('builds the report for runs stored by an older version, with events from th
 
 test('fails on a regression whatever improved, opens with its two distributions, and shows no negative time', () => {
   const side = (ms: number, bytes: number, firstRun: object = {}) => ({
-    ...({ format: 'hearsay-summary', version: 1, hearsay: '1', ran: 'x', definitions: DEFINITIONS } as const),
+    ...({
+      format: 'hearsay-summary',
+      version: 1,
+      hearsay: '1',
+      ran: 'x',
+      conditions: {},
+      subject: {},
+      definitions: DEFINITIONS,
+    } as const),
     runs: Array.from({ length: 8 }, (_, run) => ({
       seed: `${run}`,
       verdict: 'valid',
+      checked: [],
       figures: { write_outage_ms: ms + run, bytes_per_member_second: bytes + run },
       ...(run === 0 && firstRun),
     })),
@@ -154,8 +163,19 @@ test('fails on a regression whatever improved, opens with its two distributions,
 
 test('notes below the result that runs lost writes, or had no guarantees to check', () => {
   const page = (overrides: object): string => {
-    const runs = [0, 1, 2].map((run) => ({ seed: `${run}`, verdict: 'valid', exitCode: 0, figures: {}, ...overrides }));
-    const summary = { ...({ format: 'hearsay-summary', version: 1, hearsay: '1', ran: 'x' } as const), runs };
+    const runs = [0, 1, 2].map((run) => ({
+      seed: `${run}`,
+      verdict: 'valid',
+      checked: [],
+      exitCode: 0,
+      figures: {},
+      ...overrides,
+    }));
+    const summary = {
+      ...({ format: 'hearsay-summary', version: 1, hearsay: '1', ran: 'x', conditions: {}, subject: {} } as const),
+      definitions: DEFINITIONS,
+      runs,
+    };
     return runsPage({ summary, baseline: undefined, reports: [], events: undefined }, () => ({ wide: '', narrow: '' }));
   };
   const notesOf = (text: string) => /<ul class="notes".*?<\/ul>/s.exec(text)?.[0];

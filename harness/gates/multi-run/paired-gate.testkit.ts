@@ -17,11 +17,26 @@ export function sidesOf(pairs: readonly Pair[], runs?: number, comparisons = 1, 
   const metrics = { primary: DEFAULT_PRIMARY, about: DEFAULT_PRIMARY };
   const sideOf = (side: 0 | 1) => ({
     definitions: DEFINITIONS,
+    subject: {},
+    conditions: {},
     pairing:
       runs === undefined
         ? undefined
-        : { id: 'gate', runs, minRuns, maxRuns: GATE_DEFAULTS.budgetFactor * runs, comparisons, ...metrics },
-    runs: pairs.map((pair, index) => ({ verdict: 'valid', figures: {}, ...pair[side], seed: String(index) })),
+        : {
+            id: 'gate',
+            runs,
+            minRuns: minRuns ?? runs,
+            maxRuns: GATE_DEFAULTS.budgetFactor * runs,
+            comparisons,
+            ...metrics,
+          },
+    runs: pairs.map((pair, index) => ({
+      verdict: 'valid',
+      checked: [],
+      figures: {},
+      ...pair[side],
+      seed: String(index),
+    })),
   });
   return [sideOf(0), sideOf(1)] as const;
 }

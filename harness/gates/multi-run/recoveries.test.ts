@@ -102,7 +102,7 @@ test('a gate that was stored without primary metrics keeps its pass', () => {
     (_, index): Pair => [taking(index % 2 ? 500 : 9000), taking(index % 2 ? 9000 : 500)],
   );
   const [before, after] = sidesOf(pairs, 10);
-  const pairing = { id: 'gate', runs: 10, maxRuns: 30 };
+  const pairing = { id: 'gate', runs: 10, maxRuns: 30, minRuns: 4, primary: [], about: [] };
   expect(compareRuns(before, after).open?.priority).toBe('measurement');
   expect(exitCodeOf(compareRuns({ ...before, pairing }, { ...after, pairing }))).toBe(0);
 });

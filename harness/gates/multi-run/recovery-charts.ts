@@ -86,7 +86,7 @@ export function recoveryCharts(
   const shown = RECOVERY_METRICS.flatMap((metric) => {
     const after = sideOf(baseline && 'after', summary, metric);
     const slos = (summary.slos ?? []).filter((each) => each.metric === metric);
-    const isRepeated = summary.conditions?.steps !== undefined && after.dots.length > after.runs;
+    const isRepeated = summary.conditions.steps !== undefined && after.dots.length > after.runs;
     if (!(slos.length > 0 || isRepeated) || after.dots.every(({ low }) => low === 0)) return [];
     const sides = baseline === undefined ? [after] : [sideOf('before', baseline, metric), after];
     return { metric, title: capitalize(specOfName(metric)?.title ?? metric), slos, sides };

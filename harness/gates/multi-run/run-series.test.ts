@@ -13,7 +13,7 @@ it('shows the further runs of a variant only in the SLOs for which they count', 
   const slos = parseSloFile(text, 'slo.yaml', { workloads: [], channels: [] });
   const kill = { id: 'k', type: 'kill', targets: ['n1'], restart: 'with-state', atMs: 0, untilMs: 900 } as const;
   const plan = { ...testPlan([], [kill]), variant: { number: 1 } };
-  const pairing = { id: 'a', runs: 3, maxRuns: 9 };
+  const pairing = { id: 'a', runs: 3, maxRuns: 9, minRuns: 4, primary: [], about: [] };
   const series = new RunSeries({
     plan,
     cluster: 'sim',
@@ -76,7 +76,7 @@ describe('steps that a failure ended', () => {
       cluster: 'sim',
       version: undefined,
       slos: undefined,
-      pairing: { id: 'a', runs: 3, maxRuns: 9 },
+      pairing: { id: 'a', runs: 3, maxRuns: 9, minRuns: 4, primary: [], about: [] },
       expect: [{ property: 'convergence', form: 'missing-member', reason: 'known' }],
     });
     for (const run of runs) series.add(run);

@@ -77,7 +77,7 @@ export function seriesMarkdown({ runs: { mode, whyNotCompared = '' }, model, com
 export function outcomeOf({ runs, model, compared }: SeriesSummary): Outcome {
   const { name, mode, summary, baseline, acceptsRegressions } = runs;
   // A scenario with steps has no length.
-  const backend = model.setup.conditions[summary.conditions?.steps === undefined ? 2 : 1];
+  const backend = model.setup.conditions[summary.conditions.steps === undefined ? 2 : 1];
   return {
     name: name ?? (mode === undefined ? 'all runs' : 'comparison'),
     subject: model.setup.subject,

@@ -87,7 +87,7 @@ export async function recheckStoredRuns(dir: string, options: StoredRunsOptions 
     gate: storedSummary(dir)?.gate,
     plan,
     cluster: verdict.cluster,
-    version: storedSummary(dir)?.subject?.version ?? verdict.product,
+    version: storedSummary(dir)?.subject.version ?? verdict.product,
     build: storedSummary(dir)?.build,
     slos: (await readSlo(slo ?? undefined, plan, log, subject))?.slos,
   });

@@ -30,8 +30,8 @@ export interface LogMessage extends LogKind {
 export interface RunLogs {
   readonly version: number;
   readonly lines: number;
-  /** Whether any line stated a level. Undefined in version 1. */
-  readonly hasLevels?: boolean | undefined;
+  /** Whether any line stated a level. */
+  readonly hasLevels: boolean;
   readonly messages: readonly LogMessage[];
   /** The messages that were left out, because the run had too many kinds. */
   readonly omitted?: number | undefined;

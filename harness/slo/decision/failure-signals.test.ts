@@ -7,7 +7,13 @@ import type { Signal } from './signal.ts';
 
 type Fields = Partial<SummarizedRun>;
 const runs = (count: number, fields: Fields = {}): SummarizedRun[] =>
-  Array.from({ length: count }, (_, index) => ({ seed: `${index}`, verdict: 'valid', figures: {}, ...fields }));
+  Array.from({ length: count }, (_, index) => ({
+    seed: `${index}`,
+    verdict: 'valid',
+    checked: [],
+    figures: {},
+    ...fields,
+  }));
 
 const varyingRows = (signals: readonly Signal[]) =>
   judgeSignals(signals, { comparisons: 1, pairs: 0 }).flatMap(({ signal, row }) =>
@@ -27,7 +33,6 @@ it.each<[Fields, Fields, boolean, string[]]>([
   [{ checked: ['a/p'] }, { checked: ['b/p'] }, true, ['a/p not checked: 0 to 1']],
   [{ checked: ['a/p'] }, { checked: ['b/p'] }, false, []],
   [{ checked: ['a/p'] }, { checked: [] }, false, ['p not checked: 0 to 1']],
-  [{ checked: ['a/p'] }, {}, true, []],
 ])('runs with %j, then with %j; same protocols: %s', (before, after, hasSameProtocols, expected) => {
   const rows = anomaliesOf(runs(3, before), runs(3, after), hasSameProtocols);
   expect(rows.map((row) => `${row.figure.doc}: ${row.before} to ${row.after}`)).toEqual(expected);

@@ -93,13 +93,13 @@ export function anomalySignals(selected: SelectedRuns, margin: number, hasSamePr
     .map((doc) => ({ name: 'anomaly', doc, property: PROPERTY_OF_ANOMALY.get(doc) }))
     .filter(({ property = '' }) => !excusedIn.includes(property))
     .map((figure) => frequencySignal(figure, selected, ({ harm = [] }) => harm.includes(figure.doc)));
-  const checkedIn = ({ checked = [] }: SummarizedRun): readonly string[] =>
+  const checkedIn = ({ checked }: SummarizedRun): readonly string[] =>
     hasSameProtocols ? checked : checked.map((key) => key.slice(key.lastIndexOf('/') + 1));
   const unchecked = keysIn(before, checkedIn).map((key) =>
     frequencySignal(
       { name: 'unchecked', doc: `${key} not checked` },
       selected,
-      (run) => run.checked && !checkedIn(run).includes(key) && !hadNothingToRefute(key, run),
+      (run) => !checkedIn(run).includes(key) && !hadNothingToRefute(key, run),
     ),
   );
   return [...excused, ...expected, ...anomalies, ...unchecked];

@@ -9,7 +9,8 @@ type Options = Partial<Scope & MetricScope>;
 
 function compareMetrics(before: readonly RunValues[], after: readonly RunValues[], margin: number, options?: Options) {
   const scope = { margin, comparisons: 1, pairs: 0, ...options };
-  const sideOf = (side: readonly RunValues[]) => side.map((run) => ({ seed: '', verdict: 'valid', ...run }));
+  const sideOf = (side: readonly RunValues[]) =>
+    side.map((run) => ({ seed: '', verdict: 'valid', checked: [], ...run }));
   const selected = { before: sideOf(before), after: sideOf(after), pairs: scope.pairs };
   const { signals, skipped } = metricSignals(COMPARED_METRICS, selected, scope);
   return { rows: judgeSignals(signals, scope).map(({ row }) => row), skipped };

@@ -93,6 +93,9 @@ const summaryOf = (run: RunVerdict): Summary => ({
   version: SUMMARY_VERSION,
   hearsay: '0',
   ran: '3 members, 20 s, sim',
+  conditions: {},
+  subject: {},
+  definitions: 0,
   runs: [summarize(run), summarize(run)],
   slos: run.slos.map((slo) => ({ ...slo, status: 'missed', runs: 2, missed: 2 })),
   totals: {

@@ -1,0 +1,56 @@
+/**
+ * The summary of runs. Its values stay as they are, with the revision of their definitions. What an old file did not
+ * count is empty, which is safe because only the values of the current revision are compared.
+ */
+
+type Fields = Record<string, unknown>;
+
+const isFields = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/** The first revision whose files have all of today's fields. */
+const COMPLETE_REVISION = 5;
+/** The runs per side that a pass needed before gates stored that number. */
+const MIN_RUNS = 4;
+
+/** The earlier wording of the faults' strengths, with today's. */
+const STRENGTHS = [
+  ['for good', 'permanently'],
+  ['kill disk ', 'kill, disk '],
+  ['disk kept', 'restart with state'],
+  ['disk lost', 'restart without state'],
+  ['the process runs on', 'the process keeps running'],
+  ['of a processor', 'of one CPU'],
+  ['% held ', '% delayed by '],
+] as const;
+
+const reword = (text: unknown): unknown =>
+  typeof text === 'string' ? STRENGTHS.reduce((result, [then, now]) => result.replaceAll(then, now), text) : text;
+
+/** Leaves what is damaged to the validation. */
+export function migrateSummary(stored: Fields): Fields {
+  const { definitions = 1, conditions = {}, pairing, runs } = stored;
+  if (typeof definitions !== 'number' || definitions >= COMPLETE_REVISION || !isFields(conditions)) return stored;
+  // Steps were always worded as today, and may quote the user.
+  const reworded = conditions.steps === undefined && {
+    ran: reword(stored.ran),
+    conditions: Object.fromEntries(Object.entries(conditions).map(([name, text]) => [name, reword(text)])),
+  };
+  return {
+    ...stored,
+    ...reworded,
+    definitions,
+    ...(isFields(pairing) && { pairing: { minRuns: MIN_RUNS, primary: [], about: [], ...pairing } }),
+    runs: Array.isArray(runs) ? runs.map((run) => (isFields(run) ? migrateRun(run) : run)) : runs,
+  };
+}
+
+/** Version 1 of the logs did not record whether the lines had levels. */
+function migrateRun(run: Fields): Fields {
+  const { logs } = run;
+  return {
+    ...run,
+    checked: run.checked ?? [],
+    ...(isFields(logs) && { logs: { ...logs, hasLevels: logs.hasLevels ?? true } }),
+  };
+}
