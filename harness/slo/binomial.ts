@@ -1,9 +1,7 @@
+import { beta } from 'jstat';
+
 /** Returns the probability of at least `count` events in `trials` independent ones. */
 export function binomialTail(count: number, trials: number, chance: number): number {
-  let [sum, logTerm] = [0, trials * Math.log1p(-chance)];
-  for (let each = 0; each <= trials; each++) {
-    if (each >= count) sum += Math.exp(logTerm);
-    logTerm += Math.log((chance * (trials - each)) / ((1 - chance) * (each + 1)));
-  }
-  return Math.min(1, sum);
+  // `binomial.cdf` is rounded to ten decimals, which would make all small tails equal.
+  return count <= 0 ? 1 : count > trials ? 0 : beta.cdf(chance, count, trials - count + 1);
 }

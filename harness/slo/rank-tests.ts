@@ -2,6 +2,7 @@
  * Distribution-free statistics for one value per run. They use ranks, so a value may be infinite, and one outlier
  * cannot decide.
  */
+import { normal } from 'jstat';
 import { meanOf, sumOf } from '../util/statistics.ts';
 
 /** Largest total of runs for the exact test, which is O(n^4). Above it, the rank sum is close to normal. */
@@ -52,13 +53,7 @@ function normalApproximationP(rankSum: number, ranks: readonly number[], count: 
   return stdDev === 0 ? 1 : 1 - normalCdf((rankSum - 1 - count * mean) / stdDev);
 }
 
-/** The standard normal CDF, with an error below 1e-7 (Abramowitz and Stegun, 26.2.17). */
-export function normalCdf(z: number): number {
-  const t = 1 / (1 + 0.2316419 * Math.abs(z));
-  const sum = [1.330274429, -1.821255978, 1.781477937, -0.356563782, 0.31938153].reduce((s, c) => (s + c) * t, 0);
-  const above = (Math.exp((-z * z) / 2) / Math.sqrt(2 * Math.PI)) * sum;
-  return z < 0 ? above : 1 - above;
-}
+export const normalCdf = (z: number): number => normal.cdf(z, 0, 1);
 
 /**
  * Holm's correction: returns which rows have a significant p-value among `testCount` tests, at the family-wise error

@@ -1,4 +1,5 @@
 /** Mean and standard deviation over runs. */
+import { mean, stdev } from 'jstat';
 
 export interface Moments {
   /** null if there are no samples. */
@@ -7,11 +8,7 @@ export interface Moments {
   readonly sd: number | null;
 }
 
-export function moments(values: readonly number[]): Moments {
-  const count = values.length;
-  if (count === 0) return { mean: null, sd: null };
-  const mean = values.reduce((sum, value) => sum + value, 0) / count;
-  if (count === 1) return { mean, sd: null };
-  const squares = values.reduce((sum, value) => sum + (value - mean) ** 2, 0);
-  return { mean, sd: Math.sqrt(squares / (count - 1)) };
-}
+export const moments = (values: readonly number[]): Moments => ({
+  mean: values.length === 0 ? null : mean([...values]),
+  sd: values.length < 2 ? null : stdev([...values], true),
+});
