@@ -1,6 +1,7 @@
 /** Runs many trials in batches, which start in order. The caller supplies the threads and the clock. */
 import type { BatchTask } from './batch.ts';
 import type { TrialSpace } from './generate/trial-space.ts';
+import { searchLoop } from './search-loop.ts';
 import { addTally, emptyTally, firstFailureOnly, type SearchTally, trialCount } from './tally.ts';
 
 /** Part `index` (1-based) of a search that is split into `of` equal parts. */
@@ -66,28 +67,22 @@ export async function explore(options: ExploreOptions): Promise<Exploration> {
   /** The sum of the durations of the finished batches. */
   let busyMs = 0;
   const isOutOfTime = (): boolean => budgetMs !== undefined && started > 0 && elapsedMs() >= budgetMs;
-  const isOver = (): boolean => signal.aborted || (!all && tally.invalid > 0) || started >= total || isOutOfTime();
+  const isOver = (): boolean => (!all && tally.invalid > 0) || started >= total || isOutOfTime();
   const nextTrials = (): number[] => {
     const byTime = done === 0 ? 1 : Math.max(1, Math.floor((BATCH_MS * done) / busyMs));
     const length = Math.min(TRIALS_PER_BATCH, byTime, Math.ceil((total - started) / (BATCHES_PER_THREAD * threads)));
     return Array.from({ length }, () => shard.index - 1 + shard.of * started++);
   };
-  const aborted = new Promise<undefined>((resolve) => {
-    if (signal.aborted) resolve(undefined);
-    else signal.addEventListener('abort', () => resolve(undefined), { once: true });
-  });
-  const work = async (): Promise<void> => {
-    while (!isOver()) {
-      const [trials, startMs] = [nextTrials(), elapsedMs()];
-      const found = await Promise.race([options.run({ space, seed, trials, first: !all, measures }), aborted]);
-      if (found === undefined) return;
-      addTally(tally, found);
-      done += trials.length;
-      busyMs += elapsedMs() - startMs;
-      options.onProgress(tally);
-    }
+  const runBatch = async (): Promise<void> => {
+    const [trials, startMs] = [nextTrials(), elapsedMs()];
+    const found = await options.run({ space, seed, trials, first: !all, measures });
+    if (signal.aborted) return;
+    addTally(tally, found);
+    done += trials.length;
+    busyMs += elapsedMs() - startMs;
+    options.onProgress(tally);
   };
-  await Promise.all(Array.from({ length: threads }, work));
+  await searchLoop(threads, () => (isOver() ? undefined : runBatch()), signal);
   // Batches start in order and running ones always finish, so the tally includes the earliest failure.
   if (!all && !signal.aborted) firstFailureOnly(tally);
   const isDone = seeds === undefined ? !signal.aborted : done === total;

@@ -1,34 +1,20 @@
-/** Worker thread for searches. Loads the protocols, and exposes a function to run a batch. */
+/** The worker thread of all searches in the simulator. `explore/pool.ts` calls it. */
 
-import { Tinypool } from 'tinypool';
-import { goProtocolsAmong } from '../../harness/clusters/sim/program-environment.ts';
-import { keepingUserError } from '../../harness/model/errors.ts';
-import type { ProtocolSources } from '../../harness/subjects/protocol-sources.ts';
+import { preloadSubjects } from '../../harness/app/protocol-registry.ts';
+import { EXTENSIONS } from '../../harness/builtins.ts';
+import { rethrowToParent } from '../../harness/model/errors.ts';
+import { installExtensions } from '../../harness/model/extension-point.ts';
 import { sendConsoleToStderr } from '../../harness/subjects/protocols/console-to-stderr.ts';
-import { withCustomProtocols } from '../../harness/subjects/protocols/custom-protocols.ts';
-import { protocols as builtin } from '../../impl/registry.ts';
-import { SEARCHED_NEMESES } from '../../nemesis/registry.ts';
-import { checkers, workloads } from '../../workloads/registry.ts';
-import { customLibrary } from '../go/libraries/custom-library.ts';
-import { libraries } from '../go/libraries/registry.ts';
-import { takeCodeCoverage } from '../go/services/build/build-service.ts';
-import { withBuilds } from '../go/services/other-builds.ts';
-import { withSearchedProgram } from '../maelstrom/searched-program.ts';
-import { type BatchTask, runBatch } from './batch.ts';
-import type { SearchTally } from './tally.ts';
+import { compareSources, discoverApis, pair } from './explore/differential/pair-tasks.ts';
+import { batch, shrink } from './explore/trial-tasks.ts';
 
 sendConsoleToStderr();
-const { files, program }: ProtocolSources = Tinypool.workerData;
-const loaded = await withCustomProtocols(new Map([...builtin, ...libraries]), files, customLibrary);
-const declared = program === undefined ? loaded : withSearchedProgram(loaded, program);
+await installExtensions(EXTENSIONS);
+await preloadSubjects();
 
-/** Runs a search batch. The pool calls it by name. */
-export function search(task: BatchTask): SearchTally {
-  return keepingUserError(() => {
-    const protocols = withBuilds(declared, task.space);
-    const catalog = { protocols: [...protocols.values()], workloads: [...workloads.values()] };
-    const tally = runBatch(task, { catalog, nemeses: SEARCHED_NEMESES, deps: { protocols, checkers } });
-    const [tested] = goProtocolsAmong(task.space.protocols, protocols);
-    return { ...tally, code: takeCodeCoverage(tested?.programSource()) };
-  });
+const TASKS = { batch, shrink, compareSources, discoverApis, pair };
+export type Tasks = typeof TASKS;
+
+export function perform({ name, task }: { readonly name: keyof Tasks; readonly task: never }): Promise<unknown> {
+  return TASKS[name](task).catch(rethrowToParent);
 }

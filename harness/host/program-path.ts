@@ -20,8 +20,6 @@ type DistProgram =
   | 'worker.js'
   | 'library-worker.js'
   | 'sweep-worker.js'
-  | 'system-worker.js'
-  | 'pair-worker.js'
   | 'part.js'
   | 'play.js'
   | 'action.js'

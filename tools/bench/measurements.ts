@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { createOpenNodes } from '../../extensions/maelstrom/open-nodes.ts';
-import { openSearchPool } from '../../extensions/search/explore/pool.ts';
+import { SearchPool } from '../../extensions/search/explore/pool.ts';
 import { explore } from '../../extensions/search/explore.ts';
 import { recheckStoredRun } from '../../harness/app/execution/stored-run.ts';
 import { builtinProtocols } from '../../harness/app/protocol-registry.ts';
@@ -64,7 +64,7 @@ export async function trialMs(
   isTiny: boolean,
   { members, warmUp, measured } = SEARCH,
 ): Promise<{ readonly cpu: number; readonly elapsed: number }> {
-  const pool = openSearchPool(threads);
+  await using pool = new SearchPool(threads);
   const [nodes, timeMs] = isTiny ? [3, 2000] : [members, 20_000];
   const run = (seed: string, seeds: number) =>
     explore({
@@ -74,23 +74,19 @@ export async function trialMs(
       shard: { index: 1, of: 1 },
       all: true,
       threads,
-      run: (task) => pool.run(task),
+      run: (task) => pool.run('batch', task),
       elapsedMs: () => performance.now(),
       onProgress: () => undefined,
       signal: new AbortController().signal,
     });
-  try {
-    const trials = isTiny ? 2 : measured;
-    await run('warm-up', isTiny ? threads : warmUp * threads);
-    const [started, cpuStarted] = [performance.now(), cpuSeconds()];
-    await run('bench', trials);
-    return {
-      cpu: (1000 * (cpuSeconds() - cpuStarted)) / trials,
-      elapsed: (1000 * secondsSince(started)) / trials,
-    };
-  } finally {
-    await pool.end();
-  }
+  const trials = isTiny ? 2 : measured;
+  await run('warm-up', isTiny ? threads : warmUp * threads);
+  const [started, cpuStarted] = [performance.now(), cpuSeconds()];
+  await run('bench', trials);
+  return {
+    cpu: (1000 * (cpuSeconds() - cpuStarted)) / trials,
+    elapsed: (1000 * secondsSince(started)) / trials,
+  };
 }
 
 /**

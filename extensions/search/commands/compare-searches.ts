@@ -3,8 +3,8 @@
  */
 
 import { existsSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { isDirectory, readText, writeOutputFiles } from '../../../harness/app/execution/files.ts';
+import { basename } from 'node:path';
+import { writeOutputFiles } from '../../../harness/app/execution/files.ts';
 import { caveatLines, storedCaveats } from '../../../harness/app/text/caveat-lines.ts';
 import { createOutDirectory } from '../../../harness/cli/common/flags.ts';
 import { type CliIo, terminalOf } from '../../../harness/cli/common/io.ts';
@@ -28,21 +28,13 @@ import { FOOTER, table as markdownTable } from '../../../reports/markdown/layout
 import type { Outcome } from '../../../reports/summary/model.ts';
 import type { Table } from '../../../reports/table.ts';
 import { tableLines } from '../../../reports/terminal/layout.ts';
+import { EXPLORE_FILE, explorePathOf, readExploreFile } from '../explore/stored-search.ts';
 import { resultText } from '../explore/summary.ts';
-import {
-  type ExploreFile,
-  exploreExitCode,
-  haveSamePlan,
-  parseExploreFile,
-  searchDifference,
-} from '../explore-file.ts';
+import { type ExploreFile, exploreExitCode, haveSamePlan, searchDifference } from '../explore-file.ts';
 import { type VerdictChange, verdictChanges } from '../verdict-changes.ts';
-import { EXPLORE_FILE } from './explore-trials.ts';
-
-const resultFileOf = (path: string): string => (isDirectory(path) ? join(path, EXPLORE_FILE) : path);
 
 export function isSearch(path: string): boolean {
-  return basename(resultFileOf(path)) === EXPLORE_FILE && existsSync(resultFileOf(path));
+  return basename(explorePathOf(path)) === EXPLORE_FILE && existsSync(explorePathOf(path));
 }
 
 /** Compares two searches trial by trial. Rejects with a UserError if they are not comparable. */
@@ -135,8 +127,7 @@ interface ComparedSearches {
 }
 
 async function readSearch(path: string): Promise<ExploreFile> {
-  const file = resultFileOf(path);
-  if (isSearch(path)) return parseExploreFile(readText(file, 'the search result'), file);
+  if (isSearch(path)) return readExploreFile(explorePathOf(path));
   const hint = 'pass two directories from hearsay explore --out, or two from hearsay nemesis --runs';
   throw new UserError('one side is a search, and the other is not', path, hint);
 }

@@ -3,7 +3,6 @@ import { writeOutputFiles } from '../../../harness/app/execution/files.ts';
 import { createRunDirectory } from '../../../harness/app/execution/run-directory.ts';
 import { readPlanOrRun } from '../../../harness/app/options/read-plan-argument.ts';
 import type { CliIo } from '../../../harness/cli/common/io.ts';
-import { type Interruption, trapInterrupt } from '../../../harness/host/interrupt.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { Api } from '../../../harness/model/systems/api.ts';
@@ -20,14 +19,14 @@ import { differentialExitCode } from '../differential/result.ts';
 import type { ComparisonTask } from '../explore/differential/builds.ts';
 import { changedLinesOf } from '../explore/differential/changed-lines.ts';
 import { differentialResultFiles } from '../explore/differential/markdown.ts';
-import { openPairPool } from '../explore/differential/pair-pool.ts';
 import { reportFiles, reportJson } from '../explore/differential/result-file.ts';
 import { differentialSummary, formatPairProgress } from '../explore/differential/summary.ts';
+import { SearchPool } from '../explore/pool.ts';
 import { SystemTrials } from '../explore/systems/system-trials.ts';
 import { withSeed } from '../shrink/regenerate-plan.ts';
 import { addTally, emptyTally } from '../tally.ts';
 import { type Search, startLine } from './explore-trials.ts';
-import { createSearchLine } from './search-progress.ts';
+import { startSession } from './search-session.ts';
 
 const NO_APIS = { old: undefined, common: undefined };
 
@@ -46,50 +45,47 @@ export async function exploreAgainst(
   io: CliIo,
 ): Promise<number> {
   const { builds, seed, budgetMs, all, threads, outDir } = search;
-  const controller = new AbortController();
-  let interrupt: Interruption | undefined;
-  const progress = createSearchLine(io);
-  const pool = openPairPool(threads);
   try {
+    await using pool = new SearchPool(threads);
     const given = planFile === undefined ? undefined : await readComparedPlan(planFile, search);
     const task = { builds, seed, space: search.space };
-    const { identities, covered = [], change } = (await pool.compareSources(task)) ?? {};
+    const { identities, covered = [], change } = (await pool.run('compareSources', task)) ?? {};
     const isPointless = change?.guards?.length === 0;
-    const { old: declared, common: api } = isPointless ? NO_APIS : await pool.discoverApis(task);
+    const { old: declared, common: api } = isPointless ? NO_APIS : await pool.run('discoverApis', task);
     const comparison = { ...task, space: { ...search.space, api } };
     if (!isPointless) io.stderr.write(startLine(search));
-    interrupt = trapInterrupt(() => controller.abort());
+    using session = startSession(io);
+    const { signal, elapsedMs } = session;
     const tally = emptyTally();
     const blocks = new Uint8Array(covered.reduce((sum, file) => sum + file.blocks.length, 0));
     const reached = new Set<number>();
     let first: Pair | undefined;
-    const startMs = performance.now();
-    const elapsedMs = (): number => Math.round(performance.now() - startMs);
     const result = await differentialSearch({
       ...search,
       minChange,
       change,
       plans: planSourceOf(given, change, api, seed),
       elapsedMs,
-      signal: controller.signal,
+      signal,
       async run(task) {
-        const pair = await pool.run({ ...comparison, ...task });
+        const pair = await pool.run('pair', { ...comparison, ...task });
         if (pair?.schedule === 0) addTally(tally, pair.tally);
         if (pair?.schedule === 0 && pair.trial === 0) first = pair;
         for (const [block, count] of pair?.blocks.entries() ?? []) if (count > 0) blocks[block] = count;
         for (const block of pair?.reached.keys() ?? []) reached.add(block);
         return pair;
       },
-      onProgress: (...state) => progress.update(() => formatPairProgress(...state, budgetMs && budgetMs - elapsedMs())),
+      onProgress: (...state) =>
+        session.showProgress(() => formatPairProgress(...state, budgetMs && budgetMs - elapsedMs())),
     });
-    progress.clear();
+    session.clearProgress();
     if (!isPointless) tally.code = coverageOfBlocks(covered, blocks);
     if (!isPointless) io.stderr.write(`finished in ${formatDuration(elapsedMs())}\n`);
     const hasNews = result.regressions.length + result.unconfirmed.length > 0;
     const resultDir = outDir ?? (hasNews ? createRunDirectory(undefined, seed, new Date()) : undefined);
     const report = {
       hearsay: HEARSAY_VERSION,
-      exitCode: differentialExitCode(result, { interrupted: controller.signal.aborted, failsOnFlaky }),
+      exitCode: differentialExitCode(result, { interrupted: signal.aborted, failsOnFlaky }),
       ...comparison,
       identities,
       all,
@@ -112,10 +108,6 @@ export async function exploreAgainst(
   } catch (error) {
     outDir?.discard();
     throw error;
-  } finally {
-    progress.clear();
-    interrupt?.end();
-    await pool.end();
   }
 }
 

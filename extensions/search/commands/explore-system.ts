@@ -12,7 +12,6 @@ import { missingImage } from '../../../harness/app/support/support.ts';
 import { resolveSystem } from '../../../harness/app/systems/real-system.ts';
 import type { CliIo } from '../../../harness/cli/common/io.ts';
 import { jsonLine } from '../../../harness/cli/common/json-output.ts';
-import { trapInterrupt } from '../../../harness/host/interrupt.ts';
 import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
 import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
 import { refuseIfAny } from '../../../harness/model/support/refusal.ts';
@@ -30,7 +29,7 @@ import { generateSystemPlan, rescalePlan, type SystemSpace } from '../systems/ge
 import type { SystemSearchEnv } from '../systems/search-environment.ts';
 import { searchSystem } from '../systems/search-system.ts';
 import type { SystemSearchFlags } from './explore-system-flags.ts';
-import { createSearchLine } from './search-progress.ts';
+import { startSession } from './search-session.ts';
 
 const DEFAULT_BUDGET_MS = 30 * 60_000;
 /** Progress interval if the output is not a terminal. Roughly the duration of one run. */
@@ -63,22 +62,22 @@ export async function exploreSystem(system: string, flags: SystemSearchFlags, io
     `seed ${record.seed}: ${record.runs === 0 ? '' : 'resuming with '}random plans for ${formatDuration(budgetMs)}, ` +
       `each about ${formatDuration(first.closing.healAtMs)}, up to ${plural(concurrency, 'cluster')} at a time\n${description}\n`,
   );
-  const progress = createSearchLine(io, PROGRESS_INTERVAL_MS);
-  const interruption = trapInterrupt(() => {
-    io.stderr.write('\ninterrupted: stopping the runs cleanly; press Ctrl-C again to stop immediately\n');
+  const session = startSession(io, {
+    logIntervalMs: PROGRESS_INTERVAL_MS,
+    onInterrupt: () =>
+      io.stderr.write('\ninterrupted: stopping the runs cleanly; press Ctrl-C again to stop immediately\n'),
   });
-  const startMs = performance.now();
+  const { signal, elapsedMs: spentMs } = session;
   const { elapsedMs: earlierMs, runs: earlierRuns } = record;
-  const spentMs = (): number => performance.now() - startMs;
   const runner = new SystemSearchRunner({
     directory: searchDir,
     chosen: resolved,
     cluster,
-    signal: interruption.signal,
+    signal,
     expect: flags.expect,
   });
   let currentStep: string | undefined;
-  const show = (): void => progress.update(() => formatSearchProgress(record, budgetMs - spentMs(), currentStep));
+  const show = (): void => session.showProgress(() => formatSearchProgress(record, budgetMs - spentMs(), currentStep));
   const progressTimer = setInterval(show, 1000);
   const env: SystemSearchEnv = {
     maxClusters: concurrency,
@@ -90,10 +89,10 @@ export async function exploreSystem(system: string, flags: SystemSearchFlags, io
     isOver(plan = first) {
       // Do not start a run that cannot finish in time, unless it is the first.
       const minRunMs = record.runs === earlierRuns ? 0 : plan.closing.healAtMs;
-      return interruption.signal.aborted || spentMs() + minRunMs >= budgetMs;
+      return signal.aborted || spentMs() + minRunMs >= budgetMs;
     },
     onChange(_, step) {
-      record.elapsedMs = Math.round(earlierMs + spentMs());
+      record.elapsedMs = earlierMs + spentMs();
       searchDir.save();
       currentStep = step;
       show();
@@ -108,14 +107,13 @@ export async function exploreSystem(system: string, flags: SystemSearchFlags, io
     problem = error;
   } finally {
     await runner.end();
-    interruption.end();
     clearInterval(progressTimer);
-    progress.clear();
+    session[Symbol.dispose]();
   }
   if (record.runs === 0) {
     searchDir.abandon();
     if (problem !== undefined) throw problem;
-    return exitCodeFor({ interrupted: interruption.signal.aborted, unknown: true });
+    return exitCodeFor({ interrupted: signal.aborted, unknown: true });
   }
   const knownFailures = await knownFailuresOf(resolved.only.name);
   const directory = searchDir.path;
@@ -130,7 +128,7 @@ export async function exploreSystem(system: string, flags: SystemSearchFlags, io
   };
   searchDir.save();
   writeFindings(directory, record.finds, (finding, index) => failureText(finding, index, context));
-  const exitCode = interruption.signal.aborted ? EXIT.interrupted : searchExitCode(record);
+  const exitCode = signal.aborted ? EXIT.interrupted : searchExitCode(record);
   const shownCode = problem instanceof UserError ? problem.exitCode : problem === undefined ? exitCode : EXIT.internal;
   (flags.json === true ? io.stderr : io.stdout).write(systemSearchSummary(record, context, shownCode));
   if (flags.json === true) io.stdout.write(jsonLine(record));

@@ -2,7 +2,6 @@
 
 import { dirname, join } from 'node:path';
 import { buildFlagsFor, formatCommand } from '../../../harness/app/execution/artifacts.ts';
-import { readText } from '../../../harness/app/execution/files.ts';
 import { checkUpgradeTarget, withUpgrade } from '../../../harness/app/options/plan-upgrade.ts';
 import { readPlanOrRun } from '../../../harness/app/options/read-plan-argument.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
@@ -23,14 +22,13 @@ import { nodes } from '../../maelstrom/declaration.ts';
 import { nodeProgram } from '../../maelstrom/subject/program.ts';
 import { asProtocolPlan, withProgram } from '../../maelstrom/subject/program-as-protocol.ts';
 import { needsNewBuild } from '../differential/mixed-versions.ts';
+import { EXPLORE_FILE, readExploreFile } from '../explore/stored-search.ts';
 import { isConfirmable, runCommand } from '../explore/systems/shrunk-failures.ts';
 import { SystemTrials } from '../explore/systems/system-trials.ts';
-import { parseExploreFile } from '../explore-file.ts';
 import type { SearchedSystem } from '../generate/trial-space.ts';
 import { behaviourLookup, quickSettings, violationsBy } from '../shrink/oracle.ts';
 import { FEW_REGENERATED, type ShrinkOptions } from '../shrink/shrink.ts';
 import { runsService, runTrial, violatedProperties } from '../trial.ts';
-import { EXPLORE_FILE } from './explore-trials.ts';
 
 export interface ShrinkTargetFlags extends Omit<SearchedSystem, 'system'> {
   readonly system?: string | undefined;
@@ -162,7 +160,7 @@ export async function expectationsBeside(planPath: string): Promise<ShrinkTarget
   const path = join(dirname(planPath), EXPLORE_FILE);
   if (!/\.(plan|shrunk)\.json$/.test(planPath)) return undefined;
   try {
-    return (await parseExploreFile(readText(path, 'the search result'), path)).space.expect;
+    return (await readExploreFile(path)).space.expect;
   } catch (error) {
     if (error instanceof UserError) return undefined;
     throw error;

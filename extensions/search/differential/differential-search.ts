@@ -7,6 +7,7 @@ import type { Plan } from '../../../harness/model/plan.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { CodeChange } from '../../go/services/change/code-change.ts';
 import type { ExploreOptions } from '../explore.ts';
+import { searchLoop } from '../search-loop.ts';
 import { type Difference, type Differences, PairComparer } from './differences.ts';
 import { alphaSpending } from './error-rates.ts';
 import { type Expectation, FailureRates, type Phase } from './failure-rates.ts';
@@ -53,8 +54,7 @@ export async function differentialSearch(options: DifferentialOptions): Promise<
       change.lines.length === 0 ? undefined : 'no changed line is a part of the simulated program';
     return { ...search.result(), missingEvidence };
   }
-  const aborted = new Promise((resolve) => options.signal.addEventListener('abort', resolve, { once: true }));
-  await Promise.race([Promise.all(Array.from({ length: options.threads }, () => search.work())), aborted]);
+  await searchLoop(options.threads, () => search.startNext(), options.signal);
   return search.result();
 }
 
@@ -89,25 +89,20 @@ class Search {
     this.#counts = { trials: 0, reached, newOnly: 0, equal: 0, mixed: 0, unknown: 0, impossible: 0, repeats: 0 };
   }
 
-  /** Keeps one thread busy until nothing is left to do. */
-  async work(): Promise<void> {
-    while (!this.#mustStop()) {
-      const phase = this.#phase();
-      const repeated = this.#failures.takeRepeat(phase);
-      if (repeated !== undefined) {
-        await this.#repeat(repeated.name, repeated.first);
-        continue;
-      }
-      if (phase === 'overdue') return;
-      const mayConfirm =
-        (phase === 'ending' || this.#counts.trials >= TRIALS_BEFORE_CONFIRMATION) &&
-        this.#costs.suspects <= this.#costs.trials * CONFIRMATION_FRACTION;
-      const maxCost = phase === 'ending' ? Infinity : this.#costs.trials * MAX_SUSPECT_FRACTION;
-      const suspect = mayConfirm ? this.#suspects.take(this.#isSettled, maxCost) : undefined;
-      if (suspect !== undefined) await this.#examine(suspect);
-      else if (phase === 'searching' || this.#lacksTrials()) await this.#runTrial();
-      else return;
-    }
+  /** Starts the most urgent work. Returns undefined if nothing is left to do. */
+  startNext(): Promise<void> | undefined {
+    if (this.#mustStop()) return undefined;
+    const phase = this.#phase();
+    const repeated = this.#failures.takeRepeat(phase);
+    if (repeated !== undefined) return this.#repeat(repeated.name, repeated.first);
+    if (phase === 'overdue') return undefined;
+    const mayConfirm =
+      (phase === 'ending' || this.#counts.trials >= TRIALS_BEFORE_CONFIRMATION) &&
+      this.#costs.suspects <= this.#costs.trials * CONFIRMATION_FRACTION;
+    const maxCost = phase === 'ending' ? Infinity : this.#costs.trials * MAX_SUSPECT_FRACTION;
+    const suspect = mayConfirm ? this.#suspects.take(this.#isSettled, maxCost) : undefined;
+    if (suspect !== undefined) return this.#examine(suspect);
+    return phase === 'searching' || this.#lacksTrials() ? this.#runTrial() : undefined;
   }
 
   result(): DifferentialResult {

@@ -12,7 +12,7 @@ export interface SystemSearchEnv {
   atDefaults(plan: Plan): Plan | undefined;
   /**
    * Runs a plan on a new cluster (`fresh`), or possibly on one that recovered from an earlier plan (`reuse`). Undefined
-   * if interrupted.
+   * if interrupted, after which `isOver` is true.
    */
   run(plan: Plan, clusterMode: 'reuse' | 'fresh'): Promise<SystemRun | 'not started' | undefined>;
   /** Discards the run's files. */

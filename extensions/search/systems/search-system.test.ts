@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { uncheckedName } from '../../../harness/model/properties/catalogue.ts';
@@ -38,7 +39,8 @@ function fakeEnv(
       const isOverloaded = more.overloaded?.(runs) === true;
       running++;
       maxRunning = Math.max(maxRunning, running);
-      await Promise.resolve();
+      // Like real runs, each ends in its own turn of the event loop.
+      await setImmediate();
       running--;
       const has = plan.faults.map(({ type }) => type as string);
       const properties = failures.map(({ property, needs, rate }): PropertyResult => {

@@ -9,6 +9,7 @@ import { definitionOf } from '../../../harness/model/properties/catalogue.ts';
 import { AdaptiveLimiter } from '../../../harness/run/adaptive-limiter.ts';
 import { addCoverage, coverageOf } from '../coverage.ts';
 import { withKillsFor } from '../generate/host-failures.ts';
+import { searchLoop } from '../search-loop.ts';
 import { addExpectations } from '../tally.ts';
 import { tookEffect } from '../trial.ts';
 import { isOverload, kindsOf, occurrenceIn, outcomeOf, type SystemRun, violatedIn } from './outcome.ts';
@@ -38,19 +39,17 @@ export async function searchSystem(
     notStarted >= MAX_NOT_STARTED ||
     (!all && record.finds.some((finding) => isConfirmed(finding) && !confirmedAtStart.has(finding.drawn)));
   const isNew = ({ state }: SearchFinding): boolean => state === 'new';
-  const runRandomPlans = async (): Promise<void> => {
-    while (!isDone() && !record.finds.some(isNew)) {
-      const number = record.next++;
-      const plan = env.generate(number);
-      const run = await limiter.run(() => env.run(plan, 'reuse'), isOverload);
-      if (run === undefined) {
-        record.next = Math.min(record.next, number);
-        return;
-      }
-      notStarted = run === 'not started' ? notStarted + 1 : 0;
-      recordRun(env, record, number, plan, run);
-      env.onChange(record);
+  const runRandomPlan = async (): Promise<void> => {
+    const number = record.next++;
+    const plan = env.generate(number);
+    const run = await limiter.run(() => env.run(plan, 'reuse'), isOverload);
+    if (run === undefined) {
+      record.next = Math.min(record.next, number);
+      return;
     }
+    notStarted = run === 'not started' ? notStarted + 1 : 0;
+    recordRun(env, record, number, plan, run);
+    env.onChange(record);
   };
   const retryAllAtDefaults = async (): Promise<void> => {
     for (const finding of record.finds.filter((one) => isConfirmed(one) && one.atDefaults === undefined)) {
@@ -62,7 +61,7 @@ export async function searchSystem(
   // A resumed search may have findings that were not yet retried at the default settings.
   await retryAllAtDefaults();
   while (!isDone()) {
-    await Promise.all(Array.from({ length: env.maxClusters }, runRandomPlans));
+    await searchLoop(env.maxClusters, () => (isDone() || record.finds.some(isNew) ? undefined : runRandomPlan()));
     for (const finding of record.finds.filter(isNew)) {
       if (isDone()) break;
       // The finding may have been merged into another one in the meantime.

@@ -9,6 +9,7 @@ import { donorsOf, freesAddresses } from '../../../harness/model/plans/foreign-m
 import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import type { AdaptiveLimiter } from '../../../harness/run/adaptive-limiter.ts';
 import { addedBy, type PlannedFault } from '../../../nemesis/registry.ts';
+import { searchLoop } from '../search-loop.ts';
 import { withFaults, withMembers } from '../shrink/smaller-plan.ts';
 import { recoveryRemovals, stepsWithout } from './fewer-steps.ts';
 import { deploymentOf, isOverload, occurrenceIn, outcomeOf, type SystemRun } from './outcome.ts';
@@ -178,23 +179,22 @@ async function countRuns({ env, record, limiter }: TriageContext, request: Rerun
   let witness: SystemRun | undefined;
   const isConclusive = (): boolean =>
     violations >= needed || (needed !== Number.POSITIVE_INFINITY && violations + (runs - counted) < needed);
-  const work = async (): Promise<void> => {
-    while (started < wanted && !isConclusive() && !env.isOver(plan)) {
-      started++;
-      const run = await limiter.run(() => env.run(plan, 'fresh'), isOverload);
-      if (run === undefined) return;
-      record.runs++;
-      const outcome = outcomeOf(run, property);
-      if (outcome === 'void') wanted = Math.min(wanted + 1, 2 * runs);
-      else counted++;
-      if (outcome === 'broken' && run !== 'not started') {
-        violations++;
-        if (witness !== undefined) env.drop(witness);
-        witness = run;
-      } else if (run !== 'not started') env.drop(run);
-      env.onChange(record, `${step} ${violations} of ${counted} runs`);
-    }
+  const rerun = async (): Promise<void> => {
+    started++;
+    const run = await limiter.run(() => env.run(plan, 'fresh'), isOverload);
+    if (run === undefined) return;
+    record.runs++;
+    const outcome = outcomeOf(run, property);
+    if (outcome === 'void') wanted = Math.min(wanted + 1, 2 * runs);
+    else counted++;
+    if (outcome === 'broken' && run !== 'not started') {
+      violations++;
+      if (witness !== undefined) env.drop(witness);
+      witness = run;
+    } else if (run !== 'not started') env.drop(run);
+    env.onChange(record, `${step} ${violations} of ${counted} runs`);
   };
-  await Promise.all(Array.from({ length: env.maxClusters }, work));
+  const isOver = (): boolean => started >= wanted || isConclusive() || env.isOver(plan);
+  await searchLoop(env.maxClusters, () => (isOver() ? undefined : rerun()));
   return { rate: { broken: violations, runs: counted }, witness };
 }

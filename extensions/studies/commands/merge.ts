@@ -1,8 +1,6 @@
 /** `hearsay merge`: combines the results of `hearsay explore --shard` or `hearsay benchmark` from several machines. */
 
-import { join } from 'node:path';
 import type { Command } from '@commander-js/extra-typings';
-import { isDirectory, readText } from '../../../harness/app/execution/files.ts';
 import { createRunDirectory } from '../../../harness/app/execution/run-directory.ts';
 import { reworded, shared } from '../../../harness/app/options/run-options.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
@@ -11,9 +9,11 @@ import { addCommand, type CommandHelp } from '../../../harness/cli/common/help.t
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
 import { EXIT } from '../../../harness/model/verdict.ts';
 import { plural } from '../../../harness/util/format.ts';
-import { EXPLORE_FILE, showExploration } from '../../search/commands/explore-trials.ts';
+import { printSearch } from '../../search/commands/explore-trials.ts';
 import { isJob, readJob } from '../../search/explore/search-job.ts';
-import { exploreExitCode, mergeExploreFiles, parseExploreFile } from '../../search/explore-file.ts';
+import { explorePathOf, readExploreFile, storeSearch } from '../../search/explore/stored-search.ts';
+import { searchSummary } from '../../search/explore/summary.ts';
+import { exploreExitCode, mergeExploreFiles } from '../../search/explore-file.ts';
 import { isBenchmark, mergeBenchmarks } from '../benchmark/merge-benchmarks.ts';
 import { showBenchmark } from '../benchmark/show-benchmark.ts';
 
@@ -49,18 +49,16 @@ export function addMergeCommand(program: Command, io: CliIo, finish: Finish, pro
         return finish(EXIT.ok);
       }
       const files = [];
-      for (const path of paths) {
-        const file = isDirectory(path) ? join(path, EXPLORE_FILE) : path;
-        if (isJob(file)) files.push(...(await readJob(file)));
-        else files.push({ path: file, file: await parseExploreFile(readText(file, 'the search result'), file) });
+      for (const path of paths.map(explorePathOf)) {
+        if (isJob(path)) files.push(...(await readJob(path)));
+        else files.push({ path, file: await readExploreFile(path) });
       }
       const combined = mergeExploreFiles(files);
       const outDir = createOutDirectory(options.out);
       try {
-        const hasFailures = combined.tally.groups.length > 0;
-        const resultDir =
-          outDir ?? (hasFailures ? createRunDirectory(undefined, combined.seed, new Date()) : undefined);
-        showExploration(combined, resultDir, options.json === true, io, protocols);
+        const stored = storeSearch(combined, outDir);
+        const summary = searchSummary(combined, (group) => stored?.planPaths.get(group), protocols);
+        printSearch(combined, summary, options.json === true, io);
       } catch (error) {
         outDir?.discard();
         throw error;

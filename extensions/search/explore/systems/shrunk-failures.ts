@@ -4,6 +4,7 @@
  */
 
 import { join } from 'node:path';
+import { aborted } from 'node:util';
 import { SYSTEMS_CLUSTER } from '../../../../harness/app/cluster-registry.ts';
 import { formatCommand } from '../../../../harness/app/execution/artifacts.ts';
 import { parseUpgrade } from '../../../../harness/app/options/parse-upgrade.ts';
@@ -19,7 +20,8 @@ import { knownFailuresOf, similarFailureLines } from '../../../systems/known-fai
 import { needsNewBuild } from '../../differential/mixed-versions.ts';
 import type { SearchedSystem } from '../../generate/trial-space.ts';
 import type { FailureGroup } from '../../tally.ts';
-import type { SystemPool } from '../pool.ts';
+import type { SearchPool } from '../pool.ts';
+import { failureName } from '../stored-search.ts';
 import { faultLines } from './summary.ts';
 
 /** The time for shrinking is shared by all failures, but each gets a minimum. */
@@ -35,28 +37,25 @@ export interface ShrunkFailure {
 }
 
 export interface ShrinkContext {
-  readonly pool: SystemPool;
+  readonly pool: SearchPool;
+  readonly system: SearchedSystem;
   readonly threads: number;
   readonly directory: string;
   readonly signal: AbortSignal;
   readonly expect?: readonly ScopedExpectation[] | undefined;
 }
 
-/** Returns the name of the files of a search's `index`th kind of failure, without their suffix. */
-export const failureName = ({ property }: FailureGroup, index: number): string => `${property}-${index + 1}`;
-
 /** Shrinks each failure and stores its plan. After an interrupt, it returns those that are done. */
 export async function shrinkFailures(
   groups: readonly FailureGroup[],
-  { pool, threads, directory, signal, expect }: ShrinkContext,
+  { pool, system, threads, directory, signal, expect }: ShrinkContext,
 ): Promise<ReadonlyMap<FailureGroup, ShrunkFailure>> {
   const shrunk = new Map<FailureGroup, ShrunkFailure>();
-  const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
   const known = await knownFailuresOf(groups[0]?.plan.channels[0]?.protocol ?? '');
   const timeoutMs = Math.max(MIN_SHRINK_MS, SHRINK_MS / Math.ceil(groups.length / threads));
   const tasks = groups.map(async (group, index) => {
     const { property } = group;
-    const { plan, minimal, runs } = await pool.shrink({ plan: group.plan, property, expect, timeoutMs });
+    const { plan, minimal, runs } = await pool.run('shrink', { system, plan: group.plan, property, expect, timeoutMs });
     const path = join(directory, `${failureName(group, index)}.shrunk.json`);
     writeAtomically(path, planText(plan));
     const size = `${plural(plan.members.length, 'member')} and ${plural(plan.operations.length, 'operation')}`;
@@ -67,7 +66,7 @@ export async function shrinkFailures(
     ];
     shrunk.set(group, { plan, path, lines, isMinimal: minimal });
   });
-  await Promise.race([Promise.all(tasks), aborted]);
+  await Promise.race([Promise.all(tasks), aborted(signal, signal)]);
   return shrunk;
 }
 
