@@ -1,27 +1,19 @@
 /** The programs that the action runs: the user's build, and hearsay itself, as root if the input `sudo` says so. */
 
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { checkOut } from '../../app/revisions/checkout.ts';
+import { checkOutForAction } from '../../app/revisions/action-checkout.ts';
 import { Cleanup } from '../../app/revisions/cleanup.ts';
-import { BuildContainers, type CloneBuild } from '../../app/revisions/containers/build-containers.ts';
-import { git, repositoryOf } from '../../app/revisions/git.ts';
-import { buildLines } from '../../app/revisions/isolation/build-lines.ts';
-import { separateCacheMounts } from '../../app/revisions/isolation/cache-mounts.ts';
-import { copyLocalSettings, findLocalSettings, protectLocalSettings } from '../../app/revisions/local-settings.ts';
-import { oldBuildVariables } from '../../app/revisions/old-environment.ts';
 import { PendingRebuild } from '../../app/revisions/pending-rebuild.ts';
 import { runBuild } from '../../app/revisions/run-build.ts';
-import { compareSources, copyChanges } from '../../app/revisions/sources.ts';
-import { inOldTree } from '../../app/revisions/trees.ts';
 import type { LocatedBuild } from '../../app/subjects/build-identity.ts';
 import { SUITE_FILE } from '../../gates/suite/suite.ts';
 import { environmentFor } from '../../host/environment.ts';
 import { programPath } from '../../host/program-path.ts';
 import type { Scratch } from '../../host/scratch.ts';
-import { InterruptedError, InvariantError, UnavailableError } from '../../model/errors.ts';
+import { InterruptedError, UnavailableError } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
 import { exportScript, SUDO_WITH_VARIABLES } from '../common/sudo.ts';
@@ -101,45 +93,21 @@ export class Job {
     return this.#pending;
   }
 
-  /**
-   * Always a new checkout, where no earlier output can make the build skip a step. `directory` corresponds to `cwd`.
-   * Without a commit, it has the working tree's sources.
-   */
-  async checkOut(commit: string | undefined, cwd: string) {
-    const repository = await repositoryOf(cwd);
-    if (repository === undefined) throw new InvariantError('a baseline needs a repository');
+  /** Without a commit, the checkout has the working tree's sources. */
+  checkOut(commit: string | undefined, cwd: string) {
     const scratch = this.cleanup.scratch({ parent: this.#temporary });
     this.#checkouts.push(scratch);
-    const trees = await checkOut(
-      commit ?? (await git(repository, 'rev-parse', 'HEAD')),
-      repository,
+    return checkOutForAction(commit, {
+      cwd,
+      buildCommand: this.buildCommand,
+      args: this.#args,
       scratch,
-      this.#signal,
-    );
-    const directory = inOldTree(realpathSync(cwd), trees);
-    // Flags with an absolute path expect the build to write there, as through $GITHUB_WORKSPACE.
-    const isAbsolute = this.#args.some((arg) => arg.includes(trees.working));
-    const settings = copyLocalSettings(
-      await findLocalSettings(repository, this.buildCommand, realpathSync(cwd)),
-      trees,
-    );
-    if (commit === undefined) await copyChanges(repository, trees);
-    const sources = await compareSources(repository, trees);
-    if (commit !== undefined && this.buildCommand !== '') {
-      await separateCacheMounts(sources, commit);
-      this.pendingIn(cwd).add({ changed: sources.changed, covered: [] });
-    }
-    protectLocalSettings(settings, trees);
-    const lines = buildLines(this.buildCommand, directory, sources);
-    const clone = {
-      trees,
-      scratch: scratch.path,
-      lines,
-      settings,
-      version: commit ?? 'working-tree',
-      usesWorkingTree: isAbsolute,
-    };
-    return { directory, scratch: scratch.path, build: () => this.#buildCheckout(directory, scratch, clone) };
+      pending: this.pendingIn(cwd),
+      containers: this.#containers,
+      removeContainers: () => this.#removeContainers(),
+      warn: printWarning,
+      signal: this.#signal,
+    });
   }
 
   async installPackages(): Promise<void> {
@@ -157,27 +125,11 @@ export class Job {
 
   async build(cwd: string): Promise<boolean> {
     await this.#removeContainers();
-    return this.#runBuild(cwd, this.#own, {});
-  }
-
-  async #buildCheckout(cwd: string, scratch: Scratch, clone: CloneBuild): Promise<boolean> {
-    const variables = clone.usesWorkingTree ? {} : oldBuildVariables(clone.trees);
-    // The build then deploys the very cluster that the flags name.
-    if (this.#args.some((arg) => /^--attach(=|$)/.test(arg))) return this.#runBuild(cwd, scratch, variables);
-    await this.#removeContainers();
-    const containers = await BuildContainers.start(clone, this.#containers);
-    const isBuilt = await this.#runBuild(cwd, scratch, containers.addTo(variables), containers.prefix);
-    if (containers.refusal !== undefined)
-      printWarning(`the baseline cannot be compared: ${containers.refusal.message}`);
-    return isBuilt && containers.refusal === undefined;
+    return runBuild(this.buildCommand, { cwd, scratch: this.#own, signal: this.#signal, output: 'stdout' });
   }
 
   async #removeContainers(): Promise<void> {
     for (const name of await this.#containers.run()) printWarning(`could not remove ${name}`);
-  }
-
-  #runBuild(cwd: string, scratch: Scratch, variables: Environment, prefix: string[] = []): Promise<boolean> {
-    return runBuild(this.buildCommand, { cwd, variables, prefix, scratch, signal: this.#signal, output: 'stdout' });
   }
 
   /** Resolves to undefined if the flags do not work there. The run itself then says why. */
