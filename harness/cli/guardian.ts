@@ -115,7 +115,7 @@ async function cleanUp(): Promise<never> {
   for (const group of cgroups) removeCgroup(group);
   for (const path of scratches.filter(takeOver)) {
     // The Docker client is loaded only here, so that a cluster's guardian starts quickly.
-    const { undoAndRemove } = await import('../app/revisions/undo.ts');
+    const { undoAndRemove } = await import('../revisions/undo.ts');
     await undoAndRemove(path);
   }
   process.exit(0);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { enterProject } from '../app/subjects/project.testkit.ts';
-import { readOldSuite } from '../gates/suite/baseline/old-suite.ts';
 import { parseFile, readSuite } from '../gates/suite/file/read-suite.ts';
+import { readOldSuite } from '../revisions/suite/old-suite.ts';
 import { migrateSuiteFile } from './suite-file.ts';
 
 const OLD = `

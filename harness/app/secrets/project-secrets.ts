@@ -29,8 +29,8 @@ export const forgetSearches = (): void => searches.clear();
 async function addSecretsAround(directory: string, isTrusted: boolean): Promise<void> {
   const [{ addSecretsOfFile }, { repositoryOf }, { findLocalSettings, isSettingName }] = await Promise.all([
     import('../../host/secret-files.ts'),
-    import('../revisions/git.ts'),
-    import('../revisions/local-settings.ts'),
+    import('../../revisions/git.ts'),
+    import('../../revisions/local-settings.ts'),
   ]);
   for (const name of attempt(() => readdirSync(directory)) ?? [])
     if (CONVENTIONAL_NAME.test(name)) addSecretsOfFile(join(directory, name), { isPrivate: true });

@@ -81,7 +81,7 @@ export const needsGoError = (flag: string, given: string | undefined): UserError
 export async function explainRevision(error: unknown, upgradeTo: readonly string[]): Promise<never> {
   const refused = splitParts(upgradeTo).find((part) => error instanceof UserError && error.given === part);
   if (!refused || existsSync(refused)) throw error;
-  const { commitOf, repositoryOf } = await import('../revisions/git.ts');
+  const { commitOf, repositoryOf } = await import('../../revisions/git.ts');
   const repository = await repositoryOf('.', '.').catch(() => undefined);
   if ((await commitOf(refused, repository).catch(() => undefined)) === undefined) throw error;
   const hint = 'use hearsay test --against, or pass a directory from git worktree add';

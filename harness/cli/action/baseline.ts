@@ -1,8 +1,8 @@
 /** Resolves the input `baseline` to a commit. */
 import { readFileSync } from 'node:fs';
-import { commitOf, type Repository, repositoryOf, tryGit } from '../../app/revisions/git.ts';
-import { previousRelease, tagOfJob } from '../../app/revisions/previous-release.ts';
 import { UserError } from '../../model/errors.ts';
+import { commitOf, type Repository, repositoryOf, tryGit } from '../../revisions/git.ts';
+import { previousRelease, tagOfJob } from '../../revisions/previous-release.ts';
 import type { Environment } from './inputs.ts';
 
 interface GitHubEvent {

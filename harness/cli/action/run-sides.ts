@@ -5,6 +5,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createOutputDirectory } from '../../app/execution/files.ts';
+import { isSameBuild } from '../../model/recorded/build.ts';
+import { exitCodeFor } from '../../model/results/exit-code.ts';
+import { EXIT } from '../../model/verdict.ts';
 import {
   type BuiltRevision,
   fileClockMs,
@@ -12,10 +15,7 @@ import {
   keepBuild,
   whyNotDistinct,
   whyNotKept,
-} from '../../app/revisions/keep-build.ts';
-import { isSameBuild } from '../../model/recorded/build.ts';
-import { exitCodeFor } from '../../model/results/exit-code.ts';
-import { EXIT } from '../../model/verdict.ts';
+} from '../../revisions/keep-build.ts';
 import { SUMMARY_FILE } from '../../slo/summary.ts';
 import type { Job } from './job.ts';
 

@@ -1,9 +1,9 @@
 /** `hearsay test --previous-release`: prints what a CI job gives to `--against` for a tag. */
 import { dirname } from 'node:path';
-import { repositoryOf } from '../../app/revisions/git.ts';
-import { previousRelease } from '../../app/revisions/previous-release.ts';
 import type { Suite } from '../../gates/suite/suite.ts';
 import { UserError } from '../../model/errors.ts';
+import { repositoryOf } from '../../revisions/git.ts';
+import { previousRelease } from '../../revisions/previous-release.ts';
 import type { CliIo } from '../common/io.ts';
 
 /** Only the hash goes to stdout: it is safe in any script, and a tag could move between jobs. */

@@ -6,11 +6,11 @@ import { flagOf } from '../../app/options/flag-names.ts';
 import { negated, type OptionTable, text, under } from '../../app/options/option-kinds.ts';
 import { readValues } from '../../app/options/read-values.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
-import { withBuilds } from '../../gates/suite/builds.ts';
 import { readSection, type Section, type SectionName } from '../../gates/suite/file/read-suite.ts';
 import { SUITE_FILE } from '../../gates/suite/suite.ts';
 import { UserError } from '../../model/errors.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
+import { withBuilds } from '../../revisions/suite/builds.ts';
 import type { CliIo } from './io.ts';
 
 const SUBJECT_FLAGS = ['system', 'protocol', 'program', 'validate'];

@@ -3,7 +3,6 @@
 import { existsSync } from 'node:fs';
 import { formatCommand } from '../../app/execution/artifacts.ts';
 import { paragraphs } from '../../app/text/terminal-text.ts';
-import { withBuilds } from '../../gates/suite/builds.ts';
 import { suiteFileIn } from '../../gates/suite/file/find-file.ts';
 import { firstOf, type StandardScenarios, suitsAnySubject } from '../../gates/suite/proposal/alternatives.ts';
 import {
@@ -19,6 +18,7 @@ import { SUITE_FILE } from '../../gates/suite/suite.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
 import { UserError } from '../../model/errors.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
+import { withBuilds } from '../../revisions/suite/builds.ts';
 import { mask } from '../../util/mask.ts';
 import type { CliIo } from '../common/io.ts';
 import { suiteProgress } from '../common/suite-progress.ts';

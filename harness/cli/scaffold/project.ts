@@ -5,9 +5,9 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { execa } from 'execa';
 import { readText } from '../../app/execution/files.ts';
 import { packagePath } from '../../app/execution/self-command.ts';
-import { tryGit } from '../../app/revisions/git.ts';
 import { environmentFor } from '../../host/environment.ts';
 import { findUp } from '../../host/find-up.ts';
+import { tryGit } from '../../revisions/git.ts';
 import { shellQuote } from '../../util/shell-quote.ts';
 import type { NewFile } from './write-files.ts';
 

@@ -2,7 +2,7 @@
 import { realpathSync } from 'node:fs';
 import { relative } from 'node:path';
 import ignore from 'ignore';
-import type { Sources } from '../../app/revisions/sources.ts';
+import type { Sources } from '../../revisions/sources.ts';
 import type { Suite } from './suite.ts';
 
 const DOCUMENTS = ['*.md', '*.rst', '*.adoc', '/docs/', '/doc/', 'README', 'LICENSE', 'NOTICE'];

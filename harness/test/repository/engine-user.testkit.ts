@@ -4,7 +4,7 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, onTestFinished, vi } from 'vitest';
 import { startPrivateEngine, type TestEngine, whyNoPrivateEngine } from '../../clusters/docker/engine.testkit.ts';
 import { findProgram, hasProgram } from '../../clusters/requirements.ts';
-import { building, type Files } from '../../gates/suite/builds.testkit.ts';
+import { building, type Files } from '../../revisions/suite/builds.testkit.ts';
 import { IMPORT_TOOLS } from './daemons.testkit.ts';
 
 const PLUGINS = ['docker-compose', 'docker-buildx'];

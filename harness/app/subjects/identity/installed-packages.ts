@@ -2,8 +2,8 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { basename, dirname, join } from 'node:path';
-import { jsonOf, lineageOf, textOf } from '../../revisions/paths.ts';
-import { isInside } from '../../revisions/trees.ts';
+import { jsonOf, lineageOf, textOf } from '../../../revisions/paths.ts';
+import { isInside } from '../../../revisions/trees.ts';
 
 export const isInstalled = (path: string): boolean => path.includes('/node_modules/');
 

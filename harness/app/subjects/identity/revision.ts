@@ -2,9 +2,9 @@ import { realpathSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { findProgram } from '../../../clusters/requirements.ts';
 import type { Revision } from '../../../model/recorded/build.ts';
+import { commitOf, type Repository, repositoryOf, tryGit } from '../../../revisions/git.ts';
+import { isInside, treesAround } from '../../../revisions/trees.ts';
 import { isDirectory } from '../../execution/files.ts';
-import { commitOf, type Repository, repositoryOf, tryGit } from '../../revisions/git.ts';
-import { isInside, treesAround } from '../../revisions/trees.ts';
 import { sha256 } from './digest.ts';
 
 /**
