@@ -118,7 +118,7 @@ async function cleanUp(): Promise<never> {
     const { undoAndRemove } = await import('../revisions/undo.ts');
     await undoAndRemove(path);
   }
-  process.exit(0);
+  process.exit();
 }
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
