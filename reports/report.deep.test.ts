@@ -65,7 +65,7 @@ test('the header shows the result, the worst latency, the peak bandwidth and the
       "✗ Delivery: delivery_ms.p99 not measured, threshold &lt; 50 ms",
       "? refutation (swim): 2 suspicions were raised less than the bound before the end",
       "Allowed anomalies: broadcasts were duplicated or altered.",
-      "False positives: 12.3 per member-hour.",
+      "A running, reachable member was wrongly marked dead (1 false positive).",
     ]
   `);
   expect(head).toContain('<p class="witness">Write 118 of k1 by n3 was acknowledged');
@@ -88,6 +88,8 @@ test('a valid run with out-of-model data loss is amber, and shows the loss and t
     fromMs: 0,
     untilMs: 2000,
     errors: [],
+    asked: [],
+    membershipReads: 0,
     onDownMembers: 0,
     withoutEffect: 0,
   };
@@ -122,7 +124,7 @@ test('a valid run with out-of-model data loss is amber, and shows the loss and t
       "? refutation (swim): 2 suspicions were raised less than the bound before the end",
       "Allowed anomalies: acknowledged writes were lost and broadcasts were duplicated or altered.",
       "4 of 9 client operations failed.",
-      "False positives: 12.3 per member-hour.",
+      "A running, reachable member was wrongly marked dead (1 false positive).",
     ]
   `);
 });
@@ -156,7 +158,7 @@ test('ranks excused data loss before missing evidence', () => {
       "Write 118 of k1 by n3 was acknowledged at 5.9 s; no final view holds it or a later one",
       "? refutation (swim): 2 suspicions were raised less than the bound before the end",
       "Allowed anomalies: acknowledged writes were lost and broadcasts were duplicated or altered.",
-      "False positives: 12.3 per member-hour.",
+      "A running, reachable member was wrongly marked dead (1 false positive).",
     ]
   `);
 });
@@ -176,7 +178,16 @@ test('an unknown run mentions the host overload only once', () => {
   expect(text?.match(/overloaded/g)).toHaveLength(1);
   expect(text).toContain('<p class="witness">Write 118 of k1');
   // The client impact is shown even if no violation was observed.
-  const impact = { operations: 9, failed: 4, errors: [], onDownMembers: 0, withoutEffect: 0, faults: [] };
+  const impact = {
+    operations: 9,
+    failed: 4,
+    errors: [],
+    asked: [],
+    membershipReads: 0,
+    onDownMembers: 0,
+    withoutEffect: 0,
+    faults: [],
+  };
   const unseen = render({ operations: 2 }, (verdict) => ({
     ...verdict,
     verdict: 'unknown',
@@ -222,7 +233,7 @@ test('shows the shrink command for a failure, and names the Byzantine members', 
       "! convergence (anti-entropy): All 7 members held equal views 1.1 s after the heal; the limit is 9.6 s; not a defect: outside the fault model (Byzantine members)",
       "! convergence (anti-entropy): All 7 members held equal views 1.1 s after the heal; the limit is 9.6 s; not a defect: outside the fault model (Byzantine members)",
       "Allowed anomalies: views did not converge in time.",
-      "False positives: 12.3 per member-hour.",
+      "A running, reachable member was wrongly marked dead (1 false positive).",
     ]
   `);
   expect(sectionOf(passing, 'injected')).toMatch(/byzantine.*n3.*byzantine.*n1/s);
@@ -243,7 +254,7 @@ test('shows the shrink command for a failure, and names the Byzantine members', 
       "Latency | – no samples",
       "Cost per member | – no traffic was recorded",
       "Error rate | – no data operations on running members",
-      "False positives: 12.3 per member-hour.",
+      "A running, reachable member was wrongly marked dead (1 false positive).",
     ]
   `);
   expect(head({ verdict: 'invalid', exitCode: EXIT.invalid }, 0)).toContain('npm run hearsay -- shrink runs/x');
@@ -282,7 +293,7 @@ test('an unknown run says which evidence is missing', () => {
       "✗ Delivery: delivery_ms.p99 not measured, threshold &lt; 50 ms",
       "? refutation (swim): 2 suspicions were raised less than the bound before the end",
       "Allowed anomalies: broadcasts were duplicated or altered.",
-      "False positives: 12.3 per member-hour.",
+      "A running, reachable member was wrongly marked dead (1 false positive).",
     ]
   `);
 });
@@ -526,7 +537,16 @@ test('warns in the header if the host was overloaded', () => {
 });
 
 test('repeats the overload warning in each section with timings and in the client summary', () => {
-  const impact = { operations: 281, failed: 274, errors: [], onDownMembers: 0, withoutEffect: 0, faults: [] };
+  const impact = {
+    operations: 281,
+    failed: 274,
+    errors: [],
+    asked: [],
+    membershipReads: 0,
+    onDownMembers: 0,
+    withoutEffect: 0,
+    faults: [],
+  };
   const { html } = render({}, (verdict) => ({ ...verdict, isOverloaded: true, clients: impact }));
   expect(headerTexts(html).filter((text) => text.includes('274 of 281'))).toMatchInlineSnapshot(`
     [

@@ -1,9 +1,9 @@
 /** Whether a run's steady state carried its load, and if not, what was the limit. */
 
 import { FULL_UPLINK } from '../model/plans/uplink-queue.ts';
-import { describeInjectorLimit, type InjectorLimit } from '../model/recorded/injector.ts';
+import { describeInjectorLimit } from '../model/recorded/injector.ts';
 import { describeLag } from '../model/results/lag.ts';
-import type { SloInput } from '../model/verdict.ts';
+import type { InjectorLimit, SloInput } from '../model/verdict.ts';
 import { formatNumber, percent } from '../util/format.ts';
 import { rateText } from './load.ts';
 import type { LoadLimit } from './rows.ts';

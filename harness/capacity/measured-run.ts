@@ -2,7 +2,8 @@
 
 import { join } from 'node:path';
 import type { HistoryLine, TrafficLine } from '../model/history.ts';
-import { type Contention, lackedCpu } from '../model/recorded/overload.ts';
+import { lackedCpu } from '../model/recorded/overload.ts';
+import type { Contention } from '../model/verdict.ts';
 import { combineVerdicts, type PropertyResult } from '../model/verdict.ts';
 import { createAnalyzer } from '../run/analyzer.ts';
 import { readHistory } from '../run/store/history-file.ts';

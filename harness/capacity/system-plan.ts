@@ -8,7 +8,7 @@
  * the shift to the restart. The idle phase comes last, when the state is written and the code is warm.
  */
 import type { Plan } from '../model/plan.ts';
-import { PRELOAD_VALUE_BYTES } from '../model/plans/preload.ts';
+import { PRELOAD_VALUE_BYTES } from '../model/plans/plan-limits.ts';
 import { withDeadline } from '../plan/make-plan.ts';
 import { withCatchUp } from './catch-up.ts';
 import { withCrash } from './crash.ts';

@@ -6,7 +6,7 @@ import { PRELOAD } from '../../impl/primitives/preload.ts';
 import type { Outcome } from '../../impl/protocol.ts';
 import { declarationOf, isSystem } from '../model/claims/declarations.ts';
 import { firstFaultMs } from '../model/plan.ts';
-import { PRELOAD_VALUE_BYTES } from '../model/plans/preload.ts';
+import { PRELOAD_VALUE_BYTES } from '../model/plans/plan-limits.ts';
 import type { AdminContext } from './protocol-steps.ts';
 
 export class Preloader {

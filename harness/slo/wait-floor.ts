@@ -1,6 +1,6 @@
 /** How much of the difference in a time the host explains, if two sets of runs waited for a CPU unequally. */
 import { specOfName } from '../facts/metrics/format-metric.ts';
-import type { CpuWait } from '../model/recorded/overload.ts';
+import type { CpuWait } from '../model/verdict.ts';
 import { median } from '../util/statistics.ts';
 import type { SelectedRuns } from './compared-runs.ts';
 import { testShift } from './decision/shift-test.ts';

@@ -11,6 +11,7 @@ const WRITES: OperationImpact = {
   operations: 100,
   failed: 50,
   outageMs: 9000,
+  boundsMs: [9000, 9000],
   untilMs: 23_300,
 };
 
@@ -22,6 +23,7 @@ const FAILED: ClientSummary = {
   sentUntilMs: 29_800,
   onDownMembers: 12,
   withoutEffect: 0,
+  membershipReads: 0,
   errors: [
     { text: 'CLUSTERDOWN', count: 60 },
     { text: 'connection refused', count: 10 },
@@ -36,6 +38,7 @@ const FAILED: ClientSummary = {
       operations: 100,
       failed: 70,
       errors: [],
+      asked: [],
       fromMs: 14_000,
       untilMs: 33_800,
     },
@@ -44,14 +47,10 @@ const FAILED: ClientSummary = {
 
 test('says in one sentence how many operations failed, when and why', () => {
   expect(clientsText(FAILED)).toMatchInlineSnapshot(
-    `"clients: 70 of 195 operations on running members failed, sent between 14 and 29.8 s: 50 of 100 writes of keys (CLUSTERDOWN, connection refused); 12 other operations went to a crashed or paused member"`,
+    `"clients: 207 operations in total; 70 of 195 operations on running members failed, sent between 14 and 29.8 s: 50 of 100 writes of keys (CLUSTERDOWN, connection refused); 12 other operations went to a crashed or paused member"`,
   );
   expect(clientsText({ ...FAILED, failed: 1, sentUntilMs: 14_000 })).toMatchInlineSnapshot(
-    `"clients: 1 of 195 operations on running members failed, sent at 14 s: 50 of 100 writes of keys (CLUSTERDOWN, connection refused); 12 other operations went to a crashed or paused member"`,
-  );
-  // Verdicts from older versions do not record when the last failed operation was sent.
-  expect(clientsText({ ...FAILED, sentUntilMs: undefined })).toMatchInlineSnapshot(
-    `"clients: 70 of 195 operations on running members failed between 14 and 33.8 s: 50 of 100 writes of keys (CLUSTERDOWN, connection refused); 12 other operations went to a crashed or paused member"`,
+    `"clients: 207 operations in total; 1 of 195 operations on running members failed, sent at 14 s: 50 of 100 writes of keys (CLUSTERDOWN, connection refused); 12 other operations went to a crashed or paused member"`,
   );
   const baseline = { ...FAILED, failed: 0, onDownMembers: 0, faults: [], errors: [], asked: [] };
   expect(clientsText(baseline)).toMatchInlineSnapshot(`"clients: no operation on a running member failed"`);
@@ -70,11 +69,12 @@ test('names the kinds of operation that failed if there were several kinds', () 
     operations: 9,
     failed: 3,
     outageMs: 8700,
+    boundsMs: [8700, 8700],
     untilMs: 15_400,
   };
   const unaffected = { ...WRITES, operations: 120, failed: 0, outageMs: 0 };
   expect(clientsText({ ...FAILED, failed: 3, asked: [broadcasts, unaffected] })).toMatchInlineSnapshot(
-    `"clients: 3 of 195 operations on running members failed, sent between 14 and 29.8 s: 3 of 9 reliable broadcasts (CLUSTERDOWN, connection refused); 12 other operations went to a crashed or paused member"`,
+    `"clients: 207 operations in total; 3 of 195 operations on running members failed, sent between 14 and 29.8 s: 3 of 9 reliable broadcasts (CLUSTERDOWN, connection refused); 12 other operations went to a crashed or paused member"`,
   );
 });
 
@@ -85,7 +85,7 @@ test('names the protocol of requests that timed out, and says why their outage h
   ];
   const clients = { ...FAILED, failed: 50, onDownMembers: 0, errors: [{ text: 'timeout', count: 50 }] };
   expect(clientsText(clients, workloads)).toBe(
-    'clients: 50 of 195 operations on running members timed out, sent between 14 and 29.8 s: 50 of 100 writes of keys of anti-entropy; a timed-out operation may still take effect; membership reads are not counted',
+    'clients: 50 of 195 operations on running members timed out, sent between 14 and 29.8 s: 50 of 100 writes of keys of anti-entropy; a timed-out operation may still take effect',
   );
   const run = { metrics: { outage_ms: 9000 }, metricBounds: { outage_ms: [9000, null] as const }, clients };
   expect(outagesText(run, workloads)).toBe(

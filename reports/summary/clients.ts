@@ -49,15 +49,14 @@ export function clientsText(clients: ClientSummary, workloads: Workloads = [], i
     onByzantineMembers = 0,
     membershipReads,
   } = clients;
-  const total = operations + onDownMembers + noOps + onByzantineMembers + (membershipReads ?? 0);
-  const ofTotal =
-    membershipReads === undefined || total === operations ? '' : `${plural(total, 'operation')} in total; `;
+  const total = operations + onDownMembers + noOps + onByzantineMembers + membershipReads;
+  const ofTotal = total === operations ? '' : `${plural(total, 'operation')} in total; `;
   const others = (count: number, what: string) => (count === 0 ? '' : `; ${plural(count, 'other operation')} ${what}`);
   const excluded =
     others(onDownMembers, 'went to a crashed or paused member') +
     others(noOps, 'had nothing to change') +
     others(onByzantineMembers, 'went to a Byzantine member') +
-    others(membershipReads ?? 0, 'read the membership');
+    others(membershipReads, 'read the membership');
   const missing = missingEvidence('served', { operations });
   if (missing !== undefined) {
     const who = onDownMembers === 1 ? 'one' : `all ${formatNumber(onDownMembers)}`;
@@ -72,15 +71,11 @@ export function clientsText(clients: ClientSummary, workloads: Workloads = [], i
     return `${formatNumber(failed)} of ${plural(operations, 'client operation')} ${outcome}${breakdownText(clients, workloads)}${reasons}`;
   const count = `${formatNumber(failed)} of ${plural(operations, 'operation')} on running members ${outcome}`;
   const indeterminate = why === 'timeout' ? '; a timed-out operation may still take effect' : '';
-  const views =
-    membershipReads === undefined && workloads.some(({ name }) => name === 'membership')
-      ? '; membership reads are not counted'
-      : '';
-  return `clients: ${ofTotal}${count}${whenText(clients)}${breakdownText(clients, workloads)}${reasons}${indeterminate}${excluded}${views}`;
+  return `clients: ${ofTotal}${count}${whenText(clients)}${breakdownText(clients, workloads)}${reasons}${indeterminate}${excluded}`;
 }
 
 /** Formats an outage as its metric is shown: `3.9-4.1 s`, or `> 12 s` if no success followed. */
-export function formatOutage({ outageMs, boundsMs: [low, high] = [outageMs, outageMs] }: Outage): string {
+export function formatOutage({ boundsMs: [low, high] }: Outage): string {
   return formatReading('outage_ms', { low, high: high ?? Number.POSITIVE_INFINITY });
 }
 
@@ -103,14 +98,13 @@ export function probesText({ probes }: ClientSummary, { systemData }: Pick<Plan,
  * Says when the failed operations were sent. Others may have succeeded in that window, and the last may have failed
  * later.
  */
-function whenText({ fromMs = 0, untilMs = 0, sentUntilMs }: ClientSummary): string {
-  const [from, until] = [fromMs, sentUntilMs ?? untilMs].map((ms) => formatNumber(ms / 1000));
-  if (sentUntilMs === undefined) return ` between ${from} and ${until} s`;
+function whenText({ fromMs = 0, sentUntilMs = 0 }: ClientSummary): string {
+  const [from, until] = [fromMs, sentUntilMs].map((ms) => formatNumber(ms / 1000));
   return from === until ? `, sent at ${from} s` : `, sent between ${from} and ${until} s`;
 }
 
 /** Breaks the failures down by kind of operation, such as `: 3 of 9 reliable broadcasts`. */
-function breakdownText({ asked: byOperation = [] }: ClientSummary, workloads: Workloads): string {
+function breakdownText({ asked: byOperation }: ClientSummary, workloads: Workloads): string {
   const affected = byOperation.filter(({ failed }) => failed > 0).slice(0, MAX_KINDS);
   if (affected.length === 0) return '';
   return `: ${affected.map((each) => `${formatNumber(each.failed)} of ${formatNumber(each.operations)} ${requestsText(each, workloads)}`).join(', ')}`;

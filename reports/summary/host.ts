@@ -1,15 +1,7 @@
 /** What a summary says about an overloaded host, and about the runs that were discarded. */
-import {
-  describeInjectorLimit,
-  INJECTOR_LIMIT_HINT,
-  type InjectorLimit,
-} from '../../harness/model/recorded/injector.ts';
-import {
-  type Contention,
-  describeContention,
-  TOO_LARGE,
-  TOO_LARGE_HINT,
-} from '../../harness/model/recorded/overload.ts';
+import { describeInjectorLimit, INJECTOR_LIMIT_HINT } from '../../harness/model/recorded/injector.ts';
+import { describeContention, TOO_LARGE, TOO_LARGE_HINT } from '../../harness/model/recorded/overload.ts';
+import type { Contention, InjectorLimit } from '../../harness/model/verdict.ts';
 import { unexplainedDiscards } from '../../harness/slo/discarded-runs.ts';
 import type { Summary } from '../../harness/slo/summary.ts';
 import { plural } from '../../harness/util/format.ts';

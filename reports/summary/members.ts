@@ -41,9 +41,8 @@ export function undetectedCrashText(result: Pick<RunVerdict, 'members' | 'proper
 }
 
 function longestText(crash: UndetectedCrash, { properties }: Pick<RunVerdict, 'properties'>): string {
-  const { member, forMs, downMs, observers, missed, suspecting } = crash;
-  const earlyStopNote = downMs === undefined ? '' : ` (those that missed it went down within ${formatDuration(forMs)})`;
-  const down = `${member} was down for ${formatDuration(downMs ?? forMs)}${earlyStopNote}`;
+  const { member, forMs, observers, missed, suspecting } = crash;
+  const down = `${member} was down for ${formatDuration(forMs)}`;
   if (missed < observers) {
     const some = `${formatNumber(missed)} of ${formatNumber(observers)} others`;
     if (suspecting === missed) return `${down}: ${some} only suspected it`;

@@ -87,7 +87,7 @@ export function outagesText(
   const isOther = shown.some(({ name }) => name === 'outage_ms');
   if (shown.length === 0) return undefined;
   const texts = shown.map(({ name, text }) => `${specOfName(name)?.title} ${text} (${name})`);
-  const longest = measurements.clients?.asked?.toSorted((a, b) => b.outageMs - a.outageMs)[0];
+  const longest = measurements.clients?.asked.toSorted((a, b) => b.outageMs - a.outageMs)[0];
   const requests = isOther && longest !== undefined ? ` for ${requestsText(longest, workloads)}` : '';
   const share = readValue(measurements, 'outage_share');
   const keys = share?.value ? `, for up to ${share.text} of the probed keys` : '';
@@ -145,15 +145,11 @@ function falsePositivesText(run: NoteSource, faults: readonly PlannedFault[], is
     (detection === undefined &&
       properties.some(({ name, channel = '' }) => name === 'detection' && !unpromised.includes(channel)));
   if (!marksMembersDead) return undefined;
-  const { falsePositives, connectedDeaths = 0, separatedDeaths = 0, pausedMembers = [] } = members;
-  if (isBrief && falsePositives !== undefined)
+  const { falsePositives = 0, connectedDeaths = 0, separatedDeaths = 0, pausedMembers = [] } = members;
+  if (isBrief)
     return `a running, reachable member was wrongly marked dead (${plural(falsePositives, 'false positive')})`;
   const perHour = `${formatNumber(rate.value)} per member-hour`;
-  // Older verdicts have no count of mistakes.
-  const mistakes =
-    falsePositives === undefined
-      ? perHour
-      : `${formatNumber(falsePositives)} (${perHour}), by ${plural(connectedDeaths, 'observer')}`;
+  const mistakes = `${formatNumber(falsePositives)} (${perHour}), by ${plural(connectedDeaths, 'observer')}`;
   const count = rate.value === 0 ? '0' : mistakes;
   const separated =
     separatedDeaths === 0

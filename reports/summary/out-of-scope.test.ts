@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { upgradeResult } from '../../harness/model/results/verdict-display.ts';
-import type { PropertyResult } from '../../harness/model/verdict.ts';
+import { migrateVerdict } from '../../harness/migrations/verdict.ts';
+import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
 import { outOfModelOf } from './out-of-scope.ts';
 
 const property = (reason: string, beyondClaims?: string, violations = 0): PropertyResult => ({
@@ -32,12 +32,14 @@ test('separates the out-of-model reason from the finding, without repeating eith
 });
 
 test('understands the reasons that earlier releases stored', () => {
+  const migrated = (stored: PropertyResult) =>
+    migrateVerdict({ properties: [stored] } as Partial<RunVerdict> as RunVerdict).properties[0] as PropertyResult;
   const byzantine = 'beyond the claimed tolerance (2 Byzantine members on swim)';
-  expect(outOfModelOf(upgradeResult(property(`${byzantine}: views differed`, byzantine)))).toEqual({
+  expect(outOfModelOf(migrated(property(`${byzantine}: views differed`, byzantine)))).toEqual({
     why: BYZANTINE_REASON,
     found: 'views differed',
   });
-  expect(outOfModelOf(upgradeResult(property('beyond the claims (drift): views differed', 'drift')))).toEqual({
+  expect(outOfModelOf(migrated(property('beyond the claims (drift): views differed', 'drift')))).toEqual({
     why: 'outside the fault model (drift)',
     found: 'views differed',
   });

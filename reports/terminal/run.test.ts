@@ -33,6 +33,7 @@ const HELD = [held('convergence', 'swim'), held('no-crash'), { ...held('fault-ef
 const VALID: RunVerdict = {
   format: 'hearsay-verdict',
   version: 1,
+  hearsay: '1.2.3',
   verdict: 'valid',
   exitCode: 0,
   seed: '42',

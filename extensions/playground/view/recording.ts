@@ -80,7 +80,7 @@ export interface PlaybackFault {
 }
 
 /** A recording's verdict. `historyHash` is empty if the history is too long to hash. */
-export type RecordedVerdict = Omit<RunVerdict, 'format' | 'version' | 'runDir'>;
+export type RecordedVerdict = Omit<RunVerdict, 'format' | 'version' | 'hearsay' | 'runDir'>;
 
 export interface Recording extends RecordingColumns {
   readonly members: readonly string[];

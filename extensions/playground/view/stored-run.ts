@@ -1,9 +1,9 @@
 /** Builds a recording from a stored run of any system under test. Histories contain no messages, so none are drawn. */
 
+import { migrateVerdict } from '../../../harness/migrations/verdict.ts';
 import type { EnvironmentLine, FaultLine, HistoryLine, PhaseLine } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { executedPlan } from '../../../harness/model/plans/executed-plan.ts';
-import { upgradeResult } from '../../../harness/model/results/verdict-display.ts';
 import type { RunVerdict } from '../../../harness/model/verdict.ts';
 import { plural } from '../../../harness/util/format.ts';
 import { type PlannedFault, strengthOf } from '../../../nemesis/registry.ts';
@@ -79,7 +79,7 @@ export function recordingOf({ lines, plan: planned, verdict }: StoredPlayback): 
     faults: faultIntervalsOf(timed, faults, members, loadMs),
     hungSinceMs: hangsIn(timed, members),
     description: descriptionText(lines, members, planned === undefined),
-    analysis: verdict && { ...verdict, properties: verdict.properties.map(upgradeResult) },
+    analysis: verdict && migrateVerdict(verdict),
   };
 }
 

@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
 import { fieldsOf } from '../../facts/data-fields.ts';
-import { PRELOAD_VALUE_BYTES } from '../../model/plans/preload.ts';
+import { PRELOAD_VALUE_BYTES } from '../../model/plans/plan-limits.ts';
 import { preloadKey, type StoredKeyCounts, writeOnceKey } from '../../model/plans/stored-keys.ts';
 import type { AnyClient } from '../../model/system.ts';
 import { setStallAwareTimeout } from './timeouts.ts';

@@ -111,6 +111,7 @@ test('the files of random series and comparisons agree with their exit codes', {
           ...evaluation,
           format: VERDICT_FORMAT,
           version: VERDICT_VERSION,
+          hearsay: '1.2.3',
           verdict,
           exitCode: exitCode(verdict, evaluation),
           seed: String(index),

@@ -5,8 +5,8 @@
 
 import type { Data } from '../../../impl/protocol.ts';
 import { effectOf } from '../../../nemesis/registry.ts';
-import { firstFaultMs, type Plan } from '../../model/plan.ts';
-import { type IdleBaseline, RETURN_TO_IDLE } from '../../model/plans/idle.ts';
+import { firstFaultMs, type IdleBaseline, type Plan } from '../../model/plan.ts';
+import { RETURN_TO_IDLE } from '../../model/plans/idle.ts';
 import type { CheckContext } from '../checker.ts';
 
 export type Resource = 'traffic' | 'goroutines' | 'descriptors' | 'heap' | 'deadlock';

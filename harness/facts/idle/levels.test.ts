@@ -1,7 +1,8 @@
 /** Three members, whose idle level is measured from 1 s to 5 s. The heal is at 10 s, and the final read at 11 s. */
 import { describe, expect, it } from 'vitest';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { IdleBaseline, ResourceUsage } from '../../model/plans/idle.ts';
+import type { IdleBaseline } from '../../model/plan.ts';
+import type { ResourceUsage } from '../../model/plans/idle.ts';
 import type { CheckContext } from '../checker.ts';
 import { claim, TestHistory, type TestOptions } from '../history.testkit.ts';
 import {

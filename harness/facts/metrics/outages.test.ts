@@ -18,7 +18,7 @@ describe('the client summary', () => {
     operations: 1,
     failed: 1,
   });
-  const NONE: Failures = { operations: 0, failed: 0, errors: [] };
+  const NONE: Failures = { operations: 0, failed: 0, errors: [], asked: [] };
   const during = (kind: string, more: Partial<FaultImpact>): FaultImpact => ({
     ...NONE,
     fault: kind,
@@ -28,7 +28,8 @@ describe('the client summary', () => {
     ...more,
   });
   const valuesOf = (more: Partial<ClientSummary>) =>
-    measure(newHistory(), { ...NONE, onDownMembers: 0, withoutEffect: 0, faults: [], ...more }).values;
+    measure(newHistory(), { ...NONE, onDownMembers: 0, withoutEffect: 0, membershipReads: 0, faults: [], ...more })
+      .values;
 
   it('gives the error rate and the longest outages', () => {
     const asked = [ofWorkload('a', outage(50, 20, 60)), ofWorkload('b', outage(40, 30, 90))];
@@ -46,7 +47,7 @@ describe('the client summary', () => {
     const faults = [
       during('kill', { operations: 4, failed: 1, together: ['loss'], writes: outage(50, 40, 60) }),
       during('kill', { operations: 4, failed: 2, writes: outage(20, 10, null) }),
-      during('pause', { reads: { outageMs: 70 } }),
+      during('pause', { reads: outage(70, 70, null) }),
     ];
     expect(valuesOf({ faults })).toEqual({
       'during:kill/failed_share': 0.5,

@@ -4,8 +4,8 @@
  */
 
 import type { AppliedLine, InjectorLine, LatenessLine, TrafficLine, UsageLine } from '../../model/history.ts';
-import type { InjectorLimit } from '../../model/recorded/injector.ts';
-import { type Contention, type CpuWait, Overload } from '../../model/recorded/overload.ts';
+import { Overload } from '../../model/recorded/overload.ts';
+import type { Contention, CpuWait, InjectorLimit } from '../../model/verdict.ts';
 import { CpuAccounts, type Wait } from './cpu-accounts.ts';
 import type { FaultWindows } from './fault-windows.ts';
 import { behindNs, injectorLimitOf, injectorStallsIn, isAtLimit } from './injector-load.ts';

@@ -1,6 +1,7 @@
 /** Test support: what the packet queue reports. */
 import type { InjectorLine } from '../../model/history.ts';
-import type { InjectorCounts, InjectorLimit } from '../../model/recorded/injector.ts';
+import type { InjectorCounts } from '../../model/recorded/injector.ts';
+import type { InjectorLimit } from '../../model/verdict.ts';
 
 export const LIMIT: InjectorLimit = {
   packets: 90_000,

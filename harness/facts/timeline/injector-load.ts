@@ -1,6 +1,6 @@
 /** When the injector of packet faults and network delays stalled, and whether the members' traffic was the cause. */
 import type { InjectorLine } from '../../model/history.ts';
-import type { InjectorLimit } from '../../model/recorded/injector.ts';
+import type { InjectorLimit } from '../../model/verdict.ts';
 import { NS_PER_MS, NS_PER_SECOND } from '../../util/time-units.ts';
 import { mergeIntervals } from './intervals.ts';
 import { MIN_STALL_MS, type Stall } from './stalls.ts';

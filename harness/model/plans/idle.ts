@@ -1,33 +1,6 @@
-/** What a plan and a history hold for the property `return-to-idle`. */
+/** What a history holds for the property `return-to-idle`. */
 
 export const RETURN_TO_IDLE = 'return-to-idle';
-
-/** When the idle level is measured, and when the final one. */
-export interface IdleBaseline {
-  /** Traffic is measured in this interval, before the first fault. */
-  readonly fromMs: number;
-  readonly untilMs: number;
-  /**
-   * No operation precedes `untilMs`, when Go processes report their resources. Otherwise the traffic is an upper bound
-   * of the idle level.
-   */
-  readonly isQuiet?: true | undefined;
-  /**
-   * The final traffic is that among live members. Plans that predate this count all that is sent, and so excuse more.
-   */
-  readonly isAmongLive?: true | undefined;
-  /** The final levels are measured no sooner than this after the heal. */
-  readonly retentionMs: number;
-  /** The size of all that the operations write, which members may still store at the end. */
-  readonly dataBytes?: number | undefined;
-}
-
-export interface IdleCheck {
-  /** After the final read, the run waits up to this long for levels to fall and for locks to be released. */
-  readonly timeoutMs: number;
-  /** If undefined, only locks are checked. */
-  readonly baseline?: IdleBaseline | undefined;
-}
 
 export type Counts = { readonly [name: string]: number };
 

@@ -2,9 +2,7 @@
 import type { Data } from '../../../impl/protocol.ts';
 import type { Plan, PlannedOperation } from '../plan.ts';
 import { bytesText, parseBytes } from '../units.ts';
-
-/** The minimum leaves room for the longest planned value, with the prefix of a run. */
-export const [MIN_MESSAGE_BYTES, MAX_MESSAGE_BYTES] = [64, 10_000_000];
+import { MAX_MESSAGE_BYTES, MIN_MESSAGE_BYTES } from './plan-limits.ts';
 
 /** The workloads whose values get the size. The others have numbers, or no values. */
 export const SIZED_WORKLOADS: readonly string[] = ['broadcast', 'reliable-broadcast', 'register'];

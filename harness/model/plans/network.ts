@@ -31,6 +31,3 @@ export function uplinkByMember({ network: { uplinks = [] } }: Networked): Readon
     uplinks.flatMap(({ members, bitsPerSecond }) => members.map((name) => [name, bitsPerSecond] as const)),
   );
 }
-
-/** Linux limits the name of a TCP congestion control to 15 characters. */
-export const CONGESTION_CONTROL_NAME = /^[a-z][a-z0-9_]{0,14}$/;

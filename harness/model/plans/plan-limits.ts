@@ -47,3 +47,12 @@ export const PLAN_SEED_PATTERN = new RegExp(SEED_PATTERN.source.replace('64', '1
 export function isUnsafeKey(key: string): boolean {
   return key in Object.prototype || /^(0|[1-9]\d*)$/.test(key);
 }
+
+/** The minimum leaves room for the longest planned value, with the prefix of a run. */
+export const [MIN_MESSAGE_BYTES, MAX_MESSAGE_BYTES] = [64, 10_000_000];
+
+export const PRELOAD_VALUE_BYTES = 512;
+export const MAX_PRELOAD_KEYS = (64 * 2 ** 20) / PRELOAD_VALUE_BYTES;
+
+/** Linux limits the name of a TCP congestion control to 15 characters. */
+export const CONGESTION_CONTROL_NAME = /^[a-z][a-z0-9_]{0,14}$/;

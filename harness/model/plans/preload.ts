@@ -4,9 +4,7 @@ import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import { isSystem } from '../claims/declarations.ts';
 import { UserError } from '../errors.ts';
 import { scaleOf, splitQuantity } from '../quantities.ts';
-
-export const PRELOAD_VALUE_BYTES = 512;
-export const MAX_PRELOAD_KEYS = (64 * 2 ** 20) / PRELOAD_VALUE_BYTES;
+import { MAX_PRELOAD_KEYS, PRELOAD_VALUE_BYTES } from './plan-limits.ts';
 
 /** Describes a number of keys with the size of their values: `2,048 keys (1 MB)`. */
 export function describePreload(keys: number): string {

@@ -7,7 +7,8 @@ import { type Data, SIZED_PREFIX } from '../../../impl/protocol.ts';
 import { mapTexts } from '../../util/map-texts.ts';
 import { hash128 } from '../../util/rng.ts';
 import { digestOf } from '../canonical-json.ts';
-import { carriedValue, MIN_MESSAGE_BYTES } from './message-size.ts';
+import { carriedValue } from './message-size.ts';
+import { MIN_MESSAGE_BYTES } from './plan-limits.ts';
 
 /** The short value ends at the last dot within so many characters. */
 const MAX_HEAD = 72;

@@ -1,5 +1,6 @@
 /** What the injector of packet faults and network delays measures of itself. */
 import { formatDuration, formatNumber, plural } from '../../util/format.ts';
+import type { InjectorLimit } from '../verdict.ts';
 
 /** The counts of one network namespace in an interval. */
 export interface InjectorCounts {
@@ -21,12 +22,6 @@ export const NO_COUNTS: InjectorCounts = { packets: 0, late: 0, dropped: 0, maxL
 /** The counts of an interval that has just ended. */
 export interface InjectorReport extends InjectorCounts {
   readonly intervalMs: number;
-}
-
-/** The totals of the intervals in which the members sent more than the injector could carry. */
-export interface InjectorLimit extends Omit<InjectorCounts, 'busyMs'> {
-  /** What all namespaces together released in those intervals. */
-  readonly packetsPerSecond: number;
 }
 
 export const INJECTOR_LIMIT = "hearsay's packet queue could not keep up";

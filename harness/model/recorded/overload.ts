@@ -3,6 +3,7 @@
  * decides no property and no SLO: there, only the stalls that overlap a miss count (facts/timeline/stalls.ts).
  */
 import { formatNumber, percent, plural } from '../../util/format.ts';
+import type { Contention, CpuWait } from '../verdict.ts';
 
 /** If members or the controller wait for a CPU for more than this fraction of the time, the host is overloaded. */
 export const MAX_CPU_WAIT = 0.1;
@@ -15,23 +16,6 @@ export const MAX_PROGRAM_CPU_WAIT = 0.25;
 
 /** How the description of an overload or a stall begins. */
 export const OVERLOADED = 'the machine was overloaded';
-
-/** How long the processes of a real run waited for a CPU. */
-export interface CpuWait {
-  /** The fraction of the time: the largest of the members', the system's programs' and the controller's. */
-  readonly fraction: number;
-  /** The longest wait of one process in one interval of about a second. */
-  readonly maxMs: number;
-}
-
-/** The members kept each other, or their own threads, waiting for a CPU. */
-export interface Contention {
-  readonly cores: number;
-  /** The mean CPU use of all members together. */
-  readonly usedCores: number;
-  /** As `CpuWait.fraction`, but whoever caused it. */
-  readonly wait: number;
-}
 
 export const describeContention = ({ cores, usedCores, wait }: Contention): string =>
   `the members themselves overloaded the machine: they used ${formatNumber(usedCores)} of its ${plural(cores, 'core')}, and CPU wait was ${percent(wait)}`;

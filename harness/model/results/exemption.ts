@@ -16,15 +16,3 @@ export const EXEMPTION_CAUSES = [
 ] as const;
 
 export type ExemptionCause = (typeof EXEMPTION_CAUSES)[number];
-
-export interface ExemptionRecord {
-  readonly cause: ExemptionCause;
-  readonly why: string;
-  /** Undefined if all members are exempt. */
-  readonly members?: readonly string[] | undefined;
-  /** Set if only one key is exempt. */
-  readonly key?: string | undefined;
-  readonly fromMs: number;
-  /** Undefined if it never ended. */
-  readonly untilMs?: number | undefined;
-}

@@ -33,22 +33,19 @@ export type Amounts = { readonly [metric: string]: Amount };
 
 export interface Measurements {
   readonly metrics: Metrics;
-  /** The metrics that count failures, each with its denominator. Undefined in older files. */
+  /** The metrics that count failures, each with its denominator. */
   readonly amounts?: Amounts | undefined;
-  /**
-   * The values that are not exact, by key and statistic: `write_outage_ms`, `rumor/delivery_ms.p99`. Undefined in older
-   * files.
-   */
+  /** The values that are not exact, by key and statistic: `write_outage_ms`, `rumor/delivery_ms.p99`. */
   readonly metricBounds?: { readonly [name: string]: Bounds } | undefined;
   /** What the values that stalls of the host may have changed could have been without them, by key and statistic. */
   readonly withoutStalls?: { readonly [name: string]: number } | undefined;
   /** The latencies as counted from the planned sending. Undefined if every request was sent on time. */
   readonly fromPlan?: (Pick<Measurements, 'metrics' | 'metricBounds'> & { readonly lag: Lag }) | undefined;
-  /** Undefined if the run had none, and in older files. */
+  /** Undefined if the run had none. */
   readonly recoveries?: readonly Recovery[] | undefined;
-  /** Resources were measured, and what processes share was counted once. Undefined for older histories. */
+  /** Resources were measured, and what processes share was counted once. */
   readonly countsSharedOnce?: true | undefined;
-  /** Why the event that a metric measures did not occur, by key. Undefined in older files. */
+  /** Why the event that a metric measures did not occur, by key. */
   readonly notDue?: { readonly [key: string]: string } | undefined;
 }
 

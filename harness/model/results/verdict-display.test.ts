@@ -16,6 +16,8 @@ const clients = (failed: number): ClientSummary => ({
   operations: 1000,
   failed,
   errors: [],
+  asked: [],
+  membershipReads: 0,
   onDownMembers: 0,
   withoutEffect: 0,
   faults: [],

@@ -155,23 +155,9 @@ export const TOLERANCE_EXCEEDED = 'outside the Byzantine fault model';
 /** Begins the reason of an exemption with the cause `unclaimed`. */
 export const NOT_GUARANTEED = 'not guaranteed in this configuration';
 
-const OUT_OF_MODEL = 'outside the fault model';
+export const OUT_OF_MODEL = 'outside the fault model';
 
 /** Expands the reason why a plan is outside the fault model to a phrase that stands alone. */
 export function outOfModelText(reason: string, [first]: PropertyResult['exemptions'] = []): string {
   return first?.cause === 'byzantine' || first?.cause === 'unclaimed' ? reason : `${OUT_OF_MODEL} (${reason})`;
-}
-
-/** Upgrades a stored result of an earlier release, which has its exemptions only as text, and so no intervals. */
-export function upgradeResult(stored: PropertyResult): PropertyResult {
-  if (stored.beyondClaims === undefined || stored.exemptions !== undefined) return stored;
-  const reworded = (text: string): string =>
-    text.replace(/^beyond the claimed tolerance/, TOLERANCE_EXCEEDED).replace(/^beyond the claims/, OUT_OF_MODEL);
-  const why = reworded(stored.beyondClaims);
-  const cause = why.startsWith(TOLERANCE_EXCEEDED)
-    ? 'byzantine'
-    : why.startsWith(NOT_GUARANTEED)
-      ? 'unclaimed'
-      : 'faults';
-  return { ...stored, reason: reworded(stored.reason), beyondClaims: why, exemptions: [{ cause, why, fromMs: 0 }] };
 }

@@ -104,6 +104,7 @@ it.each([undefined, 'play'])('each result has its file, with the playback page %
   const verdict: RunVerdict = {
     format: VERDICT_FORMAT,
     version: VERDICT_VERSION,
+    hearsay: '1.2.3',
     verdict: 'valid',
     exitCode: 0,
     seed: 's',

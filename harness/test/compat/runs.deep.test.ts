@@ -1,11 +1,11 @@
 /** The runs and plans that earlier releases stored keep their meaning. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import * as z from 'zod';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { READABLE_HISTORY_VERSIONS } from '../../migrations/history.ts';
 import { migratePlanFields } from '../../migrations/plan.ts';
-import { createVerdictSchema } from '../../model/results/verdict-schema.ts';
+import { migrateVerdict } from '../../migrations/verdict.ts';
+import { verdictSchema } from '../../model/results/verdict-schema.ts';
 import { EXIT, type RunVerdict } from '../../model/verdict.ts';
 import { enterCopyOf, fixtureJson, fixtureLines, fixturePath, fixtures, fixtureText } from './fixtures.testkit.ts';
 
@@ -17,11 +17,11 @@ test('there is a run for each version of the history', () => {
 });
 
 test.each(RUNS)('%s gets the same verdicts, and its report and JUnit file are regenerated', async (run) => {
-  const stored = createVerdictSchema(z).parse(fixtureJson(`${run}/verdict.json`));
+  const stored = verdictSchema.parse(migrateVerdict(fixtureJson(`${run}/verdict.json`)));
   enterCopyOf(run);
   const { code, stdout, stderr } = await callCli('check', '--write', 'stored', '--json');
   expect(stderr).not.toContain('hearsay: ');
-  const current = createVerdictSchema(z).parse(JSON.parse(stdout));
+  const current = verdictSchema.parse(JSON.parse(stdout));
   const verdictsOf = ({ properties }: typeof current) =>
     properties.map(({ name, channel, verdict }) => `${name} ${channel}: ${verdict}`);
   // A later release may check what an earlier one could not.

@@ -73,6 +73,7 @@ function verdictOf(properties: PropertyResult[], slos: SloResult[] = []): RunVer
   return {
     format: 'hearsay-verdict',
     version: 1,
+    hearsay: '1.2.3',
     verdict: isInvalid ? 'invalid' : 'valid',
     exitCode: isInvalid ? 1 : slos.length > 0 ? 3 : 0,
     seed: '1',

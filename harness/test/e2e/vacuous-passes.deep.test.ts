@@ -42,6 +42,7 @@ function summaryOf(plan: Plan, lines: History): string {
   const run: RunVerdict = {
     format: VERDICT_FORMAT,
     version: VERDICT_VERSION,
+    hearsay: '1.2.3',
     seed: 's',
     cluster: 'sim',
     runDir: null,

@@ -1,7 +1,8 @@
 /** The members and intervals of a run to which a claim does not apply. */
 
 import { type Intervals, mergeIntervals, overlaps } from '../../../harness/facts/timeline/intervals.ts';
-import type { ExemptionCause, ExemptionRecord } from '../../../harness/model/results/exemption.ts';
+import type { ExemptionCause } from '../../../harness/model/results/exemption.ts';
+import type { ExemptionRecord } from '../../../harness/model/verdict.ts';
 import { names, seconds } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';

@@ -3,7 +3,7 @@ import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { OK, OPEN } from '../../../harness/facts/operations.ts';
 import { excerptOf } from '../../../harness/model/errors.ts';
 import { MEMBER_DOWN } from '../../../harness/model/history.ts';
-import { MIN_MESSAGE_BYTES } from '../../../harness/model/plans/message-size.ts';
+import { MIN_MESSAGE_BYTES } from '../../../harness/model/plans/plan-limits.ts';
 
 /** Returns the most frequent error of a protocol's operations `f`, unless one of them succeeded. */
 function commonError(

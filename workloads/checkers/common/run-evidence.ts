@@ -6,7 +6,7 @@ import { FAIL, OK, OPEN } from '../../../harness/facts/operations.ts';
 import { endOf, uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
 import type { ViewHistory } from '../../../harness/facts/views.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { PRELOAD_VALUE_BYTES } from '../../../harness/model/plans/preload.ts';
+import { PRELOAD_VALUE_BYTES } from '../../../harness/model/plans/plan-limits.ts';
 import { observedEffect } from '../../../harness/model/recorded/effects.ts';
 import { truncate } from '../../../harness/util/format.ts';
 import { mask } from '../../../harness/util/mask.ts';

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { UserError } from '../errors.ts';
-import { type KernelCounters, kernelCounters } from './counters.ts';
-import { parseCounters, parseMessages, type ViolationMessages } from './run-attachments.ts';
+import { UserError } from '../../model/errors.ts';
+import { type KernelCounters, kernelCounters } from '../../model/recorded/counters.ts';
+import type { ViolationMessages } from '../../model/recorded/run-attachments.ts';
+import { parseCounters, parseMessages } from './read-attachments.ts';
 
 const counters: KernelCounters = kernelCounters(
   new Map([['n1', { sent: { packets: 3, bytes: 300 }, received: { packets: 0, bytes: 0 } }]]),
