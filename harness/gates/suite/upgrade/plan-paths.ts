@@ -11,8 +11,6 @@ import type { SystemSubject } from '../../../app/subjects/subject.ts';
 import { planSupportedRuns } from '../../../app/support/plan-supported-runs.ts';
 import { resolveOptions } from '../../../library/resolve-options.ts';
 import type { Step } from '../../../library/types.ts';
-import type { Plan } from '../../../model/plan.ts';
-import { initialSize } from '../../../model/plans/added-members.ts';
 import { PHASES, type Phase } from '../../../model/plans/upgrade-phases.ts';
 import { VARIANT_COUNT } from '../../../plan/variants.ts';
 import { repositoryOf } from '../../../revisions/git.ts';
@@ -127,11 +125,13 @@ async function sidesOf(scenario: Scenario, builds: Builds | undefined): Promise<
 }
 
 export async function planPath([old, next]: Sides, steps: readonly Step[], { seed, log }: Flags) {
-  const plan = async (side: GateSide, like?: Plan): Promise<PathArm> => {
+  const plan = async (side: GateSide, like?: PathArm): Promise<PathArm> => {
     // Two adapters share no variables. The release is not to blame for that, so the control loads its adapter twice.
-    const { subject, request } = await pairSides(old, side, { loadsTwice: hasTwoAdapters([old, next]) });
+    const { subject: paired, request } = await pairSides(old, side, { loadsTwice: hasTwoAdapters([old, next]) });
     // The adapters may differ in their defaults.
-    const shared = like && { nodes: initialSize(like), workload: [...new Set(like.workloads.map(({ name }) => name))] };
+    const { nodes } = (like?.target.subject ?? paired).defaults;
+    const subject = { ...paired, defaults: { ...paired.defaults, nodes } };
+    const shared = like && { workload: [...new Set(like.planOf(1).workloads.map(({ name }) => name))] };
     const planning = {
       ...request.planning,
       ...(subject.only && shared),
@@ -146,5 +146,5 @@ export async function planPath([old, next]: Sides, steps: readonly Step[], { see
     return { target, planOf: at };
   };
   const upgrade = await plan(next);
-  return { upgrade, control: await plan(old, upgrade.planOf(1)) };
+  return { upgrade, control: await plan(old, upgrade) };
 }
