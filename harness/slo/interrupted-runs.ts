@@ -2,24 +2,33 @@
  * What a run that ended before its plan did is evidence of: failures, and never a pass. Runs that wait out a bound are
  * the long ones, so leaving out all that a time limit ends would hide failures.
  */
+import { Distribution } from '../facts/metrics/distribution.ts';
 import { exitCode } from '../model/results/exit-code.ts';
 import { splitStatistic } from '../model/results/measurements.ts';
 import { isRecoveryMetric, RECOVERY_METRICS, type Recovery } from '../model/results/recoveries.ts';
 import type { RunVerdict, SloResult } from '../model/verdict.ts';
 import { MIN_USUAL_MS, SLOW_FACTOR } from './decision/levels.ts';
 
-/** The rest of the run could have lowered any other statistic, and some metrics are complete only after the final reads. */
-function isMissedForGood({ metric, status, recoveries }: SloResult): boolean {
+/**
+ * The rest of the run could have lowered any other statistic. Outside recoveries, a sample may be censored only because
+ * the final reads are missing, so the miss must be that of a completed one.
+ */
+function isMissedForGood({ metrics }: RunVerdict, slo: SloResult): boolean {
+  const { metric, threshold, status, recoveries, never, measured, bounds } = slo;
   if (recoveries !== undefined) return recoveries.missed > 0;
   const { key, statistic } = splitStatistic(metric);
-  return status === 'missed' && statistic === 'max' && isRecoveryMetric(key.slice(key.lastIndexOf('/') + 1));
+  if (status !== 'missed' || statistic !== 'max' || !threshold.startsWith('<')) return false;
+  if (never === undefined || isRecoveryMetric(key.slice(key.lastIndexOf('/') + 1))) return true;
+  const samples = metrics[key];
+  const slowest = typeof samples === 'object' ? Distribution.of(samples)?.readCompleted('max') : undefined;
+  return slowest !== undefined && slowest >= (bounds?.[0] ?? measured ?? Infinity);
 }
 
 /** Returns the run as a series counts it: its properties, its recoveries and its missed SLOs, but no other metric. */
 export function evidenceIn(run: RunVerdict): RunVerdict {
   const { format, version, hearsay, seed, cluster, runDir, historyHash, properties, recoveries, steps } = run;
   const verdict = run.verdict === 'invalid' ? 'invalid' : 'unknown';
-  const slos = run.slos.filter(isMissedForGood);
+  const slos = run.slos.filter((slo) => isMissedForGood(run, slo));
   return {
     ...{ format, version, hearsay, seed, cluster, runDir, historyHash, properties, recoveries, steps, verdict, slos },
     exitCode: exitCode(verdict, { slos, slosLeftOut: [] }),

@@ -138,6 +138,10 @@ function withCountsUnderCauses(
   });
 }
 
+/** An interrupted run is expected to lack evidence. */
+export const countsAs = (run: Pick<SummarizedRun, 'verdict' | 'isInterrupted'>, verdict: string): boolean =>
+  run.verdict === verdict && !(run.isInterrupted && verdict === 'unknown');
+
 /** Groups the runs with this verdict by property, most frequent first. */
 function propertyFindings(runs: readonly SummarizedRun[], rows: readonly RunRow[], status: 'invalid' | 'unknown') {
   const groups = new Map<
@@ -145,7 +149,7 @@ function propertyFindings(runs: readonly SummarizedRun[], rows: readonly RunRow[
     { readonly row: RunRow; readonly found: NamedReason; readonly all: NamedReason[] }[]
   >();
   for (const [index, row] of rows.entries()) {
-    if (row.verdict !== status) continue;
+    if (!countsAs(runs[index] ?? row, status)) continue;
     const all = reasonsOf(runs[index]);
     for (const found of all) if (found.cause === undefined) addTo(groups, found.name, { row, found, all });
   }

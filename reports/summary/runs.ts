@@ -19,7 +19,7 @@ import { plural } from '../../harness/util/format.ts';
 import { bandwidthRows } from './bandwidth.ts';
 import { describeBuild } from './build.ts';
 import { downMembersText } from './clients.ts';
-import { findingsOfRuns, reasonsOf } from './findings.ts';
+import { countsAs, findingsOfRuns, reasonsOf } from './findings.ts';
 import { contentionText, discardedPhrase, discardFindings, injectorText } from './host.ts';
 import { latencyRows } from './latency.ts';
 import { backlogFindings } from './load.ts';
@@ -65,7 +65,7 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
     verdict,
     report: context.reports?.[index],
   }));
-  const count = (wanted: string): number => runs.filter(({ verdict }) => verdict === wanted).length;
+  const count = (wanted: string): number => summary.runs.filter((run) => countsAs(run, wanted)).length;
   const verdicts = { valid: count('valid'), invalid: count('invalid'), unknown: count('unknown') };
   const slos = (summary.slos ?? []).map((slo) => {
     const reason =
@@ -219,7 +219,7 @@ function resultOfRuns(
   const exitCode = worstExit([runsCode, comparison?.exitCode]);
   const counted = (wanted: 'invalid' | 'unknown', detail: Detail): string[] => {
     const found = runs
-      .filter(({ verdict }) => verdict === wanted)
+      .filter((run) => countsAs(run, wanted))
       .flatMap(reasonsOf)
       .filter(({ cause }) => cause === undefined)
       .map((each) => ({

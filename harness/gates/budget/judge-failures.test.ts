@@ -25,3 +25,14 @@ it.each([
     expect(judgeViolations({ before: runs(old), after: runs(4) }, [], elsewhere)).toMatchObject([{ status }]);
   },
 );
+
+it('takes a violation that the time limit ended for flaky only once its plan was repeated', () => {
+  const cutOff = { ...BAD, isInterrupted: true as const, seed: 'a' };
+  const judge = (...after: Parameters<typeof judgeViolations>[0]['after']) =>
+    judgeViolations({ before: runs(0), after: [...runs(0), ...after] }, [], new Set());
+  expect(judge(cutOff)).toMatchObject([{ status: 'undecided' }]);
+  expect(judge(cutOff, { ...GOOD, seed: 'a' })).toMatchObject([{ status: 'flaky' }]);
+  expect(judge(BAD, { verdict: 'unknown', properties: [], isInterrupted: true })).toMatchObject([
+    { status: 'flaky', after: { count: 1, runs: 11 } },
+  ]);
+});

@@ -7,7 +7,7 @@ import { applyExpectations, violationsOf } from '../../slo/expectations.ts';
 import type { JudgedFailure, SummarizedRun } from '../../slo/summary.ts';
 import type { OpenFailure } from '../multi-run/comparison-result.ts';
 
-type Run = Pick<RunVerdict, 'properties' | 'verdict'>;
+type Run = Pick<RunVerdict, 'properties' | 'verdict' | 'isInterrupted'> & { readonly seed?: string };
 
 /** Violations of one run are one incident if they do the same kind of harm, or if one follows from the other. */
 function incidentsIn({ properties }: Pick<Run, 'properties'>) {
@@ -39,10 +39,8 @@ export function judgeViolations(
     sides.before.some(({ properties }) => hasViolation(properties, 'responsiveness'))
   )
     return [];
-  const [before, after] = [
-    sides.before.filter(({ verdict }) => verdict !== 'unknown').map(incidentsIn),
-    sides.after.map(incidentsIn),
-  ];
+  const oldRuns = sides.before.filter(({ verdict }) => verdict !== 'unknown');
+  const [before, after] = [oldRuns.map(incidentsIn), sides.after.map(incidentsIn)];
   const unexpected = new Set(sides.after.flatMap((run) => unexpectedIn(run, expect)));
   return [...unexpected].flatMap((label): OpenFailure | [] => {
     const has = (run: (typeof after)[number]): boolean => run.some((each) => each.label === label);
@@ -53,20 +51,27 @@ export function judgeViolations(
       return run.flatMap((each) => (each.incident === incident ? each.label : []));
     });
     const inAnyForm = before.filter((run) => run.some((each) => forms.includes(each.label))).length;
-    const [old, next] = [before, after].map((runs) => ({ count: runs.filter(has).length, runs: runs.length })) as [
-      JudgedFailure['before'],
-      JudgedFailure['after'],
-    ];
+    // An interrupted run does not show that it lacks a violation.
+    const frequencyIn = (incidents: typeof after, runs: readonly Run[]): JudgedFailure['after'] => ({
+      count: incidents.filter(has).length,
+      runs: incidents.filter((run, index) => has(run) || !runs[index]?.isInterrupted).length,
+    });
+    const [old, next] = [frequencyIn(before, oldRuns), frequencyIn(after, sides.after)];
+    const index = after.findIndex(has);
+    // The time limit prefers runs with a violation, and then leaves no time to show that it does not recur.
+    const { isInterrupted, seed } = sides.after[index] as Run;
+    const isUnrepeated = isInterrupted && !sides.after.some((run) => !run.isInterrupted && run.seed === seed);
     const { status, priority } = judgeRecurrence(old, next, inAnyForm > 0 || forms.some((form) => elsewhere.has(form)));
     return {
       violation: first.violation,
       text: first.title,
       // What the old build did in another scenario only asks for more evidence.
-      status: status === 'known' && inAnyForm === 0 ? 'flaky' : status,
+      status:
+        status === 'known' && inAnyForm === 0 ? 'flaky' : status === 'flaky' && isUnrepeated ? 'undecided' : status,
       priority,
-      before: { ...old, count: status === 'known' ? inAnyForm : old.count },
+      before: { ...old, count: status === 'known' ? inAnyForm : old.count, runs: Math.max(old.runs, inAnyForm) },
       after: next,
-      run: after.findIndex(has) + 1,
+      run: index + 1,
     };
   });
 }

@@ -198,7 +198,14 @@ export class ScenarioTrack implements Track {
     // The comparison itself reports one that is undecided. One that came with a violation is the same incident.
     const violated = failures.flatMap(({ violation, run }) => (violation ? run : []));
     const flaky = events.filter(({ status, run }) => status === 'flaky' && !violated.includes(run));
-    return { wants: forBuilds(wants), hasFailed, whyFailed, missingRuns, failures: [...failures, ...flaky] };
+    // A resumed gate has started its interrupted runs, and needs others in their place.
+    const extra = Math.max(after.runs.length - counts.after, (before?.runs.length ?? 0) - counts.before);
+    const replacing = wants.map((want) => ({
+      ...want,
+      before: want.before && want.before + extra,
+      after: want.after && want.after + extra,
+    }));
+    return { wants: forBuilds(replacing), hasFailed, whyFailed, missingRuns, failures: [...failures, ...flaky] };
   }
 
   #shareLogs(): void {

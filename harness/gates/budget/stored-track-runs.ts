@@ -161,7 +161,8 @@ export class StoredTrackRuns<A extends StoredArm, Result> implements TrackRuns {
       else cutOff[this.#sideOf(arm)] = this.#closeGaps(arm);
     }
     await this.#runner.writeReports();
-    return { cutOff, isOverdue: this.started.after > this.#afterAtLimit && this.#durations.isOverdue, error };
+    const isOverdue = this.started.after > this.#afterAtLimit && this.#durations.isOverdue;
+    return { cutOff, isOverdue, error: error ?? this.#runner.keptError };
   }
 
   /** Removes the runs that the time limit ended without a failure, and returns how many. Later ones take their numbers. */

@@ -123,6 +123,9 @@ const range = (first: number, last: number): number[] =>
 
 export class Runner<A extends Arm, Result> {
   hasRuns = false;
+  /** The first error that ended a run which counts for its failure. */
+  keptError: Error | undefined;
+  #hasKeptInterrupted = false;
   readonly #experiment: AnyExperiment<A, Result>;
   readonly #signal: AbortSignal;
   readonly #host: Host;
@@ -155,6 +158,8 @@ export class Runner<A extends Arm, Result> {
       onRound,
       onError,
     });
+    if (this.#hasKeptInterrupted) return 'interrupted';
+    if (this.keptError) this.#experiment.log(`warning: ${this.keptError.message}`);
     return ended !== 'all' && this.#isPastLastStart && !this.#signal.aborted ? 'budget' : ended;
   }
 
@@ -344,6 +349,8 @@ export class Runner<A extends Arm, Result> {
     const directory = arm.directoryOf?.(run);
     let context: CheckContext | undefined;
     let interrupted: CheckedRun | undefined;
+    let error: Error | undefined;
+    const { showsFailure } = this.#experiment;
     const verdict = await runOnce(
       {
         ...options,
@@ -358,13 +365,21 @@ export class Runner<A extends Arm, Result> {
         onInterrupted: (verdict, context) => {
           interrupted = { plan: options.plan, verdict, context };
         },
+        onFailure:
+          showsFailure &&
+          ((cause) => {
+            error = cause;
+          }),
       },
       directory,
     );
-    const { showsFailure } = this.#experiment;
     const checked = verdict && context ? { plan: options.plan, verdict, context } : showsFailure && interrupted;
     const outcome = checked && (await this.#measure(checked, arm, run));
-    if (outcome === undefined || (interrupted && !showsFailure?.(outcome.result, arm))) return undefined;
+    const counts = outcome && (!(interrupted || error) || showsFailure?.(outcome.result, arm));
+    if (!counts && error) throw error;
+    if (!counts) return undefined;
+    this.keptError ??= error;
+    this.#hasKeptInterrupted ||= interrupted !== undefined;
     if (directory !== undefined && lacksReport(directory)) {
       this.#unreported.set(directory, this.#targetOf(arm, run));
       this.#host.unreported++;

@@ -49,6 +49,8 @@ export interface Suite {
   readonly timeLimitMs?: number | undefined;
   /** Patterns as in a .gitignore at the repository's root: the files whose change may leave the build the same. */
   readonly noEffect?: readonly string[] | undefined;
+  /** The scenarios that do not run, and only stand for the file's other subjects. Those may be absent. */
+  readonly omitted?: readonly string[] | undefined;
   /** The SLO files that the scenarios name. */
   readonly ownFiles?: readonly string[] | undefined;
   readonly scenarios: readonly Scenario[];

@@ -121,7 +121,10 @@ async function loadSides(suite: Suite, built: BuiltCheckout): Promise<Map<string
   for (const { name, options } of scenarios) {
     const image = kept.get(options.image) ?? options.image;
     const upgradeTo = options.upgradeTo && [options.upgradeTo].flat().map((part) => kept.get(part) ?? part);
-    sides.set(name, await isolateSide({ ...options, image, upgradeTo }, built));
+    await isolateSide({ ...options, image, upgradeTo }, built).then(
+      (side) => sides.set(name, side),
+      (error) => (error instanceof UserError && suite.omitted?.includes(name)) || Promise.reject(error),
+    );
   }
   return sides;
 }

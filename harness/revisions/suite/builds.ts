@@ -1,11 +1,11 @@
 /** Builds what a suite tests: the working tree, and the revision of `--against`. */
 
 import { dirname } from 'node:path';
+import type { LocatedBuild } from '../../app/subjects/build-identity.ts';
 import { revisionOf } from '../../app/subjects/identity/revision.ts';
-import { isSameCode } from '../../app/subjects/identity/same-code.ts';
 import { withPinnedImages } from '../../clusters/docker/image/image-ids.ts';
 import type { GateFlags } from '../../gates/multi-run/plan-gate.ts';
-import { changesWithEffect } from '../../gates/suite/no-effect.ts';
+import { compareChange } from '../../gates/suite/no-effect.ts';
 import type { Scenario, Suite, SuiteResult } from '../../gates/suite/suite.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { addSecretsOfCommand } from '../../host/secret-files.ts';
@@ -121,17 +121,18 @@ async function compareBuilds(
 ): Promise<Builds> {
   // Node caches modules, so nothing of the working tree is loaded before its build. Its mistakes come first, since both
   // sides may have them.
-  const same: string[] = [];
-  // Without a build, nothing installs what a lock file says.
-  const ignored = { lockFiles: suite.build === undefined };
+  const builds = new Map<string, LocatedBuild>();
   for (const { name, source, options: given } of suite.scenarios) {
-    const { build } = await locateSide(given).catch((error: unknown) => {
+    const isOmitted = suite.omitted?.includes(name) === true;
+    const side = await locateSide(given).catch((error: unknown) => {
+      if (error instanceof UserError && isOmitted) return undefined;
       if (error instanceof UserError && !(error instanceof StepError))
         error.message = `${source}: scenario ${name}: ${error.message}`;
       throw error;
     });
-    if (!isIdentified(build)) options.log(`warning: ${name}: hearsay cannot verify that the two builds differ`);
-    if (!(old instanceof UserError) && isSameCode(old.sides.get(name)?.build, build, ignored)) same.push(name);
+    const isKnown = side !== undefined && isIdentified(side.build);
+    if (side !== undefined && (isKnown || !isOmitted)) builds.set(name, side.build);
+    if (!isKnown && !isOmitted) options.log(`warning: ${name}: hearsay cannot verify that the two builds differ`);
   }
   if (old instanceof UserError) {
     const notCompared = `not compared with ${options.against}: ${old.what.split('\n')[0]}`;
@@ -140,13 +141,13 @@ async function compareBuilds(
     options.log(`warning: ${old.message}`);
     return { notCompared };
   }
-  const isSame = same.length === suite.scenarios.length;
+  const pairs = new Map([...builds].map(([name, after]) => [name, { before: old.sides.get(name)?.build, after }]));
+  const { same, isSame, missed } = compareChange(suite, pairs, old.sources);
   if (same.length > 0)
     options.log(
       `note: ${label} and the working tree give the same build${isSame ? '' : ` for ${same.join(', ')}`}` +
         (suite.build === undefined ? `; ${suite.path} has no build command` : ''),
     );
-  const missed = isSame ? changesWithEffect(old.sources, suite) : [];
   return {
     against: isSame ? `${label}, the same build` : label,
     ...(isSame && old.sources.changed.length > 0 && { untestedChanges: old.sources.changed }),

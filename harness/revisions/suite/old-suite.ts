@@ -38,7 +38,8 @@ export function withOtherSubjects(selected: Suite, all: Suite): Suite {
     JSON.stringify(TESTED_KEYS.map((key) => (options as Mapping)[key]));
   const others = new Map(all.scenarios.filter(({ options }) => !options.attach).map((each) => [subjectOf(each), each]));
   for (const scenario of selected.scenarios) others.delete(subjectOf(scenario));
-  return { ...selected, scenarios: [...selected.scenarios, ...others.values()] };
+  const added = [...others.values()];
+  return { ...selected, scenarios: [...selected.scenarios, ...added], omitted: added.map(({ name }) => name) };
 }
 
 /** For a new scenario: applies to the old subject what the scenario changes in the `shared` one. */

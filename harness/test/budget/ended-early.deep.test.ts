@@ -1,5 +1,5 @@
 /** Runs that end before their plan does, through the command line. The end comes at a virtual time of the simulator. */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
@@ -109,6 +109,36 @@ test('an expected failure in it changes nothing', async () => {
   enterChange(`timeLimit: 10m\n${expecting}`, 0, 1);
   endRun(4, timeLimit());
   expect([(await hearsay(...TEST)).code, runNumbersIn('out/only')]).toEqual([0, [1, 2, 3]]);
+});
+
+test('an expected failure does not hide the error that ends its run', async () => {
+  enterChange('scenarios: { only: { time: 4s, expect: { delivery: { form: duplicate, reason: known } } } }\n', 0, 1);
+  onBegin((run, cluster, director) => run > 1 && cluster.at(2e9, () => director.events.failed(failure)));
+  expect(await hearsay(...TEST, '--runs', '3')).toMatchObject({
+    code: 69,
+    stdout: expect.stringContaining('has gone'),
+  });
+});
+
+test('the maximum of a latency stays missed', async () => {
+  enterChange('timeLimit: 10m\nscenarios: { only: { time: 4s, slo: { delivery_ms.max: "< 0.001ms" } } }\n', 0, 0);
+  endRun(1, timeLimit());
+  expect((await hearsay(...TEST)).code).toBe(3);
+});
+
+test('Ctrl-C in the last run of a series is an interruption, although the run counts', async () => {
+  enterChange(STEADY, 0, 1);
+  endRun(2, ctrlC);
+  expect((await hearsay(...'nemesis --protocol ./protocol.mjs --cluster sim --runs 2'.split(' '))).code).toBe(130);
+});
+
+test('a resumed gate replaces a run that was interrupted with a known defect', async () => {
+  enterChange(`acceptOldFailures: true\n${STEADY}`, 1, 1);
+  endRun(2, ctrlC);
+  const command = [...TEST, '--against', 'HEAD', '--runs', '5'];
+  expect([(await hearsay(...command)).code, (await hearsay(...command)).code]).toEqual([130, 0]);
+  expect(jsonIn('out/only/after/summary.json').runs[0].isInterrupted).toBe(true);
+  expect(readFileSync('out/junit.xml', 'utf8')).not.toMatch(/<(error|failure) /);
 });
 
 describe('a recovery that is open at the time limit', () => {

@@ -68,6 +68,22 @@ test.each([
   expect((await callCli('test', ...AGAINST)).code).toBe(2);
 });
 
+test('a changed setting does not hide a stale build', async () => {
+  const scenarios = (fanout: number) => `scenarios: { steady: {}, wide: { set: { my-protocol.fanout: ${fanout} } } }\n`;
+  change(scenarios(6), { 'hearsay.yaml': FILE + scenarios(7) });
+  expect((await callCli('test', 'steady', ...AGAINST)).code).toBe(0);
+  writeFiles('.', { 'protocol.mjs': protocolWithFanout(15) });
+  expect((await callCli('test', 'steady', ...AGAINST)).code).toBe(2);
+});
+
+test.each([
+  ['is absent', {}],
+  ['is new', { 'added.mjs': protocolWithFanout(6) }],
+])('one scenario passes alone if the subject of another %s', async (_, files) => {
+  change('scenarios: { steady: {}, other: { protocol: ./added.mjs } }\n', files);
+  expect((await callCli('test', 'steady', ...AGAINST)).code).toBe(0);
+});
+
 test('one scenario passes alone if the change is to the subject of another', async () => {
   change('scenarios: { steady: {}, other: { protocol: ./other.mjs } }\n', { 'other.mjs': protocolWithFanout(6) });
   expect((await callCli('test', 'steady', ...AGAINST)).code).toBe(0);

@@ -148,3 +148,10 @@ it.each([
     expect(failed.length / 1000).toBeLessThanOrEqual(most);
   }
 });
+
+it('takes no phase of an interrupted upgrade for passed', () => {
+  const known: Failure = { ...lost(1), phase: undefined };
+  const resultWith = (isInterrupted: boolean) =>
+    resultOf({ upgrade: [{ ...runWith([known]), isInterrupted }], control: [runWith([known])] });
+  expect([resultWith(false).exitCode, resultWith(true).exitCode]).toEqual([0, 2]);
+});

@@ -24,6 +24,8 @@ export interface PathRun {
   readonly failures: readonly Failure[];
   /** The position of the step that ended the run early, or Infinity. */
   readonly stoppedAt: number;
+  /** It counts only by its failures. */
+  readonly isInterrupted?: boolean | undefined;
   /** That step was a checkpoint, and got as far as reading the earlier values. */
   readonly hasReadAtStop: boolean;
   /** The number of its planned steps, which is also the position of its final checks. */

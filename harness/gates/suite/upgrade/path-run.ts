@@ -54,6 +54,7 @@ export function pathRunOf({ verdict, context }: CheckedRun, slos: readonly Slo[]
     mixed: verdict.isInterrupted ? undefined : mixing && measureWhileMixed(verdict, slos, placeOf(mixing)),
     failures: [...ofStop, ...ofCheckpoints, ...ofProperties].sort((a, b) => a.position - b.position),
     stoppedAt,
+    isInterrupted: verdict.isInterrupted,
     hasReadAtStop: (stop?.end.checkpoint?.expected ?? 0) > 0,
     length: planned.length,
     phases: countByPhase(begun, [last?.phase, ...planned.slice(stoppedAt).map(phaseOf)]),

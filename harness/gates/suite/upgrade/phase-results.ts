@@ -92,9 +92,9 @@ export function resultOfPath(
       const flaky = rare && { isFlaky: true, reason: `not confirmed, in only ${count}: ${rare.failure.text}` };
       return { ...factsOf(phase, rare?.runs[0] ?? passed), status: 'passed', ...flaky };
     }
-    const began = runs.upgrade.findIndex((run) => run.phases.has(phase));
+    const began = runs.upgrade.findIndex((run) => !run.isInterrupted && run.phases.has(phase));
     // Another path's pass says nothing about one that there was no time for.
-    const open = runs.upgrade.length === 0 ? { isOpen: true } : unexcused;
+    const open = runs.upgrade.every(({ isInterrupted }) => isInterrupted) ? { isOpen: true } : unexcused;
     if (began < 0) return { path, phase, status: 'not tested', reason: 'no run got that far', ...open };
     const { phases: counts, unknown } = runs.upgrade[began] as PathRun;
     const reason = counts.get(phase)?.isComplete
@@ -131,9 +131,9 @@ function whyInDoubt(unshared: readonly Judged[], phase: Phase, { control }: Path
   return isAfterBreak && lasting ? { reason: `perhaps due to the intended break, ${lasting.failure.text}` } : undefined;
 }
 
-function hasTested({ phases, unknown }: PathRun, phase: Phase): boolean {
+function hasTested({ phases, unknown, isInterrupted }: PathRun, phase: Phase): boolean {
   const counts = phases.get(phase);
-  return counts?.isComplete === true && (counts.checkpoints > 0 || unknown.length === 0);
+  return !isInterrupted && counts?.isComplete === true && (counts.checkpoints > 0 || unknown.length === 0);
 }
 
 /** The final reads miss a key that an earlier phase has lost. That is not a failure of the last phase. */
