@@ -77,7 +77,7 @@ function missOf(trial: Trial, { slos }: SloEvaluation, given: readonly Slo[]): R
     if (share < MIN_CARRIED && name !== 'membership')
       return blame({ by: 'service', reason, carriedPerSecond: share * ratePerSecond });
   }
-  const unmet = slos.find(({ status }) => status === 'missed') ?? slos.find(({ met }) => !met);
+  const unmet = slos.find(({ status }) => status === 'missed') ?? slos.find(({ status }) => status !== 'met');
   if (unmet !== undefined) {
     const { metric, threshold, reason, status } = unmet;
     const reading = readMetric(trial, metric);
@@ -132,7 +132,9 @@ export async function findRate(
       // Bursts of random senders can fill an uplink that carries the rate in the long run.
       if (limit?.by === 'uplink' && miss === undefined && !spec.isInTurns) return passes({ ...spec, isInTurns: true });
       // A lower rate does not make polling more exact.
-      const isTooCoarse = evaluation.slos.some(({ met, metric }) => !met && isCoarse(readMetric(trial, metric)));
+      const isTooCoarse = evaluation.slos.some(
+        ({ status, metric }) => status !== 'met' && isCoarse(readMetric(trial, metric)),
+      );
       if (limit?.by === 'unknown' && isTooCoarse && trials.length === 0) hasResults = false;
     }
     // Other work can stall the host at any rate, so the host is the limit only once it has failed twice in a row.

@@ -3,6 +3,8 @@
  * count is empty, which is safe because only the values of the current revision are compared.
  */
 
+import { migrateSloResult } from './slo-result.ts';
+
 type Fields = Record<string, unknown>;
 
 const isFields = (value: unknown): value is Fields =>
@@ -28,7 +30,8 @@ const reword = (text: unknown): unknown =>
   typeof text === 'string' ? STRENGTHS.reduce((result, [then, now]) => result.replaceAll(then, now), text) : text;
 
 /** Leaves what is damaged to the validation. */
-export function migrateSummary(stored: Fields): Fields {
+export function migrateSummary(file: Fields): Fields {
+  const stored: Fields = Array.isArray(file.slos) ? { ...file, slos: file.slos.map(migrateSloResult) } : file;
   const { definitions = 1, conditions = {}, pairing, runs } = stored;
   if (typeof definitions !== 'number' || definitions >= COMPLETE_REVISION || !isFields(conditions)) return stored;
   // Steps were always worded as today, and may quote the user.

@@ -5,6 +5,7 @@
 
 import { NOT_GUARANTEED, OUT_OF_MODEL, TOLERANCE_EXCEEDED } from '../model/results/verdict-display.ts';
 import type { Failures, Outage, PropertyResult, RunVerdict } from '../model/verdict.ts';
+import { migrateSloResult } from './slo-result.ts';
 
 /** Takes the parsed file, in which any field that a later release added may be missing. */
 export function migrateVerdict(stored: RunVerdict): RunVerdict {
@@ -14,6 +15,7 @@ export function migrateVerdict(stored: RunVerdict): RunVerdict {
     ...stored,
     hearsay,
     properties: stored.properties.map(withExemptions),
+    slos: stored.slos.map(migrateSloResult),
     ...(clients && {
       clients: {
         ...withOutages(clients),

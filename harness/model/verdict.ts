@@ -27,15 +27,7 @@ export interface RunVerdict extends StoredVerdict {
 
 export type Verdict = PropertyResult['verdict'];
 
-/**
- * `met`: both bounds of the value meet the threshold. `missed`: both miss it. `unknown`: the SLO was due, but cannot be
- * decided.
- */
-export type SloStatus = 'met' | 'missed' | 'unknown';
-
-export function sloStatus({ status, met }: Pick<SloResult, 'status' | 'met'>): SloStatus {
-  return status ?? (met ? 'met' : 'missed');
-}
+export type SloStatus = SloResult['status'];
 
 /** What SLOs are evaluated against. */
 export type SloInput = Measurements & Pick<RunVerdict, 'stall' | 'backlog' | 'injectorLimit' | 'multicastCause'>;

@@ -33,7 +33,10 @@ const RESULTS = [
   'verdict.json',
 ];
 const NO_SLOS: SloEvaluation = { slos: [], slosLeftOut: [] };
-const MISSED: SloEvaluation = { slos: [{ metric: 'm', threshold: '< 1', measured: 2, met: false }], slosLeftOut: [] };
+const MISSED: SloEvaluation = {
+  slos: [{ metric: 'm', threshold: '< 1', measured: 2, status: 'missed' }],
+  slosLeftOut: [],
+};
 const valid = {
   name: 'assertions',
   channel: 'c',

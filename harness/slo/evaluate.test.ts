@@ -36,15 +36,15 @@ describe('an SLO', () => {
   it('is met or missed, depending on the measured value', () => {
     const metrics: Metrics = { convergence_ms: distribution, redundancy: 3 };
     expect(evaluate('convergence_ms.p99: "< 10"\nconvergence_ms.max: "<= 10"\nredundancy: ">= 4"', metrics)).toEqual([
-      { metric: 'convergence_ms.p99', threshold: '< 10', measured: 10, met: false, status: 'missed', count: 10 },
-      { metric: 'convergence_ms.max', threshold: '<= 10', measured: 10, met: true, status: 'met', count: 10 },
-      { metric: 'redundancy', threshold: '>= 4', measured: 3, met: false, status: 'missed' },
+      { metric: 'convergence_ms.p99', threshold: '< 10', measured: 10, status: 'missed', count: 10 },
+      { metric: 'convergence_ms.max', threshold: '<= 10', measured: 10, status: 'met', count: 10 },
+      { metric: 'redundancy', threshold: '>= 4', measured: 3, status: 'missed' },
     ]);
   });
 
   it('is unknown if it was due and not measured, also beside one that is met', () => {
     const evaluation = evaluateFile('convergence_ms.p99: "< 10"\nredundancy: "< 4"', { redundancy: 3 });
-    expect(evaluation.slos[0]).toMatchObject({ measured: null, met: false, status: 'unknown' });
+    expect(evaluation.slos[0]).toMatchObject({ measured: null, status: 'unknown' });
     expect(exitCode('valid', evaluation)).toBe(EXIT.unknown);
   });
 
@@ -106,9 +106,9 @@ describe('an SLO', () => {
   it('names its scope', () => {
     const metrics: Metrics = { 'during:loss/operation_ms': distribution, 'swim/bytes_per_member_second': 5 };
     const results = evaluate('during:loss/operation_ms.p50: "< 6"\nswim/bytes_per_member_second: "< 6"', metrics);
-    expect(results.map(({ scope, met }) => [scope, met])).toEqual([
-      ['during=loss', true],
-      ['channel=swim', true],
+    expect(results.map(({ scope, status }) => [scope, status])).toEqual([
+      ['during=loss', 'met'],
+      ['channel=swim', 'met'],
     ]);
   });
 
@@ -194,7 +194,7 @@ describe('the reason of an unknown SLO', () => {
       'nothing was measured for swim; choose a scope that --json lists, or remove this SLO',
     ],
   ])('on %s says what to do (case %#)', (name, run, reason) => {
-    expect(evaluateRun(`${name}: "< 2s"`, run).slos).toMatchObject([{ status: 'unknown', met: false, reason }]);
+    expect(evaluateRun(`${name}: "< 2s"`, run).slos).toMatchObject([{ status: 'unknown', reason }]);
   });
 
   it('is that the subject cannot report the metric, even if the plan lacks its event', () => {
@@ -203,7 +203,7 @@ describe('the reason of an unknown SLO', () => {
       unsupported: 'why',
     }));
     expect(prepareSlos(slos, testPlan())({ metrics: {} }).slos).toStrictEqual([
-      { metric: 'delivery_ms.max', threshold: '< 2s', measured: null, met: false, status: 'unknown', reason: 'why' },
+      { metric: 'delivery_ms.max', threshold: '< 2s', measured: null, status: 'unknown', reason: 'why' },
     ]);
   });
 });
@@ -211,7 +211,7 @@ describe('the reason of an unknown SLO', () => {
 it('a result has finite bounds, and no fields that do not apply', () => {
   const run: SloInput = { metrics: { forming_ms: 5 }, metricBounds: { forming_ms: [4, 6] } };
   expect(evaluateRun('forming_ms: "< 9"\nunknown_runs: "<= 1"', run)).toStrictEqual({
-    slos: [{ metric: 'forming_ms', threshold: '< 9', measured: 5, met: true, status: 'met', bounds: [4, 6] }],
+    slos: [{ metric: 'forming_ms', threshold: '< 9', measured: 5, status: 'met', bounds: [4, 6] }],
     slosLeftOut: [],
   });
 });

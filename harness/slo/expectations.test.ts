@@ -31,7 +31,7 @@ const runOf = (properties: readonly PropertyResult[], more: Partial<RunVerdict> 
 
 describe('a run with an expected failure', () => {
   const known = lost(['during-fault']);
-  const missed = { metric: 'm', threshold: '< 1', measured: 2, met: false };
+  const missed = { metric: 'm', threshold: '< 1', measured: 2, status: 'missed' } as const;
 
   it.each([
     ['nothing else', 0, runOf([known])],

@@ -106,7 +106,7 @@ it('"over all runs" pools the values of all runs', () => {
   const runs = [detected(times(99, 5)), detected([50])];
   expect(evaluateRuns('detection_ms.p99: "< 10 over all runs"', runs)).toMatchObject({
     code: 0,
-    slos: [{ runs: 2, met: true }],
+    slos: [{ runs: 2, status: 'met' }],
   });
   expect(evaluateRuns('detection_ms.max: "< 10 over all runs"', runs)).toMatchObject({
     code: EXIT.slo,
@@ -244,7 +244,7 @@ it.each([
   ['> 25', 10, 2],
 ])('the result of "%s" has the worst value, %i, and the %i runs that missed it', (threshold, measured, missed) => {
   expect(evaluateRuns(`bytes_per_member_second: "${threshold}"`, [20, 30, 10].map(bytes)).slos).toStrictEqual([
-    { metric: 'bytes_per_member_second', threshold, measured, runs: 3, missed, met: false, status: 'missed' },
+    { metric: 'bytes_per_member_second', threshold, measured, runs: 3, missed, status: 'missed' },
   ]);
 });
 
@@ -257,8 +257,8 @@ it('of equally bad runs, the result shows the first', () => {
 it('an SLO that was never due has the first reason', () => {
   const runs = ['first', 'second'].map((reason) => ({ metrics: {}, notDue: { merge_ms: reason } }));
   expect(evaluateRuns('merge_ms.max: "< 10"\nunknown_runs: "<= 0"', runs).slos).toStrictEqual([
-    { metric: 'merge_ms.max', threshold: '< 10', runs: 0, measured: null, met: false, reason: 'first' },
-    { metric: 'unknown_runs', threshold: '<= 0', runs: 2, measured: 0, met: true, status: 'met' },
+    { metric: 'merge_ms.max', threshold: '< 10', runs: 0, measured: null, reason: 'first' },
+    { metric: 'unknown_runs', threshold: '<= 0', runs: 2, measured: 0, status: 'met' },
   ]);
 });
 
@@ -267,12 +267,12 @@ it.each(['', ' over all runs'])('unknown runs are left out of "< 10%s" only if u
     evaluateRuns(`unknown_runs: "<= ${allowed}"\ndetection_ms.max: "< 10${clause}"`, runs).slos;
   const runs = [detected([5]), detected([6]), inconclusive(detected([7]))];
   expect(resultsAt(1, runs)).toMatchObject([
-    { runs: 2, unknown: 1, measured: 6, met: true, status: 'met' },
-    { runs: 3, measured: 1, met: true, status: 'met' },
+    { runs: 2, unknown: 1, measured: 6, status: 'met' },
+    { runs: 3, measured: 1, status: 'met' },
   ]);
   expect(resultsAt(0, runs)).toMatchObject([
-    { runs: 3, unknown: 1, measured: 7, met: false, status: 'unknown', reason: UNKNOWN_VERDICT },
-    { runs: 3, measured: 1, met: false, status: 'missed' },
+    { runs: 3, unknown: 1, measured: 7, status: 'unknown', reason: UNKNOWN_VERDICT },
+    { runs: 3, measured: 1, status: 'missed' },
   ]);
   expect(resultsAt(1, runs.slice(2))[0]).toMatchObject({ runs: 1, unknown: 1, status: 'unknown' });
 });

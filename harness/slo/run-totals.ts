@@ -13,7 +13,7 @@ import {
   readMetric,
   splitStatistic,
 } from '../model/results/measurements.ts';
-import { type RunVerdict, type SloResult, type SloStatus, sloStatus, type Verdict } from '../model/verdict.ts';
+import type { RunVerdict, SloResult, SloStatus, Verdict } from '../model/verdict.ts';
 
 export interface SloInRun extends Pick<SloResult, 'measured' | 'bounds'> {
   readonly status: SloStatus;
@@ -57,7 +57,7 @@ export class RunTotalsRecorder {
       );
     const inRun = (slo: SloResult): SloInRun => ({
       // A run whose verdict is unknown proves nothing good.
-      status: run.verdict === 'unknown' && slo.met ? 'unknown' : sloStatus(slo),
+      status: run.verdict === 'unknown' && slo.status === 'met' ? 'unknown' : slo.status,
       measured: slo.measured,
       bounds: slo.bounds,
     });

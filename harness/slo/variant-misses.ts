@@ -1,7 +1,7 @@
 /** An SLO such as `in 2 of 3 runs` allows for chance, and not for a variant that misses it nearly every time. */
 
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
-import { type RunVerdict, type SloResult, sloStatus } from '../model/verdict.ts';
+import type { RunVerdict, SloResult } from '../model/verdict.ts';
 import { plural } from '../util/format.ts';
 import { binomialTail } from './binomial.ts';
 import { sloKey } from './run-totals.ts';
@@ -19,17 +19,20 @@ export class VariantMisses {
   add({ slos, recoveries }: Pick<RunVerdict, 'slos' | 'recoveries'>): void {
     const variant = recoveries?.[0]?.variant;
     if (variant === undefined) return;
-    for (const slo of slos.filter((each) => sloStatus(each) !== 'unknown'))
+    for (const slo of slos.filter((each) => each.status !== 'unknown'))
       addTo(
         entryOf(this.#results, sloKey(slo), () => new Map()),
         variant,
-        !slo.met,
+        slo.status !== 'met',
       );
   }
 
   /** Returns the result of all runs, unless it was met and a variant contradicts that. */
-  judge<Result extends SloResult>({ threshold }: Slo, result: Result): Result & { readonly suspectVariant?: number } {
-    if (!result.met || typeof threshold.runs !== 'number' || threshold.runs < 0.5) return result;
+  judge<Result extends Omit<SloResult, 'status'> & { readonly status?: SloResult['status'] | undefined }>(
+    { threshold }: Slo,
+    result: Result,
+  ): Result & { readonly suspectVariant?: number } {
+    if (result.status !== 'met' || typeof threshold.runs !== 'number' || threshold.runs < 0.5) return result;
     const [worst] = [...(this.#results.get(sloKey(result)) ?? [])]
       .map(([variant, runs]) => ({ variant, runs: runs.length, misses: runs.filter(Boolean).length }))
       .filter(({ runs, misses }) => misses >= MIN_FRACTION * runs)
@@ -37,8 +40,8 @@ export class VariantMisses {
     if (worst === undefined) return result;
     const reason = `variant ${worst.variant} missed it in ${worst.misses} of its ${plural(worst.runs, 'run')}`;
     if (binomialTail(worst.misses, worst.runs, 1 - threshold.runs) <= LEVEL)
-      return { ...result, reason, met: false, status: 'missed' };
-    const doubt = worst.misses >= MIN_MISSES && { met: false, status: 'unknown' as const };
+      return { ...result, reason, status: 'missed' };
+    const doubt = worst.misses >= MIN_MISSES && { status: 'unknown' as const };
     return { ...result, reason, suspectVariant: worst.variant, ...doubt };
   }
 }

@@ -33,7 +33,8 @@ test('separates the out-of-model reason from the finding, without repeating eith
 
 test('understands the reasons that earlier releases stored', () => {
   const migrated = (stored: PropertyResult) =>
-    migrateVerdict({ properties: [stored] } as Partial<RunVerdict> as RunVerdict).properties[0] as PropertyResult;
+    migrateVerdict({ properties: [stored], slos: [] } as Partial<RunVerdict> as RunVerdict)
+      .properties[0] as PropertyResult;
   const byzantine = 'beyond the claimed tolerance (2 Byzantine members on swim)';
   expect(outOfModelOf(migrated(property(`${byzantine}: views differed`, byzantine)))).toEqual({
     why: BYZANTINE_REASON,

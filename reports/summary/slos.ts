@@ -2,7 +2,7 @@
 
 import { formatReading, specOfName } from '../../harness/facts/metrics/format-metric.ts';
 import { type Bounds, splitStatistic } from '../../harness/model/results/measurements.ts';
-import { type RunVerdict, type SloResult, sloStatus } from '../../harness/model/verdict.ts';
+import type { RunVerdict, SloResult } from '../../harness/model/verdict.ts';
 import type { SloOverRuns } from '../../harness/slo/over-runs.ts';
 import { CONFIDENCE } from '../../harness/slo/recoveries/confidence.ts';
 import { type SloInRun, sloKey } from '../../harness/slo/run-totals.ts';
@@ -24,12 +24,13 @@ export function sloRows({ slos, slosLeftOut = [] }: Pick<RunVerdict, 'slos' | 's
   return [...slos.map((slo) => (slo.isDeferred ? deferredRow(slo) : sloRow(slo))), ...slosLeftOut.map(notDueRow)];
 }
 
-function sloRow(slo: SloResult): SloRow {
+/** Without a status, the SLO was not due. */
+function sloRow(slo: Omit<SloResult, 'status'> & Pick<SloOverRuns, 'status'>): SloRow {
   const { metric: name, reason, count, never = 0 } = slo;
   const { statistic } = splitStatistic(name);
   const isMaximum = count !== undefined && statistic !== 'p50' && isTooFewFor(statistic, count);
   return {
-    status: sloStatus(slo),
+    status: slo.status ?? 'not-due',
     title: specOfName(name)?.title ?? name.replaceAll('_', ' '),
     name,
     id: `${sloKey(slo)}${slo.scope === undefined ? '' : ` (${slo.scope})`}`,
@@ -51,7 +52,7 @@ function shownText({ clusters, atLeast, hasConfidence }: NonNullable<SloResult['
   return `on ${plural(clusters, 'cluster')}${atLeast === undefined ? '' : `; at least ${percent(atLeast)}`}${confidence}`;
 }
 
-function recoveryCounts({ recoveries, count: due = 0, threshold }: SloResult): Partial<SloRow> {
+function recoveryCounts({ recoveries, count: due = 0, threshold }: Omit<SloResult, 'status'>): Partial<SloRow> {
   if (recoveries === undefined) return {};
   const { met } = recoveries;
   return {
@@ -65,7 +66,7 @@ export const tallyText = ({ met, due, unknown, ofRecoveries }: NonNullable<SloRu
   `${met} of ${ofRecoveries ? plural(due, 'recovery', 'recoveries') : plural(due, 'run')}${unknown ? `, and unknown in ${unknown}` : ''}`;
 
 function notDueRow(slo: Pick<SloResult, 'metric' | 'threshold' | 'reason'>): SloRow {
-  return { ...sloRow({ ...slo, measured: null, met: false }), status: 'not-due' };
+  return sloRow({ ...slo, measured: null });
 }
 
 /** `inRuns` has the SLO's result in each run, or null where it was not due. */

@@ -61,13 +61,13 @@ function detections(count: number, never = 0): Measurements {
   return samples.measurements('detection_ms', 'ms');
 }
 
-const MISSED = { metric: 'detection_ms.p50', threshold: '< 4s', measured: 12_000, met: false } as const;
+const MISSED = { metric: 'detection_ms.p50', threshold: '< 4s', measured: 12_000, status: 'missed' } as const;
 const CENSORED = { bounds: [12_000, null], count: 4, never: 3 } as const;
 const SLOS: Pick<RunVerdict, 'slos' | 'slosLeftOut'> = {
   slos: [
     { ...MISSED, ...CENSORED, status: 'missed' },
     { ...MISSED, ...CENSORED, metric: 'detection_ms.max', threshold: '< 15s', status: 'unknown', reason: 'run longer' },
-    { metric: 'bytes_per_member_second', threshold: '< 20kB/s', measured: 2043, met: true, status: 'met' },
+    { metric: 'bytes_per_member_second', threshold: '< 20kB/s', measured: 2043, status: 'met' },
   ],
   slosLeftOut: [{ metric: 'merge_ms.max', threshold: '< 10s', reason: 'no partition' }],
 };
@@ -207,7 +207,7 @@ describe('the result line', () => {
 });
 
 test('an SLO that is just missed has enough digits to show it', () => {
-  const slos = [{ metric: 'merge_ms.max', threshold: '< 2s', measured: 2001, met: false }];
+  const slos = [{ metric: 'merge_ms.max', threshold: '< 2s', measured: 2001, status: 'missed' } as const];
   expect(cellsOf(textOf({ slos, exitCode: 3 }), 'merge_ms.max')).toEqual(['2.001 s', '< 2 s']);
 });
 

@@ -63,7 +63,8 @@ export function resultOf({ name, property, plan }: KnownFailure, run: BatchRunRe
   const [slo] = prepareSlos(slos, plan)(run).slos;
   if (slo === undefined || slo.measured === null || slo.status === 'unknown') return undefined;
   const reason = `measured: ${formatMetric(metric, slo.measured)}`;
-  return { name: property, verdict: slo.met ? 'valid' : 'invalid', reason, judged: 1, violations: slo.met ? 0 : 1 };
+  const isMet = slo.status === 'met';
+  return { name: property, verdict: isMet ? 'valid' : 'invalid', reason, judged: 1, violations: isMet ? 0 : 1 };
 }
 
 /**

@@ -130,7 +130,7 @@ test('a build without false suspicions passes, and one whose refutations cannot 
   expect([codeWith({}), codeWith({ open: { name: 'refutation', reason: '' } })]).toEqual([0, 3]);
 });
 
-const SLO: SloOverRuns = { metric: 'lost_keys', threshold: '<= 0', runs: 2, measured: 1, met: false, status: 'missed' };
+const SLO: SloOverRuns = { metric: 'lost_keys', threshold: '<= 0', runs: 2, measured: 1, status: 'missed' };
 
 test('a missed SLO says whether the old build missed it too', () => {
   const remarksWith = (lost: number) =>

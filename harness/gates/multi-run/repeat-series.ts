@@ -10,7 +10,7 @@ import type { Plan } from '../../model/plan.ts';
 import { runLabel, scenarioLabel } from '../../model/recorded/run-label.ts';
 import type { RunLogs } from '../../model/recorded/run-logs.ts';
 import type { Expectation } from '../../model/results/expectation.ts';
-import { type RunVerdict, type SloResult, type SloStatus, sloStatus } from '../../model/verdict.ts';
+import type { RunVerdict, SloResult, SloStatus } from '../../model/verdict.ts';
 import { FILES, MARKERS } from '../../run/store/store.ts';
 import { verdictExpecting } from '../../slo/expectations.ts';
 import { evidenceIn, hasOverdueRecovery } from '../../slo/interrupted-runs.ts';
@@ -92,7 +92,7 @@ const MAX_PAIRED_CPU_WAIT = 0.5;
 
 /** One run is too few for an SLO on recoveries. What matters is whether a stall left any of them undecided. */
 function statusUnderLoad(slo: SloResult): SloStatus {
-  if (slo.recoveries === undefined) return sloStatus(slo);
+  if (slo.recoveries === undefined) return slo.status;
   return slo.recoveries.missed > 0 ? 'missed' : slo.recoveries.met === slo.count ? 'met' : 'unknown';
 }
 

@@ -122,7 +122,7 @@ describe.for(['go', 'node', 'jvm'] as const)('a service like %s', (runtime) => {
         });
       const { slos } = propose(runs(10, 0.7), SAMPLED_PLAN);
       const missed = (tested: RunVerdict[]) =>
-        evaluateProposed(slos, tested, SAMPLED_PLAN).flatMap(({ met, metric }) => (met ? [] : metric));
+        evaluateProposed(slos, tested, SAMPLED_PLAN).flatMap(({ status, metric }) => (status === 'met' ? [] : metric));
       return { same: missed(runs(3, 1.3)), leaking: missed(runs(3, 1, { memoryBytes: 5 * MB, openFiles: 3 })) };
     });
     expectRate(

@@ -1,5 +1,5 @@
 /** Decides the exit code of every result. A command states what it found; a known failure outranks missing evidence. */
-import { EXIT, type SloEvaluation, sloStatus } from '../verdict.ts';
+import { EXIT, type SloEvaluation } from '../verdict.ts';
 
 export interface Findings {
   readonly interrupted?: boolean | undefined;
@@ -33,7 +33,7 @@ export function exitCodeOfVerdicts(verdicts: readonly string[]): number {
 
 /** Returns a run's exit code. It does not pass if SLOs were requested and none was due. */
 export function exitCode(verdict: 'valid' | 'invalid' | 'unknown', { slos, slosLeftOut }: SloEvaluation): number {
-  const statuses = slos.filter(({ isDeferred }) => !isDeferred).map(sloStatus);
+  const statuses = slos.filter(({ isDeferred }) => !isDeferred).map(({ status }) => status);
   const isNoneDue = slos.length === 0 && slosLeftOut.some(({ isDeferred }) => !isDeferred);
   return exitCodeFor({
     invalid: verdict === 'invalid',

@@ -95,9 +95,11 @@ const sloResult = z.strictObject({
   threshold: z.string(),
   /** Null if nothing was measured, in which case the SLO is unknown. */
   measured: z.number().nullable(),
-  met: z.boolean(),
-  /** Undefined in older files; read it with `sloStatus`. */
-  status: z.enum(['met', 'missed', 'unknown']).optional(),
+  /**
+   * `met`: both bounds of the value meet the threshold. `missed`: both miss it. `unknown`: the SLO was due, but cannot
+   * be decided.
+   */
+  status: z.enum(['met', 'missed', 'unknown']),
   /** Why the SLO is unknown, and what to do about it. */
   reason: z.string().optional(),
   /** The range of the true value, if `measured` is not exact. */

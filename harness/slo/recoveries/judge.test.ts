@@ -81,7 +81,7 @@ test('faults that end before the threshold do not count for detection, but longe
       'detection_ms',
     );
   expect(undetectedFor(500)).toMatchObject({ status: 'met', count: 54 });
-  expect(undetectedFor(5000)).toMatchObject({ met: false, count: 90, recoveries: { missed: 12 } });
+  expect(undetectedFor(5000)).toMatchObject({ status: 'unknown', count: 90, recoveries: { missed: 12 } });
 });
 
 test.each([

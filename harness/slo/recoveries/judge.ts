@@ -119,7 +119,7 @@ export function judgeRecoveries(slo: Slo, clusters: readonly JudgedCluster[], sk
   if (samples.length === 0) {
     const advice = 'a fault must have an effect, and last until it is detected or for longer than the threshold';
     const reason = slo.unsupported ?? `no recovery shows it; ${advice}`;
-    return { ...named, measured: null, met: false, status: 'unknown', reason };
+    return { ...named, measured: null, status: 'unknown', reason };
   }
   const sizes = sizesOf(samples);
   const [count, size] = [samples.length, Math.round(meanOf(sizes))];
@@ -166,7 +166,6 @@ export function judgeRecoveries(slo: Slo, clusters: readonly JudgedCluster[], sk
     ...named,
     measured: high === Infinity ? low : high,
     ...(low !== high && { bounds: [low, high === Infinity ? null : high] as const }),
-    met: status === 'met',
     status,
     ...(reason !== '' && { reason }),
     count,

@@ -69,7 +69,7 @@ describe.skipIf(await whySystemCannotRun('nats-server', 'apt-get install nats-se
     expect(readMetric(often, 'detection_ms.max')?.high).toBeLessThan(Infinity);
     expect(readMetric(rare, 'detection_ms.min')?.high).toBe(Infinity);
     expect(readMetric(rare, 'detection_ms.max')?.low).toBeGreaterThan(10_000);
-    expect(rare.slos).not.toMatchObject([{ met: true }]);
+    expect(rare.slos).not.toMatchObject([{ status: 'met' }]);
   });
 
   it('detects an isolated member by its pings', async () => {

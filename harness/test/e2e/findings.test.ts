@@ -66,7 +66,12 @@ function hung(error = 'refused', log = 'waiting for the lock'): PropertyResult {
 }
 
 const EXCUSED_LOSS = violated('lost-writes', 'k1 is missing.', { verdict: 'not-applicable', beyondClaims: 'no claim' });
-const missed = (metric: string, threshold = '< 1'): SloResult => ({ metric, threshold, measured: 7000, met: false });
+const missed = (metric: string, threshold = '< 1'): SloResult => ({
+  metric,
+  threshold,
+  measured: 7000,
+  status: 'missed',
+});
 
 function verdictOf(properties: PropertyResult[], slos: SloResult[] = []): RunVerdict {
   const isInvalid = properties.some(({ verdict }) => verdict === 'invalid');
@@ -265,7 +270,7 @@ describe('an SLO that one of two runs must meet', () => {
   ];
   const summary: Summary = {
     ...summaryOf(verdictOf([])),
-    slos: [{ ...slo, measured: 15_600, bounds: short, met: true, status: 'met', runs: 2, missed: 1 }],
+    slos: [{ ...slo, measured: 15_600, bounds: short, status: 'met', runs: 2, missed: 1 }],
     totals: {
       ...TOTALS,
       metrics: { write_outage_ms: 15_600 },

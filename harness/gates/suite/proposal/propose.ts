@@ -41,7 +41,8 @@ export function proposeShared(scenarios: readonly MeasuredScenario[]): ProposedS
   const isDecided = (slo: ProposedSlo, { runs, plan }: MeasuredScenario): boolean =>
     runs.every(
       (run) =>
-        run.verdict !== 'valid' || evaluateProposed([slo], [run], plan).every((one) => one.met || one.runs === 0),
+        run.verdict !== 'valid' ||
+        evaluateProposed([slo], [run], plan).every((one) => one.status === 'met' || one.runs === 0),
     );
   return proposeZeros(all).filter((slo) => scenarios.every((each) => isDecided(slo, each)));
 }
@@ -86,7 +87,7 @@ function thresholdsFor(valid: readonly RunVerdict[], plan: Plan, wanted: Wanted)
   const isSimulated = valid.every(({ cluster }) => cluster === 'sim');
   return CANDIDATES[kind]
     .flatMap((each) => proposeSlo(each, valid, isSimulated, bounds) ?? [])
-    .filter((slo) => 'reason' in slo || evaluateProposed([slo], valid, plan).every(({ met }) => met));
+    .filter((slo) => 'reason' in slo || evaluateProposed([slo], valid, plan).every(({ status }) => status === 'met'));
 }
 
 /** Evaluates the thresholds as `test` would. */
@@ -105,7 +106,7 @@ export function unmetSlos(slos: readonly Slo[], { runs, plan }: MeasuredScenario
     .map((run) => verdictExpecting(run, expect))
     .filter((run) => run.verdict === 'valid' && !run.isOverloaded);
   return evaluateSlos(slos, valid, plan)
-    .filter(({ met, runs, missed = 0 }) => runs > 0 && (!met || missed > 0))
+    .filter(({ status, runs, missed = 0 }) => runs > 0 && (status !== 'met' || missed > 0))
     .map(({ metric }) => metric);
 }
 

@@ -54,7 +54,7 @@ describe.skipIf(await whySystemCannotRun('node', 'install Node.js'))('a check', 
     const reasonOf = (name: string) => verdict.properties.find((each) => each.name === name)?.reason;
     expect(reasonOf('steps')).toContain('echoes through n1, n2, n3 failed');
     expect(reasonOf('final-availability')).toContain('echoes through n1, n2, n3 still failed');
-    expect([upperBound(verdict, 'service_convergence_ms'), verdict.slos[0]?.met]).toEqual([null, false]);
+    expect([upperBound(verdict, 'service_convergence_ms'), verdict.slos[0]?.status === 'met']).toEqual([null, false]);
   });
 
   it.each([[{ steps }], [{ partition: 'one', time: '4s' }]])(

@@ -1,0 +1,8 @@
+/** An SLO's result in a verdict or a summary had `met`, at first without `status`. Leaves what is damaged as it is. */
+export function migrateSloResult<Stored>(stored: Stored): Stored {
+  if (typeof stored !== 'object' || stored === null || !('met' in stored)) return stored;
+  const { met, ...rest } = stored;
+  // In a summary, an SLO that was due in no run has no status.
+  const isComplete = 'status' in stored || ('runs' in stored && stored.runs === 0);
+  return (isComplete ? rest : { ...rest, status: met === true ? 'met' : 'missed' }) as Stored;
+}
