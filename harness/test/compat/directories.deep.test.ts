@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { callCli, callCliWithEnv } from '../../cli/call-cli.testkit.ts';
 import { resumedSeed } from '../../gates/runner/resumable-directory.ts';
+import { migrateSloResult } from '../../migrations/slo-result.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { DEFINITIONS } from '../../slo/definitions.ts';
 import { enterCopyOf, fixtureJson, fixtureLines, fixturePath, fixtures } from './fixtures.testkit.ts';
@@ -19,7 +20,11 @@ function expectFormatOf(fixture: string, path: string): void {
   const [stored, current] = [fixtureJson(fixture), JSON.parse(read(path))];
   expect(current).toMatchObject({ format: stored.format, version: stored.version, exitCode: stored.exitCode });
   const kept = new Set(shapeOf(current));
-  expect(shapeOf(stored).filter((entry) => !kept.has(entry))).toEqual([]);
+  // An SLO's `status` says what its `met` did.
+  const inTodaysTerms = shapeOf(stored).map((entry) =>
+    entry.replace(/(slos\.\d+)\.met: boolean$/, '$1.status: string'),
+  );
+  expect(inTodaysTerms.filter((entry) => !kept.has(entry))).toEqual([]);
 }
 
 test.each(fixtures(/\/several$/))('compares the summary of %s', async (path) => {
@@ -70,7 +75,7 @@ test('brings the summary of a scenario up to date, and keeps its SLO', async () 
     'stored/suite/steady',
   );
   expect(code, stderr).toBe(EXIT.ok);
-  const { slos } = fixtureJson('648f2bc/suite/steady/summary.json');
+  const slos = fixtureJson('648f2bc/suite/steady/summary.json').slos.map(migrateSloResult);
   expect(JSON.parse(read('stored/suite/steady/summary.json'))).toMatchObject({ definitions: DEFINITIONS, slos });
 });
 
