@@ -34,7 +34,8 @@ test('the text of steps, and a summary of today, stay as they are', () => {
     expect(migrateSummary(summary)).toEqual(summary);
 });
 
-test('a gate that named no primary metrics has none', () => {
-  const { pairing } = parseSummary(fixtureText('648f2bc/gate/after/summary.json'), 'summary.json');
+test.each([3, DEFINITIONS])('a gate that named no primary metrics has none, with revision %i', (definitions) => {
+  const stored = { ...fixtureJson('648f2bc/gate/after/summary.json'), definitions };
+  const { pairing } = parseSummary(JSON.stringify(stored), 'summary.json');
   expect(pairing).toMatchObject({ minRuns: 4, primary: [], about: [] });
 });

@@ -32,28 +32,24 @@ const reword = (text: unknown): unknown =>
 /** Leaves what is damaged to the validation. */
 export function migrateSummary(file: Fields): Fields {
   const stored: Fields = Array.isArray(file.slos) ? { ...file, slos: file.slos.map(migrateSloResult) } : file;
-  const { definitions = 1, conditions = {}, pairing, runs } = stored;
-  if (typeof definitions !== 'number' || definitions >= COMPLETE_REVISION || !isFields(conditions)) return stored;
-  // Steps were always worded as today, and may quote the user.
-  const reworded = conditions.steps === undefined && {
-    ran: reword(stored.ran),
-    conditions: Object.fromEntries(Object.entries(conditions).map(([name, text]) => [name, reword(text)])),
-  };
+  const { pairing } = stored;
   return {
-    ...stored,
-    ...reworded,
-    definitions,
+    ...(isEarlierRevision(stored) ? withTodaysFields(stored) : stored),
+    // Measuring the runs again gave a summary today's revision, and left its pairing as it was.
     ...(isFields(pairing) && { pairing: { minRuns: MIN_RUNS, primary: [], about: [], ...pairing } }),
-    runs: Array.isArray(runs) ? runs.map((run) => (isFields(run) ? migrateRun(run) : run)) : runs,
   };
 }
 
-/** Version 1 of the logs did not record whether the lines had levels. */
-function migrateRun(run: Fields): Fields {
-  const { logs } = run;
-  return {
-    ...run,
-    checked: run.checked ?? [],
-    ...(isFields(logs) && { logs: { ...logs, hasLevels: logs.hasLevels ?? true } }),
-  };
+const isEarlierRevision = ({ definitions = 1 }: Fields): boolean => Number(definitions) < COMPLETE_REVISION;
+
+function withTodaysFields(stored: Fields): Fields {
+  const { definitions = 1, conditions = {}, runs } = stored;
+  // Steps were always worded as today, and may quote the user.
+  const reworded = isFields(conditions) &&
+    conditions.steps === undefined && {
+      ran: reword(stored.ran),
+      conditions: Object.fromEntries(Object.entries(conditions).map(([name, text]) => [name, reword(text)])),
+    };
+  const withChecked = (run: unknown): unknown => (isFields(run) ? { ...run, checked: run.checked ?? [] } : run);
+  return { ...stored, ...reworded, definitions, runs: Array.isArray(runs) ? runs.map(withChecked) : runs };
 }
