@@ -2,9 +2,9 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { UserError } from '../model/errors.ts';
 import { COMPARED_METRICS, estimateOf, minRuns } from './compare.ts';
+import { parseSummary } from './parse-summary.ts';
 import { mannWhitneyP, medianInterval } from './rank-tests.ts';
 import { sampleOf } from './run-values.ts';
-import { parseSummary } from './summary.ts';
 
 /** Returns all ways to choose `count` of `items`. */
 function* combinations<T>(items: readonly T[], count: number): Generator<T[]> {
@@ -66,7 +66,7 @@ it('gives the confidence intervals of the published tables', () => {
 
 const runs = (name: string, values: readonly number[]) => values.map((value) => ({ figures: { [name]: value } }));
 it('rejects input that is not a summary, with a one-line error', () => {
-  const summary = { format: 'hearsay-summary', version: 1, hearsay: '1', ran: 'x', runs: [] };
+  const summary = { format: 'hearsay-summary', version: 1, hearsay: '1', ran: 'x', subject: {}, runs: [] };
   expect(parseSummary(JSON.stringify({ ...summary, later: 1 }), 'f')).toMatchObject(summary);
   for (const text of [
     '{',

@@ -2,28 +2,9 @@
 import { INJECTOR_LIMIT } from '../model/recorded/injector.ts';
 import { formatNumber, plural } from '../util/format.ts';
 import type { RunValues } from './run-values.ts';
+import type { DiscardedRun } from './summary-schema.ts';
 
-const CAUSES = ['host', 'stop', 'start'] as const;
-
-export interface DiscardedRun {
-  /** The number of the run that replaced it. */
-  readonly run: number;
-  /** Where it is kept, relative to the series. */
-  readonly directory: string;
-  /** `stop`: only members were stopped, by a signal. `start`: a member did not start. */
-  readonly cause: (typeof CAUSES)[number];
-  readonly reason: string;
-  /** Its `busiest_cpu_cores`. */
-  readonly cpuCores?: number | undefined;
-  /** Its `bytes_per_member_second`, if it reached the injector's limit. */
-  readonly bytesAtLimit?: number | undefined;
-}
-
-export function isDiscardedRun(value: unknown): value is DiscardedRun {
-  const { run, directory, cause, reason, cpuCores = 0, bytesAtLimit = 0 } = Object(value);
-  const hasTexts = typeof directory === 'string' && typeof reason === 'string';
-  return hasTexts && Number.isInteger(run) && CAUSES.includes(cause) && [cpuCores, bytesAtLimit].every(Number.isFinite);
-}
+export type { DiscardedRun } from './summary-schema.ts';
 
 interface Side {
   readonly runs: readonly (RunValues & {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { sampled } from './measured.testkit.ts';
-import { areRunValues, completedOnly, type RunValues, readCompared, runValuesOf, sampleOf } from './run-values.ts';
+import { completedOnly, type RunValues, readCompared, runValuesOf, sampleOf } from './run-values.ts';
 
 it('reads the fraction of samples that never completed', () => {
   const run = sampled('t', [1, 2, 3], [9, 9]);
@@ -61,14 +61,4 @@ it('a sample ranks censored values last, and counts the runs without a value', (
     unmeasured: 1,
   });
   expect(sampleOf([], 't.p50').min).toEqual({ low: Number.NaN, high: Number.NaN });
-});
-
-it.each<[object, boolean]>([
-  [{ bounds: { a: [1, 2], b: [1, null] } }, true],
-  [{ figures: { a: 1, b: null } }, false],
-  [{ completed: { a: 1, b: null } }, false],
-  [{ bounds: { a: [1, 2], b: { 0: 1, 1: 2 } } }, false],
-  [{ notDue: { a: 'why', b: 1 } }, false],
-])('stored values with %j are valid: %s', (more, isValid) => {
-  expect(areRunValues({ figures: {}, ...more })).toBe(isValid);
 });

@@ -3,7 +3,6 @@
 import { metricSpec } from '../facts/metrics/catalogue.ts';
 import { NEVER_SHARE } from '../facts/metrics/declaration.ts';
 import { Distribution } from '../facts/metrics/distribution.ts';
-import type { Lag } from '../model/results/lag.ts';
 import {
   type Bounds,
   type Measurements,
@@ -11,24 +10,10 @@ import {
   type Reading,
   readMetric,
 } from '../model/results/measurements.ts';
-import { areIntactRecoveries, isBounds } from '../model/results/recoveries.ts';
 import { median } from '../util/statistics.ts';
+import type { RunValues } from './summary-schema.ts';
 
-export interface RunValues extends Pick<Measurements, 'countsSharedOnce' | 'recoveries'> {
-  /**
-   * Metrics by name, with the statistic for a distribution: `detection_ms.p50`. `broken` counts the violated
-   * properties. A value may be only a lower bound, so read it with `readValue`.
-   */
-  readonly figures: { readonly [name: string]: number };
-  /** The values that are not exact, by the same names. Undefined if there are none. */
-  readonly bounds?: { readonly [name: string]: Bounds } | undefined;
-  /** The percentiles of only the samples that completed, for distributions in which some did and some did not. */
-  readonly completed?: { readonly [name: string]: number } | undefined;
-  /** Why the event that a metric measures did not occur, by key. */
-  readonly notDue?: { readonly [key: string]: string } | undefined;
-  /** The latencies as counted from the planned sending, if requests were late. */
-  readonly fromPlan?: (RunValues & { readonly lag: Lag }) | undefined;
-}
+export type { RunValues } from './summary-schema.ts';
 
 const STATISTICS = ['p50', 'p90', 'p95', 'p99', 'max', 'mean'] as const;
 
@@ -82,19 +67,6 @@ export function completedOnly(run: RunValues, name: string): RunValues {
   const reading = readValue(run, name);
   const value = run.completed?.[name] ?? (Number.isFinite(reading?.high) ? reading?.value : undefined);
   return { figures: value === undefined ? {} : { [name]: value }, notDue: run.notDue };
-}
-
-/** Validates the values of a run that was read from a file. */
-export function areRunValues(run: Partial<RunValues> | null): boolean {
-  return (
-    typeof run?.figures === 'object' &&
-    Object.values(run.figures ?? { none: null }).every(Number.isFinite) &&
-    Object.values(run.completed ?? {}).every(Number.isFinite) &&
-    areIntactRecoveries(run.recoveries) &&
-    Object.values(run.bounds ?? {}).every(isBounds) &&
-    (run.fromPlan === undefined || (areRunValues(run.fromPlan) && typeof run.fromPlan.lag?.by === 'string')) &&
-    Object.values(run.notDue ?? {}).every((reason) => typeof reason === 'string')
-  );
 }
 
 /** Like `readMetric`, for a summarized run. */

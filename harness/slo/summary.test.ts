@@ -3,14 +3,15 @@ import type { PlannedFault } from '../../nemesis/registry.ts';
 import { testPlan } from '../facts/metrics/metrics.testkit.ts';
 import type { Plan } from '../model/plan.ts';
 import { uncheckedName } from '../model/properties/catalogue.ts';
+import { LOGS_VERSION } from '../model/recorded/run-logs.ts';
 import { EXIT, type PropertyResult, type Verdict } from '../model/verdict.ts';
 import { selectRuns } from './compared-runs.ts';
 import { DEFINITIONS } from './definitions.ts';
+import { parseSummary } from './parse-summary.ts';
 import {
   anomalyLines,
   describeConditions,
   describeSubject,
-  parseSummary,
   SUMMARY_FORMAT,
   SUMMARY_VERSION,
   type SummarizedRun,
@@ -104,11 +105,17 @@ const parse = (change: object) => parseSummary(JSON.stringify({ ...intact, ...ch
 
 it('parses an intact summary', () => expect(parse({})).toEqual(intact));
 
+it('keeps the fields of a later release, and the logs of another version', () => {
+  const recoveries = [{ atMs: 0, victims: [], times: {}, later: 1 }];
+  const later = { later: 1, runs: [{ ...run('1'), later: 1, recoveries, logs: { version: LOGS_VERSION + 1 } }] };
+  expect(parse(later)).toEqual({ ...intact, ...later });
+});
+
 it.each<object>([
   { ran: 1 },
   { conditions: { load: 1 } },
-  { pairing: { runs: 0, maxRuns: 1 } },
-  { pairing: { runs: 1, maxRuns: 1.5 } },
+  { pairing: { ...intact.pairing, runs: 0 } },
+  { pairing: { ...intact.pairing, maxRuns: 1.5 } },
   { build: 1 },
   { expectations: 1 },
   { runs: {} },
@@ -123,9 +130,13 @@ it.each<object>([
     { amounts: { a: [0.5, 1] } },
     { amounts: { a: [0, 0] } },
     { broken: {} },
-    { broken: [{ evidence: 'text' }] },
-    { loss: { evidence: [1] } },
-  ].map((change) => ({ runs: [{ figures: {}, ...change }] })),
+    { broken: [{ name: 'a', reason: '', evidence: 'text' }] },
+    { loss: { name: 'a', reason: '', evidence: [1] } },
+    { figures: { a: 1, b: null } },
+    { bounds: { a: { 0: 1, 1: 2 } } },
+    { recoveries: [{ atMs: 0, victims: [], times: { detection_ms: 1 } }] },
+    { logs: { version: LOGS_VERSION, lines: 1, hasLevels: true, messages: [{ level: 'error' }] } },
+  ].map((change) => ({ runs: [{ ...run('1'), ...change }] })),
 ])('rejects a summary with %j', (change) => {
   expect(() => parse(change)).toThrow('the summary is corrupt');
 });
@@ -208,7 +219,9 @@ it('a built-in subject has no version', () => {
 });
 
 it('parses the evidence of violations, and rejects a list in which only some entries are intact', () => {
-  const withEvidence = (...evidence: unknown[]) => ({ runs: [{ figures: {}, broken: [{ evidence }] }] });
+  const withEvidence = (...evidence: unknown[]) => ({
+    runs: [{ ...run('1'), broken: [{ name: 'a', reason: '', evidence }] }],
+  });
   expect(parse(withEvidence('a', 'b'))).toMatchObject(withEvidence('a', 'b'));
   for (const change of [withEvidence('a', 1), { runs: [run('1'), {}] }, { conditions: { a: '', b: 1 } }])
     expect(() => parse(change)).toThrow('the summary is corrupt');

@@ -6,7 +6,7 @@ import { removeResults } from '../../app/execution/remove-results.ts';
 import { makeDirectories, removeEmptyDirectories, removeFile } from '../../host/directories.ts';
 import { UserError } from '../../model/errors.ts';
 import { FILES, MARKERS, writeAtomically } from '../../run/store/store.ts';
-import { type DiscardedRun, isDiscardedRun } from '../../slo/discarded-runs.ts';
+import { type DiscardedRun, discardedRunSchema } from '../../slo/summary-schema.ts';
 import type { Arm } from './arm.ts';
 
 const DISCARDED = 'discarded';
@@ -51,9 +51,8 @@ function readRecord(file: string): { readonly build: unknown; readonly record: D
   const text = readText(file, 'the record of a discarded run');
   try {
     const { build, ...record } = JSON.parse(text);
-    if (isDiscardedRun(record)) return { build, record };
+    return { build, record: discardedRunSchema.parse(record) };
   } catch {
-    // Reported below.
+    throw new UserError('the record of a discarded run is corrupt', file, 'choose a new directory with --out');
   }
-  throw new UserError('the record of a discarded run is corrupt', file, 'choose a new directory with --out');
 }

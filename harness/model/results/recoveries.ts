@@ -48,25 +48,6 @@ export interface Recovery {
 export const shapeLabel = ({ shape = '', variant }: Pick<Recovery, 'shape' | 'variant'>): string =>
   variant === undefined ? shape : `variant ${variant}`;
 
-export const isBounds = (pair: unknown): boolean =>
-  Array.isArray(pair) && Number.isFinite(pair[0]) && (pair[1] === null || Number.isFinite(pair[1]));
-
-const areLeaderChanges = (all: readonly LeaderChange[] = []): boolean =>
-  Array.isArray(all) && all.every((each) => each?.elections >= 0 && typeof each.hasChanged === 'boolean');
-
-/** Validates what was read from a file. */
-export const areIntactRecoveries = (all: readonly (Partial<Recovery> | null)[] = []): boolean =>
-  Array.isArray(all) &&
-  all.every(
-    (each) =>
-      Array.isArray(each?.victims) &&
-      areLeaderChanges(each.leaders) &&
-      typeof (each.shape ?? '') === 'string' &&
-      Array.isArray(each.unobserved ?? []) &&
-      Number.isSafeInteger(each.missingBroadcasts ?? 0) &&
-      Object.values(each.times ?? [null]).every(isBounds),
-  );
-
 export const READ_REPAIR =
   "members agreed on keys only once they were read, so hearsay's own reads repaired the data, and its convergence has no upper bound";
 

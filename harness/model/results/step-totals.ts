@@ -48,12 +48,3 @@ export function sumByStep(totals: readonly StepTotal[]): StepTotal[] {
   }
   return [...sums.values()].sort((a, b) => inNumericOrder(a.step, b.step));
 }
-
-export function areIntactSteps(steps: StepTotals | undefined): boolean {
-  const isIntact = (one: StepTotal): boolean =>
-    [one?.step, one?.text].every((text) => typeof text === 'string') &&
-    [one.maxMs, ...SUMS.map((key) => one[key])].every(Number.isFinite) &&
-    COUNTS.every((key) => one[key] && Object.values(one[key]).every(Number.isFinite));
-  if (steps === undefined) return true;
-  return Array.isArray(steps?.totals) && steps.totals.every(isIntact) && Array.isArray(steps.stop?.repetition ?? []);
-}

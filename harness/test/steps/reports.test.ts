@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { chartLoader, loadVega } from '../../../reports/chart.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
-import { parseSummary } from '../../slo/summary.ts';
+import { parseSummary } from '../../slo/parse-summary.ts';
 import { formatDuration } from '../../util/format.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-steps-'));
