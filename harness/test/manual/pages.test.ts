@@ -21,7 +21,15 @@ const longLines = (text: string): string[] =>
 test('prose is wrapped', () => {
   const long = 'word '.repeat(25);
   expect(longLines(`${long}\n\n    ${long}\n\n| ${long}\n\n- a\n  - b\n    ${long}`)).toHaveLength(2);
-  const checked = pagesIn('docs/', 'corpus/', 'examples/', 'README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md');
+  const checked = pagesIn(
+    'docs/',
+    'corpus/',
+    'examples/',
+    'README.md',
+    'CHANGELOG.md',
+    'ARCHITECTURE.md',
+    'CONTRIBUTING.md',
+  );
   expect(checked.flatMap((page) => longLines(read(page)).map((line) => `${page}: ${line}`))).toEqual([]);
 });
 
