@@ -1,14 +1,14 @@
 /** explore.json: the search results of one machine, and how the files of several machines are merged. */
 
+import { isFields } from '../../harness/migrations/fields.ts';
+import { migrateExploreFile } from '../../harness/migrations/search.ts';
 import { UserError } from '../../harness/model/errors.ts';
 import { NAME_PATTERN } from '../../harness/model/plans/plan-limits.ts';
 import type { BuildPart } from '../../harness/model/recorded/build.ts';
 import { exitCodeFor } from '../../harness/model/results/exit-code.ts';
 import { areExpectationResults } from '../../harness/model/results/expectation.ts';
 import { attempt } from '../../harness/util/attempt.ts';
-import { trialSeed } from './batch.ts';
 import type { Shard } from './explore.ts';
-import { isDeploymentTrial } from './generate/deployment.ts';
 import { GENERATOR_REVISION } from './generate/generator.ts';
 import type { TrialSpace } from './generate/trial-space.ts';
 import { addTally, emptyTally, type SearchTally, trialCount } from './tally.ts';
@@ -24,8 +24,8 @@ export interface ExploreFile {
   readonly format: typeof EXPLORE_FORMAT;
   readonly version: typeof EXPLORE_VERSION;
   readonly hearsay: string;
-  /** The revision of the plan generator. Undefined in older files. */
-  readonly generator?: number | undefined;
+  /** The revision of the plan generator. */
+  readonly generator: number;
   readonly seed: string;
   /**
    * The number of trials of the search over all its shards. With `budgetMs`, the number that the shards of this file
@@ -41,12 +41,9 @@ export interface ExploreFile {
   readonly complete: boolean;
   /** Elapsed time, summed over all machines. */
   readonly elapsedMs: number;
-  /**
-   * Names of the per-trial metrics, whose values are in `tally.figures`. Undefined in older files, which have no
-   * metrics.
-   */
+  /** Names of the per-trial metrics, whose values are in `tally.figures`. Undefined if the search recorded none. */
   readonly measured?: readonly string[] | undefined;
-  /** The revision of the definitions that these metrics follow. Undefined in older files. */
+  /** The revision of the definitions that these metrics follow. */
   readonly definitions?: number | undefined;
   /** The caveats that the protocols declare, if any. */
   readonly caveats?: readonly string[] | undefined;
@@ -55,7 +52,7 @@ export interface ExploreFile {
   readonly tally: SearchTally;
 }
 
-export function exploreFile(fields: Omit<ExploreFile, 'format' | 'version'>): ExploreFile {
+export function exploreFile(fields: Omit<ExploreFile, 'format' | 'version' | 'generator'>): ExploreFile {
   return { format: EXPLORE_FORMAT, version: EXPLORE_VERSION, generator: GENERATOR_REVISION, ...fields };
 }
 
@@ -66,7 +63,7 @@ export async function parseExploreFile(text: string, path: string): Promise<Expl
   const hint = 'pass an explore.json written by hearsay explore';
   const raw = attempt((): unknown => JSON.parse(text));
   if (raw === undefined) throw new UserError(`${path} is truncated or not JSON`, undefined, hint);
-  const head = (typeof raw === 'object' && raw !== null ? raw : {}) as { format?: unknown; version?: unknown };
+  const head = isFields(raw) ? raw : {};
   if (head.format !== EXPLORE_FORMAT) throw new UserError(`${path} is not a search result`, undefined, hint);
   if (head.version !== EXPLORE_VERSION) {
     throw new UserError(`${path} has an unsupported format version`, String(head.version), hint);
@@ -88,7 +85,7 @@ export async function parseExploreFile(text: string, path: string): Promise<Expl
   });
   const schema = z.object({
     hearsay: z.string(),
-    generator: count.optional(),
+    generator: count,
     seed: z.string(),
     seeds: count,
     budgetMs: z.number().min(0).optional(),
@@ -126,8 +123,8 @@ export async function parseExploreFile(text: string, path: string): Promise<Expl
     tally: z.object({
       code: code.optional(),
       tried: count,
-      counted: count.optional(),
-      claims: z.record(z.string(), z.object({ tested: count, missed: count })).optional(),
+      counted: count.nullable(),
+      claims: z.record(z.string(), z.object({ tested: count, missed: count })),
       impossible: count,
       idle: count,
       undecidable: count.optional(),
@@ -135,7 +132,7 @@ export async function parseExploreFile(text: string, path: string): Promise<Expl
       invalid: count,
       unknown: count,
       brokenBeyond: count,
-      excused: counts.optional(),
+      excused: counts,
       expectations: z.custom(areExpectationResults).optional(),
       unclear: z.array(z.object({ trial: count, text: z.string() })),
       coverage: z.object({ kinds: counts, overlaps: counts, sometimes: counts }),
@@ -150,18 +147,17 @@ export async function parseExploreFile(text: string, path: string): Promise<Expl
           summary: z.string(),
           forms: z.array(z.string()).optional(),
           count: count.min(1),
-          trials: z.array(count).optional(),
+          trials: z.array(count),
           plan: z.object({ seed: z.string(), faults: z.array(z.object({ id: z.string(), type: z.string() })) }),
         }),
       ),
-      figures: z.array(z.array(z.number().nullable()).min(1)).optional(),
+      figures: z.array(z.array(z.number().nullable()).min(1)),
     }),
   });
-  const parsed = schema.safeParse(raw);
-  if (parsed.success) {
-    const file = raw as ExploreFile;
-    return { ...file, tally: { ...file.tally, figures: file.tally.figures ?? [] } };
-  }
+  const file: unknown = migrateExploreFile(head);
+  const parsed = schema.safeParse(file);
+  // The schema's copy would lack the fields that it does not check.
+  if (parsed.success) return file as ExploreFile;
   const [issue] = parsed.error.issues;
   throw new UserError(`${path} is invalid at ${issue?.path.join('.')}`, issue?.message, hint);
 }
@@ -204,7 +200,7 @@ type LabelledFields = readonly (readonly [string, (file: ExploreFile) => unknown
 
 /**
  * If two searches agree on these fields, trials with the same number have the same plan, unless their generators differ
- * (`haveSamePlan`).
+ * (`haveSamePlans`).
  */
 const SAME_PLANS: LabelledFields = [
   ['--seed', ({ seed }) => seed],
@@ -212,6 +208,7 @@ const SAME_PLANS: LabelledFields = [
     'the search space (protocols, members, time, settings, rate)',
     ({ space }) => ({
       ...space,
+      // It follows from the generator and the other fields.
       deploys: undefined,
       api: undefined,
       omitted: undefined,
@@ -221,7 +218,7 @@ const SAME_PLANS: LabelledFields = [
     }),
   ],
 ];
-/** Only for searches of one generator, since earlier ones did not store it. */
+/** Only for searches of one generator, since those of two have other plans anyway. */
 const SAME_OMITTED: LabelledFields = [
   ['which of --members, --time and --profile were given', ({ space }) => space.omitted],
 ];
@@ -229,7 +226,6 @@ const SAME_SEARCH: LabelledFields = [
   ['the version of hearsay', ({ hearsay, generator }) => [hearsay, generator]],
   ...SAME_PLANS,
   ...SAME_OMITTED,
-  ['whether they have deployments', ({ space }) => space.deploys],
   ['their expected failures', ({ space }) => space.expect],
   ['--binary', ({ space, builds }) => (space.binary && builds?.tested?.digest) ?? space.system?.binary],
   ['the code that they built', ({ tally }) => tally.code?.files.map(({ name, blocks }) => [name, blocks.length])],
@@ -249,14 +245,9 @@ export function searchDifference(a: ExploreFile, b: ExploreFile): string | undef
   return firstDifference(a, b, a.generator === b.generator ? [...SAME_PLANS, ...SAME_OMITTED] : SAME_PLANS);
 }
 
-/**
- * Whether a trial has the same plan in two searches without a `searchDifference`. Stored searches may have no
- * deployments.
- */
-export function haveSamePlan(a: ExploreFile, b: ExploreFile, trial: number): boolean {
-  if (a.generator !== b.generator || JSON.stringify(a.space.api) !== JSON.stringify(b.space.api)) return false;
-  return a.space.deploys === b.space.deploys || !isDeploymentTrial(trialSeed(a.seed, trial));
-}
+/** Whether each trial has the same plan in two searches without a `searchDifference`. */
+export const haveSamePlans = (a: ExploreFile, b: ExploreFile): boolean =>
+  a.generator === b.generator && JSON.stringify(a.space.api) === JSON.stringify(b.space.api);
 
 /** Returns the exit code, with the same precedence as for repeated runs: invalid, then unknown, then ok. */
 export function exploreExitCode(tally: SearchTally): number {

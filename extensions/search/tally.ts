@@ -30,8 +30,8 @@ export interface Failure {
 /** Failures with the same property and signature, represented by the earliest trial and its plan. */
 export interface FailureGroup extends Failure {
   readonly count: number;
-  /** The numbers of all its trials, ascending. Undefined in older files. */
-  readonly trials?: readonly number[] | undefined;
+  /** The numbers of its trials that were recorded, ascending. */
+  readonly trials: readonly number[];
   readonly plan: Plan;
 }
 
@@ -40,13 +40,10 @@ type Counts = Readonly<Record<string, number>>;
 export interface SearchTally {
   /** Trials that were checked. */
   tried: number;
-  /**
-   * Those of them in which a fault had an effect, and a property of the subject got a verdict. Undefined in older
-   * files.
-   */
-  counted?: number | undefined;
-  /** How many of the checked trials tested each claim. Undefined in older files. */
-  claims?: ClaimCounts | undefined;
+  /** Those of them in which a fault had an effect, and a property of the subject got a verdict. Null if unmeasured. */
+  counted: number | null;
+  /** How many of the checked trials tested each claim. */
+  claims: ClaimCounts;
   /** Seeds whose sampled options yielded no plan. */
   impossible: number;
   /** Otherwise passing trials in which no fault had an effect. Not counted in `tried`. */
@@ -61,8 +58,8 @@ export interface SearchTally {
   unknown: number;
   /** Trials that violated a property outside its fault model. */
   brokenBeyond: number;
-  /** The trials in which violations of a property were excused, by `PROTOCOL/PROPERTY`. Undefined in older files. */
-  excused?: Counts | undefined;
+  /** The trials in which violations of a property were excused, by `PROTOCOL/PROPERTY`. */
+  excused: Counts;
   /** How often each expected failure occurred. Undefined if the search has none. */
   expectations?: readonly ExpectationResult[] | undefined;
   /** Reasons for the first few trials that count as `unknown`. A trial may have several. */
@@ -137,16 +134,16 @@ export function addTrial(
   tally.tried++;
   addExpectations(tally, trial);
   const hasVerdict = combineVerdicts(properties.filter((one) => !isUnknownEffect(one))) !== 'unknown';
-  if (hasEffect && hasVerdict && tally.counted !== undefined) tally.counted++;
+  if (hasEffect && hasVerdict && tally.counted !== null) tally.counted++;
   addCoverage(tally.coverage, coverage);
-  tally.claims &&= addClaimCounts(tally.claims, claims);
+  tally.claims = addClaimCounts(tally.claims, claims);
   if (properties.some(({ beyondClaims, violations }) => beyondClaims !== undefined && violations > 0)) {
     tally.brokenBeyond++;
   }
   const excused = properties
     .filter((property) => excusedViolations([property]) > 0)
     .map(({ channel, name }) => [channel === undefined ? name : `${channel}/${name}`, 1]);
-  tally.excused &&= addCounts(tally.excused, Object.fromEntries(excused));
+  tally.excused = addCounts(tally.excused, Object.fromEntries(excused));
   if (failed.length > 0) tally.invalid++;
   else if (unknowns.length > 0) tally.unknown++;
   else tally.valid++;
@@ -175,9 +172,9 @@ export function addTally(into: SearchTally, more: SearchTally): void {
     into[key] += more[key];
   }
   if (more.undecidable !== undefined) into.undecidable = (into.undecidable ?? 0) + more.undecidable;
-  into.counted = into.counted === undefined || more.counted === undefined ? undefined : into.counted + more.counted;
-  into.claims = into.claims && more.claims && addClaimCounts(into.claims, more.claims);
-  into.excused = into.excused && more.excused && addCounts(into.excused, more.excused);
+  into.counted = into.counted === null || more.counted === null ? null : into.counted + more.counted;
+  into.claims = addClaimCounts(into.claims, more.claims);
+  into.excused = addCounts(into.excused, more.excused);
   addExpectations(into, more);
   addCoverage(into.coverage, more.coverage);
   if (more.code !== undefined) into.code = addCodeCoverage(into.code, more.code);
@@ -211,7 +208,7 @@ function addGroup(tally: SearchTally, group: FailureGroup): void {
   if (existing === undefined) tally.groups.push(group);
   else {
     const earlier = group.trial < existing.trial ? group : existing;
-    const trials = existing.trials && group.trials && [...existing.trials, ...group.trials].sort((a, b) => a - b);
+    const trials = [...existing.trials, ...group.trials].sort((a, b) => a - b);
     tally.groups[at] = { ...earlier, count: existing.count + group.count, trials };
   }
 }

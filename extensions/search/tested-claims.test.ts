@@ -10,9 +10,9 @@ import type { TrialSpace } from './generate/trial-space.ts';
 import { addTally, emptyTally, type SearchTally } from './tally.ts';
 import { type ClaimCounts, untestedClaims } from './tested-claims.ts';
 
-const tallyWith = (claims: ClaimCounts | undefined): SearchTally => ({ ...emptyTally(), tried: 1, valid: 1, claims });
+const tallyWith = (claims: ClaimCounts): SearchTally => ({ ...emptyTally(), tried: 1, valid: 1, claims });
 
-function merged(...all: readonly (ClaimCounts | undefined)[]): SearchTally {
+function merged(...all: readonly ClaimCounts[]): SearchTally {
   const tally = emptyTally();
   for (const claims of all) addTally(tally, tallyWith(claims));
   return tally;
@@ -54,8 +54,4 @@ it('is unknown if trials missed a claim, unless another one tested it', () => {
   const missed = { 'a/detection': { tested: 0, missed: 1 } };
   expect(exploreExitCode(merged(missed, missed))).toBe(EXIT.unknown);
   expect(exploreExitCode(merged(missed, { 'a/detection': { tested: 1, missed: 0 } }))).toBe(EXIT.ok);
-});
-
-it('has no counts if a shard of an older version has none', () => {
-  expect(merged({}, undefined, {}).claims).toBeUndefined();
 });

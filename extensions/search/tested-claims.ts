@@ -87,9 +87,9 @@ export function addClaimCounts(a: ClaimCounts, b: ClaimCounts): ClaimCounts {
 }
 
 /** Returns the claims that no trial tested. */
-export const untestedClaims = (counts: ClaimCounts = {}): string[] =>
+export const untestedClaims = (counts: ClaimCounts): string[] =>
   Object.keys(counts).filter((key) => counts[key]?.tested === 0);
 
 /** Returns those of them that some trial should have tested. They make the search unknown. */
-export const missedClaims = (counts: ClaimCounts = {}): string[] =>
+export const missedClaims = (counts: ClaimCounts): string[] =>
   untestedClaims(counts).filter((key) => counts[key]?.missed !== 0);

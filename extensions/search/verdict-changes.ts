@@ -2,7 +2,7 @@
 import { ALPHA } from '../../harness/slo/compare.ts';
 import { holm, mannWhitneyP } from '../../harness/slo/rank-tests.ts';
 import { names, plural } from '../../harness/util/format.ts';
-import { type ExploreFile, haveSamePlan } from './explore-file.ts';
+import { type ExploreFile, haveSamePlans } from './explore-file.ts';
 import { type FailureGroup, type SearchTally, trialCount } from './tally.ts';
 
 export interface VerdictChange {
@@ -16,8 +16,7 @@ const MAX_TRIALS_NAMED = 5;
 const LEVEL = ALPHA / 2;
 
 const keyOf = ({ channel, property }: FailureGroup): string => (channel === null ? property : `${channel}/${property}`);
-const trialsIn = (groups: readonly FailureGroup[]): Set<number> =>
-  new Set(groups.flatMap(({ trial, trials = [trial] }) => trials));
+const trialsIn = (groups: readonly FailureGroup[]): Set<number> => new Set(groups.flatMap(({ trials }) => trials));
 
 function trialsText(trials: readonly number[]): string {
   const listed = names(trials.toSorted((a, b) => a - b).map(String), MAX_TRIALS_NAMED);
@@ -40,7 +39,7 @@ const covers = (search: ExploreFile, other: ExploreFile): boolean =>
 /** Returns a test of whether `search` ran the plan of a trial of `other`. */
 function ranIn(search: ExploreFile, other: ExploreFile): (trial: number) => boolean {
   const listed = new Set([...search.tally.figures.map(([trial]) => trial), ...trialsIn(search.tally.groups)]);
-  return (trial) => haveSamePlan(search, other, trial) && (listed.has(trial) || covers(search, other));
+  return (trial) => haveSamePlans(search, other) && (listed.has(trial) || covers(search, other));
 }
 
 function violationChanges(before: ExploreFile, after: ExploreFile): VerdictChange[] {
@@ -79,8 +78,8 @@ interface Count {
 
 function countsOf(before: ExploreFile, after: ExploreFile): Count[] {
   const [a, b] = [before.tally, after.tally];
-  const tested = ({ claims }: SearchTally, key: string): number => claims?.[key]?.tested ?? 0;
-  const unchecked = Object.keys((b.claims && a.claims) ?? {}).map(
+  const tested = ({ claims }: SearchTally, key: string): number => claims[key]?.tested ?? 0;
+  const unchecked = Object.keys(a.claims).map(
     (key): Count => ({
       what: `${key} is not checked`,
       change: 'worse',
@@ -88,14 +87,13 @@ function countsOf(before: ExploreFile, after: ExploreFile): Count[] {
       isCertain: tested(a, key) > 0 && tested(b, key) === 0 && covers(after, before),
     }),
   );
-  const excused: Count[] =
-    a.excused === undefined || b.excused === undefined
-      ? [{ what: 'violations are excused', change: 'worse', of: ({ brokenBeyond }) => brokenBeyond }]
-      : Object.keys(b.excused).map((key) => ({
-          what: `violations of ${key} are excused`,
-          change: 'worse',
-          of: (tally) => tally.excused?.[key] ?? 0,
-        }));
+  const excused = Object.keys(b.excused).map(
+    (key): Count => ({
+      what: `violations of ${key} are excused`,
+      change: 'worse',
+      of: (tally) => tally.excused[key] ?? 0,
+    }),
+  );
   return [
     ...unchecked,
     ...excused,
@@ -104,7 +102,7 @@ function countsOf(before: ExploreFile, after: ExploreFile): Count[] {
 }
 
 function frequencyChanges(before: ExploreFile, after: ExploreFile): VerdictChange[] {
-  if (before.generator !== after.generator || before.space.deploys !== after.space.deploys) return [];
+  if (before.generator !== after.generator) return [];
   const [a, b] = [before.tally, after.tally];
   const counts = countsOf(before, after).filter(({ of, isCertain }) => isCertain || of(a) !== of(b));
   const isSignificant = holm(counts, ({ of }) => increaseP([of(a), a.tried], [of(b), b.tried]), counts.length, LEVEL);

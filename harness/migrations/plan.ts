@@ -6,6 +6,7 @@ import { CLI_NEMESES, type PlannedFault } from '../../nemesis/registry.ts';
 import { declarationOf, isSystem } from '../model/claims/declarations.ts';
 import { SECOND_FAULT } from '../model/fault.ts';
 import type { Plan, PlannedChannel } from '../model/plan.ts';
+import { type Fields, isFields } from './fields.ts';
 
 /** Up to 0.10.0, these turned on what every run does. */
 const SWITCHES = [
@@ -20,11 +21,6 @@ const SWITCHES = [
 const ORIGINS = [...CLI_NEMESES.map(({ type }) => type), SECOND_FAULT];
 /** By protocol: how it behaved before it had a setting, where that is not the setting's default. */
 const EARLIER_VALUES: Readonly<Record<string, PlannedChannel['settings']>> = { consul: { throttleReconnect: false } };
-
-type Fields = Readonly<Record<string, unknown>>;
-
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const without = (value: Fields, keys: readonly string[]): Fields =>
   Object.fromEntries(Object.entries(value).filter(([key]) => !keys.includes(key)));

@@ -3,12 +3,8 @@
  * count is empty, which is safe because only the values of the current revision are compared.
  */
 
+import { type Fields, isFields } from './fields.ts';
 import { migrateSloResult } from './slo-result.ts';
-
-type Fields = Record<string, unknown>;
-
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** The first revision whose files have all of today's fields. */
 const COMPLETE_REVISION = 5;

@@ -30,7 +30,7 @@ import type { Table } from '../../../reports/table.ts';
 import { tableLines } from '../../../reports/terminal/layout.ts';
 import { EXPLORE_FILE, explorePathOf, readExploreFile } from '../explore/stored-search.ts';
 import { resultText } from '../explore/summary.ts';
-import { type ExploreFile, exploreExitCode, haveSamePlan, searchDifference } from '../explore-file.ts';
+import { type ExploreFile, exploreExitCode, haveSamePlans, searchDifference } from '../explore-file.ts';
 import { type VerdictChange, verdictChanges } from '../verdict-changes.ts';
 
 export function isSearch(path: string): boolean {
@@ -67,7 +67,7 @@ export async function compareSearches(
   const [older, newer] = [metricsOf(a), metricsOf(b)];
   // A search stores no histories, so values of another definition cannot be computed again.
   const notComparable = areCurrent(a, b) ? [] : [...new Set([...older.names, ...newer.names])];
-  const trials = older.trials.filter(([trial]) => haveSamePlan(a, b, trial));
+  const trials = haveSamePlans(a, b) ? older.trials : [];
   const caveats = [...storedCaveats([a, b]), ...(isSystem ? [VERDICTS_ONLY] : [])];
   const rows = areCurrent(a, b) ? comparePairs({ trials, names: older.names }, newer, change) : [];
   const decided = ({ tally }: ExploreFile): number => tally.valid + tally.invalid;

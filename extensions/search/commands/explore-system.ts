@@ -56,7 +56,7 @@ export async function exploreSystem(system: string, flags: SystemSearchFlags, io
   rejectFaultFreeSearch(space, seed, catalog);
   const description = await resolved.describe(first);
   const subject = { system: resolved.only.name, strict: flags.strict === true, cluster, product: description, profile };
-  const searchDir = openSearchDirectory(flags.out, seed, subject);
+  const searchDir = openSearchDirectory(flags.out, seed, subject, catalog.protocols);
   const { record } = searchDir;
   io.stderr.write(
     `seed ${record.seed}: ${record.runs === 0 ? '' : 'resuming with '}random plans for ${formatDuration(budgetMs)}, ` +
@@ -127,7 +127,7 @@ export async function exploreSystem(system: string, flags: SystemSearchFlags, io
     profile,
   };
   searchDir.save();
-  writeFindings(directory, record.finds, (finding, index) => failureText(finding, index, context));
+  writeFindings(directory, record.finds, catalog.protocols, (finding, index) => failureText(finding, index, context));
   const exitCode = signal.aborted ? EXIT.interrupted : searchExitCode(record);
   const shownCode = problem instanceof UserError ? problem.exitCode : problem === undefined ? exitCode : EXIT.internal;
   (flags.json === true ? io.stderr : io.stdout).write(systemSearchSummary(record, context, shownCode));

@@ -5,13 +5,13 @@ import { formatNumber } from '../../../harness/util/format.ts';
 import { table } from '../../../reports/terminal/layout.ts';
 import { type ClaimCounts, missedClaims, untestedClaims } from '../tested-claims.ts';
 
-export function claimsTable(counts: ClaimCounts = {}): string[] {
+export function claimsTable(counts: ClaimCounts): string[] {
   const rows = Object.entries(counts).map(([title, { tested }]) => ({ title, cells: [formatNumber(tested)] }));
   return rows.length === 0 ? [] : table('Properties', ['trials that tested it'], rows, PLAIN_TERMINAL);
 }
 
 /** Returns the lines that qualify a search without a violation. */
-export function untestedNote(counts: ClaimCounts | undefined): string[] {
+export function untestedNote(counts: ClaimCounts): string[] {
   const missed = missedClaims(counts);
   const excluded = untestedClaims(counts).filter((claim) => !missed.includes(claim));
   return [

@@ -12,7 +12,7 @@ import { searchSummary } from './summary.ts';
 const plan = planOf('summary', {}, { protocols: ['swim'] });
 
 function group(property: PropertyName, summary: string): FailureGroup {
-  return { trial: 1, seed: 'x-1', property, channel: 'swim', shape: summary, summary, count: 2, plan };
+  return { trial: 1, seed: 'x-1', property, channel: 'swim', shape: summary, summary, count: 2, trials: [1, 2], plan };
 }
 
 function summaryOf(

@@ -142,7 +142,7 @@ function trialTable({ tally, shards }: ExploreFile): string[] {
     valid: tally.valid,
     invalid: tally.invalid,
     unknown: tally.unknown,
-    ...(tally.counted !== undefined && { 'counted: an effective fault and a verdict': tally.counted }),
+    ...(tally.counted !== null && { 'counted: an effective fault and a verdict': tally.counted }),
     'violations outside the fault model (not defects)': tally.brokenBeyond,
     'discarded: no fault had an effect': tally.idle,
     'discarded: no plan could be generated': tally.impossible,

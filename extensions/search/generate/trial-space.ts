@@ -23,7 +23,7 @@ export interface TrialSpace {
   readonly overrides?: readonly SettingOverride[] | undefined;
   /** Rate of each workload, over all members. If undefined, the workload's default rate or a random one. */
   readonly ratePerSecond?: number | undefined;
-  /** Some trials have a deployment. Undefined in searches that were stored without them. */
+  /** Some trials have a deployment, although `faults` names none. */
   readonly deploys?: true | undefined;
   /** For protocols: the fault kinds to sample. Defaults to all. If it has a kind of deployment, every trial has one. */
   readonly faults?: readonly string[] | undefined;

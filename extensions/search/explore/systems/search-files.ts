@@ -8,13 +8,15 @@ import { basename, dirname, join } from 'node:path';
 import { readText } from '../../../../harness/app/execution/files.ts';
 import { createRunDirectory } from '../../../../harness/app/execution/run-directory.ts';
 import { removeEmptyDirectories, removeFile } from '../../../../harness/host/directories.ts';
+import { migrateFoundPlan, migrateSearchFile } from '../../../../harness/migrations/search.ts';
 import { UserError } from '../../../../harness/model/errors.ts';
-import { planText } from '../../../../harness/model/plan.ts';
+import { type Plan, planText } from '../../../../harness/model/plan.ts';
 import { withMaskedSettings } from '../../../../harness/model/plans/masked-settings.ts';
 import { HEARSAY_VERSION } from '../../../../harness/model/version.ts';
 import type { Profile } from '../../../../harness/plan/plan-request.ts';
 import { writeAllAtomically, writeAtomically } from '../../../../harness/run/store/store.ts';
 import { attempt } from '../../../../harness/util/attempt.ts';
+import type { AnyDeclaration } from '../../../../impl/protocol.ts';
 import { GENERATOR_REVISION } from '../../generate/generator.ts';
 import { emptyRecord, type SearchFinding, type SearchRecord } from '../../systems/search-record.ts';
 
@@ -29,22 +31,16 @@ export interface SearchSubject {
   readonly cluster: string;
   /** A description of the system's version and settings. */
   readonly product: string;
-  /**
-   * The timeout profile of generated plans. Earlier versions omit it; they used the system's defaults unless
-   * overridden.
-   */
-  readonly profile?: Profile | undefined;
+  /** The timeout profile of generated plans. */
+  readonly profile: Profile;
 }
 
 interface SearchFile extends SearchSubject {
   readonly format: typeof FORMAT;
   readonly version: typeof VERSION;
   readonly hearsay: string;
-  /**
-   * The revision that generated the latest plans; undefined in older files. Any can resume a search, since findings
-   * hold their plans.
-   */
-  readonly generator?: number | undefined;
+  /** The revision that generated the latest plans. Any can resume a search, since findings hold their plans. */
+  readonly generator: number;
   readonly record: SearchRecord;
 }
 
@@ -65,13 +61,21 @@ export interface SearchDirectory {
 export function profileOfSearch(out: string | undefined): Profile | undefined {
   const file = join(out ?? '', SEARCH_FILE);
   if (out === undefined || !existsSync(file)) return undefined;
-  return attempt(() => (JSON.parse(readText(file, 'the earlier search')) as SearchSubject).profile ?? 'default');
+  return attempt(() => parseSearch(file).profile);
 }
 
+const parseSearch = (file: string): Partial<SearchFile> =>
+  migrateSearchFile(JSON.parse(readText(file, 'the earlier search')));
+
 /** Opens the directory of an earlier search to resume it, or creates a new one. Throws a UserError. */
-export function openSearchDirectory(out: string | undefined, seed: string, subject: SearchSubject): SearchDirectory {
+export function openSearchDirectory(
+  out: string | undefined,
+  seed: string,
+  subject: SearchSubject,
+  declarations: readonly AnyDeclaration[],
+): SearchDirectory {
   const file = out === undefined ? undefined : join(out, SEARCH_FILE);
-  const earlier = file !== undefined && existsSync(file) ? readSearch(file, subject) : undefined;
+  const earlier = file !== undefined && existsSync(file) ? readSearch(file, subject, declarations) : undefined;
   const created = earlier === undefined ? createRunDirectory(out, seed, new Date()) : undefined;
   const path = created?.path ?? out ?? '';
   const record = earlier ?? emptyRecord(seed);
@@ -100,11 +104,11 @@ export function openSearchDirectory(out: string | undefined, seed: string, subje
   };
 }
 
-function readSearch(file: string, subject: SearchSubject): SearchRecord {
+function readSearch(file: string, subject: SearchSubject, declarations: readonly AnyDeclaration[]): SearchRecord {
   const hint = 'choose a new directory with --out';
   let stored: Partial<SearchFile>;
   try {
-    stored = JSON.parse(readText(file, 'the earlier search')) as Partial<SearchFile>;
+    stored = parseSearch(file);
   } catch (error) {
     if (error instanceof UserError) throw error;
     throw new UserError('the earlier search is not valid JSON', file, hint);
@@ -121,7 +125,16 @@ function readSearch(file: string, subject: SearchSubject): SearchRecord {
   }
   // Rebase run paths: the directory may have moved, or the working directory may differ.
   const rebase = (runDir: string | null) => (runDir === null ? null : join(dirname(file), 'runs', basename(runDir)));
-  const findings = record.finds.map((each) => ({ ...each, seen: { ...each.seen, runDir: rebase(each.seen.runDir) } }));
+  const migrated = <T extends { readonly plan: Plan }>(holder: T): T => ({
+    ...holder,
+    plan: migrateFoundPlan(holder.plan, declarations),
+  });
+  const findings = record.finds.map((each) => ({
+    ...migrated(each),
+    control: each.control && migrated(each.control),
+    atDefaults: each.atDefaults && migrated(each.atDefaults),
+    seen: { ...each.seen, runDir: rebase(each.seen.runDir) },
+  }));
   return { ...record, finds: findings };
 }
 
@@ -143,8 +156,14 @@ export const FINDING_FILES = {
 export function writeFindings(
   dir: string,
   findings: readonly SearchFinding[],
+  declarations: readonly AnyDeclaration[],
   textOf: (finding: SearchFinding, index: number) => string,
 ): void {
+  const holds = (path: string, text: string): boolean => {
+    const stored = existsSync(path) ? readFileSync(path, 'utf8') : '';
+    // The plans of a resumed search have been migrated, and their files have not.
+    return stored === text || attempt(() => planText(migrateFoundPlan(JSON.parse(stored), declarations))) === text;
+  };
   const wanted = new Set(findings.map((finding, index) => findingDirectory(dir, finding, index)));
   for (const name of readdirSync(dir).filter((entry) => /^\d+-[a-z-]+$/.test(entry))) {
     const findingDir = join(dir, name);
@@ -160,9 +179,8 @@ export function writeFindings(
       control: finding.control === undefined ? '' : planText(finding.control.plan),
       atDefaults: finding.atDefaults === undefined ? '' : planText(finding.atDefaults.plan),
     };
-    const textAt = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
     const files = Object.entries(plans) as [keyof typeof plans, string][];
-    if (files.every(([file, text]) => textAt(pathOf(file)) === text) && existsSync(pathOf('text'))) return;
+    if (files.every(([file, text]) => holds(pathOf(file), text)) && existsSync(pathOf('text'))) return;
     mkdirSync(findingDir, { recursive: true });
     const present = files.filter(([, text]) => text !== '').map(([file, text]) => [FINDING_FILES[file], text]);
     writeAllAtomically(findingDir, { ...Object.fromEntries(present), [FINDING_FILES.text]: textOf(finding, index) });
