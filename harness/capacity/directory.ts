@@ -9,7 +9,7 @@ import type { EnvironmentLine } from '../model/history.ts';
 import { HEARSAY_VERSION } from '../model/version.ts';
 import { readHistory } from '../run/store/history-file.ts';
 import { FILES } from '../run/store/store.ts';
-import { OUT_HINT } from './results.ts';
+import { OUT_HINT } from './request.ts';
 import type { RunSpec } from './run-spec.ts';
 
 /** Marks a capacity directory, and holds the seed of its runs. */

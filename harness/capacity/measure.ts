@@ -9,8 +9,8 @@ import { loadOf } from './load.ts';
 import { type CapacityOptions, requestOf, slosOf } from './options.ts';
 import { Progress } from './progress.ts';
 import { findRate, searchedSpec, USUAL_SEARCH_RUNS } from './rate-search.ts';
-import { atFoundRate, type CapacityRequest, hasProfiles, loadsOf } from './request.ts';
-import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.ts';
+import { atFoundRate, type CapacityRequest, hasProfiles, loadsOf, OUT_HINT } from './request.ts';
+import type { CapacityContext, CapacityResults } from './results.ts';
 import type { RunSpec } from './run-spec.ts';
 import {
   expectedRuns,

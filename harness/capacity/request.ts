@@ -17,6 +17,7 @@ import type { SystemPhases } from './run-spec.ts';
 /** Larger clusters are extrapolated. */
 export const MAX_SIMULATED_SIZE = 100;
 export const MAX_SIZE = 10_000;
+export const OUT_HINT = 'choose a new or empty directory with --out';
 
 export interface CapacityRequest extends Pick<PlanRequest, 'uplinks' | 'congestionControl'> {
   /** Set if a real system runs in place of the simulator. `protocols` then holds its name. */

@@ -18,7 +18,6 @@ import { capacityMarkdown, capacityText } from './text.ts';
 import { validationRows, verdictOn } from './validation.ts';
 
 export const FILES = { html: 'capacity.html', csv: 'capacity.csv', markdown: 'summary.md' } as const;
-export const OUT_HINT = 'choose a new or empty directory with --out';
 
 export interface CapacityContext {
   readonly protocols: ProtocolSet;

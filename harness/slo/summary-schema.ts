@@ -145,7 +145,6 @@ const judgedFailure = z.object({
 });
 
 /** What a gate has decided about its runs, apart from SLOs and the comparison. */
-export type GateRecord = Inferred<typeof gateRecord>;
 const gateRecord = z.object({
   /** The observed fraction decides an SLO on recoveries. */
   skipsConfidence: z.boolean().optional(),

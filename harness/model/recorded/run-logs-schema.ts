@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import type { Inferred } from '../inferred.ts';
-import { LOG_LEVELS } from './run-logs.ts';
+import { LOG_LEVELS } from './log-levels.ts';
 
 const count = z.int().min(0);
 const texts = z.array(z.string());

@@ -2,14 +2,11 @@
 
 import type { LogKind, LogMessage, RunLogs } from './run-logs-schema.ts';
 
+export { LOG_LEVELS, type LogLevel } from './log-levels.ts';
 export type { LogKind, LogMessage, RunLogs } from './run-logs-schema.ts';
 
 /** Raise it when a line gets another level or template, because old messages would then look new. */
 export const LOGS_VERSION = 2;
-
-/** The most severe comes first. */
-export const LOG_LEVELS = ['panic', 'stack trace', 'error', 'warning'] as const;
-export type LogLevel = (typeof LOG_LEVELS)[number];
 
 /** The reasons why messages are no regression, by a text that they contain. */
 export type AcceptedLogs = Readonly<Record<string, string>>;
