@@ -5,15 +5,11 @@ import { EXTENSIONS } from '../../harness/builtins.ts';
 import { rethrowToParent } from '../../harness/model/errors.ts';
 import { installExtensions } from '../../harness/model/extension-point.ts';
 import { sendConsoleToStderr } from '../../harness/subjects/protocols/console-to-stderr.ts';
-import { compareSources, discoverApis, pair } from './explore/differential/pair-tasks.ts';
-import { batch, shrink } from './explore/trial-tasks.ts';
+import { TASKS, type Tasks } from './explore/tasks.ts';
 
 sendConsoleToStderr();
 await installExtensions(EXTENSIONS);
 await preloadSubjects();
-
-const TASKS = { batch, shrink, compareSources, discoverApis, pair };
-export type Tasks = typeof TASKS;
 
 export function perform({ name, task }: { readonly name: keyof Tasks; readonly task: never }): Promise<unknown> {
   return TASKS[name](task).catch(rethrowToParent);

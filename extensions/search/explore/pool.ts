@@ -5,7 +5,7 @@ import { startThreads } from '../../../harness/gates/runner/threads.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
 import { rethrowFromWorker } from '../../../harness/model/errors.ts';
 import type { ProtocolSources } from '../../../harness/subjects/protocol-sources.ts';
-import type { Tasks } from '../worker.ts';
+import type { Tasks } from './tasks.ts';
 
 export class SearchPool implements AsyncDisposable {
   readonly #threads: Tinypool;
