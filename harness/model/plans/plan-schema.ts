@@ -279,7 +279,6 @@ const idleBaseline = z.strictObject({
   dataBytes: z.number().min(0).optional(),
 });
 
-export type IdleCheck = Inferred<typeof idleCheck>;
 const idleCheck = z.strictObject({
   /** After the final read, the run waits up to this long for levels to fall and for locks to be released. */
   timeoutMs: timeMs,
