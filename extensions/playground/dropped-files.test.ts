@@ -30,7 +30,7 @@ it('explains in one sentence why files cannot be played', async () => {
     'truncated line': [`${header}\n{"type"\n`],
     'null line': [`${header}\nnull\n`],
     'invalid time': [`${header}\n{"type":"member","time":"soon"}\n`],
-    'unknown version': [`${header.replace('"version":2', '"version":9')}\n`],
+    'unknown version': [`${header.replace(/"version":\d+/, '"version":9')}\n`],
     'truncated plan': [history, plan.slice(0, 200)],
     'empty plan': [history, '{"format":"hearsay-plan"}'],
     'foreign plan': [history, plan.replaceAll('"n2"', '"m2"')],

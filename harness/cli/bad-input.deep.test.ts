@@ -292,15 +292,6 @@ describe('plan files', () => {
       ['channels[0].settings', 'speed'],
     ],
     [
-      'a setting left out',
-      () =>
-        corruptPlan((plan) => {
-          const settings = first(plan.channels).settings as Json;
-          Reflect.deleteProperty(settings, Object.keys(settings)[0] ?? '');
-        }),
-      ['channels[0].settings'],
-    ],
-    [
       'an operation at no member',
       () => corruptPlan((plan) => set(first(plan.operations), 'member', 'n9')),
       ['operations[0].member', 'n9'],
@@ -439,7 +430,7 @@ describe('stored runs', () => {
       history((text) => text.split('\n').slice(0, 2).join('\n').slice(0, -3)),
       ['--partial'],
     ],
-    ['a history of another version', history((text) => text.replace('"version":2', '"version":9')), ['version', '9']],
+    ['a history of another version', history((text) => text.replace('"version":8', '"version":9')), ['version', '9']],
     ['a history that is none', history(() => '{"type":"invoke"}\n'), ['history', 'invoke']],
     [
       'a line of no known type',

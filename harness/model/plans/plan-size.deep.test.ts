@@ -11,6 +11,6 @@ test('a plan that is too long for a string is a usage error', () => {
   const operation = { atMs: 0, member: 'n1', workload: 'membership', channel: 'swim', f: 'members', value };
   const operations = Array.from({ length: 540 }, (_, id) => ({ id, ...operation }));
   expect(userErrorMessage(() => planText({ ...plan, operations }), '536,000,000')).toMatchInlineSnapshot(
-    `"the plan would have more than 536,000,000 characters of JSON (given: 540,056,599); lower --rate or --time"`,
+    `"the plan would have more than 536,000,000 characters of JSON (given: 540,056,572); lower --rate or --time"`,
   );
 });

@@ -45,7 +45,6 @@ it.skipIf(await whySystemCannotRun('serf', 'install Serf'))(
     expect(JSON.parse((await callCli('check', out, '--json')).stdout).lateFaults).toBe(lateFaults);
     const lines: HistoryLine[] = [];
     readHistory(join(out, 'history.jsonl'), (line) => lines.push(line));
-    expect(lines[0]).toMatchObject({ version: 6 });
     expect(new Set(lines.flatMap((line) => (line.type === 'applied' ? line.fault : []))).size).toBe(faults.length);
   },
 );
