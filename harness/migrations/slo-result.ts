@@ -6,3 +6,9 @@ export function migrateSloResult<Stored>(stored: Stored): Stored {
   const isComplete = 'status' in stored || ('runs' in stored && stored.runs === 0);
   return (isComplete ? rest : { ...rest, status: met === true ? 'met' : 'missed' }) as Stored;
 }
+
+/** Returns the result as 0.10.0 stored it. The decision of one of its gates has a digest of that. */
+export const withMet = <Result extends { readonly status?: string | undefined }>(result: Result) => ({
+  ...result,
+  met: result.status === 'met',
+});

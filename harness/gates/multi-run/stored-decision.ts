@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readText } from '../../app/execution/files.ts';
+import { withMet } from '../../migrations/slo-result.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import { UserError } from '../../model/errors.ts';
 import { MARKERS, writeAtomically } from '../../run/store/store.ts';
@@ -22,6 +23,9 @@ const reviver = (_: string, value: { number?: unknown } | null): unknown =>
 const inputsOf = (...sides: Summary[]): string =>
   digestOf(JSON.parse(JSON.stringify(sides.map(({ runs, slos, definitions }) => ({ runs, slos, definitions })))));
 
+const digestsOf = (...sides: Summary[]): string[] =>
+  [sides, sides.map((side) => ({ ...side, slos: side.slos?.map(withMet) }))].map((each) => inputsOf(...each));
+
 export function storeDecision(dir: string, comparison: ComparedRuns, before: Summary, after: Summary): void {
   const stored = { format: FORMAT, version: VERSION, inputs: inputsOf(before, after), comparison };
   writeAtomically(join(dir, MARKERS.decision), `${JSON.stringify(stored, replacer, 1)}\n`);
@@ -36,7 +40,7 @@ export function storedDecision(dir: string, before: Summary, after: Summary): Co
   const { rows, skipped, primary, events } = comparison ?? {};
   const lists = [rows, skipped, primary, events?.runs, events?.leaders, events?.outliers];
   if (format === FORMAT && version === VERSION && lists.every(Array.isArray))
-    return inputs === inputsOf(before, after) ? comparison : undefined;
+    return digestsOf(before, after).includes(inputs) ? comparison : undefined;
   throw new UserError(
     'the decision is corrupt, or of another version',
     path,
