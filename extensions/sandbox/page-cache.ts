@@ -3,7 +3,6 @@
  * order, through a journal, and each file's data follows independently of them: a file that was renamed without an
  * fsync may come back empty.
  */
-import { addTo } from '../../impl/primitives/entries.ts';
 import type { Random } from '../../impl/protocol.ts';
 
 /** ext4's default for the mount option `commit`. */
@@ -29,7 +28,9 @@ export class PageCache {
   record(undo: Undo, file: object = JOURNAL): void {
     const nowMs = this.#nowMs();
     if (nowMs - this.#sweptAtMs > JOURNAL_COMMIT_MS) this.#writeBack();
-    addTo(this.#dirty, file, { durableAtMs: nowMs + (file === JOURNAL ? JOURNAL_COMMIT_MS : WRITEBACK_MS), undo });
+    this.#dirty
+      .getOrInsertComputed(file, () => [])
+      .push({ durableAtMs: nowMs + (file === JOURNAL ? JOURNAL_COMMIT_MS : WRITEBACK_MS), undo });
   }
 
   /** An fsync of a file or directory, which also commits the journal. */

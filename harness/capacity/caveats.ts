@@ -1,6 +1,5 @@
 /** What changes how far a reader can rely on capacity's answer, and what to run for a value that it lacks. */
 
-import { addTo } from '../../impl/primitives/entries.ts';
 import { isTooFewFor } from '../../reports/summary/values.ts';
 import { maxMembersOn } from '../app/cluster-registry.ts';
 import { describePreload } from '../model/plans/preload.ts';
@@ -182,7 +181,7 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
   const unvalidated = new Map<string, string[]>();
   for (const { figure, name } of headlines) {
     const warning = verdictOn(request, estimates, { members, figure })?.warning;
-    if (warning !== undefined) addTo(unvalidated, warning, name.replace(/ p\d+$/, ''));
+    if (warning !== undefined) unvalidated.getOrInsertComputed(warning, () => []).push(name.replace(/ p\d+$/, ''));
   }
   const isExtrapolated = study.byLoad.some((each) =>
     headlines.some(({ figure }) => each.valueAt(members, figure)?.basis === 'extrapolated'),

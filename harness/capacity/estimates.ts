@@ -3,7 +3,6 @@
  * fit passed its test.
  */
 
-import { entryOf } from '../../impl/primitives/entries.ts';
 import { channelOf } from '../facts/traffic.ts';
 import { STATISTICS, splitStatistic } from '../model/results/measurements.ts';
 import { formatChange, formatNumber } from '../util/format.ts';
@@ -157,7 +156,7 @@ export class Estimates {
   /** Undefined if there is no fit, whether or not it passed its test. */
   growth(figure: string, scope = ''): Growth | undefined {
     if (this.#model.rowsOf(figure, scope).some((row) => isCensored(row, 'max'))) return undefined;
-    return entryOf(this.#growths, scopedName(scope, figure), () => this.#model.growth(figure, scope));
+    return this.#growths.getOrInsertComputed(scopedName(scope, figure), () => this.#model.growth(figure, scope));
   }
 
   /** Whether any run measured the metric. */

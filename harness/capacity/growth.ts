@@ -1,5 +1,4 @@
 /** The model: chooses the runs and the shapes for each metric, and tests its fit on the largest size. */
-import { entryOf } from '../../impl/primitives/entries.ts';
 import { BYTE_COUNTS } from '../facts/bandwidth.ts';
 import { meanKey } from '../facts/metrics/declarations/bandwidth.ts';
 import { channelOf } from '../facts/traffic.ts';
@@ -220,7 +219,7 @@ export class Model {
   #fit(kind: MetricKind, all: readonly Sample[], upTo: number, variant = '', shapesOf = KINDS[kind].shapes): Curve {
     const samples = all.filter(({ members }) => members <= upTo);
     const key = `${kind} ${variant} ${samples.map(({ members, values, idle }) => [members, values, idle])}`;
-    return entryOf(this.#curves, key, () => {
+    return this.#curves.getOrInsertComputed(key, () => {
       const known = {
         largest: sizesOf(samples).at(-1) ?? 0,
         fanouts: fanoutsOf(this.#peers.filter(({ members }) => members <= upTo)),

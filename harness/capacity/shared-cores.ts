@@ -4,7 +4,6 @@
  * A message wakes all members at once, so they queue for the cores even if the host is idle most of the time. In a
  * deployment they would not, since each has its own host.
  */
-import { entryOf } from '../../impl/primitives/entries.ts';
 import { LATENCY_METRICS } from '../facts/metrics/declarations/load.ts';
 import { CROWDED_MEMBERS_PER_CORE } from '../facts/timeline/cpu-accounts.ts';
 import { MIN_STALL_MS } from '../facts/timeline/stalls.ts';
@@ -48,7 +47,7 @@ export function watchSharedCores(members: number, [fromMs, untilMs]: readonly [n
       if (line.type === 'lateness') cores = line.cpu?.cores ?? cores;
       if (line.type === 'invoke' && carriedValue(line) !== undefined) messages++;
       if (line.type !== 'traffic' || line.programLateMs === undefined) return;
-      const sum = entryOf(bySecond, Math.floor(line.time / NS_PER_SECOND), () => ({
+      const sum = bySecond.getOrInsertComputed(Math.floor(line.time / NS_PER_SECOND), () => ({
         programMs: 0,
         driverMs: 0,
         spanMs: 0,

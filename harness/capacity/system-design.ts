@@ -1,5 +1,4 @@
 /** The limits within which a real system's runs are chosen: those of the options, the backend, the host and the time. */
-import { entryOf } from '../../impl/primitives/entries.ts';
 import { maxMembersOn } from '../app/cluster-registry.ts';
 import type { RunTarget } from '../app/execution/run-once.ts';
 import { usableCores } from '../clusters/usage/cpu-quota.ts';
@@ -37,7 +36,10 @@ export function designOf(
   const times = new Map<string, number>();
   const plannedMs = (spec: RunSpec): number => {
     const light = { ...spec, ratePerSecond: spec.ratePerSecond && 1 };
-    return entryOf(times, JSON.stringify(light), () => systemPlan(setup, light, 'forecast', 1).plan.closing.healAtMs);
+    return times.getOrInsertComputed(
+      JSON.stringify(light),
+      () => systemPlan(setup, light, 'forecast', 1).plan.closing.healAtMs,
+    );
   };
   const isPlannable = (members: number): boolean => {
     try {

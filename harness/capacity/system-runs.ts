@@ -2,7 +2,6 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { entryOf } from '../../impl/primitives/entries.ts';
 import type { RunTarget } from '../app/execution/run-once.ts';
 import { identifyBuild } from '../app/subjects/build-identity.ts';
 import type { Arm } from '../gates/runner/arm.ts';
@@ -136,7 +135,7 @@ export class SystemRuns implements Executor, RunSource {
     );
     const arm: Arm = {
       target,
-      build: (await entryOf(this.#builds, this.#directoryOf(spec, 1), identify)).digest,
+      build: (await this.#builds.getOrInsertComputed(this.#directoryOf(spec, 1), identify)).digest,
       planOf: (run) => this.planOf(spec, run).plan,
       directoryOf: (run) => this.#directoryOf(spec, run),
       progressOf(run) {

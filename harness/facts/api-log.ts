@@ -1,6 +1,5 @@
 /** The API calls of a run, and what they sent and wrote. */
 import type { ApiObservation } from '../../impl/api-observation.ts';
-import { addTo } from '../../impl/primitives/entries.ts';
 import type { ObserveLine } from '../model/history.ts';
 
 export type ApiLine<Kind extends ApiObservation['kind'] = ApiObservation['kind']> = Extract<
@@ -30,9 +29,10 @@ export class ApiLog {
   add(line: ObserveLine): void {
     if (line.kind === 'call') this.calls.set(line.call, { start: line });
     else if (line.kind === 'send') this.sends.push(line);
-    else if (line.kind === 'receive') addTo(this.receipts, messageKey(line.topic, line.payload), line);
-    else if (line.kind === 'write') addTo(this.writes, line.key, line);
-    else if (line.kind === 'hold') addTo(this.holds, line.key, line);
+    else if (line.kind === 'receive')
+      this.receipts.getOrInsertComputed(messageKey(line.topic, line.payload), () => []).push(line);
+    else if (line.kind === 'write') this.writes.getOrInsertComputed(line.key, () => []).push(line);
+    else if (line.kind === 'hold') this.holds.getOrInsertComputed(line.key, () => []).push(line);
     else if (line.kind === 'assert') this.assertions.push(line);
     else if (line.kind === 'return') {
       const call = this.calls.get(line.call);

@@ -3,7 +3,6 @@
  * traffic lines, so they do not depend on the length of the run. Memory is a few numbers per scope and member or pair.
  */
 
-import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { InvokeLine, MessageCount, StreamCount, TrafficLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
@@ -243,7 +242,7 @@ export class BandwidthLog {
     const graceNs = this.#pollsAddTraffic ? 0 : Math.min(until - since, NS_PER_SECOND) / 2;
     if (until <= since || until - graceNs >= this.loadEnd || !this.#members.has(line.member)) return;
     for (const scope of scopesOf(since, until))
-      entryOf(this.pairs, scope, () => new PairTraffic(this.#regionOf)).add(line);
+      this.pairs.getOrInsertComputed(scope, () => new PairTraffic(this.#regionOf)).add(line);
   }
 
   #addToScopes(line: TrafficLine, scopes: readonly string[]): void {
@@ -271,7 +270,7 @@ export class BandwidthLog {
       this.#total.add(direction, messages, bytes, headers);
       amounts.channel?.add(direction, messages, bytes, headers);
       if (direction === 'received') continue;
-      amounts.sent ??= entryOf(this.kinds, kind, emptyTotal);
+      amounts.sent ??= this.kinds.getOrInsertComputed(kind, emptyTotal);
       amounts.sent.messages += messages;
       amounts.sent.bytes += bytes;
       amounts.sent.wireBytes += bytes + headers;
@@ -286,7 +285,7 @@ export class BandwidthLog {
   }
 
   #scope(name: string): ScopeTraffic {
-    return this.scopes.get(name) ?? entryOf(this.scopes, name, () => new ScopeTraffic(this.#members.size));
+    return this.scopes.get(name) ?? this.scopes.getOrInsertComputed(name, () => new ScopeTraffic(this.#members.size));
   }
 
   #addToBootstrap({ since, time, sent, firstSends = [] }: TrafficLine, end: number): void {
@@ -313,6 +312,6 @@ function regionByReceiver(plan: Pick<Plan, 'network' | 'faults'>): ReadonlyMap<s
 
 function faultsByKind({ faults }: Timeline): { readonly scope: string; readonly windows: Intervals }[] {
   const windows = new Map<string, [from: number, until: number][]>();
-  for (const { kind, from, until } of faults) addTo(windows, kind, [from, until]);
+  for (const { kind, from, until } of faults) windows.getOrInsertComputed(kind, () => []).push([from, until]);
   return Array.from(windows, ([kind, intervals]) => ({ scope: `during:${kind}`, windows: mergeIntervals(intervals) }));
 }

@@ -1,5 +1,4 @@
 /** Records the requests, starts and exits of a real system's Byzantine members and their copies. */
-import { entryOf } from '../../impl/primitives/entries.ts';
 import type { HistoryLine, InvokeLine } from '../model/history.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
 import { copiedMembers } from '../model/plans/copied-members.ts';
@@ -26,7 +25,8 @@ export class CopyLog {
 
   line(line: HistoryLine): void {
     if (line.type === 'invoke' && isMutation(line.f)) this.sent.get(processOf(line))?.push(line.op);
-    if (line.type === 'non-member' && line.event === 'up') entryOf(this.upAtMs, line.name, () => line.time / NS_PER_MS);
+    if (line.type === 'non-member' && line.event === 'up')
+      this.upAtMs.getOrInsertComputed(line.name, () => line.time / NS_PER_MS);
     if ((line.type !== 'member' && line.type !== 'non-member') || line.event !== 'crash') return;
     const name = line.type === 'member' ? line.member : line.name;
     const { isUnexpected, cause } = parseExitReason(line.reason);

@@ -2,7 +2,6 @@
  * The broadcasts that follow the final reads (harness/run/final-broadcaster.ts). Only `coverage` reads them: they are
  * kept apart from all other facts, so that they change no metric and cannot repair what the load lost.
  */
-import { entryOf } from '../../impl/primitives/entries.ts';
 import type { CheckedChannel } from '../model/claims/channel-claims.ts';
 import type { HistoryLine } from '../model/history.ts';
 import { BroadcastLog } from './broadcasts.ts';
@@ -27,7 +26,9 @@ export class FinalBroadcasts {
   take(line: HistoryLine): boolean {
     if (line.type === 'invoke' && line.f === 'broadcast') {
       this.#operations.invoke(line, 0);
-      entryOf(this.logs, line.channel, () => new BroadcastLog(this.#roster, new Set(), this.#operations)).invoke(line);
+      this.logs
+        .getOrInsertComputed(line.channel, () => new BroadcastLog(this.#roster, new Set(), this.#operations))
+        .invoke(line);
       return true;
     }
     if (line.type === 'ok' || line.type === 'fail' || line.type === 'info') {

@@ -1,5 +1,4 @@
 /** The requests with which a run of a real system ends (harness/run/final-prober.ts). Times are in ns. */
-import { entryOf } from '../../impl/primitives/entries.ts';
 import type { FinalProbeLine } from '../model/history.ts';
 
 /** The final probes of one kind of request through one member. */
@@ -25,7 +24,7 @@ export class FinalProbes {
       from: time,
       until: time,
     });
-    const probed = entryOf(this.#all, `${member} ${workload} ${f}`, create);
+    const probed = this.#all.getOrInsertComputed(`${member} ${workload} ${f}`, create);
     if (probed.state === 'ok') return probed;
     if (event === 'refused' || event === 'timeout') probed.failures++;
     return Object.assign(probed, { state: event, until: time });

@@ -3,7 +3,6 @@
  * versions are mixed. Times are in ns.
  */
 
-import { entryOf } from '../../impl/primitives/entries.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 
 export const stepScope = (name: string): string => `after:${name}`;
@@ -26,7 +25,7 @@ export class NamedSteps {
   }
 
   open(scope: string, time: number): void {
-    const periods = entryOf(this.#periods, scope, () => []);
+    const periods = this.#periods.getOrInsertComputed(scope, () => []);
     if (periods.at(-1)?.until !== Infinity) periods.push({ from: time, until: Infinity });
   }
 

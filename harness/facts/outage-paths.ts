@@ -3,7 +3,6 @@
  * do not reach.
  */
 
-import { entryOf } from '../../impl/primitives/entries.ts';
 import { type ProbesLine, TIMEOUT_ERROR } from '../model/history.ts';
 import { probesStartMs } from '../model/plan.ts';
 import { servingMembers } from '../model/plans/groups.ts';
@@ -136,7 +135,7 @@ function* operationGaps(
         );
   };
   const add = (path: string | number, op: number): void => {
-    const { encoder } = entryOf(paths, path, createPath);
+    const { encoder } = paths.getOrInsertComputed(path, createPath);
     const [sentAt, at] = [operations.invokedAt.get(op), operations.endedAt.get(op)];
     if (operations.outcome.get(op) === OK) encoder.succeeded(sentAt, at);
     else if (operations.errorOf(op) === TIMEOUT_ERROR) encoder.waited(sentAt, failedAt(sentAt, at));

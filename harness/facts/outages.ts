@@ -3,7 +3,6 @@
  * metrics/declarations/outages.ts.
  */
 
-import { entryOf } from '../../impl/primitives/entries.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { Outage } from '../model/verdict.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
@@ -134,7 +133,7 @@ export class OutageTally<Cause> {
     let cause = causeOf(from, member);
     const addPart = (until: number): void => {
       if (cause !== undefined)
-        entryOf(this.#byCause, cause, () => new LongestOutage()).add(gap, from, until, this.#stalls);
+        this.#byCause.getOrInsertComputed(cause, () => new LongestOutage()).add(gap, from, until, this.#stalls);
     };
     const first = countBefore(boundaries.length, (index) => (boundaries[index] ?? 0) <= from);
     for (let index = first; (boundaries[index] ?? gap.until) < gap.until; index++) {

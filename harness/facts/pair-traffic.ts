@@ -1,5 +1,4 @@
 /** Who sent how much to whom, by member and by region. Memory is a few numbers for each pair that had traffic. */
-import { entryOf } from '../../impl/primitives/entries.ts';
 import type { PairCount, TrafficLine } from '../model/history.ts';
 import { NS_PER_SECOND } from '../util/time-units.ts';
 
@@ -63,8 +62,8 @@ function emptyTotal(): PairTotal {
 }
 
 function totalOf(totals: PairTotals, from: string, to: string): PairTotal {
-  const row = entryOf(totals, from, () => new Map());
-  return entryOf(row, to, emptyTotal);
+  const row = totals.getOrInsertComputed(from, () => new Map());
+  return row.getOrInsertComputed(to, emptyTotal);
 }
 
 function addCount(total: PairTotal, [packets, bytes, wireBytes]: PairCount): void {

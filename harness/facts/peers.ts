@@ -3,7 +3,6 @@
  * suspected member is still a peer.
  */
 
-import { entryOf } from '../../impl/primitives/entries.ts';
 import { LISTS_ALL, type Listing } from '../model/plans/groups.ts';
 import { sumOf } from '../util/statistics.ts';
 import type { Timeline } from './timeline.ts';
@@ -66,7 +65,7 @@ export class PeerHistory {
     let pairsUp = 0;
     if (all === 0) this.#gaps.length = 0;
     for (const { time, pair, isUp } of changes) {
-      const times = entryOf(this.#changes, pair, () => []);
+      const times = this.#changes.getOrInsertComputed(pair, () => []);
       const wasUp = times.length % 2 === 1;
       if (wasUp === isUp) continue;
       const wasComplete = pairsUp === all;

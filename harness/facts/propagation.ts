@@ -3,7 +3,6 @@
  * version or of a broadcast in its log. A member has an item from its first arrival on, even if the member loses its
  * state later. Times are in ns.
  */
-import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import { IntColumn, NumberColumn } from './columns.ts';
 import { MemberBits } from './member-bits.ts';
 import type { Operations } from './operations.ts';
@@ -102,7 +101,7 @@ export class Propagation {
   arrive(item: number, member: number, time: number, earliest = time): boolean {
     if (!this.#has.set(item, member)) return false;
     const op = this.#op.get(item);
-    if (op < 0) addTo(this.#early, item, [member, time, earliest] as const);
+    if (op < 0) this.#early.getOrInsertComputed(item, () => []).push([member, time, earliest] as const);
     else this.#count(item, op, member, time, earliest);
     return true;
   }
@@ -139,7 +138,7 @@ export class Propagation {
     if (!(this.#slowest.get(item) >= waited)) this.#slowest.set(item, waited);
     if (!(this.#slowestAtLeast.get(item) >= atLeast)) this.#slowestAtLeast.set(item, atLeast);
     this.#options.onArrival?.(op, waited, atLeast);
-    if (this.#untilShares.length > 0) entryOf(this.#arrivals, item, () => new ArrivalTimes()).add(waited);
+    if (this.#untilShares.length > 0) this.#arrivals.getOrInsertComputed(item, () => new ArrivalTimes()).add(waited);
     if (this.#receivers.startedBetween(member, sentAt, time)) return;
     this.#waits.count++;
     this.#waits.sum += waited;

@@ -2,7 +2,6 @@
  * The propagation of a real system's writes. Reads show it only within bounds: after one that missed a write, and
  * before one that found it.
  */
-import { entryOf } from '../../impl/primitives/entries.ts';
 import type { ObserveLine } from '../model/history.ts';
 import { OK, type Operations } from './operations.ts';
 import { type Propagated, rankOf } from './propagation.ts';
@@ -38,7 +37,7 @@ export class ReadBacks {
 
   add(line: ReadBackLine): void {
     const { operation: op, member, found, after = 0 } = line;
-    const [lines, index] = [entryOf(this.#lines, op, () => new Map()), this.#roster.indexOf(member)];
+    const [lines, index] = [this.#lines.getOrInsertComputed(op, () => new Map()), this.#roster.indexOf(member)];
     const previous = lines.get(index);
     if (found && previous?.found === false && after > previous.time)
       this.missed.push({ op, member, firstMiss: previous, lastMissAt: after, arrival: line });

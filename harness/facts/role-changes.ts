@@ -1,6 +1,5 @@
 /** The roles that members reported over time, and when one took over a role. */
 
-import { entryOf } from '../../impl/primitives/entries.ts';
 import type { ObservedRole } from '../../impl/protocol.ts';
 import type { ObserveLine } from '../model/history.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
@@ -19,7 +18,7 @@ export class RoleChanges {
   readonly #reports = new Map<string, { readonly at: number; readonly roles: readonly string[] }[]>();
 
   add({ member, time, roles }: Extract<ObserveLine, { kind: 'roles' }>): void {
-    const reports = entryOf(this.#reports, member, () => []);
+    const reports = this.#reports.getOrInsertComputed(member, () => []);
     const before = reports.at(-1)?.roles;
     reports.push({ at: time, roles });
     // A member's first report states its initial roles, which is not a change.

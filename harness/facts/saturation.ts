@@ -3,7 +3,6 @@
  * metrics/declarations/load.ts. Times are in ns.
  */
 
-import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { Backlog } from '../model/verdict.ts';
 import { NS_PER_MS, NS_PER_SECOND } from '../util/time-units.ts';
@@ -91,7 +90,9 @@ function kindsByWorkload({ size, kinds, kind, plannedAt }: Operations): Map<stri
   for (let op = 0; op < size; op++) byKind[kind.get(op)]?.push(op);
   const byWorkload = new Map<string, Ops[]>();
   for (const [index, { workload }] of kinds.entries())
-    addTo(byWorkload, workload, byKind[index]?.sort((a, b) => plannedAt.get(a) - plannedAt.get(b)) ?? []);
+    byWorkload
+      .getOrInsertComputed(workload, () => [])
+      .push(byKind[index]?.sort((a, b) => plannedAt.get(a) - plannedAt.get(b)) ?? []);
   return byWorkload;
 }
 
@@ -151,7 +152,7 @@ function findSaturated(context: CheckContext, stages: Stages, all: Ops, interval
 
 function growingQueue(operations: Operations, stages: Stages, ops: Ops, end: number) {
   const byMember = new Map<string, number[]>();
-  for (const op of ops) entryOf(byMember, operations.memberOf(op), () => []).push(op);
+  for (const op of ops) byMember.getOrInsertComputed(operations.memberOf(op), () => []).push(op);
   // A wait in one stage delays those after it.
   for (const stage of ['send', 'response', 'propagation'] as const) {
     const growthIn = (some: Ops) => growthOf(stages[stage], stage === 'propagation' ? stages.timed(some) : some, end);

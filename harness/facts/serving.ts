@@ -3,7 +3,6 @@
  * without clients. Members report periodically, so silence is detected.
  */
 
-import { entryOf } from '../../impl/primitives/entries.ts';
 import type { ObserveLine } from '../model/history.ts';
 import type { Serving, UnavailableInterval } from '../model/verdict.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
@@ -45,7 +44,7 @@ export class ServingLog {
     serves: isAvailable,
     answers: responseCount,
   }: Extract<ObserveLine, { kind: 'serves' }>): void {
-    const state = entryOf(this.#members, member, () => ({ time: 0, refused: [], gaps: [] }));
+    const state = this.#members.getOrInsertComputed(member, () => ({ time: 0, refused: [], gaps: [] }));
     this.#system = channel;
     this.#responseCount += responseCount;
     // All but the last of these responses had the status of the previous line.

@@ -1,5 +1,4 @@
 /** What each process of a member used over time. A long run takes no more memory than one of ten minutes. */
-import { entryOf } from '../../impl/primitives/entries.ts';
 import type { Usage, UsageLine } from '../model/history.ts';
 
 export const USAGE_FIELDS = ['cpuMs', 'memoryBytes', 'openFiles', 'diskBytes'] as const satisfies (keyof Usage)[];
@@ -81,8 +80,10 @@ export class UsageLog {
     for (const field of USAGE_FIELDS) {
       const value = line[field];
       if (value === undefined) continue;
-      const byProcess = entryOf(this.#series, field, () => new Map<string, UsageSeries>());
-      entryOf(byProcess, process, () => new UsageSeries(line)).add({ time: line.time, low: value, high: value });
+      const byProcess = this.#series.getOrInsertComputed(field, () => new Map<string, UsageSeries>());
+      byProcess
+        .getOrInsertComputed(process, () => new UsageSeries(line))
+        .add({ time: line.time, low: value, high: value });
     }
   }
 

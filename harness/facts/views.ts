@@ -4,7 +4,6 @@
  * suspicions, crash detection and partition recovery come from here.
  */
 
-import { entryOf } from '../../impl/primitives/entries.ts';
 import type { Data, MemberStatus } from '../../impl/protocol.ts';
 import type { ObserveLine } from '../model/history.ts';
 import { LISTS_ALL, type Listing } from '../model/plans/groups.ts';
@@ -129,7 +128,7 @@ export class ViewHistory {
   #logFor(observer: string, subject: string, isRecalled: boolean): ViewLog {
     const uptimes = this.#timeline.uptimes.get(observer) ?? [];
     const uptimeIndex = uptimes.length - 1;
-    const row = this.#byPair.get(observer) ?? entryOf(this.#byPair, observer, () => new Map());
+    const row = this.#byPair.get(observer) ?? this.#byPair.getOrInsertComputed(observer, () => new Map());
     const previous = row.get(subject);
     if (previous?.uptimeIndex === uptimeIndex) return previous;
     const isSameLife = previous !== undefined && uptimes[previous.uptimeIndex]?.life === uptimes[uptimeIndex]?.life;
@@ -150,7 +149,7 @@ export class ViewHistory {
     const uptime =
       this.isPreformed && observer !== subject ? this.#timeline.uptimes.get(observer)?.[uptimeIndex] : undefined;
     if (uptime?.life !== 1) return NO_ENTRIES;
-    return entryOf(this.#initialByUptime, uptime, () => [
+    return this.#initialByUptime.getOrInsertComputed(uptime, () => [
       { time: uptime.from, life: 1, status: 'alive', incarnation: 0 },
     ]);
   }

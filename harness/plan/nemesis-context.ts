@@ -1,6 +1,5 @@
 /** What nemeses know of a request and its subject, whenever their faults are due. */
 
-import { addTo } from '../../impl/primitives/entries.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { churn } from '../../nemesis/churn.ts';
 import { hasLeave } from '../adapters/client-methods.ts';
@@ -54,7 +53,7 @@ export function sharedContext(
   const behaviours = new Map<string, string[]>();
   for (const protocol of protocols) {
     for (const behaviour of Object.keys(protocol.byzantineBehaviours ?? {}))
-      addTo(behaviours, behaviour, protocol.name);
+      behaviours.getOrInsertComputed(behaviour, () => []).push(protocol.name);
   }
   const targets = protocols.map((protocol, index) => ({
     protocol,

@@ -1,6 +1,5 @@
 /** Makes the writes to a real system leave evidence of a loss, which a later write of the same key would erase. */
 
-import { addTo } from '../../impl/primitives/entries.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
 import { CONFLICT_WINDOW_MS, hotKeyFor, isHotKey } from '../../workloads/register.ts';
@@ -40,7 +39,8 @@ function withoutOverwrites({ operations, faults, seed }: Plan): PlannedOperation
   };
   const faultsEndMs = faults.reduce((last, { untilMs }) => Math.max(last, untilMs), 0);
   const timesByKey = new Map<string | undefined, number[]>();
-  for (const each of operations) if (each.atMs <= faultsEndMs) addTo(timesByKey, coldKeyOf(each), each.atMs);
+  for (const each of operations)
+    if (each.atMs <= faultsEndMs) timesByKey.getOrInsertComputed(coldKeyOf(each), () => []).push(each.atMs);
   const stream = streamKeyOf(seed, 'write-once');
   const keptAtMs = new Map(
     [...timesByKey].map(([key, times], index) => [key, times[Math.floor(randomAt(stream, index) * times.length)]]),

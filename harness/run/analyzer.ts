@@ -1,6 +1,5 @@
 /** Computes property results and metrics from history lines, for a live run or a stored history. */
 
-import { addTo } from '../../impl/primitives/entries.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
 import { MAX_DATAGRAM_BYTES } from '../../impl/wire/frame.ts';
 import { byzantineOn } from '../../nemesis/registry.ts';
@@ -100,7 +99,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
   let factsError: string | undefined;
   const subscribers = new Map<LineKind, GuardedChecker[]>();
   for (const entry of guarded) {
-    for (const kind of entry.checker?.lineKinds ?? []) addTo(subscribers, kind, entry);
+    for (const kind of entry.checker?.lineKinds ?? []) subscribers.getOrInsertComputed(kind, () => []).push(entry);
   }
   let systemVersion: string | undefined;
   const analyzer: Analyzer = {

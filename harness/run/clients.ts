@@ -1,6 +1,5 @@
 /** Invokes the plan's operations on schedule and records each completion as `ok`, `fail` or `info`, as in Jepsen. */
 
-import { addTo } from '../../impl/primitives/entries.ts';
 import type { Outcome } from '../../impl/protocol.ts';
 import type { Cluster } from '../model/cluster.ts';
 import {
@@ -124,7 +123,7 @@ export class ClientPool {
     for (const operation of operations) {
       const copy = this.#route(operation.member);
       if (copy !== undefined || this.#isUp(operation.member))
-        addTo(byMember, copy ?? operation.member, { operation, copy });
+        byMember.getOrInsertComputed(copy ?? operation.member, () => []).push({ operation, copy });
       else this.#invokeWhenDue({ operation });
     }
     for (const [member, requests] of byMember) this.#handOver(member, requests);
@@ -291,7 +290,7 @@ export class ClientPool {
       this.#write({ type: outcome.type, time, process, op, member, f, ...noOp, error }, copy);
     }
     // As in Jepsen, a process is retired after an `info`.
-    if (outcome.type !== 'info') addTo(this.#idle, member, process);
+    if (outcome.type !== 'info') this.#idle.getOrInsertComputed(member, () => []).push(process);
     pending.onEnd?.(outcome);
   }
 }

@@ -1,5 +1,4 @@
 /** Crashes and pauses the servers that members depend on. A crash lasts until its server accepts connections again. */
-import { addTo } from '../../impl/primitives/entries.ts';
 import { serverActionOf } from '../../nemesis/dependency.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import type { Cluster } from '../model/cluster.ts';
@@ -27,7 +26,7 @@ export class DependencyFaults {
     if (action === undefined) return;
     const isAlready = this.#holders(server, action).some((other) => this.#hasHit.get(other.id));
     this.#hasHit.set(id, isAlready);
-    addTo(this.#held, server, fault);
+    this.#held.getOrInsertComputed(server, () => []).push(fault);
     if (action === 'kill') this.#servers.stop(server);
     else if (this.#servers.isUp(server)) this.#cluster?.pause(server);
   }

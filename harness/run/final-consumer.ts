@@ -3,7 +3,6 @@
  * acknowledged message. Without it, such a message could be either lost or just not requested yet.
  */
 
-import { entryOf } from '../../impl/primitives/entries.ts';
 import type { Data } from '../../impl/protocol.ts';
 import { fieldsOf } from '../facts/data-fields.ts';
 import { MAELSTROM_PROTOCOL } from '../model/claims/declarations.ts';
@@ -50,7 +49,7 @@ export class FinalConsumer {
   }
 
   #logOf(key: Data | undefined): Map<Data, boolean> {
-    return entryOf(this.#logs, String(key), () => new Map());
+    return this.#logs.getOrInsertComputed(String(key), () => new Map());
   }
 
   /** Polls until the run's deadline at most. Each member's consumer has one poll open at a time. */

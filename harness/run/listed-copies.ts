@@ -2,7 +2,6 @@
  * A view may list a copy apart from its member, by its address or a new ID. The copy is killed at the heal, so views
  * can then be equal but wrong until its crash has been detected.
  */
-import { entryOf } from '../../impl/primitives/entries.ts';
 import type { Observation } from '../../impl/protocol.ts';
 
 export class ListedCopies {
@@ -16,7 +15,7 @@ export class ListedCopies {
 
   observe(member: string, observation: Observation): void {
     if (observation.kind !== 'status' || this.#roster.has(observation.subject)) return;
-    const listed = entryOf(this.#listed, member, () => new Set<string>());
+    const listed = this.#listed.getOrInsertComputed(member, () => new Set<string>());
     if (observation.status === 'alive' || observation.status === 'suspect') listed.add(observation.subject);
     else listed.delete(observation.subject);
   }

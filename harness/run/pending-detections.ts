@@ -1,5 +1,4 @@
 /** Tracks whether any observer has yet to detect a member that is permanently down. */
-import { entryOf } from '../../impl/primitives/entries.ts';
 import type { Observation } from '../../impl/protocol.ts';
 import { isPermanent } from '../../nemesis/registry.ts';
 import { targetsOf } from '../model/fault.ts';
@@ -27,7 +26,7 @@ export class PendingDetections {
     if (observation.kind !== 'status' && observation.kind !== 'recall') return;
     const observers = this.#views.get(channel);
     if (observers === undefined || !this.#observers.has(member)) return;
-    const up = entryOf(observers, member, () => new Set<string>());
+    const up = observers.getOrInsertComputed(member, () => new Set<string>());
     if (observation.status === 'alive' || observation.status === 'suspect') up.add(observation.subject);
     else up.delete(observation.subject);
   }

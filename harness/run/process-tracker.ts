@@ -1,5 +1,4 @@
 /** Records the lifecycle of a real system's processes, and the errors of the adapter's calls. Times are in ns. */
-import { entryOf } from '../../impl/primitives/entries.ts';
 import type { ProcessReport } from '../model/cluster.ts';
 import type { HistorySink, ProcessLine, ProcessState } from '../model/history.ts';
 import { quoteOutput } from '../util/mask.ts';
@@ -85,7 +84,7 @@ export class ProcessTracker {
   #fold({ errors }: Process, call: string, text: string): void {
     const keyOf = (error: string): string => `${call} ${error.replace(/\d+/g, '0')}`;
     const error = errors.has(keyOf(text)) || errors.size < MAX_DISTINCT_ERRORS ? text : OTHER_ERRORS;
-    const folded = entryOf(errors, keyOf(error), () => ({ call, error, since: this.#now(), count: 0 }));
+    const folded = errors.getOrInsertComputed(keyOf(error), () => ({ call, error, since: this.#now(), count: 0 }));
     folded.count++;
   }
 

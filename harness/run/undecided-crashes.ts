@@ -1,7 +1,6 @@
 /**
  * Tracks, for the crashes that may be extended, whether a running member has yet to detect them or to see a failover.
  */
-import { entryOf } from '../../impl/primitives/entries.ts';
 import type { Observation } from '../../impl/protocol.ts';
 import { byzantineBehaviourOf, type PlannedFault } from '../../nemesis/registry.ts';
 import type { Declarations } from '../model/claims/channel-claims.ts';
@@ -62,6 +61,6 @@ export class UndecidedCrashes {
   }
 
   #stateOf(member: string): ReportedState {
-    return entryOf(this.#states, member, () => ({ isListed: new Map(), owners: new Map() }));
+    return this.#states.getOrInsertComputed(member, () => ({ isListed: new Map(), owners: new Map() }));
   }
 }

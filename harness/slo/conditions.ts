@@ -3,7 +3,6 @@
  * are equal.
  */
 
-import { addTo } from '../../impl/primitives/entries.ts';
 import { type PlannedFault, strengthOf } from '../../nemesis/registry.ts';
 import { UserError } from '../model/errors.ts';
 import { linksOf } from '../model/fault.ts';
@@ -22,7 +21,8 @@ export function loadAndFaultsOf(plan: PlanWithoutOps): Record<string, string> {
     .filter(({ ratePerSecond }) => ratePerSecond > 0)
     .map(({ name, ratePerSecond }) => `${name} ${Number(ratePerSecond.toPrecision(6))}/s`);
   const byType = new Map<string, PlannedFault[]>();
-  for (const fault of nominalTimes(plan).faults) addTo(byType, fault.origin === 'churn' ? 'churn' : fault.type, fault);
+  for (const fault of nominalTimes(plan).faults)
+    byType.getOrInsertComputed(fault.origin === 'churn' ? 'churn' : fault.type, () => []).push(fault);
   const faults = [...byType].map(([type, all]) => [
     type,
     type === 'churn' ? plural(all.length, 'event') : scheduleOf(all),
@@ -42,7 +42,7 @@ function scheduleOf(faults: readonly PlannedFault[]): string {
   const starts = new Map<string, number[]>();
   for (const fault of faults) {
     const what = [...detailsOf(fault), `for ${(fault.untilMs - fault.atMs) / 1000} s`];
-    addTo(starts, what.filter((part) => part !== '').join(' '), fault.atMs / 1000);
+    starts.getOrInsertComputed(what.filter((part) => part !== '').join(' '), () => []).push(fault.atMs / 1000);
   }
   const startsText = (all: readonly number[]): string =>
     all.length <= 3 ? `at ${all.join(', ')} s` : `${all.length} times from ${all[0]} to ${all.at(-1)} s`;

@@ -1,7 +1,6 @@
 /**
  * The metrics of several runs as one set. Percentiles cannot be averaged, so distributions are merged and then read.
  */
-import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import { Distribution } from '../facts/metrics/distribution.ts';
 import { InvariantError } from '../model/errors.ts';
 import {
@@ -22,13 +21,13 @@ export class PooledMetrics {
   add(run: Measurements): void {
     for (const [key, metric] of Object.entries(run.metrics)) {
       if (typeof metric === 'number') {
-        addTo(this.#numbers, key, readMetric(run, key) as Reading);
+        this.#numbers.getOrInsertComputed(key, () => []).push(readMetric(run, key) as Reading);
         continue;
       }
       const samples = samplesOf(key, metric);
-      entryOf(this.#distributions, key, () => ({ unit: metric.unit, samples: new Distribution() })).samples.add(
-        samples,
-      );
+      this.#distributions
+        .getOrInsertComputed(key, () => ({ unit: metric.unit, samples: new Distribution() }))
+        .samples.add(samples);
     }
     const { notDue = {} } = run;
     this.#notDue = Object.fromEntries(Object.entries(this.#notDue ?? notDue).filter(([key]) => key in notDue));

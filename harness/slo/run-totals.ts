@@ -2,7 +2,6 @@
  * What several runs add up to. It is stored in their summary, so that their tables can be shown again without their
  * histories.
  */
-import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import type { Plan } from '../model/plan.ts';
 import {
   type Bounds,
@@ -52,9 +51,9 @@ export class RunTotalsRecorder {
   add(run: RunVerdict): void {
     const decided = run.properties.filter(({ verdict }) => !run.isInterrupted || verdict !== 'unknown');
     for (const { name, channel, verdict, expected } of decided)
-      entryOf(this.#properties, `${name} ${channel}`, () => ({ name, verdicts: new Set<Verdict>() })).verdicts.add(
-        expected === undefined ? verdict : 'invalid',
-      );
+      this.#properties
+        .getOrInsertComputed(`${name} ${channel}`, () => ({ name, verdicts: new Set<Verdict>() }))
+        .verdicts.add(expected === undefined ? verdict : 'invalid');
     const inRun = (slo: SloResult): SloInRun => ({
       // A run whose verdict is unknown proves nothing good.
       status: run.verdict === 'unknown' && slo.status === 'met' ? 'unknown' : slo.status,
@@ -66,7 +65,7 @@ export class RunTotalsRecorder {
     this.#runs++;
     for (const [key, metric] of this.#shown(run.metrics)) {
       const name = typeof metric === 'number' ? key : `${key}.p50`;
-      addTo(this.#readings, name, readMetric(run, name) as Reading);
+      this.#readings.getOrInsertComputed(name, () => []).push(readMetric(run, name) as Reading);
     }
   }
 

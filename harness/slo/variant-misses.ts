@@ -1,6 +1,5 @@
 /** An SLO such as `in 2 of 3 runs` allows for chance, and not for a variant that misses it nearly every time. */
 
-import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import type { RunVerdict, SloResult } from '../model/verdict.ts';
 import { plural } from '../util/format.ts';
 import { binomialTail } from './binomial.ts';
@@ -20,11 +19,10 @@ export class VariantMisses {
     const variant = recoveries?.[0]?.variant;
     if (variant === undefined) return;
     for (const slo of slos.filter((each) => each.status !== 'unknown'))
-      addTo(
-        entryOf(this.#results, sloKey(slo), () => new Map()),
-        variant,
-        slo.status !== 'met',
-      );
+      this.#results
+        .getOrInsertComputed(sloKey(slo), () => new Map())
+        .getOrInsertComputed(variant, () => [])
+        .push(slo.status !== 'met');
   }
 
   /** Returns the result of all runs, unless it was met and a variant contradicts that. */

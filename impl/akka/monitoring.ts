@@ -3,7 +3,6 @@
  * HeartbeatNodeRing).
  */
 
-import { entryOf } from '../primitives/entries.ts';
 import { NormalPhi } from '../primitives/phi-accrual.ts';
 import { commitChange } from './cluster.ts';
 import { DOWN, type Gossip, parseId, rowOf, statusOf, unreachableIn, withRow } from './gossip.ts';
@@ -22,7 +21,7 @@ function ringPosition(id: string): number {
 const rings = new WeakMap<Gossip['m'], readonly string[]>();
 
 function ringOf(gossip: Gossip): readonly string[] {
-  return entryOf(rings, gossip.m, () => {
+  return rings.getOrInsertComputed(gossip.m, () => {
     const positions = gossip.m.map(([id]) => ({ id, at: ringPosition(id) }));
     return positions.sort((a, b) => a.at - b.at || (a.id < b.id ? -1 : 1)).map(({ id }) => id);
   });

@@ -28,7 +28,6 @@
  */
 
 import { datagramLimit } from '../primitives/datagram-groups.ts';
-import { addTo, entryOf } from '../primitives/entries.ts';
 import type { Context, Data, Protocol, ProtocolEvent } from '../protocol.ts';
 import { brachaBehaviours } from './byzantine.ts';
 import {
@@ -184,7 +183,7 @@ function receive(state: BrachaState, from: string, fromLife: number, message: Br
 
 function openInstance(state: BrachaState, [, origin, life, sequence]: Vote): BrachaInstance {
   const number = state.numbers.of(origin, life, sequence);
-  return entryOf(state.instances, number, () => createInstance(origin, life, sequence, state.roster.length));
+  return state.instances.getOrInsertComputed(number, () => createInstance(origin, life, sequence, state.roster.length));
 }
 
 /** Casts a vote: persists it, counts it locally and queues it for all peers. */
@@ -265,7 +264,7 @@ function restore(state: BrachaState, records: readonly unknown[], ctx: BrachaCon
         const [, vote] = record;
         const instance = openInstance(state, vote);
         applyLocalVote(state, instance, vote);
-        addTo(unacknowledged, instance, vote);
+        unacknowledged.getOrInsertComputed(instance, () => []).push(vote);
         if (vote[PHASE] === SEND) state.nextSequence = Math.max(state.nextSequence, vote[SEQUENCE] + 1);
         break;
       }

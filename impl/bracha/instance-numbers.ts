@@ -2,7 +2,6 @@
  * Interns (origin, life, sequence) as an integer. Every incoming vote and ack needs a lookup, and string keys are
  * slower.
  */
-import { entryOf } from '../primitives/entries.ts';
 
 export class InstanceNumbers {
   /** Instance numbers by origin, life and sequence. */
@@ -12,8 +11,8 @@ export class InstanceNumbers {
   /** Returns an instance's number, assigning the next one (from 0) on first use. `origin` is a roster index. */
   of(origin: number, life: number, sequence: number): number {
     this.#numbers[origin] ??= new Map();
-    const sequences = entryOf(this.#numbers[origin], life, () => new Map());
-    return entryOf(sequences, sequence, () => this.#next++);
+    const sequences = this.#numbers[origin].getOrInsertComputed(life, () => new Map());
+    return sequences.getOrInsertComputed(sequence, () => this.#next++);
   }
 
   /** Returns undefined if the instance has no number yet. */

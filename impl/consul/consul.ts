@@ -17,7 +17,7 @@
  * may claim anything.
  */
 
-import { byKey } from '../primitives/entries.ts';
+import { byKey } from '../primitives/by-key.ts';
 import {
   handleMembersOperation,
   knownSeeds,

@@ -3,7 +3,7 @@
  * state, can still pull them. They are stored as single-version entries of a versioned map, to reuse map
  * reconciliation, and also as sets of sequence numbers, which form the view.
  */
-import { byKey, entryOf } from '../primitives/entries.ts';
+import { byKey } from '../primitives/by-key.ts';
 import { parseVersion } from '../primitives/hybrid-clock.ts';
 import { type MapEntry, VersionedMap } from '../primitives/versioned-map.ts';
 import type { Data } from '../protocol.ts';
@@ -44,7 +44,7 @@ export class DeliveredBroadcasts {
   /** Adds a broadcast, which must not be present yet. */
   add(instance: HybridBroadcastId, entry: MapEntry): void {
     const source = `${instance.origin}/${instance.life}`;
-    const sequences = entryOf(this.#sequences, source, () => new SequenceSet(Number.POSITIVE_INFINITY));
+    const sequences = this.#sequences.getOrInsertComputed(source, () => new SequenceSet(Number.POSITIVE_INFINITY));
     sequences.add(instance.sequence);
     this.entries.put(entry);
   }

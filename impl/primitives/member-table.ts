@@ -2,7 +2,7 @@
  * A table with at most one value per member, keyed by member number (its roster index) and listed in insertion order.
  */
 
-import { byKey, entryOf } from './entries.ts';
+import { byKey } from './by-key.ts';
 import { ALIVE, type Update } from './membership-order.ts';
 import { INCARNATION, LIFE, NAME } from './update-fields.ts';
 
@@ -11,14 +11,14 @@ const cache = new WeakMap<readonly string[], ReadonlyMap<string, number>>();
 
 /** Returns each name's index in the roster, which must not be mutated. */
 export function rosterIndexes(roster: readonly string[]): ReadonlyMap<string, number> {
-  return entryOf(cache, roster, () => new Map(roster.map((name, number) => [name, number])));
+  return cache.getOrInsertComputed(roster, () => new Map(roster.map((name, number) => [name, number])));
 }
 
 const orders = new WeakMap<ReadonlyMap<string, number>, readonly number[]>();
 
 /** Returns the members' roster indexes, sorted by name. */
 export function indexesByName(numbers: ReadonlyMap<string, number>): readonly number[] {
-  return entryOf(orders, numbers, () => [...numbers].sort(byKey).map(([, number]) => number));
+  return orders.getOrInsertComputed(numbers, () => [...numbers].sort(byKey).map(([, number]) => number));
 }
 
 /** Interned `name/life` strings, by roster, rank of the name, and life. */
@@ -29,7 +29,7 @@ export type LifeIdFormatter = (update: Update, rank: number) => string;
 
 /** Returns a formatter that interns its results. */
 export function lifeIdFormatter(numbers: ReadonlyMap<string, number>): LifeIdFormatter {
-  const cache = entryOf(lifeIds, numbers, () => Array.from(numbers, () => []));
+  const cache = lifeIds.getOrInsertComputed(numbers, () => Array.from(numbers, () => []));
   return (update, rank) => {
     const lives = cache[rank] as string[];
     const life = update[LIFE];
@@ -47,7 +47,7 @@ export type AliveUpdateFactory = (name: string, life: number, incarnation: numbe
  * Returns a function that builds alive updates. They are interned, so simulated members that agree share one object.
  */
 export function aliveUpdateFactory(numbers: ReadonlyMap<string, number>): AliveUpdateFactory {
-  const cache = entryOf(aliveUpdates, numbers, () => []);
+  const cache = aliveUpdates.getOrInsertComputed(numbers, () => []);
   return (name, life, incarnation) => {
     const number = numbers.get(name);
     const last = number === undefined ? undefined : cache[number];
@@ -96,7 +96,7 @@ export class MemberTable<T> implements Table<T> {
 
   constructor(numbers: ReadonlyMap<string, number>) {
     this.#numbers = numbers;
-    this.#dictionary = entryOf(dictionaries, numbers, () =>
+    this.#dictionary = dictionaries.getOrInsertComputed(numbers, () =>
       Object.assign(Object.create(null), Object.fromEntries(numbers)),
     );
     this.#values = new Array<T | undefined>(numbers.size).fill(undefined);

@@ -4,7 +4,6 @@
  */
 import { type PeerPool, PeerSet } from '../member/peers.ts';
 import type { Context, Data } from '../protocol.ts';
-import { entryOf } from './entries.ts';
 import {
   type AliveUpdateFactory,
   aliveUpdateFactory,
@@ -273,9 +272,9 @@ const sharedViews = new WeakMap<MembershipState['roster'], Map<string, Membershi
 const MAX_SHARED_VIEWS = 200;
 
 function sharedView(state: MembershipState, viewKey: string): MembershipView {
-  const views = entryOf(sharedViews, state.roster, () => new Map());
+  const views = sharedViews.getOrInsertComputed(state.roster, () => new Map());
   if (views.size >= MAX_SHARED_VIEWS && !views.has(viewKey)) views.clear();
-  return entryOf(views, viewKey, () => frozenView(state));
+  return views.getOrInsertComputed(viewKey, () => frozenView(state));
 }
 
 function frozenView(state: MembershipState): MembershipView {

@@ -4,7 +4,6 @@
  */
 import type { PeerPool } from '../member/peers.ts';
 import type { Random } from '../protocol.ts';
-import { entryOf } from './entries.ts';
 import type { AliveUpdateFactory } from './member-table.ts';
 import type { Update } from './membership-order.ts';
 import type { RoundRobin } from './rotation.ts';
@@ -24,7 +23,7 @@ const cache = new WeakMap<MemberNumbers, InitialMembership>();
 
 /** Returns the initial membership, cached so that all simulated members share one object. */
 export function initialMembershipOf(numbers: MemberNumbers, alive: AliveUpdateFactory): InitialMembership {
-  return entryOf(cache, numbers, () => {
+  return cache.getOrInsertComputed(numbers, () => {
     const names = [...numbers.keys()];
     return { numbers, names, updates: names.map((name) => alive(name, 1, 0)) };
   });

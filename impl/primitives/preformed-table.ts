@@ -4,7 +4,6 @@
  */
 import { messageBytes } from '../wire/data.ts';
 import { type LazyListSource, lazyList, lazySourceOf } from '../wire/lazy-list.ts';
-import { entryOf } from './entries.ts';
 import { indexesByName, type Table } from './member-table.ts';
 import { ALIVE, DEAD, type Update } from './membership-order.ts';
 import type { InitialMembership } from './preformed-cluster.ts';
@@ -61,7 +60,7 @@ export class PreformedTable implements Table<Update> {
 
   constructor(all: InitialMembership, self: string) {
     this.#numbers = all.numbers;
-    this.#initial = entryOf(initialSnapshots, all, () => initialSnapshotOf(all));
+    this.#initial = initialSnapshots.getOrInsertComputed(all, () => initialSnapshotOf(all));
     this.#selfNumber = all.numbers.get(self) ?? -1;
     this.#pages = this.#initial.pages;
     this.#shared = this.#pages;

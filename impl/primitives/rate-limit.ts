@@ -1,6 +1,5 @@
 /** Rate limiting of incoming messages: one token bucket per peer, holding one second's worth of tokens. */
 import type { Context, Setting } from '../protocol.ts';
-import { entryOf } from './entries.ts';
 
 export const peerLimit: Setting<number> = {
   default: 0,
@@ -28,7 +27,7 @@ export class PeerLimiter {
   }
 
   #takeToken(peer: string, perSecond: number, nowMs: number): boolean {
-    const bucket = entryOf(this.#buckets, peer, () => ({ tokens: perSecond, atMs: nowMs }));
+    const bucket = this.#buckets.getOrInsertComputed(peer, () => ({ tokens: perSecond, atMs: nowMs }));
     const gained = (Math.max(0, nowMs - bucket.atMs) * perSecond) / 1000;
     bucket.tokens = Math.min(perSecond, bucket.tokens + gained);
     bucket.atMs = nowMs;

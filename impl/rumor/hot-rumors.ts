@@ -1,6 +1,5 @@
 /** The rumors that a member is still spreading, and the selection of those to send in a round. */
 import { groupsThatFit } from '../primitives/datagram-groups.ts';
-import { entryOf } from '../primitives/entries.ts';
 import { DATAGRAM_BYTES, type Rumor, rumorBytes } from './messages.ts';
 
 export interface HotRumor {
@@ -31,7 +30,7 @@ interface RumorInfo {
 const infoCache = new WeakMap<Rumor, RumorInfo>();
 
 function infoOf(rumor: Rumor): RumorInfo {
-  return entryOf(infoCache, rumor, () => {
+  return infoCache.getOrInsertComputed(rumor, () => {
     const [origin, life, sequence] = rumor;
     return { id: `${origin}/${life}/${sequence}`, bytes: rumorBytes(rumor) };
   });

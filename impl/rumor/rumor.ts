@@ -10,8 +10,8 @@
  * setting.
  */
 
+import { byKey } from '../primitives/by-key.ts';
 import { datagramLimit, MAX_VALUE_BYTES } from '../primitives/datagram-groups.ts';
-import { byKey, entryOf } from '../primitives/entries.ts';
 import { PeerLimiter } from '../primitives/rate-limit.ts';
 import { handlerOf } from '../primitives/steps.ts';
 import type { Context, Data, Protocol } from '../protocol.ts';
@@ -157,8 +157,8 @@ function restore(state: RumorState, record: Data, ctx: RumorContext): void {
 }
 
 function knownOf(state: RumorState, origin: string, life: number): SequenceSet {
-  const lives = entryOf(state.known, origin, () => new Map());
-  return entryOf(lives, life, () => new SequenceSet());
+  const lives = state.known.getOrInsertComputed(origin, () => new Map());
+  return lives.getOrInsertComputed(life, () => new SequenceSet());
 }
 
 /** In pull mode, applies the stopping rule once per round, based on all pulls served in that round. */

@@ -1,6 +1,7 @@
 /** Entries versioned by a plain counter, as in naive replicated maps, and the client operations on them. */
+
+import { byKey } from '../primitives/by-key.ts';
 import { groupsThatFit } from '../primitives/datagram-groups.ts';
-import { byKey } from '../primitives/entries.ts';
 import { isKey, isStoredValue, parseMapOperation } from '../primitives/map-entry.ts';
 import { isName } from '../primitives/membership-updates.ts';
 import { isIntegerIn } from '../primitives/message-shape.ts';

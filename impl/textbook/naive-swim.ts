@@ -4,7 +4,7 @@
  * member again.
  */
 
-import { byKey } from '../primitives/entries.ts';
+import { byKey } from '../primitives/by-key.ts';
 import {
   ALIVE,
   DEAD,

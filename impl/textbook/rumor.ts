@@ -9,8 +9,8 @@
  * - A rumor gets at most ten rounds with one contact each, and the residue is never repaired.
  */
 
+import { byKey } from '../primitives/by-key.ts';
 import { datagramLimit } from '../primitives/datagram-groups.ts';
-import { byKey, entryOf } from '../primitives/entries.ts';
 import { fieldsOf } from '../primitives/message-shape.ts';
 import { handlerOf } from '../primitives/steps.ts';
 import type { Context, Data, Protocol, SettingsSpec } from '../protocol.ts';
@@ -188,7 +188,7 @@ function deliver(state: NaiveRumorState, rumor: Rumor, ctx: NaiveRumorContext): 
 }
 
 function knownOf(state: NaiveRumorState, [origin, life]: Rumor): SequenceSet {
-  return entryOf(state.known, `${origin}/${life}`, () => new SequenceSet());
+  return state.known.getOrInsertComputed(`${origin}/${life}`, () => new SequenceSet());
 }
 
 /** Returns the delivered sequence numbers by origin and life. */

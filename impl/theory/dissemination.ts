@@ -2,7 +2,6 @@
  * Rumor dissemination as exact Markov chains on the number of informed members. They use only additions and
  * multiplications, so every machine gets the same results.
  */
-import { entryOf } from '../primitives/entries.ts';
 
 export type GossipMode = 'push' | 'pull' | 'push-pull';
 
@@ -34,7 +33,9 @@ export function roundsToAll(
     return Math.ceil(roundsToAll(mode, EXACT_MEMBERS, fanout, failure, scaledAbsent, active) * scale);
   }
   const key = `${mode} ${n} ${fanout} ${failure} ${absent} ${active}`;
-  return entryOf(roundsMemo, key, () => countRounds(mode, n, n - absent, Math.min(fanout, n - 1), failure, active));
+  return roundsMemo.getOrInsertComputed(key, () =>
+    countRounds(mode, n, n - absent, Math.min(fanout, n - 1), failure, active),
+  );
 }
 
 function countRounds(mode: GossipMode, n: number, up: number, fanout: number, failure: number, active: number): number {
@@ -144,7 +145,7 @@ export interface StoppingRule {
  */
 export function pushResidue(n: number, rule: StoppingRule): number {
   if (n <= 1) return 0;
-  return entryOf(residueMemo, `${n} ${rule.stop} ${rule.feedback} ${rule.k}`, () =>
+  return residueMemo.getOrInsertComputed(`${n} ${rule.stop} ${rule.feedback} ${rule.k}`, () =>
     finalSizes(n, rule).reduce((sum, probability, i) => sum + (probability * (n - i)) / (n - 1), 0),
   );
 }

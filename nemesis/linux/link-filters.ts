@@ -3,7 +3,6 @@
  * links to a table of destinations. Those tables never change, and sources with the same classes share one, so most
  * updates take time in proportion to the members and not to the pairs.
  */
-import { entryOf } from '../../impl/primitives/entries.ts';
 
 /** The kernel gives the root table the next number, 0x800. */
 export const MAX_TABLES = 0x7ff;
@@ -22,7 +21,7 @@ export class LinkFilters {
     const additions: [string, string][] = [];
     const switches: [string, string][] = [];
     const tableOf = (destinations: Destinations): string =>
-      entryOf(this.#tables, destinations.join(), () => {
+      this.#tables.getOrInsertComputed(destinations.join(), () => {
         const table = `${(this.#tables.size + 1).toString(16)}:`;
         additions.push(['add', `handle ${table} u32 divisor 1`]);
         for (const [address, classId] of destinations)
@@ -33,7 +32,7 @@ export class LinkFilters {
         return table;
       });
     for (const address of new Set([...this.#sources.keys(), ...bySource.keys()])) {
-      const source = entryOf(this.#sources, address, () => ({
+      const source = this.#sources.getOrInsertComputed(address, () => ({
         handle: `800::${(this.#sources.size + 1).toString(16)}`,
         table: undefined,
       }));

@@ -7,7 +7,6 @@
  * classes stay and drain, so no packet is lost when a fault begins or ends.
  */
 import { type EffectCounts, Effects } from '../../harness/model/recorded/effects.ts';
-import { entryOf } from '../../impl/primitives/entries.ts';
 import { LinkFilters } from './link-filters.ts';
 import {
   FRAME_BYTES,
@@ -73,7 +72,7 @@ export class LinkQdiscs {
     for (const link of links) {
       const { classId } = this.#classOf(link);
       const entries = link.destinations.map((address) => [address, classId] as const);
-      for (const source of link.sources) entryOf(classes, source, () => []).push(...entries);
+      for (const source of link.sources) classes.getOrInsertComputed(source, () => []).push(...entries);
     }
     const added = [...this.#classes.values()].slice(known);
     const filters = this.#filters.update(classes);

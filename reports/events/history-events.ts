@@ -4,7 +4,6 @@ import type { Plan } from '../../harness/model/plan.ts';
 import { describeStep, singleSteps, stepKey } from '../../harness/model/plans/steps.ts';
 import { formatDuration, names, plural } from '../../harness/util/format.ts';
 import { NS_PER_MS } from '../../harness/util/time-units.ts';
-import { entryOf } from '../../impl/primitives/entries.ts';
 import { shorten } from '../html.ts';
 import { describeFault } from '../report-model.ts';
 import type { EventKind, RunEvent } from './event.ts';
@@ -107,7 +106,7 @@ export class HistoryEvents {
   }
 
   #add(kind: EventKind, ns: number, member: string | undefined, text: () => string, tone?: RunEvent['tone']): void {
-    const all = entryOf(this.#kinds, kind, () => ({ kept: [], count: 0 }));
+    const all = this.#kinds.getOrInsertComputed(kind, () => ({ kept: [], count: 0 }));
     const index = all.count++;
     const slot = index < KEPT_AT_EACH_END ? index : KEPT_AT_EACH_END + (index % KEPT_AT_EACH_END);
     all.kept[slot] = { ms: ns / NS_PER_MS, kind, member, tone, text: () => shorten(text(), MAX_TEXT_LENGTH) };

@@ -4,7 +4,6 @@ import { copiedMembers, withoutCopied } from '../../harness/model/plans/copied-m
 import type { ByzantineOutcome } from '../../harness/model/verdict.ts';
 import { formatNumber, names, plural, seconds } from '../../harness/util/format.ts';
 import { NS_PER_MS } from '../../harness/util/time-units.ts';
-import { entryOf } from '../../impl/primitives/entries.ts';
 import { copyNameOf, isCopyFault, runsCopies } from '../../nemesis/copies.ts';
 import { isPartitionFault } from '../../nemesis/registry.ts';
 import type { TableRow } from '../table.ts';
@@ -47,7 +46,7 @@ export function byzantineSummary(plan: PlanWithoutOps, { tolerated, processes }:
 function peersByProcess({ faults }: PlanWithoutOps, correct: readonly string[]): Map<string, Set<string>> {
   const found = new Map<string, Set<string>>();
   const add = (process: string, peers: readonly string[]): void => {
-    entryOf(found, process, () => new Set()).add(peers.length === 0 ? 'none' : names(peers, MAX_NAMES));
+    found.getOrInsertComputed(process, () => new Set()).add(peers.length === 0 ? 'none' : names(peers, MAX_NAMES));
   };
   for (const fault of faults.filter(isCopyFault)) {
     const diverted = fault.type === 'twin' ? fault.peers : undefined;

@@ -2,7 +2,6 @@
 import type { Merge } from '../../harness/facts/recovery/recoveries.ts';
 import { faultName, plural, seconds } from '../../harness/util/format.ts';
 import { nameList } from '../../harness/util/member-names.ts';
-import { entryOf } from '../../impl/primitives/entries.ts';
 
 /** False positives that start closer together than this belong to one episode. */
 const EPISODE_GAP_NS = 3e9;
@@ -79,12 +78,12 @@ function describeEpisode(episode: Episode, names: readonly string[], recoveries:
   const order = new Map(names.map((name, index) => [name, index]));
   const indexOf = (name: string): number => order.get(name) ?? 0;
   const byObserver = new Map<string, Set<string>>();
-  for (const { observer, subject } of episode) entryOf(byObserver, observer, () => new Set()).add(subject);
+  for (const { observer, subject } of episode) byObserver.getOrInsertComputed(observer, () => new Set()).add(subject);
   // Observers that declared the same members dead share a sentence, so that the two sides of a partition stand out.
   const sides = new Map<string, { observers: string[]; subjects: string[] }>();
   for (const [observer, set] of byObserver) {
     const subjects = [...set].sort((a, b) => indexOf(a) - indexOf(b));
-    entryOf(sides, subjects.join('\u0000'), () => ({ observers: [], subjects })).observers.push(observer);
+    sides.getOrInsertComputed(subjects.join('\u0000'), () => ({ observers: [], subjects })).observers.push(observer);
   }
   const first = episode[0]?.from ?? 0;
   const last = episode.at(-1)?.from ?? first;

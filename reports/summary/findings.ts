@@ -17,7 +17,6 @@ import {
 import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
 import type { NamedReason, SummarizedRun } from '../../harness/slo/summary.ts';
 import { capitalize, plural } from '../../harness/util/format.ts';
-import { addTo } from '../../impl/primitives/entries.ts';
 import { backlogFindings } from './load.ts';
 import type { Finding, PropertyRow, RunRow, SloRow } from './model.ts';
 import { amountsText } from './notes.ts';
@@ -151,7 +150,8 @@ function propertyFindings(runs: readonly SummarizedRun[], rows: readonly RunRow[
   for (const [index, row] of rows.entries()) {
     if (!countsAs(runs[index] ?? row, status)) continue;
     const all = reasonsOf(runs[index]);
-    for (const found of all) if (found.cause === undefined) addTo(groups, found.name, { row, found, all });
+    for (const found of all)
+      if (found.cause === undefined) groups.getOrInsertComputed(found.name, () => []).push({ row, found, all });
   }
   return [...groups]
     .sort(([, a], [, b]) => b.length - a.length)

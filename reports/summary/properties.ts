@@ -16,7 +16,6 @@ import {
   whyPartlyChecked,
 } from '../../harness/model/results/verdict-display.ts';
 import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
-import { addTo } from '../../impl/primitives/entries.ts';
 import { whyDetectionUnchecked } from './guarantees.ts';
 import { isMainProperty } from './main-properties.ts';
 import type { PropertyCounts, PropertyRow, PropertyStatus } from './model.ts';
@@ -98,8 +97,9 @@ export function propertyGroups(properties: readonly PropertyRow[]) {
     )) {
       const why = isUnclaimed ? 'not guaranteed' : reason;
       const isShown = why && (why.length <= MAX_INLINE_REASON || isMainProperty(name));
-      if (status !== 'unchecked') addTo(byLabel, protocol === MAELSTROM_PROTOCOL ? 'program' : protocol, name);
-      else addTo(byLabel, 'not checked', isShown ? `${name} (${why})` : name);
+      if (status !== 'unchecked')
+        byLabel.getOrInsertComputed(protocol === MAELSTROM_PROTOCOL ? 'program' : protocol, () => []).push(name);
+      else byLabel.getOrInsertComputed('not checked', () => []).push(isShown ? `${name} (${why})` : name);
     }
     return [...byLabel].map(([label, names]) => ({ status, label, names: [...new Set(names)] }));
   });

@@ -6,7 +6,6 @@ import { programPath } from '../../harness/host/program-path.ts';
 import { UserError } from '../../harness/model/errors.ts';
 import { readMetric } from '../../harness/model/results/measurements.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
-import { entryOf } from '../../impl/primitives/entries.ts';
 import { withTempDirectory } from './measurements.ts';
 
 interface RunCost {
@@ -47,7 +46,7 @@ const TINY_RATE = 20;
 function relayAt(rate: number, isTiny: boolean): Promise<RunCost> {
   const used = isTiny ? Math.min(rate, TINY_RATE) : rate;
   const flags = ['--system', loadFile('adapter.mjs'), '--workload', 'broadcast', '--rate', `${used}/s`];
-  return entryOf(relayRuns, used, () => costOfRun(flags));
+  return relayRuns.getOrInsertComputed(used, () => costOfRun(flags));
 }
 
 function bareClient(isTiny: boolean): NonNullable<typeof bareRun> {

@@ -5,7 +5,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type Docker from 'dockerode';
 import { statusOf } from '../../../harness/clusters/docker/engine/engine.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { LifecycleHooks } from '../attached/platform.ts';
 import {
   type Hook,
@@ -36,7 +35,7 @@ export class ComposeHooks implements LifecycleHooks {
   /** Each project is read once. */
   async of(labels: Labels): Promise<ServiceHooks> {
     const key = projectFlagsOf(labels).join();
-    const project = entryOf(this.#projects, key, () => readProjectHooks(labels));
+    const project = this.#projects.getOrInsertComputed(key, () => readProjectHooks(labels));
     return (await project)(labels[`${COMPOSE}.service`] ?? '');
   }
 

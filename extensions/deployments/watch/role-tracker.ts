@@ -2,7 +2,6 @@
 
 import type { MemberPollResult } from '../../../harness/adapters/driver/watch-members.ts';
 import { formatDuration, names } from '../../../harness/util/format.ts';
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { type ResponseTracker, STALE_MS } from './response-tracker.ts';
 
 /** Debounces a value. Members are polled sequentially, so a change counts only when two consecutive checks see it. */
@@ -68,7 +67,7 @@ export class RoleTracker {
   #roleChanges(views: readonly MemberPollResult[]): string[] {
     const holders = new Map<string, string[]>();
     for (const { member, roles = [] } of views) {
-      for (const role of roles) addTo(holders, role, member);
+      for (const role of roles) holders.getOrInsertComputed(role, () => []).push(member);
     }
     // Omit roles that every member has.
     const distinctive = [...holders].filter(([, members]) => members.length < views.length);

@@ -3,7 +3,6 @@
 import type { ProgramRunContext } from '../../../harness/clusters/sim/program-environment.ts';
 import { containsLink, linksOf } from '../../../harness/model/fault.ts';
 import { split } from '../../../harness/util/rng.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Random } from '../../../impl/protocol.ts';
 import { fullDisksOf, isFullPartition, type PlannedFault } from '../../../nemesis/registry.ts';
 import type { ErrorOf, SocketCall, SystemCall } from '../../../nemesis/syscall-error.ts';
@@ -63,7 +62,7 @@ export class CallFaults {
       if (fault.type !== 'syscall-error' || fault.errors[call] === undefined || !fault.targets.includes(member))
         continue;
       const key = `${fault.id} ${member} ${call}`;
-      const random = entryOf(this.#streams, key, () => split(this.#env.plan.seed, 'system calls', key));
+      const random = this.#streams.getOrInsertComputed(key, () => split(this.#env.plan.seed, 'system calls', key));
       const fails = random.next() < fault.probability;
       this.#env.faultEffects.count(fault.id, fails);
       if (fails) return fault.errors[call];

@@ -7,7 +7,6 @@ import type {
   Resources,
   ResourceUsage,
 } from '../../../harness/model/plans/idle.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { GuestMemory } from '../../sandbox/wasm/memory.ts';
 import type { WasmFunction } from '../../sandbox/wasm/web-assembly.ts';
 
@@ -40,7 +39,10 @@ class Report {
     start: number | undefined,
     lockWaitNs: number,
   ): void {
-    const group = entryOf(this.#goroutines, stableName(creator), () => ({ waiting: {}, starts: new Set<number>() }));
+    const group = this.#goroutines.getOrInsertComputed(stableName(creator), () => ({
+      waiting: {},
+      starts: new Set<number>(),
+    }));
     group.waiting[reason] = (group.waiting[reason] ?? 0) + 1;
     if (start !== undefined) group.starts.add(start);
     if (lockWaitNs < 0) return;

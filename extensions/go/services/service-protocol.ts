@@ -5,7 +5,6 @@ import type { GoProtocol, ProgramProtocol, RunProtocol } from '../../../harness/
 import type { Member, MemberCommand } from '../../../harness/model/system.ts';
 import type { GoSource } from '../../../harness/model/systems/go-source.ts';
 import { DEFAULT_LEAVE_MS } from '../../../harness/model/systems/system-capabilities.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { AnyProtocol, Context, Declaration, ProtocolEvent } from '../../../impl/protocol.ts';
 import { drive } from '../../maelstrom/drive.ts';
 import type { StartProgram } from '../../sandbox/program.ts';
@@ -44,7 +43,7 @@ export function createService<Settings>(
   const builds = new Map<string, GoProtocol>();
   const builtFrom = (other: GoSource): GoProtocol => {
     const key = JSON.stringify(other);
-    return entryOf(builds, key, () => ({ ...protocolOf(service, () => other, mustStart), builtFrom }));
+    return builds.getOrInsertComputed(key, () => ({ ...protocolOf(service, () => other, mustStart), builtFrom }));
   };
   return { ...protocolOf(service, source, mustStart), builtFrom };
 }

@@ -11,7 +11,6 @@ import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';
 import { rerunIfStalled } from '../../../harness/subjects/watchdog/watchdog.ts';
 import type { SeededBug } from '../../../harness/test/seeded-bugs/seeded-bug.testkit.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { createOpenSimSystem } from '../services/system/open-sim-system.ts';
 
 const ADAPTER = fileURLToPath(new URL('primary-backup/adapter.mjs', import.meta.url));
@@ -38,7 +37,7 @@ function withBug(bug: string, options: RunOptions): SeededBug['run'] {
   return (isFlawed) =>
     isFlawed
       ? runPrimaryBackup({ ...options, set: { ...options.set, 'primary-backup.bug': bug } })
-      : entryOf(controls, JSON.stringify(options), () => runPrimaryBackup(options));
+      : controls.getOrInsertComputed(JSON.stringify(options), () => runPrimaryBackup(options));
 }
 
 export const BUGS: readonly SeededBug[] = [

@@ -6,7 +6,6 @@ import { withScratch } from '../../../harness/host/scratch.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { runPlan } from '../../../harness/run/run-plan.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { createOpenSimNodes } from '../subject/open-maelstrom-sim.ts';
 
 export type Settings = Readonly<Record<string, string | number>>;
@@ -16,7 +15,9 @@ const results = new Map<string, Promise<readonly PropertyResult[]>>();
 
 export function checkSource(source: string, plan: Plan, settings: Settings = {}): Promise<readonly PropertyResult[]> {
   const channels = plan.channels.map((channel) => ({ ...channel, settings: { ...channel.settings, ...settings } }));
-  return entryOf(results, JSON.stringify([source, plan, settings]), () => simulate(source, { ...plan, channels }));
+  return results.getOrInsertComputed(JSON.stringify([source, plan, settings]), () =>
+    simulate(source, { ...plan, channels }),
+  );
 }
 
 async function simulate(source: string, plan: Plan): Promise<readonly PropertyResult[]> {

@@ -2,7 +2,6 @@
 import { expect } from 'vitest';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import type { SeededBug } from '../../../harness/test/seeded-bugs/seeded-bug.testkit.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { type FailingTrial, firstFailing, NO_BUG, runMailbox, violationsIn } from './mailbox.testkit.ts';
 
 /** By seed, because several bugs share a plan. */
@@ -16,7 +15,7 @@ function mailboxBug(name: string, flaw: string, property: string, formAndCause: 
     run(isFlawed) {
       trial ??= firstFailing(name);
       const { plan, properties } = trial;
-      if (!isFlawed) return entryOf(controls, plan.seed, () => runMailbox(NO_BUG, plan));
+      if (!isFlawed) return controls.getOrInsertComputed(plan.seed, () => runMailbox(NO_BUG, plan));
       expect(violationsIn(properties)).toContain(`${property} ${formAndCause}`);
       return properties;
     },

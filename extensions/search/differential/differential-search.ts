@@ -4,7 +4,6 @@
  */
 
 import type { Plan } from '../../../harness/model/plan.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { CodeChange } from '../../go/services/change/code-change.ts';
 import type { ExploreOptions } from '../explore.ts';
 import { searchLoop } from '../search-loop.ts';
@@ -179,8 +178,7 @@ class Search {
    */
   async #repeat(name: string, first: Pair): Promise<void> {
     const { trial } = first;
-    const repeats = entryOf(
-      this.#repeats,
+    const repeats = this.#repeats.getOrInsertComputed(
       `${trial} ${name}`,
       () => new FailureRepeats(planOf(first), smallerFor(name, first)),
     );

@@ -2,7 +2,6 @@
  * Compares each metric over the first pairs of all trials, and of those that share a kind of fault or an option. This
  * takes no further runs.
  */
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { type Difference, DifferenceSums, type Differences } from './differences.ts';
 import { alphaSpending, sequentialSignP } from './error-rates.ts';
 import { ALL_PLANS, type Example, exampleOf, type Finding, type Pair } from './pair.ts';
@@ -62,7 +61,11 @@ export class MetricTrends {
   #trend(scope: string, name: string): Trend {
     const key = `${scope}\n${name}`;
     const nextLevel = scope === ALL_PLANS ? this.#nextLevel.all : this.#nextLevel.stratum;
-    return entryOf(this.#trends, key, () => ({ sums: new DifferenceSums(), level: nextLevel(), squares: 0 }));
+    return this.#trends.getOrInsertComputed(key, () => ({
+      sums: new DifferenceSums(),
+      level: nextLevel(),
+      squares: 0,
+    }));
   }
 }
 

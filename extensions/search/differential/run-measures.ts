@@ -11,7 +11,6 @@ import { readMetric } from '../../../harness/model/results/measurements.ts';
 import { excusedViolations } from '../../../harness/model/results/verdict-display.ts';
 import { MARGINS, type Margin, SINGLE_RUN_METRICS } from '../../../harness/slo/margins.ts';
 import { sumOf } from '../../../harness/util/statistics.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { TrialResult } from '../trial.ts';
 import type { Measure, RunOutcome } from './pair.ts';
 
@@ -129,7 +128,7 @@ export class RunMeasures {
   }
 
   #add(title: string, given: Margin & Partial<Scale>, value: number): void {
-    const entry = entryOf(this.#sums, title, () => ({
+    const entry = this.#sums.getOrInsertComputed(title, () => ({
       scale: { type: 'count' as const, ...given },
       sum: 0,
       samples: 0,

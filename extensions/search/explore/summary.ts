@@ -16,7 +16,6 @@ import { EXIT } from '../../../harness/model/verdict.ts';
 import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
 import { formatNumber, plural } from '../../../harness/util/format.ts';
 import { shellQuote } from '../../../harness/util/shell-quote.ts';
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { hostFailure } from '../../../nemesis/host-failure.ts';
 import { joinSections, table } from '../../../reports/terminal/layout.ts';
 import { coverable, coverableBy } from '../coverage.ts';
@@ -201,7 +200,7 @@ function faultKindsText({ faults }: Plan): string {
 /** Returns one entry for each unknown trial whose reasons were kept, and the number of the others. */
 function unknownLines({ unclear, unknown }: SearchTally): string[] {
   const reasons = new Map<number, string[]>();
-  for (const { trial, text } of unclear) addTo(reasons, trial, text);
+  for (const { trial, text } of unclear) reasons.getOrInsertComputed(trial, () => []).push(text);
   const lines = [...reasons].flatMap(([trial, texts]) => wrapped('? ', `trial ${trial}: ${texts.join('; ')}`));
   const more = unknown - reasons.size;
   return more > 0 ? [...lines, `? and ${plural(more, 'more trial')}`] : lines;

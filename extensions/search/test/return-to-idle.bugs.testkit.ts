@@ -3,7 +3,6 @@ import { expect } from 'vitest';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import type { SeededBug } from '../../../harness/test/seeded-bugs/seeded-bug.testkit.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { barePlan, loadedPlan, quietPlan, run } from './go-leaks.testkit.ts';
 
 const controls = new Map<() => Plan, readonly PropertyResult[]>();
@@ -13,7 +12,7 @@ function leak(flaw: string, handler: string, form: string, cause: string, plan =
     flaw,
     violates: ['return-to-idle'],
     run(isFlawed) {
-      if (!isFlawed) return entryOf(controls, plan, () => run('nothing', plan()).properties);
+      if (!isFlawed) return controls.getOrInsertComputed(plan, () => run('nothing', plan()).properties);
       const { properties, result } = run(handler, plan());
       expect(result).toMatchObject({ forms: [{ form }], details: { causes: [cause] } });
       expect(result.witness?.summary).toContain(cause);

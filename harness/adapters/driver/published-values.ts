@@ -3,7 +3,6 @@
  * broadcasts.
  */
 
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data, Observation } from '../../../impl/protocol.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import { UNKNOWN_ORIGIN } from '../../model/claims/broadcast-claims.ts';
@@ -62,7 +61,7 @@ export class PublishedValues {
    * map.
    */
   reportedBy(member: string, life: number): Map<string, number> {
-    return entryOf(this.#reported, `${member} ${life}`, () => new Map());
+    return this.#reported.getOrInsertComputed(`${member} ${life}`, () => new Map());
   }
 
   #register(json: string, origin: string, originLife: number, value: Data): Broadcast {

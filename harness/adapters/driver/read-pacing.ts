@@ -1,6 +1,5 @@
 /** Thins out the read-back of a run with steps, and skips reads that are almost certain to miss. Times are in ns. */
 
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { LinkBlock } from '../../model/fault.ts';
 import { median } from '../../util/statistics.ts';
@@ -59,7 +58,7 @@ export class ReadPacing {
   }
 
   #reachableFrom(writer: string, members: ReadonlySet<string>): ReadonlySet<string> {
-    return entryOf(this.#reachable, writer, () => {
+    return this.#reachable.getOrInsertComputed(writer, () => {
       const reached = new Set([writer]);
       for (const sender of reached) {
         const blocked = new Set(this.#partitions.cuts.flatMap(({ from, to }) => (from.includes(sender) ? to : [])));

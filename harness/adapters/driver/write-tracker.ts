@@ -2,7 +2,6 @@
  * Decides from reads when each member has a write. A real system has no versions, so real time orders the writes of a
  * key: a write is newer than those that were acknowledged before it began. Times are in ns.
  */
-import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data, Observation } from '../../../impl/protocol.ts';
 
 /** Stands for the set of numbers where a key is expected. No workload has this key. */
@@ -45,13 +44,14 @@ export class WriteTracker {
   readonly #byValue = new Map<string, Write[]>();
 
   begin(write: Write): void {
-    if (write.key !== SET) addTo(this.#byValue, JSON.stringify([write.key, write.value]), write);
+    if (write.key !== SET)
+      this.#byValue.getOrInsertComputed(JSON.stringify([write.key, write.value]), () => []).push(write);
   }
 
   /** Starts to look for a write at these members. */
   track(write: Write, members: Iterable<string>): void {
     for (const member of members) {
-      const replica = entryOf(this.#replicas, `${member} ${write.key}`, () => ({
+      const replica = this.#replicas.getOrInsertComputed(`${member} ${write.key}`, () => ({
         member,
         key: write.key,
         awaited: [],

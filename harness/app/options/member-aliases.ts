@@ -1,4 +1,3 @@
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { checkMemberCount } from '../../model/plans/plan-size.ts';
 import { membersIn, type Region } from '../../plan/regions.ts';
 
@@ -21,7 +20,7 @@ export function aliasesOf(
       const key = alias.toLowerCase();
       if ((spellings.get(key) ?? alias) !== alias) ambiguous.push(key);
       spellings.set(key, alias);
-      addTo(byAlias, key, name);
+      byAlias.getOrInsertComputed(key, () => []).push(name);
     }
   for (const taken of [...ambiguous, ...roles, ...members.map(({ name }) => name)]) byAlias.delete(taken);
   return byAlias;

@@ -1,7 +1,6 @@
 /** Learns the secrets of the project whose code is about to run. A service reads its `.env` without telling hearsay. */
 import { readdirSync, realpathSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { attempt } from '../../util/attempt.ts';
 import { useKeyScanner } from '../../util/mask.ts';
 
@@ -19,7 +18,8 @@ export async function addProjectSecrets(...directories: string[]): Promise<void>
   useKeyScanner((await import('./key-scanner.ts')).scanForKeys);
   for (const [index, directory] of [...directories, '.'].entries()) {
     const path = attempt(() => realpathSync(directory));
-    if (path !== undefined) await entryOf(searches, path, () => addSecretsAround(path, index < directories.length));
+    if (path !== undefined)
+      await searches.getOrInsertComputed(path, () => addSecretsAround(path, index < directories.length));
   }
 }
 

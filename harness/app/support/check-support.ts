@@ -2,7 +2,6 @@
  * Refuses a plan that its subject or backend does not support. The refusal names every obstacle, and only fixes that
  * remove them all.
  */
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { fillsDisk } from '../../../nemesis/registry.ts';
 import { originOf } from '../../model/fault.ts';
 import type { Plan } from '../../model/plan.ts';
@@ -54,7 +53,9 @@ export function checkSupport(plan: Plan, subject: Subject, request: SupportReque
     stepsAround(obstacles, [...dependentFlags(subject, planning, omittedFor(obstacles)), ...unused]);
   const clustersBySteps = new Map<string, ClusterName[]>();
   for (const { cluster, obstacles } of best)
-    addTo(clustersBySteps, ['', ...stepsOf(obstacles, unusedOn(cluster, subject, backend))].join(' and '), cluster);
+    clustersBySteps
+      .getOrInsertComputed(['', ...stepsOf(obstacles, unusedOn(cluster, subject, backend))].join(' and '), () => [])
+      .push(cluster);
   const fixes = [
     ...[...clustersBySteps].map(([steps, clusters]) => `use --cluster ${clusters.join(' or ')}${steps}`),
     ...(here === undefined ? [] : [stepsOf(here.obstacles).join(' and ')]),
@@ -96,7 +97,7 @@ const PLAN_FIELDS = new Map([
  */
 function inPlanFile(obstacles: readonly Obstacle[], { faults }: Plan): Obstacle[] {
   const byOrigin = new Map<string, string[]>();
-  for (const fault of faults) addTo(byOrigin, originOf(fault), fault.id);
+  for (const fault of faults) byOrigin.getOrInsertComputed(originOf(fault), () => []).push(fault.id);
   const originById = new Map(faults.map((fault) => [fault.id, originOf(fault)]));
   return obstacles.map((obstacle) => {
     const { fault: id, given } = obstacle;

@@ -7,7 +7,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, assert, expect, test } from 'vitest';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { builtinProtocols } from '../../app/protocol-registry.ts';
 import { type CapacityEstimate, DETECTION, Estimates, MEAN, PEAK } from '../../capacity/estimates.ts';
 import { TOLERANCES } from '../../capacity/metric-kinds.ts';
@@ -39,7 +38,7 @@ type Measure = (aspect: Aspect) => Promise<number | undefined>;
 
 const outputs = new Map<string, Promise<string>>();
 async function jsonOf(command: string) {
-  const output = entryOf(outputs, command, async () => {
+  const output = outputs.getOrInsertComputed(command, async () => {
     const { code, stdout, stderr } = await callCli(
       ...command.split(' '),
       '--json',

@@ -2,7 +2,6 @@
 
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { AdapterSupport, type Support } from '../../adapters/adapter-support.ts';
 import { formatCommand } from '../../app/execution/artifacts.ts';
 import type { SystemSubject } from '../../app/subjects/subject.ts';
@@ -174,7 +173,7 @@ async function runAll(system: SystemSubject, given: Options, log: (line: string)
       ...flags,
       progressOf: (name, run) => createStepLogger((step) => log(`${name}, run ${run}: ${step}`)),
       onRun({ properties }, { scenario }) {
-        for (const property of properties) addTo(results, scenario, property);
+        for (const property of properties) results.getOrInsertComputed(scenario, () => []).push(property);
       },
     },
   );
@@ -209,7 +208,8 @@ function estimateOf(system: SystemSubject, planned: readonly PlannedScenario[]):
 /** Lists what is supported, and groups the rest by the one thing to add. */
 function describeSupport(title: string, all: readonly Support[]): string {
   const groups = new Map<string, string[]>([['supported', []]]);
-  for (const { name, missing } of all) addTo(groups, missing === undefined ? 'supported' : `add ${missing} for`, name);
+  for (const { name, missing } of all)
+    groups.getOrInsertComputed(missing === undefined ? 'supported' : `add ${missing} for`, () => []).push(name);
   return paragraphs(title, ...[...groups].map(([label, names]) => `  ${label}: ${names.join(', ') || 'none'}`));
 }
 

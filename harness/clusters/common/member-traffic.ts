@@ -3,7 +3,6 @@
  * or in each member's network namespace. The driver's own traffic is excluded. Without nft, a run has no traffic
  * metrics.
  */
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { DETOUR } from '../../../nemesis/linux/detour.ts';
 import { COPY_RECEIVER, IS_MULTICAST } from '../../../nemesis/linux/multicast.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
@@ -115,7 +114,10 @@ export class TrafficCounter {
     const gains = this.#gains.of(reading.counters);
     const counts = new Map<string, Record<string, MessageCount>>();
     for (const { set, addresses, protocol, packets, bytes } of gains)
-      entryOf(counts, `${set} ${addresses}`, (): Record<string, MessageCount> => ({}))[protocol] = [packets, bytes];
+      counts.getOrInsertComputed(`${set} ${addresses}`, (): Record<string, MessageCount> => ({}))[protocol] = [
+        packets,
+        bytes,
+      ];
     const trafficOf = (address: string): MemberTraffic => {
       const of = (set: string) => counts.get(`${set} ${address}`) ?? {};
       const [sent = 0, received = 0] = ['sent_fragments', 'received_fragments'].map((set) => of(set).udp?.[0]);

@@ -1,5 +1,4 @@
 /** Counts a system's packets by sender and receiver with nft. */
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { DETOUR } from '../../../nemesis/linux/detour.ts';
 import { COPY_RECEIVER, IS_MULTICAST } from '../../../nemesis/linux/multicast.ts';
 import { COPIED } from '../../../nemesis/linux/packet-filter.ts';
@@ -42,7 +41,7 @@ export class PendingPairs {
     for (const { addresses, packets, bytes, wireBytes } of gains) {
       const [from, to] = addresses.map((address) => (address === THIS_HOST ? host : names.get(address)));
       if (from === undefined || to === undefined || from === to) continue;
-      entryOf(this.#bySender, from, () => new ReceiverCounts()).add(to, packets, bytes, wireBytes);
+      this.#bySender.getOrInsertComputed(from, () => new ReceiverCounts()).add(to, packets, bytes, wireBytes);
     }
   }
 

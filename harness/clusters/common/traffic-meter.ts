@@ -1,5 +1,4 @@
 /** Counts a system's traffic in each member's network namespace, and adds the counts to the driver's traffic lines. */
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
 import type { TrafficLine } from '../../model/history.ts';
 import { addTraffic, TrafficCounter, toHistoryCounts } from './member-traffic.ts';
@@ -112,6 +111,6 @@ export class SystemTrafficMeter {
     this.#pairs?.add(pairs, new Map(names), member);
     const own = this.#addresses.get(member) ?? [];
     const traffic = own.map(trafficOf).reduce((total, more) => addTraffic(total, more), multicastTo(own));
-    entryOf(this.#traffic, member, () => new PendingTraffic()).add(traffic, atNs);
+    this.#traffic.getOrInsertComputed(member, () => new PendingTraffic()).add(traffic, atNs);
   }
 }

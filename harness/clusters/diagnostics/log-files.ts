@@ -1,7 +1,6 @@
 /** Appends the lines of the files that an adapter names in `logFiles` to their members' logs. */
 import { appendFileSync } from 'node:fs';
 import { posix } from 'node:path';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { attempt } from '../../util/attempt.ts';
 import type { MemberTask } from '../common/backend.ts';
@@ -24,7 +23,7 @@ export class LogFiles {
   /** `directory` is the working directory of the task, as the inspector sees it. */
   follow({ system, log }: MemberTask, key: string, directory: string): void {
     for (const name of system?.command.logFiles ?? []) {
-      const { program, logs } = entryOf(this.#followers, key, () => this.#open(key));
+      const { program, logs } = this.#followers.getOrInsertComputed(key, () => this.#open(key));
       const path = posix.join(directory, name);
       logs.set(path, log);
       program.then(

@@ -1,6 +1,5 @@
 /** Both ends of reading a member's usage through an agent on its host. */
 import { randomUUID } from 'node:crypto';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { AgentClient } from '../agents/agent-client.ts';
 import { type ReadUsage, type UsageSource, usageReader } from './usage-reader.ts';
 
@@ -10,7 +9,7 @@ export function usageMethods() {
   return {
     async readUsage({ id, source, only }: Readonly<{ id: string; source: UsageSource; only?: 'demand' | undefined }>) {
       // A user's volume may be on a network, and an injector must stay able to restore its targets.
-      const read = entryOf(readers, id, () => usageReader(source, { diskMayHang: true }));
+      const read = readers.getOrInsertComputed(id, () => usageReader(source, { diskMayHang: true }));
       return { usage: await read(only), atMs: performance.now() };
     },
   };

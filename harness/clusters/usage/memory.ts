@@ -3,7 +3,6 @@
  * proportional set sizes (PSS) would fall with every other member that maps the same file.
  */
 import { readFile } from 'node:fs/promises';
-import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import { sumOf } from '../../util/statistics.ts';
 import { bytesIn, type Holder, readHolder } from './holder.ts';
 import type { Resource, Scan } from './shared-total.ts';
@@ -53,7 +52,7 @@ async function scan(holders: readonly Holder[]): Promise<Scan> {
   for (const [holder, files] of scanned) {
     // The share of a process that has exited since is already in those that were read later.
     if (readHolder(holder.pid)?.id !== holder.id) continue;
-    for (const [file, pages] of files) addTo(byFile, file, pages);
+    for (const [file, pages] of files) byFile.getOrInsertComputed(file, () => []).push(pages);
     own.set(holder, sumOf([...files.values()].map((pages) => pages.own)));
   }
   return { total: sumOf([...byFile.values()].map(unionOf)), own, pauseMs };
@@ -75,7 +74,7 @@ function pagesByFile(texts: readonly string[]): Map<string, Pages> {
   const programs = new Set(mappings.flatMap(({ mode, file }) => (mode === 'r-xp' && file !== ANONYMOUS ? file : [])));
   const [byFile, sharedAt] = [new Map<string, Pages>(), new Map<string | undefined, number>()];
   for (const { text, file, place } of mappings) {
-    const pages = entryOf(byFile, file, () => ({ own: 0, shared: 0, proportional: 0 }));
+    const pages = byFile.getOrInsertComputed(file, () => ({ own: 0, shared: 0, proportional: 0 }));
     const dirty = bytesIn(text, 'Private_Dirty');
     // A program's code counts as shared even if it is not, since that depends on what else runs on the host.
     const isProgram = programs.has(file);

@@ -3,7 +3,6 @@ import { mkdtempSync, readdirSync, readFileSync, readlinkSync, realpathSync, rmS
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import type { UsageLine } from '../../model/history.ts';
 
@@ -24,11 +23,10 @@ type Reading = { readonly atMs: number } & Partial<Record<Resource, number>>;
 export type Readings = Map<string, Map<string, Reading[]>>;
 
 export function addReading(readings: Readings, member: string, id: string, reading: Reading): void {
-  entryOf(
-    entryOf(readings, member, () => new Map()),
-    id,
-    (): Reading[] => [],
-  ).push(reading);
+  readings
+    .getOrInsertComputed(member, () => new Map())
+    .getOrInsertComputed(id, (): Reading[] => [])
+    .push(reading);
 }
 
 /** Readings are interpolated, which is accurate only if the bursts are much shorter than ROUNDING_MS. */

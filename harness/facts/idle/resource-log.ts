@@ -1,6 +1,5 @@
 /** The resources that Go processes reported, and how much data they have reason to keep. */
 
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { HistoryLine, ResourcesLine } from '../../model/history.ts';
 import type { ResourceUsage } from '../../model/plans/idle.ts';
 import { isMutation } from '../../model/workload.ts';
@@ -26,7 +25,7 @@ export class ResourceLog {
     if (line.type === 'phase') this.#isFinal ||= line.phase === 'final';
     else if (line.type === 'invoke' && isMutation(line.f)) {
       this.#changes++;
-      entryOf(this.firstChangeAt, line.channel, () => line.time);
+      this.firstChangeAt.getOrInsertComputed(line.channel, () => line.time);
     } else if (line.type === 'ok' && isMutation(line.f)) this.successes++;
     else if (line.type === 'member' && line.event === 'up' && this.idle.has(line.member))
       this.restarted.add(line.member);
@@ -40,12 +39,12 @@ export class ResourceLog {
   }
 
   #report(line: ResourcesLine): void {
-    if (this.#isFinal) entryOf(this.final, line.member, () => []).push(line);
+    if (this.#isFinal) this.final.getOrInsertComputed(line.member, () => []).push(line);
     else if (line.usage !== undefined) this.idle.set(line.member, line.usage);
   }
 
   #store(key: string, holder: string, value: string): void {
-    const holders = entryOf(this.#holders, key, () => new Set<string>());
+    const holders = this.#holders.getOrInsertComputed(key, () => new Set<string>());
     if (value === '') holders.delete(holder);
     else holders.add(holder);
   }

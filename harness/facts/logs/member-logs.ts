@@ -1,5 +1,4 @@
 /** Reads what the members of a run log: how often each kind of warning, error, stack trace and panic occurs. */
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { describeKind, LOGS_VERSION, type LogLevel, type RunLogs } from '../../model/recorded/run-logs.ts';
 import { sumOf } from '../../util/statistics.ts';
 import { type Entry, messageOf, quoteOf } from './log-entry.ts';
@@ -14,7 +13,9 @@ export class MemberLogs {
 
   /** `recovery` is the index of the recovery during which the text was logged, if any. */
   write(member: string, text: string, recovery?: number): void {
-    entryOf(this.#readers, member, () => new LogReader((entry) => this.#add(member, entry))).write(text, recovery);
+    this.#readers
+      .getOrInsertComputed(member, () => new LogReader((entry) => this.#add(member, entry)))
+      .write(text, recovery);
   }
 
   /** Returns the messages so far, and takes each member's last one to be complete. */
@@ -44,6 +45,6 @@ export class MemberLogs {
   #add(member: string, entry: Entry): void {
     const message = messageOf(entry, member);
     if (message.level === 'panic') this.#panics.set(member, describeKind(message));
-    entryOf(this.#counts, message.level, () => new MessageCounts()).add(message, () => quoteOf(entry));
+    this.#counts.getOrInsertComputed(message.level, () => new MessageCounts()).add(message, () => quoteOf(entry));
   }
 }

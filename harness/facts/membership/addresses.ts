@@ -1,5 +1,4 @@
 /** Whether views list running members at their current addresses. Times are in ns. */
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { ObserveLine } from '../../model/history.ts';
 import type { Timeline } from '../timeline.ts';
 import type { Entry } from './entries.ts';
@@ -30,10 +29,10 @@ export class Addresses {
   }
 
   add({ member, subject, address, host }: Extract<ObserveLine, { kind: 'entry' }>): void {
-    if (host !== undefined) entryOf(this.#hosts, member, () => []).push(host);
+    if (host !== undefined) this.#hosts.getOrInsertComputed(member, () => []).push(host);
     if (subject === undefined || address === undefined) return;
     this.#isEmpty = false;
-    if (this.#timeline.faults.length === 0) entryOf(this.#initial, subject, () => new Set()).add(address);
+    if (this.#timeline.faults.length === 0) this.#initial.getOrInsertComputed(subject, () => new Set()).add(address);
   }
 
   /** Returns the first entry in which one of these members lists another at a wrong address. */

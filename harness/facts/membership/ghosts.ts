@@ -3,7 +3,6 @@
  * ns.
  */
 
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { DepartedEntry } from '../../../impl/protocol.ts';
 import { drainMs, operatorStepOf } from '../../../nemesis/registry.ts';
 import { type CheckedChannel, MAX_RETENTION_MS } from '../../model/claims/channel-claims.ts';
@@ -46,7 +45,7 @@ export function* ghostsAt(context: CheckContext, channel: CheckedChannel, time: 
   for (const ghost of entries.source.ghostsAt(time, observers, upAtEnd(context.timeline))) {
     const { id, status, subject = '' } = ghost;
     if (byzantine.has(subject)) continue;
-    const retention = entryOf(retentions, `${status} ${id}`, () => {
+    const retention = retentions.getOrInsertComputed(`${status} ${id}`, () => {
       const step = lastStepOn(ghost, entries, context);
       const hasLeft = isKnownToHaveLeft(ghost, observers, channel, context);
       const retentionMs = channel.retentionMs?.({ status, step, hasLeft }) ?? Infinity;

@@ -2,7 +2,6 @@
  * The entries of a subject that reports each under an id of its own, so that one member can have several. Times are in
  * ns.
  */
-import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import type { LifecycleStatus, MemberStatus } from '../../../impl/protocol.ts';
 import type { ObserveLine } from '../../model/history.ts';
 import type { UptimeInterval } from '../timeline/uptimes.ts';
@@ -46,11 +45,11 @@ export class ReportedEntries implements EntrySource {
   }
 
   add(observer: string, { id, subject, status, address, host, time }: Change): void {
-    const view = entryOf(this.#views, this.#lastUptime(observer), () => new Map());
-    addTo(view, id, { id, subject, status, address, time, ...(host && { host }) });
+    const view = this.#views.getOrInsertComputed(this.#lastUptime(observer), () => new Map());
+    view.getOrInsertComputed(id, () => []).push({ id, subject, status, address, time, ...(host && { host }) });
     if (status === 'removed') return;
-    entryOf(this.#firstSeen, id, () => time);
-    if (subject !== undefined) entryOf(this.#ids, subject, () => new Set()).add(id);
+    this.#firstSeen.getOrInsertComputed(id, () => time);
+    if (subject !== undefined) this.#ids.getOrInsertComputed(subject, () => new Set()).add(id);
   }
 
   addLifecycle(line: Extract<ObserveLine, { kind: 'lifecycle' }>): void {

@@ -2,7 +2,6 @@
  * The entries of a protocol that has one for each member: a `status` or `recall` line lists the member, until a
  * `forget` line. They are read from the view logs, so nothing more is stored for each pair of members.
  */
-import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import type { ObserveLine } from '../../model/history.ts';
 import type { UptimeInterval } from '../timeline/uptimes.ts';
 import type { Timeline } from '../timeline.ts';
@@ -32,13 +31,14 @@ export class StatusEntries implements EntrySource {
     const index = this.#lastIndex(member);
     const log = this.#views.of(member, subject, index);
     if (log === undefined || subject === member) return;
-    const removals = entryOf(this.#removals, this.#uptime(member, index), () => new Map());
-    addTo(removals, subject, { time, logLength: log.entries.length });
+    const removals = this.#removals.getOrInsertComputed(this.#uptime(member, index), () => new Map());
+    removals.getOrInsertComputed(subject, () => []).push({ time, logLength: log.entries.length });
   }
 
   sizes(): ViewSize[] {
     const changes = new Map<UptimeInterval | undefined, { added: number[]; removed: number[] }>();
-    const changesOf = (uptime?: UptimeInterval) => entryOf(changes, uptime, () => ({ added: [], removed: [] }));
+    const changesOf = (uptime?: UptimeInterval) =>
+      changes.getOrInsertComputed(uptime, () => ({ added: [], removed: [] }));
     const count = (log: ViewLog | undefined, uptime: UptimeInterval | undefined): void => {
       if (log === undefined || log.observer === log.subject) return;
       const { added, removed } = changesOf(uptime);

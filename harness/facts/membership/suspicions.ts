@@ -3,7 +3,6 @@
  * explains is a mistake of the failure detector (Chen, Toueg and Aguilera, "On the Quality of Service of Failure
  * Detectors", 2002), even if the observer learned it by gossip. Times are in ns.
  */
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { type UptimeInterval, uptimeAt } from '../timeline/uptimes.ts';
 import type { SuspicionPeriod, ViewEntry } from '../views.ts';
 import { downAt, endOfWait, type Outcome } from './durations.ts';
@@ -27,7 +26,8 @@ export function* marksBySubject(source: MembershipSource, rejoins: Rejoins): Gen
   const bySubject = new Map<string, SuspicionPeriod[]>();
   for (const period of source.views.suspicionPeriods()) {
     const { observer, subject } = period.log;
-    if (!source.byzantine.has(observer) && !source.byzantine.has(subject)) addTo(bySubject, subject, period);
+    if (!source.byzantine.has(observer) && !source.byzantine.has(subject))
+      bySubject.getOrInsertComputed(subject, () => []).push(period);
   }
   for (const periods of bySubject.values()) {
     const marks: Mark[] = [];

@@ -1,6 +1,5 @@
 /** Reads the metrics of convergence from a run's recoveries. declarations/convergence.ts has the definitions. */
 
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { isPermanent } from '../../../nemesis/registry.ts';
 import { partMetric, RECOVERY_PARTS, type RecoveryMetric } from '../../model/results/recoveries.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
@@ -58,7 +57,7 @@ function measureConvergence(sink: MetricSink, context: CheckContext, recoveries:
     const scopeLists = new Map<string, readonly string[]>();
     for (const clock of clocks) {
       const [scope, { fault, window }] = [scopeOf(clock), clock];
-      const scopes = entryOf(scopeLists, scope, () => [channel.name, scope]);
+      const scopes = scopeLists.getOrInsertComputed(scope, () => [channel.name, scope]);
       const { time: whole, parts } = recoveries.convergenceOf(channel, clock);
       const times: { [Metric in RecoveryMetric]?: Between } = {};
       for (const [metric, time] of [

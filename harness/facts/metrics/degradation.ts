@@ -1,6 +1,5 @@
 /** Measures which client operations a fault made fail or slowed down. */
 
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
 import { OK, OPEN, type Operations } from '../operations.ts';
@@ -54,7 +53,7 @@ export function measureDegradation(sink: MetricSink, context: CheckContext): voi
     const condition = conditionOf(op);
     if (condition !== 'degraded') lastServedAt = Math.max(lastServedAt, invokedAt);
     for (const type of operations.faultsDuring(op)) {
-      const tallies = entryOf(byType, type, () => ({ all: 0, atLeast: newTally(), atMost: newTally() }));
+      const tallies = byType.getOrInsertComputed(type, () => ({ all: 0, atLeast: newTally(), atMost: newTally() }));
       tallies.all++;
       if (condition === 'normal') continue;
       const fault = faults.find(({ kind, from, until }) => kind === type && from <= invokedAt && invokedAt <= until);

@@ -1,6 +1,5 @@
 /** Measures the outcomes and latency of client operations. */
 
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import type { CheckContext } from '../checker.ts';
@@ -52,7 +51,7 @@ function addOutcomeMetrics(sink: MetricSink, kinds: readonly OperationKind[]): v
   const scopes = new Map<string, Record<(typeof COMPLETIONS)[number], number>>();
   for (const kind of kinds) {
     for (const scope of ['', `${kind.workload}/`]) {
-      const counts = entryOf(scopes, scope, () => ({ ok: 0, fail: 0, info: 0 }));
+      const counts = scopes.getOrInsertComputed(scope, () => ({ ok: 0, fail: 0, info: 0 }));
       for (const type of COMPLETIONS) counts[type] += kind[type];
     }
   }

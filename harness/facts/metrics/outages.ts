@@ -1,4 +1,3 @@
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { ProbesLine } from '../../model/history.ts';
 import type { ClientSummary, Failures, Outage } from '../../model/verdict.ts';
@@ -21,13 +20,14 @@ export function measureOutages(sink: MetricSink, context: CheckContext, clients:
   const shares = new Map<string, number[]>();
   const outages = new Map<string, Outage[]>();
   const collect = (scope: string, { operations, failed, reads, writes, asked: byType }: Failures): void => {
-    if (operations > 0) addTo(shares, `${scope}failed_share`, failed / operations);
-    if (reads !== undefined) addTo(outages, `${scope}read_outage_ms`, reads);
-    if (writes !== undefined) addTo(outages, `${scope}write_outage_ms`, writes);
-    for (const outage of byType) addTo(outages, `${scope}outage_ms`, outage);
+    if (operations > 0) shares.getOrInsertComputed(`${scope}failed_share`, () => []).push(failed / operations);
+    if (reads !== undefined) outages.getOrInsertComputed(`${scope}read_outage_ms`, () => []).push(reads);
+    if (writes !== undefined) outages.getOrInsertComputed(`${scope}write_outage_ms`, () => []).push(writes);
+    for (const outage of byType) outages.getOrInsertComputed(`${scope}outage_ms`, () => []).push(outage);
   };
   collect('', clients);
-  for (const outage of clients.asked) addTo(outages, `${outage.workload}/outage_ms`, outage);
+  for (const outage of clients.asked)
+    outages.getOrInsertComputed(`${outage.workload}/outage_ms`, () => []).push(outage);
   for (const impact of clients.faults) {
     for (const kind of new Set([impact.kind, ...(impact.together ?? [])])) collect(`during:${kind}/`, impact);
   }

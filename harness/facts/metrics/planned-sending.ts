@@ -3,7 +3,6 @@
  * service is fast again, so their own latencies hide the wait (coordinated omission).
  */
 
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Lag } from '../../model/results/lag.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
@@ -33,7 +32,7 @@ export class PlannedSending implements Sending {
     const time = operations.plannedAt.get(op);
     const faults = timeline.faults.filter(({ from, until }) => from <= time && time < until);
     const own = [channels[channel]?.name ?? [], operations.workload(op), faults.map(({ kind }) => `during:${kind}`)];
-    const scopes = entryOf(this.#scopeLists, own.join(), () => own.flat());
+    const scopes = this.#scopeLists.getOrInsertComputed(own.join(), () => own.flat());
     return operations.withPhase(scopes, time);
   }
 
@@ -55,7 +54,7 @@ export class PlannedSending implements Sending {
       if (delay === 0) continue;
       const lag = causeOf(facts.operations.plannedAt.get(op), delay);
       // A few long delays change a percentile more than many short ones.
-      entryOf(causes, lag.call ?? lag.by, () => ({ lag, weight: 0 })).weight += delay ** 2;
+      causes.getOrInsertComputed(lag.call ?? lag.by, () => ({ lag, weight: 0 })).weight += delay ** 2;
     }
     return [...causes.values()].sort((a, b) => b.weight - a.weight)[0]?.lag;
   }

@@ -2,7 +2,6 @@
  * Collects a run's metrics. Some samples arrive while the history is read; the rest is measured after the last line.
  */
 
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import {
   type Amount,
   type Bounds,
@@ -121,8 +120,8 @@ export class MetricRecorder implements MetricSink {
   }
 
   #distribution(metric: string, scopes: readonly string[]): Distribution {
-    const metrics = entryOf(this.#byScopeList, scopes, () => new Map());
-    return entryOf(metrics, metric, () => new Distribution());
+    const metrics = this.#byScopeList.getOrInsertComputed(scopes, () => new Map());
+    return metrics.getOrInsertComputed(metric, () => new Distribution());
   }
 
   /** Merges the distributions by scope (`''` for overall) and metric. */
@@ -131,8 +130,9 @@ export class MetricRecorder implements MetricSink {
     for (const [scopes, byMetric] of this.#byScopeList) {
       // A workload and a protocol with the same name share one scope.
       for (const scope of new Set(['', ...scopes])) {
-        const metrics = entryOf(merged, scope, () => new Map());
-        for (const [metric, values] of byMetric) entryOf(metrics, metric, () => new Distribution()).add(values);
+        const metrics = merged.getOrInsertComputed(scope, () => new Map());
+        for (const [metric, values] of byMetric)
+          metrics.getOrInsertComputed(metric, () => new Distribution()).add(values);
       }
     }
     return merged;

@@ -3,7 +3,6 @@
  * the worst process. No two processes are compared, so the drop at a restart counts for nothing.
  */
 
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { groupByMember, groupScope } from '../../model/plans/groups.ts';
 import { lengthHint } from '../../model/plans/steps.ts';
 import { names } from '../../util/format.ts';
@@ -70,7 +69,8 @@ function setByScope<Item extends { readonly member: string; readonly since?: num
   const ofLoad = items.filter(({ time }) => time <= phases.loadEnd);
   const [scopesOf, byScope] = [phases.classifier(), byGroup(context, ofLoad)];
   for (const item of ofLoad)
-    for (const scope of scopesOf(item.since ?? item.time, item.time)) addTo(byScope, scope, item);
+    for (const scope of scopesOf(item.since ?? item.time, item.time))
+      byScope.getOrInsertComputed(scope, () => []).push(item);
   for (const [phase, reason] of phasesNotDue(context, phases, byScope)) {
     byScope.delete(phase);
     sink.notDue(`${phase}/${name}`, reason);

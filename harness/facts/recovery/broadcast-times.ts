@@ -2,7 +2,6 @@
  * When the members had the broadcasts that were accepted by a given moment. As in `broadcast-safety`, a member that has
  * lost its state counts as crashed. Times are in ns.
  */
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import type { Accept, Deliver } from '../broadcasts.ts';
@@ -76,16 +75,14 @@ export class BroadcastTimes {
     if (!this.#has.set(number, member)) return;
     this.#reached.set(number, Math.max(0, this.#reached.get(number)) + 1);
     if (this.#acceptedAt.get(number) <= this.#clockAt)
-      entryOf(this.#arrivals, number, () => []).push({ member, earliest: time - withinMs * NS_PER_MS, latest: time });
+      this.#arrivals
+        .getOrInsertComputed(number, () => [])
+        .push({ member, earliest: time - withinMs * NS_PER_MS, latest: time });
   }
 
   #numberOf(origin: string, life: number, sequence: number): number {
-    const lives = entryOf(this.#numbers, origin, () => new Map());
-    return entryOf(
-      entryOf(lives, life, () => new Map()),
-      sequence,
-      () => this.#count++,
-    );
+    const lives = this.#numbers.getOrInsertComputed(origin, () => new Map());
+    return lives.getOrInsertComputed(life, () => new Map()).getOrInsertComputed(sequence, () => this.#count++);
   }
 
   /** Returns how the broadcasts that were accepted in (`after`, `asOf`] had reached the members that run at `end`. */

@@ -1,5 +1,4 @@
 /** The recoveries of a finished run: one from each end of a fault and of the load, and one for each check. */
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { isPartitionFault } from '../../../nemesis/registry.ts';
 import type { CheckedChannel } from '../../model/claims/channel-claims.ts';
@@ -88,7 +87,7 @@ export class Recoveries {
   /** Returns the recovery from the start of a check that has ended, over all protocols. */
   ofCheck(run: StepRun): { readonly time: Between; readonly parts: Parts } {
     const { from, end: { time: end = from, event = 'abort' } = {} } = run;
-    const { time, parts } = entryOf(this.#checks, run, () => {
+    const { time, parts } = this.#checks.getOrInsertComputed(run, () => {
       const { channels, facts } = this.#context;
       const window = { ...facts.recovery.schedule.windowUntil(from, end, event === 'end'), stalls: this.#stalls };
       const all = channels.map((channel) => awaitedParts(channel, this.#partsOf(channel, window)));
@@ -133,7 +132,7 @@ export class Recoveries {
   }
 
   #partsOf(channel: CheckedChannel, window: Window): Parts {
-    const indirect = entryOf(this.#indirect, channel.name, () => indirectTimesOf(this.#context, channel));
+    const indirect = this.#indirect.getOrInsertComputed(channel.name, () => indirectTimesOf(this.#context, channel));
     return this.#context.facts.recovery.partsOf(channel.name, window, indirect);
   }
 }
@@ -144,7 +143,7 @@ const known = new WeakMap<Facts, { readonly lastTime: number; readonly recoverie
 export function recoveriesOf(facts: Facts): Recoveries {
   const { lastTime } = facts.timeline;
   if (known.get(facts)?.lastTime !== lastTime) known.delete(facts);
-  return entryOf(known, facts, () => ({ lastTime, recoveries: new Recoveries(facts) })).recoveries;
+  return known.getOrInsertComputed(facts, () => ({ lastTime, recoveries: new Recoveries(facts) })).recoveries;
 }
 
 const timedBy = (parts: Parts, { check, end }: Window): Timed => ({

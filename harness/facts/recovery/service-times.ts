@@ -1,5 +1,4 @@
 /** When a real system served clients again, from the requests of checks and from its own reports. Times are in ns. */
-import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { CompletionLine, InvokeLine } from '../../model/history.ts';
 import { operationLabel } from '../../model/workload.ts';
@@ -44,9 +43,9 @@ export class ServiceTimes {
   invoke(line: InvokeLine): void {
     const { workload, f } = line;
     const create = (): Kind => ({ workload, f, requests: new Map(), servers: 0, fastest: Infinity });
-    const kind = entryOf(this.#kinds, keyOf(line), create);
+    const kind = this.#kinds.getOrInsertComputed(keyOf(line), create);
     const request = { sentAt: line.time, endedAt: Infinity, isServed: false };
-    addTo(kind.requests, line.member, request);
+    kind.requests.getOrInsertComputed(line.member, () => []).push(request);
     this.#open.set(line.op, [kind, request]);
   }
 
@@ -62,7 +61,7 @@ export class ServiceTimes {
   report(member: string, time: number, serves: boolean): void {
     const last = this.#outages.get(member)?.at(-1);
     if (last?.until === Infinity) last.until = serves ? time : Infinity;
-    else if (!serves) addTo(this.#outages, member, { from: time, until: Infinity });
+    else if (!serves) this.#outages.getOrInsertComputed(member, () => []).push({ from: time, until: Infinity });
   }
 
   /** The first check shows who serves what. A follower, for example, may refuse all writes. */

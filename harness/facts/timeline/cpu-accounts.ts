@@ -1,5 +1,4 @@
 /** Who used the CPUs, and so which part of a wait is the host's. Times are in ns, unless their names say otherwise. */
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { LatenessLine, UsageLine } from '../../model/history.ts';
 
@@ -67,7 +66,7 @@ export class CpuAccounts {
     this.#lastUsage.set(member, line);
     if (last?.cpuMs === undefined || last.life !== life || last.boot !== boot) return;
     const sample = { from: last.time, until: time, ms: Math.max(0, cpuMs - last.cpuMs) };
-    entryOf(this.#members, member, () => new Samples()).all.push(sample);
+    this.#members.getOrInsertComputed(member, () => new Samples()).all.push(sample);
   }
 
   /** Returns the CPU time of all members in a span. */

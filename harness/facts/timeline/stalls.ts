@@ -6,7 +6,6 @@
  * may time out, so it also costs the time to recover. Gossip spreads the effect, so it does not matter who stalled.
  */
 
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { LatenessLine, TrafficLine } from '../../model/history.ts';
 import { INJECTOR_LIMIT } from '../../model/recorded/injector.ts';
 import { OVERLOADED } from '../../model/recorded/overload.ts';
@@ -77,7 +76,7 @@ export class Stalls {
     this.#all.add(stall);
     if (isLong(stall)) this.#long.add(stall);
     if (stall.lostMs <= 0) return;
-    const source = entryOf(this.#bySource, `${stall.who} ${stall.isStop}`, () => new StallIndex());
+    const source = this.#bySource.getOrInsertComputed(`${stall.who} ${stall.isStop}`, () => new StallIndex());
     for (const part of stall.lateFault === undefined ? [stall] : uncoveredParts(stall, source)) source.add(part);
   }
 

@@ -1,6 +1,5 @@
 /** Which version each process of a member ran during an upgrade. */
 
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { targetsOf } from '../../model/fault.ts';
 import type { MemberLine } from '../../model/history.ts';
 import type { Version } from '../../model/nemesis.ts';
@@ -37,13 +36,17 @@ export class VersionLog implements Versions {
 
   member({ member, event, time, version, reason }: MemberLine): void {
     if (event === 'up')
-      addTo(this.processes, member, { version: version ?? 'old', from: time, until: Infinity, isFailedStart: false });
+      this.processes
+        .getOrInsertComputed(member, () => [])
+        .push({ version: version ?? 'old', from: time, until: Infinity, isFailedStart: false });
     if (event !== 'crash' && event !== 'stop') return;
     const last = this.processes.get(member)?.at(-1);
     if (last?.until === Infinity) last.until = time;
     else if (parseExitReason(reason).isUnexpected) {
       const assigned = this.assignedAt(member, time) ?? firstVersionOf(this.#plan, member);
-      addTo(this.processes, member, { version: assigned, from: time, until: time, isFailedStart: true });
+      this.processes
+        .getOrInsertComputed(member, () => [])
+        .push({ version: assigned, from: time, until: time, isFailedStart: true });
     }
   }
 

@@ -4,7 +4,6 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { readText } from '../../app/execution/files.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
@@ -57,7 +56,7 @@ export class RepeatedPlans {
     const model = this.#models.get(run);
     if (model === undefined) return side.planOf(run);
     if (model.isExact) return this.planOf(side, model.run);
-    const number = entryOf(this.#draws, run, () => this.#drawLike(this.planOf(this.#after, model.run), run));
+    const number = this.#draws.getOrInsertComputed(run, () => this.#drawLike(this.planOf(this.#after, model.run), run));
     return (side.drawnPlanOf ?? side.planOf)(number);
   }
 

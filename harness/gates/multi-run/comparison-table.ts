@@ -1,6 +1,5 @@
 /** The table of a comparison: its cells, and their layout for the terminal, Markdown and HTML. */
 
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { html, type Markup, tableCells, tableFrame } from '../../../reports/html.ts';
 import * as markdown from '../../../reports/markdown/layout.ts';
 import { findingList } from '../../../reports/markdown/summary.ts';
@@ -129,7 +128,7 @@ function notesOf(
   )) {
     const [title = ''] = cellsOf(row);
     const label = row.figure.isBetterWhenHigher ? title : row.figure.name;
-    for (const caveat of caveatsOf(row, change)) addTo(keysByCaveat, caveat, label);
+    for (const caveat of caveatsOf(row, change)) keysByCaveat.getOrInsertComputed(caveat, () => []).push(label);
   }
   const selected = selectRuns(before, after);
   const [a, b] = [selected.before.length, selected.after.length];

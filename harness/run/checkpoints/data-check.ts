@@ -1,5 +1,4 @@
 /** The data of checkpoints: every member must still have the earlier values, and get new ones from every other. */
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { plannedStoredKeys, storedKeyNames } from '../../model/plans/stored-keys.ts';
 import type { Form } from '../../model/properties/catalogue.ts';
@@ -49,7 +48,7 @@ export class DataCheck {
   }
 
   delivered(member: string, value: Data): void {
-    if (this.#delivered !== undefined) entryOf(this.#delivered, member, () => new Set<Data>()).add(value);
+    if (this.#delivered !== undefined) this.#delivered.getOrInsertComputed(member, () => new Set<Data>()).add(value);
   }
 
   *readEarlier(members: readonly Side[], waitMsOf: WaitMsOf): Coroutine<DataResult> {
@@ -163,7 +162,7 @@ export class DataCheck {
 
   #remember(lookups: readonly Lookup[]): void {
     for (const { written, reader, isFound } of lookups) {
-      const lacking = entryOf(this.#earlier, written, () => new Set<string>());
+      const lacking = this.#earlier.getOrInsertComputed(written, () => new Set<string>());
       if (!isFound) lacking.add(reader.name);
     }
   }

@@ -1,5 +1,4 @@
 /** What the members currently report, as far as steps choose victims and wait by it. */
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { MemberStatus, Observation } from '../../../impl/protocol.ts';
 import { copiedMembers } from '../../model/plans/copied-members.ts';
 import { names } from '../../util/format.ts';
@@ -23,7 +22,7 @@ export class ClusterWatch {
 
   observe(member: string, observation: Observation): void {
     if (observation.kind === 'status' || observation.kind === 'recall') {
-      entryOf(this.#statuses, member, () => new Map()).set(observation.subject, observation.status);
+      this.#statuses.getOrInsertComputed(member, () => new Map()).set(observation.subject, observation.status);
       if (observation.subject !== member) this.#listed.add(observation.subject);
     } else if (observation.kind === 'forget') this.#statuses.get(member)?.set(observation.subject, 'left');
   }

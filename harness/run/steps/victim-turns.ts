@@ -2,7 +2,6 @@
  * Makes drawn victims take turns. Each step goes through all members by itself, so that steps which alternate do not
  * each keep one victim. Among equals, it takes the member that all such steps have drawn least.
  */
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Selection } from '../../model/plans/steps.ts';
 
 export interface Turns {
@@ -17,7 +16,9 @@ export class VictimTurns {
   of(step: string, selection: Selection): Turns {
     // Who holds a role differs between the builds of a pair, and must not change the victims of other steps.
     const pool = JSON.stringify('shape' in selection ? {} : { ...selection.members, howMany: undefined });
-    const counts = [step + pool, pool].map((key) => entryOf(this.#counts, key, () => new Map<string, number>()));
+    const counts = [step + pool, pool].map((key) =>
+      this.#counts.getOrInsertComputed(key, () => new Map<string, number>()),
+    );
     return {
       compare: (a, b) => counts.reduce((order, own) => order || (own.get(a) ?? 0) - (own.get(b) ?? 0), 0),
       take(members) {

@@ -1,5 +1,4 @@
 /** Collects the runs of both sides in which each kind of message occurs. */
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { commonTemplates } from '../../facts/logs/templates.ts';
 import { kindKey, type LogKind, type LogMessage, mergeMessages } from '../../model/recorded/run-logs.ts';
 import type { SelectedRuns } from '../compared-runs.ts';
@@ -26,7 +25,9 @@ function collect(selected: SelectedRuns, templates: ReadonlyMap<string, string>)
       for (const message of logs?.messages ?? []) {
         const { level, frame, template } = message;
         const kind = { level, frame, template: templates.get(kindKey(message)) ?? template };
-        const runs = entryOf(all, kindKey(kind), () => ({ ...kind, before: new Map(), after: new Map() }))[side];
+        const runs = all.getOrInsertComputed(kindKey(kind), () => ({ ...kind, before: new Map(), after: new Map() }))[
+          side
+        ];
         const known = runs.get(run);
         runs.set(run, known === undefined ? message : mergeMessages(known, message));
       }

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
 import { callCli, callCliWithEnv } from '../../cli/call-cli.testkit.ts';
 import { mutantScript } from './mutant-protocol.testkit.ts';
@@ -222,11 +221,11 @@ class Figures {
 
   add(where: string, figures: readonly Figure[]): void {
     for (const [name, value] of figures) {
-      addTo(this.#seen, name, { where, value });
+      this.#seen.getOrInsertComputed(name, () => []).push({ where, value });
       const alias = canonical(name, this.#scope);
       // An SLO shows further digits of a value that would otherwise look equal to its threshold.
       const rounded = value.replace(/\d+\.\d+/g, (digits) => String(Number(Number(digits).toPrecision(3))));
-      if (alias !== name) addTo(this.#seen, alias, { where, value: rounded });
+      if (alias !== name) this.#seen.getOrInsertComputed(alias, () => []).push({ where, value: rounded });
     }
   }
 

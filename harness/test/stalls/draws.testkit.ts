@@ -5,7 +5,6 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { HistoryLine } from '../../model/history.ts';
 import { readMetric } from '../../model/results/measurements.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
@@ -82,7 +81,7 @@ export class StallDraws {
     const time = !hasSlos && words.includes('--kill') ? [] : ['--time', '10s'];
     const flags = [...words, ...time, '--members', '4', '--seed', '1'];
     const options = { cli: this.#cli, directory: this.#directory, flags };
-    const control = await entryOf(this.#controls, command, () => stalledRun(options));
+    const control = await this.#controls.getOrInsertComputed(command, () => stalledRun(options));
     if (control.verdict === undefined) throw new Error(`${command} failed: ${control.output}`);
     const random = split(seed, 'stalls');
     const stalls = Array.from({ length: 1 + random.int(3) }, () => ({

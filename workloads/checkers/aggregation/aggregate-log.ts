@@ -3,7 +3,6 @@
  * operations.
  */
 import type { HistoryLine, ObserveLine } from '../../../harness/model/history.ts';
-import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 
 export type EpochLine = Extract<ObserveLine, { kind: 'epoch' }>;
@@ -70,7 +69,7 @@ export class AggregateLog {
   }
 
   #epoch(number: number): Epoch {
-    return entryOf(this.epochs, number, () => ({
+    return this.epochs.getOrInsertComputed(number, () => ({
       entries: new Map(),
       finals: new Map(),
       balances: new Map(),
@@ -90,14 +89,19 @@ export class AggregateLog {
   #transfer(line: TransferLine): void {
     const epoch = this.#epoch(line.epoch);
     const participantId = participantKey(line.member, line.life);
-    const balance = entryOf(epoch.balances, participantId, () => ({ value: 0, weight: 0, part: 0, turnover: 0 }));
+    const balance = epoch.balances.getOrInsertComputed(participantId, () => ({
+      value: 0,
+      weight: 0,
+      part: 0,
+      turnover: 0,
+    }));
     balance.value += line.value;
     balance.weight += line.weight;
     balance.part += line.part;
     balance.turnover += Math.abs(line.value) + Math.abs(line.weight) + Math.abs(line.part);
     const initiator = participantKey(line.initiator, line.initiatorLife);
     const key = `${initiator} ${line.responder} ${line.exchange}`;
-    const exchange = entryOf(epoch.exchanges, key, () => ({ initiator, started: undefined, responses: [] }));
+    const exchange = epoch.exchanges.getOrInsertComputed(key, () => ({ initiator, started: undefined, responses: [] }));
     const isInitiator = line.member === line.initiator;
     const earlier = isInitiator ? exchange.started : exchange.responses.find((response) => response.life === line.life);
     if (earlier === undefined && isInitiator) exchange.started = line;
@@ -117,7 +121,7 @@ export class AggregateLog {
       if (line.f === 'read') this.#openReads.add(line.op);
       if (line.f !== 'set') return;
       const set: SetOperation = { value: line.value, invokedAt: line.time, endedAt: Infinity, outcome: undefined };
-      addTo(this.sets, line.member, set);
+      this.sets.getOrInsertComputed(line.member, () => []).push(set);
       this.#openSets.set(line.op, set);
       return;
     }

@@ -8,7 +8,6 @@ import type { CheckContext, MaybeResult } from '../../../harness/facts/checker.t
 import { Violations } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { formatTimestamp, plural } from '../../../harness/util/format.ts';
-import { addTo } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { claimOf, conclude, operationsPlanned } from '../common/claims.ts';
 import type { AggregateLog, Epoch, MassExchange, TransferLine } from './aggregate-log.ts';
@@ -67,7 +66,7 @@ function checkExchanges(number: number, epoch: Epoch, violations: Violations): n
     const { started, initiator, responses } = exchange;
     const [firstResponse] = responses;
     if (started === undefined || firstResponse === undefined) {
-      addTo(oneSided, initiator, exchange);
+      oneSided.getOrInsertComputed(initiator, () => []).push(exchange);
       continue;
     }
     if (responses.some((response) => imbalanceOf(started, response, scale) === undefined)) continue;

@@ -1,7 +1,6 @@
 import type { CheckContext, EvidenceWatch } from '../../../harness/facts/checker.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { ObserveLine } from '../../../harness/model/history.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { faultFreeSince } from '../common/claims.ts';
 import { claimsFinalEstimate, findCompleteEpochs } from './aggregate-epochs.ts';
 import { AggregateLog } from './aggregate-log.ts';
@@ -38,6 +37,6 @@ class CompleteEpochWatch implements EvidenceWatch {
   }
 
   #logOf(channel: string): AggregateLog {
-    return entryOf(this.#logs, channel, () => new AggregateLog());
+    return this.#logs.getOrInsertComputed(channel, () => new AggregateLog());
   }
 }

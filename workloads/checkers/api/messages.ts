@@ -7,14 +7,14 @@ import { type ApiLine, messageKey } from '../../../harness/facts/api-log.ts';
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { endOf } from '../../../harness/facts/timeline/uptimes.ts';
 import { formatDuration, names } from '../../../harness/util/format.ts';
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { needsOf } from '../../../nemesis/registry.ts';
 import type { ApiFindings } from './findings.ts';
 import type { Health } from './health.ts';
 
 export function checkReceipts({ facts: { api }, timeline, plan }: CheckContext, findings: ApiFindings): void {
   const sent = new Map<string, ApiLine<'send'>[]>();
-  for (const send of api.sends) for (const payload of send.payloads) addTo(sent, messageKey(send.topic, payload), send);
+  for (const send of api.sends)
+    for (const payload of send.payloads) sent.getOrInsertComputed(messageKey(send.topic, payload), () => []).push(send);
   // What is sent to an address reaches whoever has it now.
   const reusesAddresses = plan.faults.some((fault) => needsOf(fault).includes('reused-address'));
   for (const [key, receipts] of api.receipts) {

@@ -17,7 +17,6 @@ import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { operatorStepOf } from '../../../nemesis/registry.ts';
 import { BoundClock, wideningOf } from '../common/bound-clock.ts';
@@ -109,8 +108,7 @@ function findMissedFailovers(
   const clocks = new Map<string, BoundClock>();
   for (const crash of crashesOf(timeline)) {
     const exempt = exemptions.of(crash.member);
-    const clock = entryOf(
-      clocks,
+    const clock = clocks.getOrInsertComputed(
       crash.member,
       () => new BoundClock(withoutWallClocks(observedImpairments(context, crash.member)), widening, exempt),
     );

@@ -13,7 +13,6 @@ import { initialSize } from '../../../harness/model/plans/added-members.ts';
 import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
 import { listingOf } from '../../../harness/model/plans/groups.ts';
 import { formatTimestamp, plural } from '../../../harness/util/format.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { claimOf, conclude, whyIncomplete } from '../common/claims.ts';
 
 const PROPERTY = 'join-before-serving';
@@ -33,7 +32,7 @@ export function createJoinBeforeServingChecker(context: CheckContext): Checker {
     line(line) {
       if (line.type !== 'observe' || line.kind !== 'serves' || !line.serves) return;
       const uptimeIndex = (context.timeline.uptimes.get(line.member)?.length ?? 0) - 1;
-      entryOf(firsts, `${line.member} ${uptimeIndex}`, () => ({ line, uptimeIndex }));
+      firsts.getOrInsertComputed(`${line.member} ${uptimeIndex}`, () => ({ line, uptimeIndex }));
     },
     end: () => context.channels.flatMap((channel) => check(context, channel, [...firsts.values()]) ?? []),
   };

@@ -16,7 +16,6 @@ import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { combinedLossRate } from '../../../impl/primitives/effects.ts';
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { claimOf, concludeInModel, type Findings, operationsPlanned, whyIncomplete } from '../common/claims.ts';
 import type { Exemptions } from '../common/exemptions.ts';
@@ -154,11 +153,12 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
     if (isStalled) continue;
     if (touches(recovering)) {
       if (!touches(events))
-        addTo(
-          withinBound,
-          countBefore(outageStarts.length, (index) => (outageStarts[index]?.[0] ?? 0) <= at) - 1,
-          impact === 'ok',
-        );
+        withinBound
+          .getOrInsertComputed(
+            countBefore(outageStarts.length, (index) => (outageStarts[index]?.[0] ?? 0) <= at) - 1,
+            () => [],
+          )
+          .push(impact === 'ok');
       continue;
     }
     checked++;

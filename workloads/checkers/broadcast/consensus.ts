@@ -17,7 +17,6 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import type { CompletionLine, HistoryLine, InvokeLine, ObserveLine } from '../../../harness/model/history.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, memberInLife, names, plural, truncate } from '../../../harness/util/format.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import {
@@ -103,7 +102,7 @@ class ConsensusChecker {
   }
 
   #instance(number: number): InstanceLog {
-    return entryOf(this.#instances, number, () => ({
+    return this.#instances.getOrInsertComputed(number, () => ({
       proposed: new Set(),
       decided: new Map(),
       deciders: new Map(),
@@ -141,7 +140,7 @@ class ConsensusChecker {
     if (this.#byzantineMembers.has(line.member)) return;
     this.#decisions++;
     this.markDue(line);
-    const lives = entryOf(this.#instance(line.instance).deciders, line.member, () => new Map());
+    const lives = this.#instance(line.instance).deciders.getOrInsertComputed(line.member, () => new Map());
     const before = lives.get(line.life);
     if (before === undefined) lives.set(line.life, line);
     else {

@@ -8,7 +8,6 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import type { ObserveLine } from '../../../harness/model/history.ts';
 import { servingMembers } from '../../../harness/model/plans/groups.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { type BoundBefore, boundBefore } from '../common/earlier-bounds.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import { type RecoveryGroup, recoveryIntervals } from '../common/recovery-intervals.ts';
@@ -49,7 +48,7 @@ export class OverdueDeliveries {
   add(instance: number, line: ObserveLine, isDelivery: boolean): void {
     if (line.life > 1 || !this.#honest.has(line.member) || this.#instances.get(instance) === null) return;
     const create = (): Progress => ({ lines: [], deliveredAt: new Map() });
-    const { lines, deliveredAt } = entryOf(this.#instances, instance, create) as Progress;
+    const { lines, deliveredAt } = this.#instances.getOrInsertComputed(instance, create) as Progress;
     lines.push(line);
     if (isDelivery && !deliveredAt.has(line.member)) deliveredAt.set(line.member, line.time);
     if (deliveredAt.size < this.#honest.size) return;

@@ -2,7 +2,6 @@
  * Compares sequences of deliveries. Each must be a contiguous part of one common order. It may begin anywhere, as after
  * a late join or a restart, and end anywhere, as when a member lags.
  */
-import { entryOf } from '../../../impl/primitives/entries.ts';
 
 /** What one process delivered, without duplicates. A broadcast is a number. */
 export class Sequence {
@@ -56,7 +55,7 @@ export function* withReferences(sequences: readonly Sequence[]): Iterable<[Seque
       for (const known of [continuing, ending]) for (const other of known.get(broadcast) ?? []) references.add(other);
       // A sequence that only resumes after a broadcast may have missed the next, so it must not displace the others.
       const continues = sequence.positions.has(broadcast) && broadcast !== sequence.broadcasts.at(-1);
-      const holders = entryOf(continues ? continuing : ending, broadcast, () => []);
+      const holders = (continues ? continuing : ending).getOrInsertComputed(broadcast, () => []);
       if (holders.length < REFERENCES && !holders.includes(sequence)) holders.push(sequence);
     }
     references.delete(sequence);
@@ -90,7 +89,7 @@ export function componentsOf(sequences: readonly Sequence[]): (broadcast: number
 export function compare(a: Sequence, b: Sequence): { common: number; divergences: Divergence[] } {
   const found = new Map<Divergence['form'], Divergence>();
   const note = (form: Divergence['form'], i: number, j: number) =>
-    entryOf(found, form, (): Divergence => ({ form, positions: [i, j] }));
+    found.getOrInsertComputed(form, (): Divergence => ({ form, positions: [i, j] }));
   const expectEqual = (i: number, j: number): void => {
     const [ofA, ofB] = [a.broadcasts[i], b.broadcasts[j]];
     if (ofA === undefined || ofB === undefined || ofA === ofB) return;

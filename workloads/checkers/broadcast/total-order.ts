@@ -13,7 +13,6 @@ import type { HistoryLine } from '../../../harness/model/history.ts';
 import { type SequenceExcerpt, valueText } from '../../../harness/model/results/sequence-excerpt.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, plural } from '../../../harness/util/format.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { claimOf, conclude, declaredClaim, whyIncomplete, whyNotPlanned } from '../common/claims.ts';
 import { withError } from '../common/rejections.ts';
 import { compare, componentsOf, type Divergence, Sequence, START, withReferences } from './sequences.ts';
@@ -64,7 +63,7 @@ class OrderChecker {
     this.#broadcasts[broadcast] ??= { origin, originLife, sequence, value };
     this.#firstAt[broadcast] ??= time;
     if (!this.#deliversOwn.get(origin)) this.#deliversOwn.set(origin, origin === member);
-    const own = entryOf(this.#sequences, member, () => []);
+    const own = this.#sequences.getOrInsertComputed(member, () => []);
     if (!this.#continuing.has(member)) own.push(new Sequence(member, own.at(-1)?.broadcasts.at(-1) ?? START));
     this.#continuing.add(member);
     own.at(-1)?.add(broadcast, time);

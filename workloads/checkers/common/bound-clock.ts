@@ -10,7 +10,6 @@ import { MIN_HOPS } from '../../../harness/model/claims/network-bounds.ts';
 import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import { attemptsNeeded, combinedDelayMs, combinedLossRate } from '../../../impl/primitives/effects.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Bounds, Conditions, FaultEffect } from '../../../impl/protocol.ts';
 import type { Exemptions } from './exemptions.ts';
@@ -49,7 +48,7 @@ export function wideningOf(
         : attemptsNeeded(effects);
     const timerSpeed = effects.reduce((speed, { timerDrift = 0 }) => speed * (1 - timerDrift), 1);
     const delayMs = combinedDelayMs(effects);
-    return (lossFactor * entryOf(delayFactors, delayMs, () => delayFactor(delayMs))) / timerSpeed;
+    return (lossFactor * delayFactors.getOrInsertComputed(delayMs, () => delayFactor(delayMs))) / timerSpeed;
   };
 }
 
@@ -81,7 +80,7 @@ export class BoundClock {
 
   /** Returns the first window from `from` (ns) on in which the whole bound passes. */
   windowFrom(from: number, boundMs: number): BoundWindow {
-    const known = entryOf(this.#starts, boundMs, () => new Map());
+    const known = this.#starts.getOrInsertComputed(boundMs, () => new Map());
     const passed: number[] = [];
     let start = from;
     for (let index = firstEndingAfter(this.#restarts, from); index < this.#restarts.length; index++) {
@@ -146,6 +145,9 @@ export function clocksOf(impairments: readonly Impairment[], widening: Widening,
   const clocks = new Map<Intervals, BoundClock>();
   return (...members) => {
     const restarts = exemptions.of(...members);
-    return clocks.get(restarts) ?? entryOf(clocks, restarts, () => new BoundClock(impairments, widening, restarts));
+    return (
+      clocks.get(restarts) ??
+      clocks.getOrInsertComputed(restarts, () => new BoundClock(impairments, widening, restarts))
+    );
   };
 }

@@ -4,7 +4,6 @@ import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { conditionsWithin } from '../../../harness/model/claims/conditions.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Bounds } from '../../../impl/protocol.ts';
 
@@ -26,7 +25,7 @@ export function boundBefore(
   const faults = plan.faults.toSorted((a, b) => a.atMs - b.atMs);
   const known = new Map([[faults.length, overallMs]]);
   const under = (count: number): number =>
-    entryOf(known, count, () => {
+    known.getOrInsertComputed(count, () => {
       const within = conditionsWithin(conditions, { ...plan, faults: faults.slice(0, count) });
       return Math.min(
         overallMs,

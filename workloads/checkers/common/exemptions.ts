@@ -5,7 +5,6 @@ import type { ExemptionCause } from '../../../harness/model/results/exemption.ts
 import type { ExemptionRecord } from '../../../harness/model/verdict.ts';
 import { names, seconds } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
 
 export interface AppliedExemption extends Exemption {
@@ -41,7 +40,7 @@ export class Exemptions {
   of(...members: readonly string[]): Intervals {
     if (this.#named.size === 0) return this.ofAny;
     const named = members.filter((member) => this.#named.has(member));
-    return entryOf(this.#intervals, named.join(' '), () =>
+    return this.#intervals.getOrInsertComputed(named.join(' '), () =>
       intervalsOf(this.list.filter((one) => one.members?.some((member) => named.includes(member)) ?? true)),
     );
   }

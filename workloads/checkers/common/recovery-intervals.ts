@@ -11,7 +11,6 @@ import { type Intervals, mergeIntervals, overlaps } from '../../../harness/facts
 import { observedEffect } from '../../../harness/model/recorded/effects.ts';
 import { formatDuration } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { isCopyFault } from '../../../nemesis/copies.ts';
 import { byzantineBehaviourOf, drainMs, effectOf } from '../../../nemesis/registry.ts';
 import type { Widening } from './bound-clock.ts';
@@ -72,10 +71,9 @@ export function recoveryIntervals(
         if (until - from <= boundMs * NS_PER_MS) continue;
         const exempt = named.filter((name) => exemptions.covers([name], from - marginOf(context), until - 1));
         const group = { statedMs, boundMs, isFaultFree, exempt: exempted === exemptions.ofAny ? [] : exempt };
-        entryOf(groups, JSON.stringify([factor, group]), () => ({ ...group, intervals: [] })).intervals.push([
-          from,
-          until,
-        ]);
+        groups
+          .getOrInsertComputed(JSON.stringify([factor, group]), () => ({ ...group, intervals: [] }))
+          .intervals.push([from, until]);
       }
     }
   }

@@ -10,7 +10,6 @@ import { uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { initialNames } from '../../../harness/model/plans/added-members.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { NO_EXEMPTIONS } from './exemptions.ts';
 import { firstEndingAfter } from './fault-free-intervals.ts';
@@ -40,13 +39,16 @@ export class StateRecoveries {
     for (let op = 0; op < operations.size; op++) {
       const f = operations.kinds[operations.kind.get(op)]?.f;
       if (operations.outcome.get(op) !== OK || (f !== 'write' && f !== 'add')) continue;
-      addTo(this.#successes, operations.memberOf(op), {
-        from: operations.invokedAt.get(op),
-        until: operations.endedAt.get(op),
-      });
+      this.#successes
+        .getOrInsertComputed(operations.memberOf(op), () => [])
+        .push({
+          from: operations.invokedAt.get(op),
+          until: operations.endedAt.get(op),
+        });
     }
     for (const streak of probes)
-      if (streak.served && streak.f === 'write') addTo(this.#successes, streak.member, streak);
+      if (streak.served && streak.f === 'write')
+        this.#successes.getOrInsertComputed(streak.member, () => []).push(streak);
     for (const own of this.#successes.values()) own.sort((a, b) => a.until - b.until);
   }
 

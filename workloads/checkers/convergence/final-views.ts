@@ -12,7 +12,6 @@ import { groupByMember, LISTS_ALL, type Listing, listingOf } from '../../../harn
 import type { Form } from '../../../harness/model/properties/catalogue.ts';
 import type { FormResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, names, truncate } from '../../../harness/util/format.ts';
-import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import { formByMember } from '../common/forms.ts';
@@ -96,7 +95,7 @@ export function formsOfFinalViews(
   const responding = [...expected.members].filter(([name, life]) => responses.get(name)?.life === life);
   const [errorsByView, groupOf] = [new Map<string, readonly EntryError[]>(), groupByMember(context.plan)];
   const errorsOf = (holder: string, group: string | undefined): readonly EntryError[] =>
-    entryOf(errorsByView, `${responses.get(holder)?.digest} ${group}`, () => {
+    errorsByView.getOrInsertComputed(`${responses.get(holder)?.digest} ${group}`, () => {
       const own = group === undefined ? { ...expected, lists: LISTS_ALL } : expected;
       return isMembership ? findViewErrors(polls, holder, own, ONE_WRONG, isBystander) : [];
     });
@@ -105,7 +104,9 @@ export function formsOfFinalViews(
   for (const [holder] of responding) {
     for (const { form, witness } of errorsOf(holder, groupOf.get(holder))) add(form, witness);
     const errors = errorsOf(holder, undefined);
-    addTo(alike, errors.map(({ form, subjects }) => `${form} ${subjects}`).join(), [holder]);
+    alike
+      .getOrInsertComputed(errors.map(({ form, subjects }) => `${form} ${subjects}`).join(), () => [])
+      .push([holder]);
   }
   if (isMembership) add('wrong-address', findAddressError(context, channel.name, new Map(responding))?.witness);
   const round = Math.max(...polls.rounds.keys());

@@ -6,7 +6,6 @@ import type { MissedWrite, ReadBacks } from '../../../harness/facts/read-backs.t
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { seconds } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
@@ -64,7 +63,7 @@ class WriteSpread {
     const { operations } = context.facts;
     for (let op = 0; op < operations.size; op++)
       if (!operations.isRead(op) && operations.outcome.get(op) !== FAIL)
-        addTo(this.#writes, operations.key.get(op), op);
+        this.#writes.getOrInsertComputed(operations.key.get(op), () => []).push(op);
     for (const ops of this.#writes.values())
       ops.sort((a, b) => operations.invokedAt.get(a) - operations.invokedAt.get(b));
   }

@@ -4,7 +4,6 @@ import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { Apply, RegisterHistory } from '../../../harness/facts/writes.ts';
 import type { HistoryLine, MemberLine } from '../../../harness/model/history.ts';
 import { seconds } from '../../../harness/util/format.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { RecoveryGroup } from '../common/recovery-intervals.ts';
@@ -69,7 +68,7 @@ export class OldVersions implements LagFinder {
 
   #apply(line: Apply): void {
     if (line.channel !== this.#history.channel.name) return;
-    const key = entryOf(this.#keys, line.key, () => ({ held: new Map(), newest: undefined }));
+    const key = this.#keys.getOrInsertComputed(line.key, () => ({ held: new Map(), newest: undefined }));
     const isRunning = this.#running.get(line.member)?.life === line.life;
     if (isRunning) this.#record(key, line.member, line.time);
     const before = key.held.get(line.member);

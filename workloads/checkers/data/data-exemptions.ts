@@ -2,7 +2,6 @@
 
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { addTo } from '../../../impl/primitives/entries.ts';
 import type { ResolvedClaim } from '../common/claims.ts';
 import { recoveryMs } from '../common/exempt-intervals.ts';
 import { Exemptions } from '../common/exemptions.ts';
@@ -35,11 +34,13 @@ export class DataExemptions {
 
   constructor({ list }: Exemptions) {
     for (const { fromMs, untilMs = Infinity, writes } of list) {
-      addTo(this.#byKey, writes?.key, {
-        since: Math.round((writes?.sinceMs ?? -Infinity) * NS_PER_MS),
-        from: Math.round(fromMs * NS_PER_MS),
-        until: Math.round(untilMs * NS_PER_MS),
-      });
+      this.#byKey
+        .getOrInsertComputed(writes?.key, () => [])
+        .push({
+          since: Math.round((writes?.sinceMs ?? -Infinity) * NS_PER_MS),
+          from: Math.round(fromMs * NS_PER_MS),
+          until: Math.round(untilMs * NS_PER_MS),
+        });
     }
   }
 

@@ -12,7 +12,6 @@ import type { CompletionLine, HistoryLine, InvokeLine } from '../../../harness/m
 import { HostClocks } from '../../../harness/model/recorded/host-clocks.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, names, plural, truncate } from '../../../harness/util/format.ts';
-import { addTo } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { claimOf, concludeInModel, declaredClaim, type Findings, operationsPlanned } from '../common/claims.ts';
@@ -84,7 +83,7 @@ class LinearizabilityChecker {
 
   #add(key: string, microOps: readonly [RegisterOperation, ...RegisterOperation[]]): void {
     this.#open.set(microOps[0].id, microOps);
-    addTo(this.#byKey, key, ...microOps);
+    this.#byKey.getOrInsertComputed(key, () => []).push(...microOps);
   }
 
   complete({ op, type, time, value }: CompletionLine): void {

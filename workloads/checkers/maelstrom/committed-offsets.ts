@@ -6,7 +6,6 @@
 import type { Violations } from '../../../harness/facts/violations.ts';
 import type { StoredOffset } from '../../../harness/model/recorded/log-offsets.ts';
 import { formatTimestamp } from '../../../harness/util/format.ts';
-import { addTo } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { ClientOperation } from './client-operation.ts';
 
@@ -33,8 +32,8 @@ export function findOffsetRegressions(operations: readonly ClientOperation[], vi
       const end = ended.type === 'ok' ? ended.time : Number.POSITIVE_INFINITY;
       for (const [key, stored] of Object.entries(requested ?? {})) {
         const offset = BigInt(stored);
-        addTo(commits, key, { operation, offset, end });
-        addTo(observations, `${invoked.member} ${key}`, { operation, offset, end });
+        commits.getOrInsertComputed(key, () => []).push({ operation, offset, end });
+        observations.getOrInsertComputed(`${invoked.member} ${key}`, () => []).push({ operation, offset, end });
       }
     } else if (invoked.f === 'list-committed' && ended.type === 'ok') {
       for (const key of invoked.value as readonly string[]) {
@@ -45,7 +44,7 @@ export function findOffsetRegressions(operations: readonly ClientOperation[], vi
         for (const earlier of observations.get(memberKey) ?? []) {
           if (earlier.end <= invoked.time && earlier.offset > (highest?.offset ?? -1)) highest = earlier;
         }
-        addTo(observations, memberKey, { operation, offset, end: ended.time });
+        observations.getOrInsertComputed(memberKey, () => []).push({ operation, offset, end: ended.time });
         if (highest === undefined || offset >= highest.offset) continue;
         // A restarted consumer may legitimately commit a lower offset.
         const isReplaced = (commits.get(key) ?? []).some(

@@ -8,7 +8,6 @@
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { type UptimeInterval, uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { BoundClock, wideningOf } from '../common/bound-clock.ts';
 import { downtimes } from '../common/fault-free-intervals.ts';
@@ -38,7 +37,7 @@ export class DurabilityObligation {
 
   /** Records that a member was seen to have the value. */
   recordHolder(value: number, holder: ValueHolder): void {
-    addTo(this.#holders, value, holder);
+    this.#holders.getOrInsertComputed(value, () => []).push(holder);
   }
 
   /** Returns whether the value must be present at the end. `writer` is the member that acknowledged it. */

@@ -8,7 +8,6 @@ import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
 import { higher, isOffset } from '../../../harness/model/recorded/log-offsets.ts';
 import { formatTimestamp, plural } from '../../../harness/util/format.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { claimOf, concludeInModel, type Findings, whyIncomplete } from '../common/claims.ts';
@@ -76,7 +75,7 @@ function findAnomalies(
       .map((send) => [JSON.stringify(send.invoked.value), send]),
   );
   const recordMessage = (key: string, offset: bigint, message: Data, source: ClientOperation): void => {
-    const log = entryOf(logs, key, () => new Map());
+    const log = logs.getOrInsertComputed(key, () => new Map());
     const known = log.get(offset);
     const name = JSON.stringify({ key, msg: message });
     const knownOffset = offsetByMessage.get(name);

@@ -7,7 +7,6 @@ import type { CheckedChannel, FallbackClaim } from '../../../harness/model/claim
 import { MEMBER_DOWN, NOTHING_TO_REQUEST, TIMEOUT_ERROR } from '../../../harness/model/history.ts';
 import { formatClientError } from '../../../harness/model/recorded/client-error.ts';
 import { formatTimestamp, names, plural, truncate } from '../../../harness/util/format.ts';
-import { addTo } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { explainFailure, findUnexecuted } from '../availability/availability.ts';
 import { claimOf, conclude, declaredClaim, faultFreeSince, whyIncomplete } from '../common/claims.ts';
@@ -109,7 +108,8 @@ function findNeverSucceeded(operations: readonly ClientOperation[]): ReadonlyMap
   const byType = new Map<string, ClientOperation[]>();
   for (const operation of operations) {
     const error = operation.ended?.error;
-    if (error !== MEMBER_DOWN && error !== NOTHING_TO_REQUEST) addTo(byType, operation.invoked.f, operation);
+    if (error !== MEMBER_DOWN && error !== NOTHING_TO_REQUEST)
+      byType.getOrInsertComputed(operation.invoked.f, () => []).push(operation);
   }
   return new Map(
     [...byType].filter(([, all]) => all.length >= MIN_REQUESTS && all.every(({ ended }) => ended?.type !== 'ok')),

@@ -3,7 +3,6 @@ import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { addTo } from '../../../impl/primitives/entries.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import type { ClientOperation } from './client-operation.ts';
 
@@ -24,7 +23,7 @@ export function createOperationCollector(
       if (line.type === 'invoke' && line.workload === workload) {
         const operation: ClientOperation = { invoked: line };
         open.set(line.op, operation);
-        addTo(byChannel, line.channel, operation);
+        byChannel.getOrInsertComputed(line.channel, () => []).push(operation);
       } else if (line.type === 'ok' || line.type === 'fail' || line.type === 'info') {
         const operation = open.get(line.op);
         open.delete(line.op);

@@ -3,7 +3,6 @@
  * includes lost updates and write skew) and real-time order. As in Maelstrom, one version is known to follow another
  * only if it is the key's first, or if its transaction read the other.
  */
-import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { ClientOperation } from './client-operation.ts';
 
@@ -14,7 +13,7 @@ export type Dependents = Map<ClientOperation, Set<ClientOperation>>;
 export type Committed = ReadonlyMap<ClientOperation, readonly MicroOp[]>;
 
 export function addDependency(dependents: Dependents, before: ClientOperation, after: ClientOperation): void {
-  if (before !== after) entryOf(dependents, before, () => new Set()).add(after);
+  if (before !== after) dependents.getOrInsertComputed(before, () => new Set()).add(after);
 }
 
 /** Returns a read that differs from what its transaction last read from the key or wrote to it. */
@@ -37,9 +36,10 @@ export function addAntiDependencies(dependents: Dependents, committed: Committed
       const onKey = microOps.filter(([, other]) => other === key);
       const [firstKind, , firstValue] = onKey[0] as MicroOp;
       const read = firstKind === 'r' ? [JSON.stringify([key, firstValue])] : [];
-      for (const version of read) addTo(readers, version, txn);
+      for (const version of read) readers.getOrInsertComputed(version, () => []).push(txn);
       if (!onKey.some(([kind]) => kind === 'w')) continue;
-      for (const version of [...read, JSON.stringify([key, null])]) addTo(overwriters, version, txn);
+      for (const version of [...read, JSON.stringify([key, null])])
+        overwriters.getOrInsertComputed(version, () => []).push(txn);
     }
   }
   for (const [version, all] of readers) {

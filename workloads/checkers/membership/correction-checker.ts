@@ -13,7 +13,6 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, plural } from '../../../harness/util/format.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { type BoundClock, type ClockOf, clocksOf, wideningOf } from '../common/bound-clock.ts';
@@ -128,8 +127,8 @@ export class CorrectionChecker {
   }
 
   #addReportIndex(subject: string, { life, incarnation }: ViewEntry): number {
-    const lives = entryOf(this.#reportIndexes, subject, () => new Map());
-    entryOf(lives, life, () => new Map()).set(incarnation, this.#firstReports.length);
+    const lives = this.#reportIndexes.getOrInsertComputed(subject, () => new Map());
+    lives.getOrInsertComputed(life, () => new Map()).set(incarnation, this.#firstReports.length);
     return this.#firstReports.length;
   }
 

@@ -19,7 +19,6 @@ import type { Form } from '../../../harness/model/properties/catalogue.ts';
 import type { FormResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, plural, seconds } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { type BoundClock, type BoundWindow, clocksOf, type Widening, wideningOf } from '../common/bound-clock.ts';
 import { claimOf, concludeInModel, type Findings, whyIncomplete } from '../common/claims.ts';
@@ -95,7 +94,9 @@ function checkDetection(context: CheckContext, channel: CheckedChannel, input: D
   const forms: FormResult[] = [];
   const clocks = new Map<string, (observer: string) => BoundClock>();
   for (const crash of crashes) {
-    const clockOf = entryOf(clocks, crash.member, () => observerClocks(context, crash, widening, exemptions));
+    const clockOf = clocks.getOrInsertComputed(crash.member, () =>
+      observerClocks(context, crash, widening, exemptions),
+    );
     const required: string[] = [];
     const misses: DetectionMiss[] = [];
     /** Observers whose deadline came after the restart. */

@@ -16,7 +16,6 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import type { HistoryLine, ObserveLine } from '../../../harness/model/history.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp } from '../../../harness/util/format.ts';
-import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import type { LifecycleStatus } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { claimOf, conclude, declaredClaim, whyIncomplete } from '../common/claims.ts';
@@ -120,9 +119,9 @@ class LifecycleChecker {
     const { member, subject, status } = line;
     if (this.#byzantineMembers.has(member) || this.#byzantineMembers.has(subject)) return;
     const key = keyOf(line);
-    const records = entryOf(this.#records, member, () => new Map());
-    const seen = entryOf(this.#seen, member, () => new Map());
-    addTo(seen, key, line);
+    const records = this.#records.getOrInsertComputed(member, () => new Map());
+    const seen = this.#seen.getOrInsertComputed(member, () => new Map());
+    seen.getOrInsertComputed(key, () => []).push(line);
     const before = records.get(key);
     this.#checkTransition(before?.line, line);
     if (line.made === true && (status === 'up' || status === 'exiting' || status === 'removed')) {

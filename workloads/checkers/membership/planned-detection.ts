@@ -9,7 +9,6 @@ import { listingOf } from '../../../harness/model/plans/groups.ts';
 import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
 import { formatDuration } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { isDiscovery } from '../../../nemesis/discovery.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import {
@@ -71,7 +70,7 @@ export function whyNoDetectionRequired(
       isPlanned = true;
       if (untilMs - fault.atMs < neededMs(context, channel)) continue;
       isLong = true;
-      const dueMs = entryOf(dueTimes, target, () => dueTimesOf(context, channel, target))(fault);
+      const dueMs = dueTimes.getOrInsertComputed(target, () => dueTimesOf(context, channel, target))(fault);
       if (dueMs > untilMs) continue;
       isDue = true;
       const times = { knownMs: fault.atMs - boundMs, downMs: fault.atMs, dueMs };

@@ -15,7 +15,6 @@ import { VIEW_EVERY_MS } from '../../../harness/model/plan.ts';
 import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
 import { formatDuration, plural } from '../../../harness/util/format.ts';
 import { NS_PER_MS } from '../../../harness/util/time-units.ts';
-import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import type { Claim, Exemption } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { type ClockOf, clocksOf, wideningOf } from '../common/bound-clock.ts';
@@ -90,7 +89,7 @@ class PolledChecker implements Checker {
 
   line(line: HistoryLine): void {
     if (line.type === 'observe' && line.kind === 'entry' && line.status === 'removed')
-      addTo(this.#removedAt, `${line.member} ${line.subject}`, line.time);
+      this.#removedAt.getOrInsertComputed(`${line.member} ${line.subject}`, () => []).push(line.time);
     if (line.type !== 'process') return;
     const { member, time } = line;
     if (line.event === 'unresponsive') this.#silentSince.set(member, line.since);
@@ -175,7 +174,10 @@ class PolledChecker implements Checker {
       // An operator's removal of a member is no false suspicion.
       if (steps.some(({ targets, atMs }) => targets.includes(log.subject) && atMs * NS_PER_MS <= until)) continue;
       const bound = this.#boundOf(period);
-      const clock = entryOf(clocks, bound, () => this.#clocksOf(bound, exemptions))(log.observer, log.subject);
+      const clock = clocks.getOrInsertComputed(bound, () => this.#clocksOf(bound, exemptions))(
+        log.observer,
+        log.subject,
+      );
       // A change shows only in the next read of the view.
       const boundMs = (this.#channel.bounds[bound] ?? 0) + (plan.viewEveryMs ?? VIEW_EVERY_MS);
       const correction = correctionOf(timeline, log, first, end?.time, clock, () => boundMs);

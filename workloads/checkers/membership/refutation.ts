@@ -17,7 +17,6 @@ import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import { statusLineOf, type ViewEntry, type ViewLog } from '../../../harness/facts/views.ts';
 import type { HistoryLine, ObserveLine } from '../../../harness/model/history.ts';
 import { formatTimestamp, memberInLife, plural } from '../../../harness/util/format.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { type Findings, whyIncomplete, whyNeverStarted } from '../common/claims.ts';
 import { type CorrectionChecker, correctionResults } from './correction-checker.ts';
@@ -103,8 +102,8 @@ class RefutationChecker {
 
   #recordSuspicion(subject: string, { life, incarnation, time }: ViewEntry): void {
     if (time >= (this.#suspectedAt.get(subject)?.get(life)?.get(incarnation) ?? Infinity)) return;
-    const lives = entryOf(this.#suspectedAt, subject, () => new Map());
-    entryOf(lives, life, () => new Map()).set(incarnation, time);
+    const lives = this.#suspectedAt.getOrInsertComputed(subject, () => new Map());
+    lives.getOrInsertComputed(life, () => new Map()).set(incarnation, time);
   }
 
   find(): Findings {

@@ -8,7 +8,6 @@ import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { CoverBlock, CoveredFile } from '../../../../harness/model/systems/code-coverage.ts';
 import type { GoSource } from '../../../../harness/model/systems/go-source.ts';
-import { entryOf } from '../../../../impl/primitives/entries.ts';
 import { runGo } from '../../../sandbox/go-command.ts';
 import { markerOf } from '../coverage-counters.ts';
 import { changeableDirectory } from './apply-patches.ts';
@@ -52,7 +51,7 @@ export function instrument(
   const sorted = packages.toSorted((a, b) => (a.ImportPath < b.ImportPath ? -1 : 1));
   const covered = sorted.flatMap(({ ImportPath, Name, Dir, Module, GoFiles = [] }) => {
     if (Dir === undefined || Module === undefined) return [];
-    const root = entryOf(roots, Module.Path, () => changeableDirectory(Module, setup));
+    const root = roots.getOrInsertComputed(Module.Path, () => changeableDirectory(Module, setup));
     const directory = join(root, relative(Module.Dir, Dir));
     let counters = '';
     const files = GoFiles.flatMap((name, index) => {

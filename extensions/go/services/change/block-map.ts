@@ -3,7 +3,6 @@
  * each other.
  */
 import type { CoveredFile } from '../../../../harness/model/systems/code-coverage.ts';
-import { addTo } from '../../../../impl/primitives/entries.ts';
 import { type CodeLine, type Declaration, isIdentifier, type Token } from './go-syntax.ts';
 
 /** A name that more functions have says little about who calls one of them. */
@@ -118,7 +117,8 @@ export class BlockMap {
           if (!this.#entries.has(declaration)) this.#entries.set(declaration, block);
           // The condition of an `else if` does not precede what follows the statement.
           if (index === 0 || token.text === '{') scopes[scopes.length - 1] = block;
-          if (isIdentifier(token.text)) addTo(this.#mentions, token.text, { block, package: own });
+          if (isIdentifier(token.text))
+            this.#mentions.getOrInsertComputed(token.text, () => []).push({ block, package: own });
         }
         if (token.text === '}' && scopes.length > 1) scopes.pop();
         return block ?? earlier;

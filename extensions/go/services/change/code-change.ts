@@ -1,7 +1,6 @@
 /** What differs between two builds of a Go program, in terms of their coverage blocks. */
 import { diffArrays } from 'diff';
 import type { CoveredFile } from '../../../../harness/model/systems/code-coverage.ts';
-import { addTo, entryOf } from '../../../../impl/primitives/entries.ts';
 import type { ProgramInputs, SourceFile } from '../build/program-inputs.ts';
 import { BlockMap } from './block-map.ts';
 import { type CodeLine, type Declaration, declarationsOf, isIdentifier, nestingOf } from './go-syntax.ts';
@@ -68,7 +67,7 @@ export function changeBetween(
 ): CodeChange {
   const [blocks, oldBlocks] = [new BlockMap(covered.new), new BlockMap(covered.old)];
   const parsed = new Map<string, Declaration[]>();
-  const parse = ({ text }: SourceFile): Declaration[] => entryOf(parsed, text, () => declarationsOf(text));
+  const parse = ({ text }: SourceFile): Declaration[] => parsed.getOrInsertComputed(text, () => declarationsOf(text));
   for (const file of next.files) if (file.isBuilt) blocks.add(file, parse(file));
   for (const file of old.files) if (file.isBuilt) oldBlocks.add(file, parse(file));
   const [before, after] = [unitsOf(old, next, parse), unitsOf(next, old, parse)];
@@ -95,7 +94,9 @@ function unitsOf({ files }: ProgramInputs, other: ProgramInputs, parse: (file: S
       // Variables and init functions run in their order.
       const own = isFunction && name !== 'init' ? `${file.package} ${receiver}.${name}` : file.package;
       for (const source of lines)
-        addTo(units, file.isBuilt ? own : pathOf(file), { ...source, file, declaration, source });
+        units
+          .getOrInsertComputed(file.isBuilt ? own : pathOf(file), () => [])
+          .push({ ...source, file, declaration, source });
     }
   }
   return units;

@@ -7,7 +7,6 @@ import { KernelPacket } from '../../../../harness/clusters/sim/opaque-message.ts
 import { NO_HOLDER, type ProgramRunContext } from '../../../../harness/clusters/sim/program-environment.ts';
 import { formatIp, parseIp } from '../../../../harness/clusters/sim/sim-addresses.ts';
 import { answerQuery, type DnsRecord, streamResponder } from '../../../../harness/subjects/dns-response.ts';
-import { entryOf } from '../../../../impl/primitives/entries.ts';
 import { SimHost } from './sim-host.ts';
 import { isLoopback, type PacketPort } from './socket.ts';
 import type { TcpListener, TcpSocket } from './tcp-socket.ts';
@@ -59,7 +58,7 @@ export class SimNetwork {
   }
 
   hostOf(member: string): SimHost {
-    return entryOf(this.#members, member, () => this.#createHost(() => this.#ipOf(member), member));
+    return this.#members.getOrInsertComputed(member, () => this.#createHost(() => this.#ipOf(member), member));
   }
 
   #ipOf(member: string): number {

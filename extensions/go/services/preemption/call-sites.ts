@@ -1,6 +1,5 @@
 /** The call sites at which goroutines reach preemption points, and what a run has learned about them. */
 import { streamKeyOf } from '../../../../harness/util/rng.ts';
-import { entryOf } from '../../../../impl/primitives/entries.ts';
 import type { Operation } from '../build/preemption-points.ts';
 
 export interface Frame {
@@ -67,7 +66,7 @@ export class CallSites {
   of(code: SiteCode): CallSite {
     let site = this.#sites.get(code.id);
     if (site === undefined) {
-      const lockCycle = entryOf(this.#lockCycles, code.key, () => ({ isSeen: false }));
+      const lockCycle = this.#lockCycles.getOrInsertComputed(code.key, () => ({ isSeen: false }));
       site = { ...code, lockCycle, releasedBy: undefined };
       this.#sites.set(code.id, site);
     }

@@ -1,6 +1,5 @@
 /** Carries out the fault `preempt` in one process: the system calls behind go/overlay/preempt.go.in. */
 
-import { entryOf } from '../../../../impl/primitives/entries.ts';
 import type { Context } from '../../../../impl/protocol.ts';
 import { type PreemptFault, preempts } from '../../../../nemesis/preempt.ts';
 import { ROUNDING_MS } from '../../../maelstrom/drive.ts';
@@ -42,7 +41,7 @@ export class Preemptor {
     return {
       preempt_enabled: () => Number(this.#isOn),
       preempt_frame: (pc: number, name: number, nameBytes: number, file: number, fileBytes: number, line: number) =>
-        void entryOf(this.#stacks.frames, pc, () => ({
+        void this.#stacks.frames.getOrInsertComputed(pc, () => ({
           name: memory.text(name, nameBytes),
           file: memory.text(file, fileBytes),
           line,
@@ -81,6 +80,6 @@ export class Preemptor {
   }
 
   #policyOf(fault: PreemptFault): DelayPolicy {
-    return entryOf(this.#policies, fault.id, () => new DelayPolicy(fault, this.#name));
+    return this.#policies.getOrInsertComputed(fault.id, () => new DelayPolicy(fault, this.#name));
   }
 }

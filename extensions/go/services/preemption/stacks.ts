@@ -1,7 +1,6 @@
 /**
  * Resolves the stacks that a program reports at its preemption points. All its processes in all runs share the results.
  */
-import { entryOf } from '../../../../impl/primitives/entries.ts';
 import type { StartProgram } from '../../../sandbox/program.ts';
 import { OPERATIONS, type Operation } from '../build/preemption-points.ts';
 import { type Frame, type SiteCode, siteCodeOf } from './call-sites.ts';
@@ -42,4 +41,4 @@ export class Stacks {
 
 const BY_PROGRAM = new WeakMap<StartProgram, Stacks>();
 
-export const stacksOf = (program: StartProgram): Stacks => entryOf(BY_PROGRAM, program, () => new Stacks());
+export const stacksOf = (program: StartProgram): Stacks => BY_PROGRAM.getOrInsertComputed(program, () => new Stacks());

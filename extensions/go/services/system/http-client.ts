@@ -1,5 +1,4 @@
 /** An HTTP/1.1 client on the simulator's TCP, with the connection reuse and the errors of Node's `fetch`. */
-import { entryOf } from '../../../../impl/primitives/entries.ts';
 import type { HttpFailure, HttpRequest, HttpResult } from './guest/contract.ts';
 import { MalformedResponse, ResponseReader } from './response-reader.ts';
 
@@ -45,7 +44,7 @@ export class HttpClient {
 
   /** Calls `done` once, unless the returned function aborts the request first. */
   request(url: URL, request: HttpRequest, done: Exchange['done']): () => void {
-    const idle = entryOf(this.#idle, url.host, () => new Set());
+    const idle = this.#idle.getOrInsertComputed(url.host, () => new Set());
     const [connection = this.#connect(url, idle)] = idle;
     idle.delete(connection);
     const exchange = { reader: new ResponseReader(request.method), done };

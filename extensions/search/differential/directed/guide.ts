@@ -4,7 +4,6 @@
  * differ, and has them varied. The rest of the time goes to the kinds of new plan that have done so most often.
  */
 import { split } from '../../../../harness/util/rng.ts';
-import { entryOf } from '../../../../impl/primitives/entries.ts';
 import type { Random } from '../../../../impl/protocol.ts';
 import type { CodeChange } from '../../../go/services/change/code-change.ts';
 import { type Clue, type Pair, type PlanSource, planOf, type Recipe } from '../pair.ts';
@@ -145,7 +144,12 @@ export class Guide implements PlanSource {
     if (divergesAtMs !== undefined) reached.push([DIFFERS, divergesAtMs]);
     for (const [key, atMs] of reached) {
       const parent = { pair, clue: clueAt(pair.new, atMs) };
-      const goal = entryOf(this.#goals, key, () => ({ cheapest: parent, latest: parent, hits: 0, picks: 0 }));
+      const goal = this.#goals.getOrInsertComputed(key, () => ({
+        cheapest: parent,
+        latest: parent,
+        hits: 0,
+        picks: 0,
+      }));
       if (pair.cost < goal.cheapest.pair.cost) goal.cheapest = parent;
       goal.latest = parent;
       goal.hits += Number(isNewPlan);

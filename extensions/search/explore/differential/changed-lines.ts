@@ -1,5 +1,4 @@
 /** Which of the changed lines a search has run. */
-import { addTo } from '../../../../impl/primitives/entries.ts';
 import type { CodeChange } from '../../../go/services/change/code-change.ts';
 
 export interface ChangedLines {
@@ -22,7 +21,8 @@ export function changedLinesOf(
 ): ChangedLines {
   const missed = lines.filter((line) => line.blocks.every((block) => !reached.has(block)));
   const neverRan = new Map<string, number[]>();
-  for (const { file, line } of missed) if (neverRan.get(file)?.at(-1) !== line) addTo(neverRan, file, line);
+  for (const { file, line } of missed)
+    if (neverRan.get(file)?.at(-1) !== line) neverRan.getOrInsertComputed(file, () => []).push(line);
   return {
     total: lines.length,
     ran: lines.length - missed.length,

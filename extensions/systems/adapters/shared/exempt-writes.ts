@@ -1,5 +1,4 @@
 /** Exemptions of single writes, for systems in which the last write to a key wins. */
-import { addTo } from '../../../../impl/primitives/entries.ts';
 import type { Exemption, ObservedWrite, PlannedEffect, RunEvidence } from '../../../../impl/protocol.ts';
 import { activeIn } from './disruptions.ts';
 
@@ -12,7 +11,8 @@ type WhyLost = (write: ObservedWrite, ofKey: readonly ObservedWrite[]) => string
 /** Exempts each key's last writes, back to the first one that must survive. */
 export function exemptWrites(run: RunEvidence, whyLost: WhyLost): Exemption[] {
   const byKey = new Map<string, ObservedWrite[]>();
-  for (const write of run.writes()) if (write.outcome !== 'fail') addTo(byKey, write.key, write);
+  for (const write of run.writes())
+    if (write.outcome !== 'fail') byKey.getOrInsertComputed(write.key, () => []).push(write);
   const exempt: Exemption[] = [];
   for (const [key, ofKey] of byKey) {
     let sinceMs = Infinity;

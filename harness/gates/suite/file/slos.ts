@@ -1,6 +1,5 @@
 /** Reads the key `slo` of hearsay.yaml: thresholds as in an SLO file, or the path of one. */
 import { resolve } from 'node:path';
-import { entryOf } from '../../../../impl/primitives/entries.ts';
 import { readSloText } from '../../../app/options/read-slo.ts';
 import { createRegistry } from '../../../app/registry.ts';
 import { UserError, unknownName } from '../../../model/errors.ts';
@@ -23,7 +22,7 @@ export function createSloReader(dir: string) {
   const thresholdsOf = (entry: Entry): readonly Entry[] => {
     if (entry.value.type !== 'scalar' || typeof entry.value.value !== 'string') return entriesOf(entry, EXAMPLE);
     const path = pathFrom(dir, entry.value.text);
-    return entryOf(files, resolve(path), () => readThresholds(entry, path));
+    return files.getOrInsertComputed(resolve(path), () => readThresholds(entry, path));
   };
   const slosOf = (entry: Entry | undefined, inherited: readonly Slo[] = []) => {
     if (entry !== undefined && isOff(entry.value) && !isEmpty(entry.value)) return { sharedSlos: [], slos: [] };

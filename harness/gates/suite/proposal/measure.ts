@@ -1,6 +1,5 @@
 /** Runs a suite without its SLOs, and makes a proposal for each scenario. Upgrades need two builds, and do not run. */
 
-import { addTo } from '../../../../impl/primitives/entries.ts';
 import { ownCpuMs } from '../../../host/process-stat.ts';
 import { InterruptedError } from '../../../model/errors.ts';
 import type { Plan } from '../../../model/plan.ts';
@@ -123,8 +122,8 @@ export async function measureSuite(
         options.onPlanned?.(planned, suite);
       },
       onRun(verdict, position) {
-        addTo(runs, position.scenario, verdict);
-        for (const ms of wallMsOf(verdict)) addTo(wallsMs, position.scenario, ms);
+        runs.getOrInsertComputed(position.scenario, () => []).push(verdict);
+        for (const ms of wallMsOf(verdict)) wallsMs.getOrInsertComputed(position.scenario, () => []).push(ms);
         options.onRun(verdict, position);
       },
       moreScenarios(outcomes) {

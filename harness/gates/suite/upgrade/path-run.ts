@@ -1,6 +1,5 @@
 /** Reduces one run of a path to its failures and measurements. */
 
-import { entryOf } from '../../../../impl/primitives/entries.ts';
 import { fieldsOf } from '../../../facts/data-fields.ts';
 import type { StepRun } from '../../../facts/steps.ts';
 import { isAboutSteps, stepOfWitness } from '../../../facts/violation-step.ts';
@@ -74,7 +73,7 @@ function countByPhase(begun: readonly StepRun[], incomplete: readonly (Phase | u
   for (const { phase, end } of begun) {
     if (phase === undefined) continue;
     const isComplete = !incomplete.includes(phase);
-    const counts = entryOf(phases, phase, () => ({ isComplete, checkpoints: 0, expected: 0, found: 0 }));
+    const counts = phases.getOrInsertComputed(phase, () => ({ isComplete, checkpoints: 0, expected: 0, found: 0 }));
     if (end?.checkpoint === undefined) continue;
     counts.checkpoints++;
     counts.expected += end.checkpoint.expected;
