@@ -8,7 +8,7 @@ import { build } from 'esbuild';
 import { execaNode } from 'execa';
 import { afterAll, expect, test } from 'vitest';
 import { programPath } from './host/program-path.ts';
-import { EXIT } from './model/verdict.ts';
+import { EXIT } from './util/exit-codes.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const work = mkdtempSync(join(tmpdir(), 'hearsay-core-'));

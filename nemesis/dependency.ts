@@ -4,8 +4,8 @@
  */
 import type { FaultBase, LinkBlock, MemberFault } from '../harness/model/fault.ts';
 import type { FaultKind } from '../harness/model/nemesis.ts';
-import { linksOfSelection } from '../harness/model/plans/step-rules.ts';
 import type { FaultEffect } from '../impl/protocol.ts';
+import { linksOfSelection } from './targets.ts';
 
 export interface DependencyFault extends MemberFault {
   readonly type: 'dependency';

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { OVERLOADED } from '../harness/model/recorded/overload.ts';
-import { EXIT, type RunVerdict } from '../harness/model/verdict.ts';
+import type { RunVerdict } from '../harness/model/verdict.ts';
+import { EXIT } from '../harness/util/exit-codes.ts';
 import type { Data } from '../impl/protocol.ts';
 import { EVENTS_SCRIPT } from './events/section.ts';
 import { createReport, type Report } from './report.ts';

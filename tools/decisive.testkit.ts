@@ -12,8 +12,9 @@ import { execa } from 'execa';
 import { propertiesTestedBy } from '../harness/model/claims/tested-properties.ts';
 import type { Plan } from '../harness/model/plan.ts';
 import { isExempt } from '../harness/model/results/verdict-display.ts';
-import { EXIT, type RunVerdict } from '../harness/model/verdict.ts';
+import type { RunVerdict } from '../harness/model/verdict.ts';
 import { randomCommand } from '../harness/test/e2e/random-commands.testkit.ts';
+import { EXIT } from '../harness/util/exit-codes.ts';
 import { percent } from '../harness/util/format.ts';
 import { split } from '../harness/util/rng.ts';
 

@@ -1,7 +1,7 @@
 /** Says when a run's figures are those of its uplinks. */
 import type { Plan } from '../model/plan.ts';
-import { uplinkKeyOf } from '../model/plans/uplink-queue.ts';
 import type { EffectCounts } from '../model/recorded/effects.ts';
+import { uplinkKeyOf } from '../model/uplinks.ts';
 import { names } from '../util/format.ts';
 import type { CheckContext } from './checker.ts';
 

@@ -11,8 +11,8 @@ import { storeCapacity } from '../capacity/results.ts';
 import { scopedName } from '../capacity/rows.ts';
 import { InterruptedError } from '../model/errors.ts';
 import { groupInScope } from '../model/plans/groups.ts';
-import { EXIT } from '../model/verdict.ts';
 import { HEARSAY_VERSION } from '../model/version.ts';
+import { EXIT } from '../util/exit-codes.ts';
 import { readCall } from './read-options.ts';
 import type { CapacityOptions, CapacityResult } from './types.ts';
 

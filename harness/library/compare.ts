@@ -7,9 +7,9 @@ import { checkComparisonFlags, compareStored } from '../gates/multi-run/compare-
 import { eventsJson } from '../gates/multi-run/event-findings.ts';
 import { seriesMarkdown } from '../gates/multi-run/series-summary.ts';
 import { UserError } from '../model/errors.ts';
-import { EXIT } from '../model/verdict.ts';
 import { HEARSAY_VERSION } from '../model/version.ts';
 import type { ComparedRow } from '../slo/compare.ts';
+import { EXIT } from '../util/exit-codes.ts';
 import { readCall } from './read-options.ts';
 import type { ComparedMetric, CompareOptions, CompareResult } from './types.ts';
 

@@ -1,6 +1,7 @@
 /** A full disk is neither a usage error nor a bug in hearsay, so it has its own error and exit code. */
+
+import { EXIT } from '../util/exit-codes.ts';
 import { UserError } from './errors.ts';
-import { EXIT } from './verdict.ts';
 
 const CAUSES: Readonly<Record<string, string>> = { ENOSPC: 'the disk is full', EDQUOT: 'the disk quota is exceeded' };
 

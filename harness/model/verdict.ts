@@ -40,19 +40,6 @@ export interface SloEvaluation {
   readonly isStalled?: true;
 }
 
-/** Only exit-code.ts chooses among the first four. */
-export const EXIT = {
-  ok: 0,
-  invalid: 1,
-  unknown: 2,
-  slo: 3,
-  usage: 64,
-  unavailable: 69,
-  internal: 70,
-  diskFull: 74,
-  interrupted: 130,
-} as const;
-
 /** Whether any property is violated or, if `name` is given, that property. */
 export function hasViolation(properties: readonly PropertyResult[], name?: PropertyName): boolean {
   return properties.some((each) => each.verdict === 'invalid' && (name === undefined || each.name === name));

@@ -5,7 +5,8 @@
 import type { TrafficLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
 import { uplinkByMember } from '../model/plans/network.ts';
-import { transmissionMs, UPLINK_QUEUE_MS } from '../model/plans/uplink-queue.ts';
+import { transmissionMs } from '../model/plans/uplink-queue.ts';
+import { UPLINK_QUEUE_MS } from '../model/uplinks.ts';
 import { NS_PER_MS } from '../util/time-units.ts';
 
 /** A transfer that would wait longer is given up, as after memberlist's TCP timeout. */

@@ -6,12 +6,12 @@ import { type Expectation, type ExpectationResult, expectationLabel } from '../m
 import { formsOf } from '../model/results/violation-forms.ts';
 import {
   combineVerdicts,
-  EXIT,
   type FormResult,
   hasViolation,
   type PropertyResult,
   type RunVerdict,
 } from '../model/verdict.ts';
+import { EXIT } from '../util/exit-codes.ts';
 
 type CheckedRun = Pick<RunVerdict, 'properties'>;
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { LIMIT } from '../facts/timeline/injector-load.testkit.ts';
 import { compareRuns, exitCodeOf } from '../gates/multi-run/comparison.ts';
 import { type Pair, pairedGate, sidesOf } from '../gates/multi-run/paired-gate.testkit.ts';
-import { EXIT } from '../model/verdict.ts';
+import { EXIT } from '../util/exit-codes.ts';
 import { unexplainedDiscards } from './discarded-runs.ts';
 
 const run = (ms: number, bytes: number, behindMs?: number) => ({

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { EXIT } from '../model/verdict.ts';
+import { EXIT } from '../util/exit-codes.ts';
 import { exitCodeOfRuns, toleratesUnknownRuns } from './outcome.ts';
 import type { SloOverRuns } from './over-runs.ts';
 

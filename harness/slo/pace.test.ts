@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { pairedGate } from '../gates/multi-run/paired-gate.testkit.ts';
-import { EXIT } from '../model/verdict.ts';
+import { EXIT } from '../util/exit-codes.ts';
 
 const MEAN = 'bytes_per_member_second';
 const STOP = { step: '1', text: 'check', reason: 'views differ' };

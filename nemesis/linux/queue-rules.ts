@@ -1,6 +1,7 @@
 /** Decides what happens to a queued packet, and when, by the simulator's rules. Times are on the program's clock. */
-import { ETHERNET_HEADER_BYTES } from '../../harness/model/plans/uplink-queue.ts';
+
 import { Effects } from '../../harness/model/recorded/effects.ts';
+import { ETHERNET_HEADER_BYTES } from '../../harness/model/uplinks.ts';
 import { type Link, LinkShaper } from '../../harness/shaping/shaper.ts';
 import type { PlannedFault } from '../registry.ts';
 import { IP_PROTOCOLS } from './packet-matches.ts';

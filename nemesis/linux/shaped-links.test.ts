@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
+import { kernelNetworkOf } from '../../harness/clusters/common/kernel-network.ts';
 import { copyNameOf } from '../copies.ts';
 import type { PlannedFault } from '../registry.ts';
 import { LinkQdiscs } from './link-qdiscs.ts';
-import { kernelNetworkOf } from './network.ts';
 import { shapedLinks } from './shaped-links.ts';
 import { localShell } from './shell.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import { kernelNetworkOf } from '../../harness/clusters/common/kernel-network.ts';
 import type { PlannedFault } from '../registry.ts';
 import { FEATURE_HINTS, KERNEL_FEATURES, type KernelFeature } from './capabilities.ts';
-import { kernelNetworkOf } from './network.ts';
 import {
   capabilitiesFor,
   checkNetwork,

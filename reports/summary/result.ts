@@ -2,7 +2,8 @@
 
 import { causesFirst } from '../../harness/model/results/harm.ts';
 import { configPhrase } from '../../harness/model/systems/omitted-keys.ts';
-import { EXIT, type RunVerdict } from '../../harness/model/verdict.ts';
+import type { RunVerdict } from '../../harness/model/verdict.ts';
+import { EXIT } from '../../harness/util/exit-codes.ts';
 import { names, plural } from '../../harness/util/format.ts';
 import type { PropertyCounts, Result, SloRow } from './model.ts';
 import { tallyText } from './slos.ts';

@@ -10,11 +10,11 @@ import { describeExpectation, expectedPhrase } from '../../harness/model/results
 import { byHarm, harmOfViolation, titleOf } from '../../harness/model/results/harm.ts';
 import type { Bounds, Measurements } from '../../harness/model/results/measurements.ts';
 import { configPhrase } from '../../harness/model/systems/omitted-keys.ts';
-import { EXIT } from '../../harness/model/verdict.ts';
 import { discardedLines } from '../../harness/slo/discarded-runs.ts';
 import { exitCodeOfRuns } from '../../harness/slo/outcome.ts';
 import { type RunTotals, sloKey } from '../../harness/slo/run-totals.ts';
 import { anomalyLines, type Summary, uncountedLines } from '../../harness/slo/summary.ts';
+import { EXIT } from '../../harness/util/exit-codes.ts';
 import { plural } from '../../harness/util/format.ts';
 import { bandwidthRows } from './bandwidth.ts';
 import { describeBuild } from './build.ts';

@@ -6,7 +6,8 @@ import { execa } from 'execa';
 import { afterAll, beforeEach, expect, test } from 'vitest';
 import { readHistoryLines } from '../../../harness/cli/command-run.testkit.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
-import { EXIT, type RunVerdict } from '../../../harness/model/verdict.ts';
+import type { RunVerdict } from '../../../harness/model/verdict.ts';
+import { EXIT } from '../../../harness/util/exit-codes.ts';
 import { kubeconfigOf } from './fake-kubectl.testkit.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-pods-'));

@@ -6,7 +6,7 @@ import type {
   DataDirectoriesResponse,
   SettingsCommand,
   SettingsResponse,
-} from '../../../harness/adapters/driver/driver.ts';
+} from '../../../harness/adapters/driver/driver-commands.ts';
 import { onReport } from '../../../harness/adapters/driver/driver-lines.ts';
 import { ReportedSettings } from '../../../harness/app/options/attached-settings.ts';
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';

@@ -7,7 +7,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { errorLine } from '../../../harness/cli/wording.testkit.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import { EXIT, type RunVerdict } from '../../../harness/model/verdict.ts';
+import type { RunVerdict } from '../../../harness/model/verdict.ts';
+import { EXIT } from '../../../harness/util/exit-codes.ts';
 import { GoSandbox, goMod, hasGo, library, mainPrinting } from '../services/build/go-modules.testkit.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../../examples/go-service', import.meta.url));

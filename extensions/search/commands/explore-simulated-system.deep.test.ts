@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { programPath } from '../../../harness/host/program-path.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import { EXIT } from '../../../harness/model/verdict.ts';
+import { EXIT } from '../../../harness/util/exit-codes.ts';
 import { SystemTrials } from '../explore/systems/system-trials.ts';
 import type { ExploreFile } from '../explore-file.ts';
 import { runTrial } from '../trial.ts';

@@ -12,8 +12,8 @@ import {
 } from '../../../harness/app/text/terminal-text.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { noViolationText } from '../../../harness/model/results/expectation.ts';
-import { EXIT } from '../../../harness/model/verdict.ts';
 import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
+import { EXIT } from '../../../harness/util/exit-codes.ts';
 import { formatNumber, plural } from '../../../harness/util/format.ts';
 import { shellQuote } from '../../../harness/util/shell-quote.ts';
 import { hostFailure } from '../../../nemesis/host-failure.ts';

@@ -9,7 +9,7 @@ import { compareRuns, exitCodeOf } from '../../../harness/gates/multi-run/compar
 import type { ComparedRuns } from '../../../harness/gates/multi-run/comparison-result.ts';
 import { conclusion } from '../../../harness/gates/multi-run/comparison-text.ts';
 import { pairedGate, sidesOf } from '../../../harness/gates/multi-run/paired-gate.testkit.ts';
-import { combineVerdicts, EXIT } from '../../../harness/model/verdict.ts';
+import { combineVerdicts } from '../../../harness/model/verdict.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';
 import { exitCodeOfRuns } from '../../../harness/slo/outcome.ts';
@@ -21,6 +21,7 @@ import {
   withDoubledTail,
   withLostDeliveries,
 } from '../../../harness/test/e2e/seeded-regressions.testkit.ts';
+import { EXIT } from '../../../harness/util/exit-codes.ts';
 import { median } from '../../../harness/util/statistics.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';

@@ -11,9 +11,9 @@ import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { PROTOCOLS_VARIABLE } from '../../../harness/clusters/common/protocols-variable.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import { EXIT } from '../../../harness/model/verdict.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { RESTART_WATCH_MS } from '../../../harness/run/restart-watch.ts';
+import { EXIT } from '../../../harness/util/exit-codes.ts';
 import { runTrial, violatedProperties } from '../trial.ts';
 
 const LIBRARIES = fileURLToPath(new URL('../../../examples/libraries', import.meta.url));

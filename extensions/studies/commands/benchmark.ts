@@ -11,7 +11,7 @@ import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
 import { jsonOutput } from '../../../harness/cli/common/json-output.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
-import { EXIT } from '../../../harness/model/verdict.ts';
+import { EXIT } from '../../../harness/util/exit-codes.ts';
 import { plural } from '../../../harness/util/format.ts';
 import { sanitize } from '../../../reports/html.ts';
 import { type ContenderSetup, cellsOf, storedRuns } from '../benchmark/cells.ts';

@@ -7,7 +7,7 @@ import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { createOutDirectory } from '../../../harness/cli/common/flags.ts';
 import { addCommand, type CommandHelp } from '../../../harness/cli/common/help.ts';
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
-import { EXIT } from '../../../harness/model/verdict.ts';
+import { EXIT } from '../../../harness/util/exit-codes.ts';
 import { plural } from '../../../harness/util/format.ts';
 import { printSearch } from '../../search/commands/explore-trials.ts';
 import { isJob, readJob } from '../../search/explore/search-job.ts';

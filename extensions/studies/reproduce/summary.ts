@@ -9,9 +9,10 @@ import { PLAIN_TERMINAL, wrapped } from '../../../harness/app/text/terminal-text
 import { formatMetric } from '../../../harness/facts/metrics/format-metric.ts';
 import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
-import { EXIT, type PropertyResult } from '../../../harness/model/verdict.ts';
+import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { prepareSlos } from '../../../harness/slo/evaluate.ts';
 import { parseSloFile } from '../../../harness/slo/slo-file.ts';
+import { EXIT } from '../../../harness/util/exit-codes.ts';
 import { plural } from '../../../harness/util/format.ts';
 import { outOfModelOf } from '../../../reports/summary/out-of-scope.ts';
 import { joinSections, table } from '../../../reports/terminal/layout.ts';

@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import { netnsSkipReason } from '../../../harness/clusters/netns/requirements.testkit.ts';
 import { hasProgram } from '../../../harness/clusters/requirements.ts';
-import { EXIT } from '../../../harness/model/verdict.ts';
 import { useNemesis } from '../../../harness/test/adoption/adoption.testkit.ts';
+import { EXIT } from '../../../harness/util/exit-codes.ts';
 
 const skipReason = (await netnsSkipReason('root')) && (await netnsSkipReason('rootless'));
 const nemesis = useNemesis();

@@ -6,11 +6,11 @@ import { containsLink, linksOf } from '../../../harness/model/fault.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { nonMemberNamesOf, withRunningCopies } from '../../../harness/model/plans/non-members.ts';
 import { userErrorMessage } from '../../../harness/model/user-error.testkit.ts';
-import { EXIT } from '../../../harness/model/verdict.ts';
 import { checkPlan } from '../../../harness/plan/check-plan.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import type { PlanRequest } from '../../../harness/plan/plan-request.ts';
 import { type FaultFlags, requestOf } from '../../../harness/test/e2e/scenario.testkit.ts';
+import { EXIT } from '../../../harness/util/exit-codes.ts';
 import { runsCopies } from '../../../nemesis/copies.ts';
 import { serf } from '../adapters/serf/serf.ts';
 

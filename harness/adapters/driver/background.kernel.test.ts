@@ -8,7 +8,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
 import { TestController } from '../../clusters/common/controller.testkit.ts';
 import { TestMachine, whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 
 const skipReason = await whySystemCannotRun('serf', 'apt-get install serf');
 

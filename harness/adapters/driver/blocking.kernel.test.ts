@@ -9,7 +9,8 @@ import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import { ROOT } from '../../clusters/common/context.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
 import { OVERLOADED } from '../../model/recorded/overload.ts';
-import { EXIT, type RunVerdict } from '../../model/verdict.ts';
+import type { RunVerdict } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-blocking-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));

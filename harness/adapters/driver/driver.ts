@@ -19,7 +19,7 @@ import { format, parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { systems } from '../../../extensions/systems/registry.ts';
 import { localShell } from '../../../nemesis/linux/shell.ts';
-import type { ProxyCommand, SettingsReport } from '../../clusters/common/backend.ts';
+import type { ProxyCommand } from '../../clusters/common/backend.ts';
 import { NO_TRAFFIC, TrafficCounter } from '../../clusters/common/member-traffic.ts';
 import { HubPairCounter } from '../../clusters/common/pair-counts.ts';
 import { HUB } from '../../clusters/netns/star-topology.ts';
@@ -35,6 +35,14 @@ import { type DiagnosticsCommand, type DiagnosticsResponse, readDiagnostics } fr
 import { awaitDependency, type DependencyCommand, type DependencyReport } from './await-dependency.ts';
 import { BlockingMonitor } from './blocking-monitor.ts';
 import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts';
+import type {
+  DataDirectoriesCommand,
+  DataDirectoriesResponse,
+  SettingsCommand,
+  SettingsResponse,
+  StopResponse,
+  WatchCommand,
+} from './driver-commands.ts';
 import { type AdapterOutput, ReportWriter } from './driver-lines.ts';
 import { keyPrefixOf } from './member-proxy.ts';
 import { NameServer, type NameServerCommand, type NameServerReport } from './name-server.ts';
@@ -45,31 +53,6 @@ import { readAllSettings } from './read-settings.ts';
 import { type RejoinCommand, type RejoinResponse, rejoinMembers } from './rejoin.ts';
 import { type DriverCommand, type DriverReport, RunDriver } from './run-driver.ts';
 import { watchMembers } from './watch-members.ts';
-
-/** Requests read-only polling of these members' views. */
-export interface WatchCommand {
-  readonly watch: readonly Member[];
-}
-
-/** Requests the settings of members that are already running. */
-export interface SettingsCommand {
-  readonly settingsOf: readonly Member[];
-}
-
-/** Requests the data directories of members that are already running. */
-export interface DataDirectoriesCommand {
-  readonly dataDirectoriesOf: readonly Member[];
-}
-
-export interface DataDirectoriesResponse {
-  /** Keyed by member. Members that do not report a directory are omitted. */
-  readonly dataDirectories: { readonly [member: string]: string | undefined };
-}
-
-export interface SettingsResponse {
-  /** One for each member. */
-  readonly settings: readonly SettingsReport[];
-}
 
 type ClusterCommand =
   | WatchCommand
@@ -82,11 +65,6 @@ type ClusterCommand =
   | RejoinCommand
   | NameServerCommand
   | PreloadCommand;
-
-/** The response to `stop`. No report of this boot that matters comes after it. */
-export interface StopResponse {
-  readonly stopped: string;
-}
 
 const COUNT_EVERY_MS = 1000;
 

@@ -34,7 +34,7 @@ import type { DependencyReport } from './await-dependency.ts';
 import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts';
 import { DependencyLauncher, dependencySettings } from './dependency-launcher.ts';
 import { accessHintOf } from './describe-error.ts';
-import type { StopResponse } from './driver.ts';
+import type { StopResponse } from './driver-commands.ts';
 import { onReport } from './driver-lines.ts';
 import type { NameServerCommand, NameServerReport } from './name-server.ts';
 import type { PreloadCommand, PreloadResponse } from './preload.ts';

@@ -2,8 +2,8 @@
 import { lstatSync, readlinkSync, realpathSync, renameSync, symlinkSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { removeFile } from '../../host/directories.ts';
-import { EXIT } from '../../model/verdict.ts';
 import { attempt } from '../../util/attempt.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 
 const LATEST = 'latest';
 

@@ -7,7 +7,7 @@ import { readCapacityOptions } from '../../library/capacity.ts';
 import { resolveCall } from '../../library/resolve-options.ts';
 import { prepareRun } from '../../library/run.ts';
 import { UserError } from '../../model/errors.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { flagOf } from './flag-names.ts';
 import { hasTag, type OptionName } from './run-options.ts';
 

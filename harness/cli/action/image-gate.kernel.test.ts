@@ -17,7 +17,7 @@ import {
 } from '../../clusters/docker/engine.testkit.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
 import { readSummary } from '../../gates/multi-run/read-summary.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 
 const STEPS: readonly { readonly name: string; readonly run: string }[] = parse(
   readFileSync(join(ROOT, 'action.yml'), 'utf8'),

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { createOutputDirectory } from '../../app/execution/files.ts';
 import { isSameBuild } from '../../model/recorded/build.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
-import { EXIT } from '../../model/verdict.ts';
 import {
   type BuiltRevision,
   fileClockMs,
@@ -17,6 +16,7 @@ import {
   whyNotKept,
 } from '../../revisions/keep-build.ts';
 import { SUMMARY_FILE } from '../../slo/summary.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import type { Job } from './job.ts';
 
 export interface Sides {

@@ -4,7 +4,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { isatty } from 'node:tty';
 import { inspect } from 'node:util';
 import { asDiskFull } from '../../model/disk-full.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { mask } from '../../util/mask.ts';
 import { createCiCommandEscaper } from './escape-ci-commands.ts';
 import type { CliIo } from './io.ts';

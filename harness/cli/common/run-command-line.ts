@@ -6,8 +6,8 @@ import { Command, type CommandUnknownOpts } from '@commander-js/extra-typings';
 import { MAX_COLUMNS } from '../../../reports/summary/result.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { UserError } from '../../model/errors.ts';
-import { EXIT } from '../../model/verdict.ts';
 import { HEARSAY_VERSION } from '../../model/version.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { type CliIo, type Finish, widthOf } from './io.ts';
 import { reportError } from './report-error.ts';
 

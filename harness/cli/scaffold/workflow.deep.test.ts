@@ -8,7 +8,7 @@ import { commit, enterProject, git, protocolWithFanout, writeFiles } from '../..
 import { hasProgram } from '../../clusters/requirements.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { callCli } from '../call-cli.testkit.ts';
 import { chartlessCli } from '../chartless-cli.testkit.ts';
 import { type Trigger, WorkflowRun } from './runner.testkit.ts';

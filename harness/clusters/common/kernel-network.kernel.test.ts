@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { HUB_CLEANUP } from '../../../nemesis/linux/namespace-faults.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { uplinkKeyOf } from '../../model/plans/uplink-queue.ts';
+import { uplinkKeyOf } from '../../model/uplinks.ts';
 import { netnsSkipReason } from '../netns/requirements.testkit.ts';
 import { until } from './context.testkit.ts';
 import { delaysOf, openStar } from './kernel-network.testkit.ts';

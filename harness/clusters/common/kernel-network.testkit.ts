@@ -1,7 +1,6 @@
 /** Three members and a client around a hub, with faults and a network as on `netns`. It ends with its test. */
 import { expect, onTestFinished } from 'vitest';
 import { type KernelFeature, probeKernel } from '../../../nemesis/linux/capabilities.ts';
-import { kernelNetworkOf } from '../../../nemesis/linux/network.ts';
 import { unsupportedFaults } from '../../../nemesis/linux/unsupported.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { GuardianClient } from '../../host/guardian-client.ts';
@@ -12,6 +11,7 @@ import { type DatagramArrival, SocketPeer } from '../netns/requirements.testkit.
 import { addressOf, DEVICE, HUB } from '../netns/star-topology.ts';
 import { until } from './context.testkit.ts';
 import { KernelFaults } from './kernel-faults.ts';
+import { kernelNetworkOf } from './kernel-network.ts';
 import { TrafficCounter } from './member-traffic.ts';
 
 const NAMES = ['n1', 'n2', 'n3'];

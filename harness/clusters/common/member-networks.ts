@@ -3,7 +3,6 @@
  * delays and uplinks, TCP's congestion control, and the counters of traffic and multicast.
  */
 import type { KernelCapabilities } from '../../../nemesis/linux/capabilities.ts';
-import { kernelNetworkOf } from '../../../nemesis/linux/network.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
 import {
   checkNetwork,
@@ -17,6 +16,7 @@ import type { HostsReport, TrafficLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';
 import { CongestionControl } from './congestion-control.ts';
 import { KernelFaults, type KernelFaultsOptions, type Namespace } from './kernel-faults.ts';
+import { kernelNetworkOf } from './kernel-network.ts';
 import { MulticastCounter } from './multicast-counter.ts';
 import { SystemTrafficMeter } from './traffic-meter.ts';
 

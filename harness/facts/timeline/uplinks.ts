@@ -6,8 +6,9 @@
 import type { TrafficLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';
 import { uplinkByMember } from '../../model/plans/network.ts';
-import { ETHERNET_HEADER_BYTES, FULL_UPLINK } from '../../model/plans/uplink-queue.ts';
+import { FULL_UPLINK } from '../../model/plans/uplink-queue.ts';
 import { wireBytesOf } from '../../model/recorded/packet-headers.ts';
+import { ETHERNET_HEADER_BYTES } from '../../model/uplinks.ts';
 import { names, seconds } from '../../util/format.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import { StallIndex } from './stall-index.ts';

@@ -7,7 +7,7 @@ import { type Detail, fitResult, inBrackets, wordOf } from '../../../reports/sum
 import type { RunsContext } from '../../../reports/summary/runs.ts';
 import { TOO_LARGE, TOO_LARGE_HINT } from '../../model/recorded/overload.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { plural } from '../../util/format.ts';
 import { isEventRow } from './compare-events.ts';
 import { exitCodeOf } from './comparison.ts';

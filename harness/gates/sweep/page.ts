@@ -8,7 +8,7 @@ import { seriesColour } from '../../../reports/palette.ts';
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
 import { specOfName } from '../../facts/metrics/format-metric.ts';
 import { worstExit } from '../../model/results/exit-code.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { listed, plural } from '../../util/format.ts';
 import { numberOrText, type ValueRuns } from './csv.ts';
 import { type SweptMetric, sweptMetricsOf } from './metrics.ts';

@@ -1,10 +1,8 @@
-/** What an uplink is, in the kernel and wherever hearsay models one. */
-import { HEADER_BYTES, segmentsOf } from '../recorded/packet-headers.ts';
+/** How busy an uplink is, wherever hearsay models one. */
 
-/** The queue holds what the uplink sends in this time, and drops packets that arrive when it is full. */
-export const UPLINK_QUEUE_MS = 1000;
-/** The rate counts Ethernet frames, as tc does. */
-export const ETHERNET_HEADER_BYTES = 14;
+import { HEADER_BYTES, segmentsOf } from '../recorded/packet-headers.ts';
+import { ETHERNET_HEADER_BYTES } from '../uplinks.ts';
+
 /** An uplink counts as full if it is busy for this fraction of an interval. TCP rarely uses all of it. */
 export const FULL_UPLINK = 0.9;
 
@@ -12,6 +10,3 @@ export const FULL_UPLINK = 0.9;
 export function transmissionMs(bytes: number, transport: 'udp' | 'tcp', bitsPerSecond: number): number {
   return ((bytes + segmentsOf(bytes) * (HEADER_BYTES[transport] + ETHERNET_HEADER_BYTES)) * 8000) / bitsPerSecond;
 }
-
-/** Returns the key under which a run's effects count the packets offered to a real system's uplink, and its drops. */
-export const uplinkKeyOf = (member: string): string => `uplink:${member}`;

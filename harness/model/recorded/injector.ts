@@ -1,6 +1,5 @@
 /** What the injector of packet faults and network delays measures of itself. */
 import { formatDuration, formatNumber, plural } from '../../util/format.ts';
-import type { InjectorLimit } from '../verdict.ts';
 
 /** The counts of one network namespace in an interval. */
 export interface InjectorCounts {
@@ -29,7 +28,12 @@ export const INJECTOR_LIMIT_HINT =
   'use an idle or faster machine, or lower the rate, the message size or the number of members';
 
 /** Has no full stop. */
-export function describeInjectorLimit({ late, dropped, maxLateMs, packetsPerSecond }: InjectorLimit): string {
+export function describeInjectorLimit({
+  late,
+  dropped,
+  maxLateMs,
+  packetsPerSecond,
+}: Pick<InjectorCounts, 'late' | 'dropped' | 'maxLateMs'> & { readonly packetsPerSecond: number }): string {
   const effects = [
     late > 0 && `released ${plural(late, 'packet')} up to ${formatDuration(maxLateMs)} late`,
     dropped > 0 && `dropped ${plural(dropped, 'packet')}`,

@@ -1,5 +1,7 @@
 /** Decides the exit code of every result. A command states what it found; a known failure outranks missing evidence. */
-import { EXIT, type SloEvaluation } from '../verdict.ts';
+
+import { EXIT } from '../../util/exit-codes.ts';
+import type { SloEvaluation } from '../verdict.ts';
 
 export interface Findings {
   readonly interrupted?: boolean | undefined;

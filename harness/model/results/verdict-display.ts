@@ -1,8 +1,9 @@
 /** The headline label and colour of a run, shared by the terminal, the report and the multi-run page. */
 
+import { EXIT } from '../../util/exit-codes.ts';
 import { plural } from '../../util/format.ts';
 import { definitionOf, type PropertyName } from '../properties/catalogue.ts';
-import { EXIT, type PropertyResult, type RunVerdict, type Serving } from '../verdict.ts';
+import type { PropertyResult, RunVerdict, Serving } from '../verdict.ts';
 
 /**
  * The colour class. `valid`: the guarantees held and there were no anomalies. `doubt`: a warning, the run needs a

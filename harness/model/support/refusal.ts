@@ -1,5 +1,5 @@
+import { EXIT } from '../../util/exit-codes.ts';
 import { excerpt, UserError } from '../errors.ts';
-import { EXIT } from '../verdict.ts';
 import type { Unsupported } from './capabilities.ts';
 
 export interface Obstacle extends Unsupported {

@@ -9,9 +9,9 @@ import { adapterOf, commit, writeFiles } from '../../app/subjects/project.testki
 import { readSuite } from '../../gates/suite/file/read-suite.ts';
 import type { Scenario } from '../../gates/suite/suite.ts';
 import { programPath } from '../../host/program-path.ts';
-import { EXIT } from '../../model/verdict.ts';
 import { PIP_INSTALL, PYPROJECT, VENV } from '../../test/repository/build-systems.testkit.ts';
 import { POMS } from '../../test/repository/modules.testkit.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import {
   ADAPTER,
   building,

@@ -6,8 +6,8 @@ import { execa, execaNode } from 'execa';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { commit, writeFiles } from '../../app/subjects/project.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
-import { EXIT } from '../../model/verdict.ts';
 import { PIP_INSTALL, PYPROJECT, VENV } from '../../test/repository/build-systems.testkit.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { building, oldSide, script, suiteOf, unknownFor } from './builds.testkit.ts';
 
 const INSTALL = 'install -D source bin/app';

@@ -4,7 +4,7 @@ import { execa, execaNode } from 'execa';
 import { expect, test, vi } from 'vitest';
 import { adapterOf, commit, git, protocolWithFanout, writeFiles } from '../../app/subjects/project.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import {
   ADAPTER,
   BUILD,

@@ -6,7 +6,7 @@ import { adapterOf, commit, enterProject, git, writeFiles } from '../../app/subj
 import { readSuite } from '../../gates/suite/file/read-suite.ts';
 import type { Scenario } from '../../gates/suite/suite.ts';
 import type { AnySystem } from '../../model/system.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { withBuilds } from './builds.ts';
 import type { LocatedSide } from './locate-side.ts';
 

@@ -2,11 +2,10 @@
 
 import type { Random } from '../../../impl/protocol.ts';
 import { blockedLinksOf, type PartitionShape, supportsShape } from '../../../nemesis/partition.ts';
-import { inGroupOrder, victimCountOf } from '../../../nemesis/targets.ts';
+import { inGroupOrder, linksOfSelection, victimCountOf } from '../../../nemesis/targets.ts';
 import type { LinkBlock } from '../../model/fault.ts';
 import type { Version } from '../../model/nemesis.ts';
 import { groupByMember } from '../../model/plans/groups.ts';
-import { linksOfSelection } from '../../model/plans/step-rules.ts';
 import type { Selection, Selector } from '../../model/plans/steps.ts';
 import { nameList } from '../../util/member-names.ts';
 import type { RoleHolders } from '../role-holders.ts';

@@ -7,7 +7,7 @@ import { engineAt } from '../../clusters/docker/engine/engine.ts';
 import { skipLoudly, startTestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { useNemesis } from './adoption.testkit.ts';
 
 const skipReason = (await netnsSkipReason('root')) && (await netnsSkipReason('rootless'));

@@ -2,7 +2,7 @@
 // @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { useNemesis } from './adoption.testkit.ts';
 
 const skipReason = await whySystemCannotRun('node', 'install Node');

@@ -6,8 +6,9 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { readMetric } from '../../model/results/measurements.ts';
-import { EXIT, type RunVerdict } from '../../model/verdict.ts';
+import type { RunVerdict } from '../../model/verdict.ts';
 import type { Summary } from '../../slo/summary.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 
 const scratch = mkdtempSync(join(tmpdir(), 'hearsay-slo-cases-'));
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { enterCopyOf, fixtures, fixtureText } from './fixtures.testkit.ts';
 
 const COMMAND = 'capacity --system serf --profile quick --out stored'.split(' ');

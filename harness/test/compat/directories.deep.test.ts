@@ -4,8 +4,8 @@ import { expect, test } from 'vitest';
 import { callCli, callCliWithEnv } from '../../cli/call-cli.testkit.ts';
 import { resumedSeed } from '../../gates/runner/resumable-directory.ts';
 import { migrateSloResult } from '../../migrations/slo-result.ts';
-import { EXIT } from '../../model/verdict.ts';
 import { DEFINITIONS } from '../../slo/definitions.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { enterCopyOf, fixtureJson, fixtureLines, fixturePath, fixtures } from './fixtures.testkit.ts';
 
 const read = (path: string): string => readFileSync(path, 'utf8');

@@ -6,7 +6,8 @@ import { READABLE_HISTORY_VERSIONS } from '../../migrations/history.ts';
 import { migratePlanFields } from '../../migrations/plan.ts';
 import { migrateVerdict } from '../../migrations/verdict.ts';
 import { verdictSchema } from '../../model/results/verdict-schema.ts';
-import { EXIT, type RunVerdict } from '../../model/verdict.ts';
+import type { RunVerdict } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { enterCopyOf, fixtureJson, fixtureLines, fixturePath, fixtures, fixtureText } from './fixtures.testkit.ts';
 
 const RUNS = fixtures(/^\w+\/(run-\w+|(several|gate\/before)\/run-1)$/);

@@ -2,7 +2,7 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { describe, it } from 'vitest';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { useNemesis } from '../adoption/adoption.testkit.ts';
 import { expectViolated } from './discovery.testkit.ts';
 

@@ -8,8 +8,8 @@ import { swim } from '../../../impl/swim/swim.ts';
 import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { unclaimedAnomalies } from '../../model/results/verdict-display.ts';
-import { EXIT } from '../../model/verdict.ts';
 import { changePlan } from '../../plan/make-plan.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { mutantProtocol } from './mutant-protocol.testkit.ts';
 import { planOf, propertyOf, runOnSim } from './scenario.testkit.ts';
 

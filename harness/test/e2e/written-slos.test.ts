@@ -7,8 +7,8 @@ import { callCli } from '../../cli/call-cli.testkit.ts';
 import { resolveCall } from '../../library/resolve-options.ts';
 import { prepareRun } from '../../library/run.ts';
 import type { SloResult } from '../../model/verdict.ts';
-import { EXIT } from '../../model/verdict.ts';
 import { FILES } from '../../run/store/store.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-slos-'));
 afterAll(() => rmSync(root, { recursive: true }));

@@ -6,8 +6,9 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
 import type { HistoryLine } from '../../model/history.ts';
-import { EXIT, type RunVerdict } from '../../model/verdict.ts';
+import type { RunVerdict } from '../../model/verdict.ts';
 import { readHistory } from '../../run/store/history-file.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 
 const KINDS = [
   { type: 'tcp-fault', mode: 'reset' },

@@ -8,7 +8,8 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
 import type { HistoryLine } from '../../model/history.ts';
-import { EXIT, type RunVerdict } from '../../model/verdict.ts';
+import type { RunVerdict } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-injector-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));

@@ -7,7 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, it } from 'vitest';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { EXIT, type RunVerdict } from '../../model/verdict.ts';
+import type { RunVerdict } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-backlog-'));

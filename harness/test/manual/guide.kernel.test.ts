@@ -14,7 +14,7 @@ import {
 import { ensureImage } from '../../clusters/docker/image/image.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
 import { OVERLOADED } from '../../model/recorded/overload.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 import { guidePage, readerProject } from './reader.testkit.ts';
 

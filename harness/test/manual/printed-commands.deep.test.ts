@@ -19,7 +19,7 @@ import manifest from '../../../package.json' with { type: 'json' };
 import { EMPTY_VEGA } from '../../../reports/stub-renderer.testkit.ts';
 import { protocolWithFanout, writeFiles } from '../../app/subjects/project.testkit.ts';
 import { ROOT } from '../../clusters/common/context.testkit.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { packedFiles } from './packed.testkit.ts';
 
 const project = realpathSync(mkdtempSync(join(tmpdir(), 'hearsay-installed-')));

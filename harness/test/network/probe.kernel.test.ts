@@ -7,7 +7,7 @@ import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import { AS_IF_REMOTE, leftoversOf, skipLoudly, startTestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { TestMachine, whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { uplinkKeyOf } from '../../model/plans/uplink-queue.ts';
+import { uplinkKeyOf } from '../../model/uplinks.ts';
 import { probeNetwork } from './network-probe.testkit.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-network-'));

@@ -12,7 +12,8 @@ import { skipLoudly, startTestEngine, type TestEngine } from '../../clusters/doc
 import { ensureImage } from '../../clusters/docker/image/image.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
-import { EXIT, type RunVerdict } from '../../model/verdict.ts';
+import type { RunVerdict } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { sum } from '../recount/tally.testkit.ts';
 import { captureCrossRegion, membersWith } from './capture.testkit.ts';
 

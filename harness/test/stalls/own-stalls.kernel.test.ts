@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { chartlessCli } from '../../cli/chartless-cli.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { ADAPTER, freezingGate } from './freezing-gate.testkit.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-own-stalls-'));

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, it } from 'vitest';
 import { chartlessCli } from '../../cli/chartless-cli.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 import { propertyOf, seedCount } from '../e2e/scenario.testkit.ts';
 import { StallDraws } from './draws.testkit.ts';

@@ -7,9 +7,9 @@ import { InterruptedError, isMemberStartFailure, isStartFailure } from '../../..
 import { PHASES } from '../../../model/plans/upgrade-phases.ts';
 import { runLabel, scenarioLabel } from '../../../model/recorded/run-label.ts';
 import { exitCodeFor } from '../../../model/results/exit-code.ts';
-import { EXIT } from '../../../model/verdict.ts';
 import { RUNS } from '../../../slo/decision/levels.ts';
 import { GATE_DEFAULTS } from '../../../slo/run-counts.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { sumOf } from '../../../util/statistics.ts';
 import { StoredTrackRuns } from '../../budget/stored-track-runs.ts';
 import type { Track, Want } from '../../budget/track.ts';

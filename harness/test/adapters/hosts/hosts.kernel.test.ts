@@ -11,7 +11,8 @@ import { skipLoudly, startTestEngine } from '../../../clusters/docker/engine.tes
 import { whySystemCannotRun } from '../../../clusters/netns/requirements.testkit.ts';
 import { addressOf, spareAddressOf } from '../../../clusters/netns/star-topology.ts';
 import { programPath } from '../../../host/program-path.ts';
-import { EXIT, type RunVerdict } from '../../../model/verdict.ts';
+import type { RunVerdict } from '../../../model/verdict.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 
 const skipReason = await whySystemCannotRun('ss', 'apt-get install iproute2');
 const GROUP = '239.255.77.1:7000';
