@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { execaNode } from 'execa';
 import { afterAll, expect, test } from 'vitest';
+import { EXIT } from '../util/exit-codes.ts';
 import { programPath } from './host/program-path.ts';
-import { EXIT } from './util/exit-codes.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const work = mkdtempSync(join(tmpdir(), 'hearsay-core-'));
@@ -20,7 +20,7 @@ const MAIN_RUN = ['nemesis', '--partition', '--loss', '0.1', '--seed', '1', '--j
 
 const ENTRY = `import { writeFileSync } from 'node:fs';
 process.on('exit', () => writeFileSync('loaded.json', JSON.stringify(globalThis.loaded)));
-const { runCli } = await import('./harness/cli/program.ts');
+const { runCli } = await import('./programs/commands.ts');
 process.exit(await runCli(process.argv.slice(2), { stdout: process.stdout, stderr: process.stderr, environment: {} }));`;
 
 /** Bundles the CLI so that each source file notes when it is evaluated. `list` replaces the source of builtins.ts. */
@@ -42,7 +42,7 @@ async function bundle(name: string, list?: string) {
         setup: ({ onLoad }) =>
           onLoad({ filter: /\.ts$/ }, ({ path }) => {
             const file = relative(root, path);
-            const source = (file === 'harness/builtins.ts' && list) || readFileSync(path, 'utf8');
+            const source = (file === 'extensions/builtins.ts' && list) || readFileSync(path, 'utf8');
             return { loader: 'ts', contents: `${source}\n(globalThis.loaded ??= []).push(${JSON.stringify(file)});` };
           }),
       },
@@ -58,7 +58,7 @@ async function bundle(name: string, list?: string) {
 
 test('without any extension, the main run has the same history, and an adapter loads', async () => {
   const { run, bundled } = await bundle('core', 'export const EXTENSIONS = [];');
-  expect(bundled.filter((file) => file.startsWith('extensions/'))).toEqual([]);
+  expect(bundled.filter((file) => file.startsWith('extensions/'))).toEqual(['extensions/builtins.ts']);
   const args = [...MAIN_RUN, '--cluster', 'sim'];
   const [alone, whole] = [await run(...args), await execaNode(programPath('cli.js'), args, { cwd: work })];
   const { historyHash, properties } = JSON.parse(whole.stdout);

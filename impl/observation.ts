@@ -13,7 +13,7 @@ export type MemberStatus = 'alive' | 'suspect' | 'dead' | 'left';
 /** What a member saw or did, for the checkers. Written to the history before any datagram of the same step is sent. */
 export type Observation =
   | ApiObservation
-  /** What the member declares, as `Api` in harness/model/systems/api.ts. */
+  /** What the member declares, as `Api` in domain/model/systems/api.ts. */
   | { readonly kind: 'api'; readonly actions: Data; readonly options: Data }
   /**
    * The observer's view of `subject` changed. `by` is the member that suspected it or declared it dead, if known. Lives

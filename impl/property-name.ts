@@ -1,5 +1,5 @@
 /**
- * The properties that a claim can name. harness/model/properties/ defines them. The published declarations have `string`
+ * The properties that a claim can name. domain/model/properties/ defines them. The published declarations have `string`
  * instead, since users' code may compute a name.
  */
 export type PropertyName =

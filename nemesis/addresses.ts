@@ -1,5 +1,5 @@
 /** The fields by which a fault says who gets an address that a member has given up. */
-import type { FieldSchemas } from '../harness/model/nemesis.ts';
+import type { FieldSchemas } from './contract/nemesis.ts';
 
 export interface TakesAddresses {
   /**

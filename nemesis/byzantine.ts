@@ -3,10 +3,10 @@
  * it supports. Every Byzantine member gets a random one for each protocol that it attacks, planned like any other
  * fault. The members of a real system are copied instead (copies.ts).
  */
-import { UserError } from '../harness/model/errors.ts';
-import type { MemberFault } from '../harness/model/fault.ts';
-import type { FaultDefinition, FaultWithoutId, NemesisContext } from '../harness/model/nemesis.ts';
+import { UserError } from '../util/errors.ts';
 import { singleArgument } from './arguments.ts';
+import type { MemberFault } from './contract/fault.ts';
+import type { FaultDefinition, FaultWithoutId, NemesisContext } from './contract/nemesis.ts';
 import { COPY_BEHAVIOURS, planCopies } from './copies.ts';
 import {
   chooseVictims,

@@ -1,8 +1,9 @@
 /** Skews wall clocks, some ahead and some behind. */
-import type { MemberFault } from '../harness/model/fault.ts';
-import type { FaultDefinition } from '../harness/model/nemesis.ts';
-import { PLAN_LIMITS } from '../harness/model/plans/plan-limits.ts';
+
 import { halved, parseSkew, perWindow, splitArgument } from './arguments.ts';
+import type { MemberFault } from './contract/fault.ts';
+import type { FaultDefinition } from './contract/nemesis.ts';
+import { PLAN_LIMITS } from './contract/plan-limits.ts';
 import { parseTargets, pickThird, resolveTargets, type TargetSpec } from './targets.ts';
 
 interface ClockSkewArgument {

@@ -3,10 +3,10 @@
  * identity equivocate, and one that restarts from an earlier state forgets its promises (Bano et al., "Twins: BFT
  * Systems Made Robust", 2021).
  */
-import { UserError } from '../harness/model/errors.ts';
-import type { FaultBase, MemberFault } from '../harness/model/fault.ts';
-import type { FaultKind, FaultWithoutId, NemesisContext, TimeWindow } from '../harness/model/nemesis.ts';
-import { nameList } from '../harness/util/member-names.ts';
+import { UserError } from '../util/errors.ts';
+import { nameList } from '../util/member-names.ts';
+import type { FaultBase, MemberFault } from './contract/fault.ts';
+import type { FaultKind, FaultWithoutId, NemesisContext, TimeWindow } from './contract/nemesis.ts';
 
 /** The first is the default. */
 export const COPY_BEHAVIOURS = ['twin', 'clone', 'stale'] as const;

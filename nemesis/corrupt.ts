@@ -1,6 +1,7 @@
 /** Flips bits in messages. The receiver's checksum must detect this, so that corruption amounts to loss. */
-import type { FaultDefinition } from '../harness/model/nemesis.ts';
+
 import { type ProbabilisticFault, type ProbabilityArgument, probabilisticFault } from './arguments.ts';
+import type { FaultDefinition } from './contract/nemesis.ts';
 
 export type CorruptFault = ProbabilisticFault<'corrupt'>;
 

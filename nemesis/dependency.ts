@@ -2,9 +2,10 @@
  * Faults of a server in an adapter's `dependsOn`. Each wraps an ordinary fault, which is injected with the server as its
  * victim. To checkers it is a fault of the members that lose the server, so nothing else needs to know that name.
  */
-import type { FaultBase, LinkBlock, MemberFault } from '../harness/model/fault.ts';
-import type { FaultKind } from '../harness/model/nemesis.ts';
+
 import type { FaultEffect } from '../impl/protocol.ts';
+import type { FaultBase, LinkBlock, MemberFault } from './contract/fault.ts';
+import type { FaultKind } from './contract/nemesis.ts';
 import { linksOfSelection } from './targets.ts';
 
 export interface DependencyFault extends MemberFault {

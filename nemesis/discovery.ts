@@ -2,12 +2,12 @@
  * Decides what members get when they look up their seeds, at their start or later. Seeds are usually one DNS name of a
  * headless Service.
  */
-import { UserError, unknownName } from '../harness/model/errors.ts';
-import type { MemberFault } from '../harness/model/fault.ts';
-import type { FaultKind, NemesisContext, RequestedNemesis, TimeWindow } from '../harness/model/nemesis.ts';
-import { Refusal } from '../harness/model/support/refusal.ts';
-import { parseDuration } from '../harness/model/units.ts';
-import { formatDuration } from '../harness/util/format.ts';
+import { UserError, unknownName } from '../util/errors.ts';
+import { formatDuration } from '../util/format.ts';
+import { parseDuration } from '../util/units.ts';
+import type { MemberFault } from './contract/fault.ts';
+import type { FaultKind, NemesisContext, RequestedNemesis, TimeWindow } from './contract/nemesis.ts';
+import { Refusal } from './contract/refusal.ts';
 import { chooseVictims, expandRegions, parseTargets, type TargetSpec } from './targets.ts';
 
 const MODES = ['empty', 'late', 'stale', 'failing', 'founder'] as const;

@@ -3,9 +3,10 @@
  * reports anything that depends on it. Messages that it would have sent meanwhile are lost (impl/protocol.ts,
  * `persist`).
  */
-import type { MemberFault } from '../harness/model/fault.ts';
-import type { FaultDefinition } from '../harness/model/nemesis.ts';
+
 import { perWindow } from './arguments.ts';
+import type { MemberFault } from './contract/fault.ts';
+import type { FaultDefinition } from './contract/nemesis.ts';
 import { parseTargets, resolveTargets, sampleTargets, TARGETS_HELP, type TargetSpec } from './targets.ts';
 
 export interface DiskFullFault extends MemberFault {

@@ -1,6 +1,7 @@
 /** Delivers messages twice. */
-import type { FaultDefinition } from '../harness/model/nemesis.ts';
+
 import { type ProbabilisticFault, type ProbabilityArgument, probabilisticFault } from './arguments.ts';
+import type { FaultDefinition } from './contract/nemesis.ts';
 
 export type DuplicateFault = ProbabilisticFault<'duplicate'>;
 

@@ -2,9 +2,9 @@
  * A member of a second cluster gets the address that a member gave up, as when a pod's IP goes to a pod of another
  * StatefulSet. It is planned as a `replace` or `remove` with the field `foreignMember`.
  */
-import { UserError } from '../harness/model/errors.ts';
-import type { RequestedNemesis } from '../harness/model/nemesis.ts';
+import { UserError } from '../util/errors.ts';
 import { perWindow } from './arguments.ts';
+import type { RequestedNemesis } from './contract/nemesis.ts';
 import { type ReplaceFault, replace } from './replace.ts';
 import { DEFAULT_GRACE_MS } from './restart.ts';
 import type { RemoveFault } from './scale.ts';

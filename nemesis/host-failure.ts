@@ -2,7 +2,7 @@
  * A crash together with its host, as at a power loss. No FIN, RST or ICMP error tells the peers, so only their timeouts
  * can detect it.
  */
-import type { FaultDefinition } from '../harness/model/nemesis.ts';
+import type { FaultDefinition } from './contract/nemesis.ts';
 import { crashOf, type KillFault } from './kill.ts';
 import type { TargetSpec } from './targets.ts';
 

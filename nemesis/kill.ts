@@ -1,7 +1,8 @@
 /** Kills members (SIGKILL) and restarts them at the end of the window, with or without their stored state. */
-import type { MemberFault } from '../harness/model/fault.ts';
-import type { FaultDefinition } from '../harness/model/nemesis.ts';
+
 import { perWindow } from './arguments.ts';
+import type { MemberFault } from './contract/fault.ts';
+import type { FaultDefinition } from './contract/nemesis.ts';
 import { parseTargets, resolveTargets, sampleTargets, TARGETS_HELP, type TargetSpec } from './targets.ts';
 
 export interface KillFault<Type extends string = 'kill'> extends MemberFault {

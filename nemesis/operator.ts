@@ -3,12 +3,13 @@
  * (`operatorSteps`). A step runs once, at `atMs`; members have until `untilMs` to adjust to it.
  * workloads/checkers/injection/step-effect.ts defines when it took effect.
  */
-import { UserError, unknownName } from '../harness/model/errors.ts';
-import type { MemberFault } from '../harness/model/fault.ts';
-import type { FaultKind, FaultWithoutId, NemesisContext, RequestedNemesis } from '../harness/model/nemesis.ts';
-import { Refusal } from '../harness/model/support/refusal.ts';
-import { plural } from '../harness/util/format.ts';
+
 import type { OperatorStep } from '../impl/protocol.ts';
+import { UserError, unknownName } from '../util/errors.ts';
+import { plural } from '../util/format.ts';
+import type { MemberFault } from './contract/fault.ts';
+import type { FaultKind, FaultWithoutId, NemesisContext, RequestedNemesis } from './contract/nemesis.ts';
+import { Refusal } from './contract/refusal.ts';
 import { DEFAULT_GRACE_MS, type RestartFault } from './restart.ts';
 import { parseTargets, type ResolvedTargets, resolveTargets, type TargetSpec } from './targets.ts';
 

@@ -1,7 +1,8 @@
 /** Pauses members with SIGSTOP, like a long GC pause or a suspended VM, and resumes them. */
-import type { MemberFault } from '../harness/model/fault.ts';
-import type { FaultDefinition } from '../harness/model/nemesis.ts';
+
 import { perWindow } from './arguments.ts';
+import type { MemberFault } from './contract/fault.ts';
+import type { FaultDefinition } from './contract/nemesis.ts';
 import { parseTargets, resolveTargets, sampleTargets, TARGETS_HELP, type TargetSpec } from './targets.ts';
 
 export interface PauseFault extends MemberFault {

@@ -1,13 +1,14 @@
 /**
  * Preempts the goroutines of simulated Go services. extensions/go/services/preemption/ decides where and for how long.
  */
-import { UserError } from '../harness/model/errors.ts';
-import type { MemberFault } from '../harness/model/fault.ts';
-import type { FaultDefinition } from '../harness/model/nemesis.ts';
-import { parseDuration, parseFraction } from '../harness/model/units.ts';
-import { formatDuration, percent } from '../harness/util/format.ts';
+
 import type { Random } from '../impl/protocol.ts';
+import { UserError } from '../util/errors.ts';
+import { formatDuration, percent } from '../util/format.ts';
+import { parseDuration, parseFraction } from '../util/units.ts';
 import { halved, perWindow, splitArgument } from './arguments.ts';
+import type { MemberFault } from './contract/fault.ts';
+import type { FaultDefinition } from './contract/nemesis.ts';
 
 interface PreemptArgument {
   /** The fraction of call sites at which goroutines are preempted. A smaller one selects a subset of the same sites. */

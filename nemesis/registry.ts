@@ -3,9 +3,6 @@
  * here.
  */
 
-import { type FaultBase, isSelective, originOf, targetsOf } from '../harness/model/fault.ts';
-import type { FaultKind, Nemesis, ProcessEnd, ProcessFault, RequestedNemesis } from '../harness/model/nemesis.ts';
-import type { Capability } from '../harness/model/support/capabilities.ts';
 import type { PlannedEffect } from '../impl/protocol.ts';
 import { bandwidth } from './bandwidth.ts';
 import { byzantine } from './byzantine.ts';
@@ -13,6 +10,9 @@ import { churn, leave } from './churn.ts';
 import { clockDrift, timerDrift } from './clock-drift.ts';
 import { clockSkew } from './clock-skew.ts';
 import { clockStrobe } from './clock-strobe.ts';
+import type { Capability } from './contract/capabilities.ts';
+import { type FaultBase, isSelective, originOf, targetsOf } from './contract/fault.ts';
+import type { FaultKind, Nemesis, ProcessEnd, ProcessFault, RequestedNemesis } from './contract/nemesis.ts';
 import { COPY_KINDS } from './copies.ts';
 import { corrupt } from './corrupt.ts';
 import { cpu } from './cpu.ts';

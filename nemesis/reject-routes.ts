@@ -3,8 +3,8 @@
  * container network may. It is a configuration, not an outage: it loses nothing that would have arrived, and once it
  * has begun, it lasts beyond the heal.
  */
-import type { MemberFault } from '../harness/model/fault.ts';
-import type { FaultDefinition } from '../harness/model/nemesis.ts';
+import type { MemberFault } from './contract/fault.ts';
+import type { FaultDefinition } from './contract/nemesis.ts';
 import { parseTargets, resolveTargets, type TargetSpec } from './targets.ts';
 
 export interface RejectRoutesFault extends MemberFault {

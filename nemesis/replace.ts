@@ -1,5 +1,3 @@
-import type { MemberFault } from '../harness/model/fault.ts';
-import type { FaultKind, RequestedNemesis } from '../harness/model/nemesis.ts';
 import {
   addressOfField,
   describeAddresses,
@@ -9,6 +7,8 @@ import {
   withoutAddressFields,
 } from './addresses.ts';
 import { perWindow } from './arguments.ts';
+import type { MemberFault } from './contract/fault.ts';
+import type { FaultKind, RequestedNemesis } from './contract/nemesis.ts';
 import { DEFAULT_GRACE_MS, graceField, type RestartFault } from './restart.ts';
 import { parseTargets, resolveTargets, type TargetSpec } from './targets.ts';
 

@@ -1,6 +1,5 @@
 /** A graceful restart, as one step of a rollout: SIGTERM, SIGKILL after the grace period, and then a new process. */
-import type { MemberFault } from '../harness/model/fault.ts';
-import type { FaultKind, FieldSchemas, Version } from '../harness/model/nemesis.ts';
+
 import {
   addressOfField,
   describeAddresses,
@@ -9,6 +8,8 @@ import {
   type TakesAddresses,
   withoutAddressFields,
 } from './addresses.ts';
+import type { MemberFault } from './contract/fault.ts';
+import type { FaultKind, FieldSchemas, Version } from './contract/nemesis.ts';
 
 /** Kubernetes' default `terminationGracePeriodSeconds`. */
 export const DEFAULT_GRACE_MS = 30_000;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { NemesisContext, RequestedNemesis } from '../harness/model/nemesis.ts';
-import { split } from '../harness/util/rng.ts';
+import { split } from '../util/rng.ts';
+import type { NemesisContext, RequestedNemesis } from './contract/nemesis.ts';
 import { replaceOrRestart } from './replace.ts';
 import { rollout } from './rollout.ts';
 import { scale } from './scale.ts';

@@ -3,11 +3,11 @@
  * faults.
  */
 
-import { UserError, unknownName } from '../harness/model/errors.ts';
-import type { FaultWithoutId, NemesisContext, RequestedNemesis, Version } from '../harness/model/nemesis.ts';
-import { parseDuration } from '../harness/model/units.ts';
+import { UserError, unknownName } from '../util/errors.ts';
+import { parseDuration } from '../util/units.ts';
 import { addressesFrom } from './addresses.ts';
 import { faultId, namer } from './arguments.ts';
+import type { FaultWithoutId, NemesisContext, RequestedNemesis, Version } from './contract/nemesis.ts';
 import { DEFAULT_GRACE_MS, type RestartFault } from './restart.ts';
 import { type AddFault, checkFits, type RemoveFault, STEP_MS } from './scale.ts';
 import { compile, inWindows, lasting, type Schedule, separated, sequence, sleep, untilReady } from './schedule.ts';

@@ -1,16 +1,7 @@
 /** Scaling: `add` starts members for the first time, and `remove` stops members gracefully and permanently. */
 
-import { UserError } from '../harness/model/errors.ts';
-import type { MemberFault } from '../harness/model/fault.ts';
-import type {
-  FaultKind,
-  FaultWithoutId,
-  NemesisContext,
-  RequestedNemesis,
-  TimeWindow,
-  Version,
-} from '../harness/model/nemesis.ts';
-import { parseDuration } from '../harness/model/units.ts';
+import { UserError } from '../util/errors.ts';
+import { parseDuration } from '../util/units.ts';
 import {
   addressesFrom,
   addressOfField,
@@ -21,6 +12,15 @@ import {
   withoutAddressFields,
 } from './addresses.ts';
 import { faultId, namer } from './arguments.ts';
+import type { MemberFault } from './contract/fault.ts';
+import type {
+  FaultKind,
+  FaultWithoutId,
+  NemesisContext,
+  RequestedNemesis,
+  TimeWindow,
+  Version,
+} from './contract/nemesis.ts';
 import { DEFAULT_GRACE_MS, graceField, versionField } from './restart.ts';
 import {
   compile,

@@ -1,6 +1,6 @@
 /** Combinators that give faults their times, like Jepsen's generators. The flags and `steps` are written in them. */
-import type { FaultBase } from '../harness/model/fault.ts';
-import type { TimeWindow } from '../harness/model/nemesis.ts';
+import type { FaultBase } from './contract/fault.ts';
+import type { TimeWindow } from './contract/nemesis.ts';
 
 type Precondition = Pick<FaultBase, 'after' | 'gate' | 'minReadyMs'>;
 

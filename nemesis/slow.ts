@@ -2,10 +2,11 @@
  * Slows members as the Lifeguard experiments do (Dadgar, Phillips, Currey, arXiv 1707.00788, section V): they block
  * just before each send and just after each receive for a time D, then run freely for a time I, and so on.
  */
-import type { MemberFault } from '../harness/model/fault.ts';
-import type { FaultDefinition } from '../harness/model/nemesis.ts';
-import { PLAN_LIMITS } from '../harness/model/plans/plan-limits.ts';
+
 import { halved, perWindow } from './arguments.ts';
+import type { MemberFault } from './contract/fault.ts';
+import type { FaultDefinition } from './contract/nemesis.ts';
+import { PLAN_LIMITS } from './contract/plan-limits.ts';
 import { parseTargets, resolveTargets, sampleTargets, TARGETS_HELP, type TargetSpec } from './targets.ts';
 
 export interface SlowFault extends MemberFault {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { UserError } from '../harness/model/errors.ts';
-import { observedEffect } from '../harness/model/recorded/effects.ts';
+import { UserError } from '../util/errors.ts';
+import { observedEffect } from './contract/effects.ts';
 import { effectOf } from './registry.ts';
 import { syscallError } from './syscall-error.ts';
 

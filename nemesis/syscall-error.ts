@@ -1,10 +1,10 @@
 /** Makes system calls of simulated Go services fail, with errors that their Linux man pages list. */
-import { UserError, unknownName } from '../harness/model/errors.ts';
-import type { MemberFault } from '../harness/model/fault.ts';
-import type { FaultDefinition } from '../harness/model/nemesis.ts';
-import { parseFraction } from '../harness/model/units.ts';
-import { percent } from '../harness/util/format.ts';
+import { UserError, unknownName } from '../util/errors.ts';
+import { percent } from '../util/format.ts';
+import { parseFraction } from '../util/units.ts';
 import { halved, perWindow } from './arguments.ts';
+import type { MemberFault } from './contract/fault.ts';
+import type { FaultDefinition } from './contract/nemesis.ts';
 import { resolveTargets, sampleTargets, type TargetSpec } from './targets.ts';
 
 /** `sendto` sends datagrams; `recv` and `send` act on connections. A call's first error is its default. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { NemesisContext } from '../harness/model/nemesis.ts';
-import { observedEffect } from '../harness/model/recorded/effects.ts';
-import { userErrorMessage } from '../harness/model/user-error.testkit.ts';
+import { userErrorMessage } from '../util/user-error.testkit.ts';
+import { observedEffect } from './contract/effects.ts';
+import type { NemesisContext } from './contract/nemesis.ts';
 import { drainMs, effectOf, lossRateOf } from './registry.ts';
 import { type TcpFault, tcpFault } from './tcp-fault.ts';
 

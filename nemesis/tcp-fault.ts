@@ -2,9 +2,9 @@
  * Resets or silences single TCP connections, while the members stay reachable. A plan cannot know which connections a
  * system has, so the backend chooses one when the fault starts (linux/tcp-connections.ts).
  */
-import { UserError, unknownName } from '../harness/model/errors.ts';
-import type { FaultBase, LinkFault } from '../harness/model/fault.ts';
-import type { FaultKind, RequestedNemesis } from '../harness/model/nemesis.ts';
+import { UserError, unknownName } from '../util/errors.ts';
+import type { FaultBase, LinkFault } from './contract/fault.ts';
+import type { FaultKind, RequestedNemesis } from './contract/nemesis.ts';
 
 const MODES = ['reset', 'silence', 'handshake', 'syn', 'flap'] as const;
 export type TcpMode = (typeof MODES)[number];

@@ -4,11 +4,11 @@
  * `..._upper_bound`. The label `run` keeps apart the files of one command, because a collector refuses a sample that it
  * has read in another file.
  */
-import type { MetricSpec } from '../harness/facts/metrics/declaration.ts';
-import { specOfName } from '../harness/facts/metrics/format-metric.ts';
-import { type Measurements, STATISTICS } from '../harness/model/results/measurements.ts';
-import type { RunVerdict } from '../harness/model/verdict.ts';
-import { HEARSAY_VERSION } from '../harness/model/version.ts';
+import type { MetricSpec } from '../domain/facts/metrics/declaration.ts';
+import { specOfName } from '../domain/facts/metrics/format-metric.ts';
+import { type Measurements, STATISTICS } from '../domain/model/results/measurements.ts';
+import type { RunVerdict } from '../domain/model/verdict.ts';
+import { HEARSAY_VERSION } from '../domain/model/version.ts';
 import { sanitize } from './html.ts';
 import type { Outcome, RunSummary, SloRow, Tested, Value } from './summary/model.ts';
 import { readStatistic, readValue } from './summary/values.ts';

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { OVERLOADED } from '../harness/model/recorded/overload.ts';
-import type { RunVerdict } from '../harness/model/verdict.ts';
-import { EXIT } from '../harness/util/exit-codes.ts';
+import { OVERLOADED } from '../domain/model/recorded/overload.ts';
+import type { RunVerdict } from '../domain/model/verdict.ts';
 import type { Data } from '../impl/protocol.ts';
+import { EXIT } from '../util/exit-codes.ts';
 import { EVENTS_SCRIPT } from './events/section.ts';
 import { createReport, type Report } from './report.ts';
 import { stubRenderer } from './stub-renderer.testkit.ts';

@@ -1,5 +1,5 @@
 /** Draws rates by sender and receiver: as a table if the numbers fit, and otherwise as a heat map. */
-import { formatReading } from '../harness/facts/metrics/format-metric.ts';
+import { formatReading } from '../domain/facts/metrics/format-metric.ts';
 import { html, type Markup, shorten, tableFrame } from './html.ts';
 
 export interface TrafficMatrix {

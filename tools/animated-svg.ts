@@ -8,13 +8,13 @@ import { isByzantineAt } from '../extensions/playground/view/fault-labels.ts';
 import { PlaybackState } from '../extensions/playground/view/playback-state.ts';
 import type { Recording } from '../extensions/playground/view/recording.ts';
 import { isActiveAt } from '../extensions/playground/view/scenario-spec.ts';
-import { plural } from '../harness/util/format.ts';
 import { at } from '../reports/circle/at.ts';
 import { type PartitionLine, sideOf } from '../reports/circle/circle.ts';
 import { CIRCLE, circleDiagram, memberPositions } from '../reports/circle-diagram.ts';
 import { html, type Markup, trusted } from '../reports/html.ts';
 import { PALETTE } from '../reports/palette.ts';
 import { CIRCLE_STYLE, COLOURS } from '../reports/style.ts';
+import { plural } from '../util/format.ts';
 
 export interface AnimationRange {
   readonly fromMs: number;

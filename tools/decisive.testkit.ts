@@ -9,14 +9,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
-import { propertiesTestedBy } from '../harness/model/claims/tested-properties.ts';
-import type { Plan } from '../harness/model/plan.ts';
-import { isExempt } from '../harness/model/results/verdict-display.ts';
-import type { RunVerdict } from '../harness/model/verdict.ts';
+import { propertiesTestedBy } from '../domain/model/claims/tested-properties.ts';
+import type { Plan } from '../domain/model/plan.ts';
+import { isExempt } from '../domain/model/results/verdict-display.ts';
+import type { RunVerdict } from '../domain/model/verdict.ts';
 import { randomCommand } from '../harness/test/e2e/random-commands.testkit.ts';
-import { EXIT } from '../harness/util/exit-codes.ts';
-import { percent } from '../harness/util/format.ts';
-import { split } from '../harness/util/rng.ts';
+import { EXIT } from '../util/exit-codes.ts';
+import { percent } from '../util/format.ts';
+import { split } from '../util/rng.ts';
 
 const { values: options } = parseArgs({
   options: {

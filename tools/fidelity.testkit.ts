@@ -8,12 +8,12 @@ import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { readMetric } from '../domain/model/results/measurements.ts';
+import type { RunVerdict } from '../domain/model/verdict.ts';
 import { runIntoDirectory } from '../harness/app/execution/run-once.ts';
 import { readPlanOrRun } from '../harness/app/options/read-plan-argument.ts';
 import { resolveSystem } from '../harness/app/systems/real-system.ts';
 import { programPath } from '../harness/host/program-path.ts';
-import { readMetric } from '../harness/model/results/measurements.ts';
-import type { RunVerdict } from '../harness/model/verdict.ts';
 
 /** The members cycle through 3, 4 and 5. */
 const FAULTS = [

@@ -3,8 +3,8 @@
  * every 10 comparisons. Further arguments select subjects by their membership protocol.
  */
 import { parseArgs } from 'node:util';
+import { formatMetric } from '../domain/facts/metrics/format-metric.ts';
 import { GATE_SUBJECTS, type GateRate, gateRates, sizeOf } from '../extensions/search/test/gate-rates.testkit.ts';
-import { formatMetric } from '../harness/facts/metrics/format-metric.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,

@@ -4,9 +4,9 @@
  * `down`), and `leak` to make the protocols read the wall clock.
  */
 import { createHash } from 'node:crypto';
+import type { Plan } from '../domain/model/plan.ts';
 import { generateTrial } from '../extensions/search/generate/generate-trial.ts';
 import { PLAN_CATALOG } from '../harness/app/registry.testkit.ts';
-import type { Plan } from '../harness/model/plan.ts';
 import { measureOnSim } from '../harness/test/e2e/scenario.testkit.ts';
 import type { AnyProtocol } from '../impl/protocol.ts';
 import { protocols } from '../impl/registry.ts';

@@ -7,10 +7,10 @@ import { randomBytes } from 'node:crypto';
 import { appendFileSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { randomWord } from '../harness/facts/logs/logs.testkit.ts';
+import { randomWord } from '../domain/facts/logs/logs.testkit.ts';
+import type { Plan } from '../domain/model/plan.ts';
 import { readLogs } from '../harness/gates/multi-run/read-logs.ts';
 import { Scratch } from '../harness/host/scratch.ts';
-import type { Plan } from '../harness/model/plan.ts';
 
 const bytes = 1e6 * Number(process.argv[2] ?? 100);
 const lineOf = (level: string, text: string): string => `2026-01-02T10:00:00.123Z [${level}] ${text}\n`;

@@ -6,7 +6,7 @@
 import { LATE_MUTANTS } from '../harness/test/e2e/late-mutants.testkit.ts';
 import { flagsText, LATER_FAULTS, MILD_FAULTS, maskingOf } from '../harness/test/e2e/masking.testkit.ts';
 import { MUTANTS } from '../harness/test/e2e/mutants.testkit.ts';
-import { percent } from '../harness/util/format.ts';
+import { percent } from '../util/format.ts';
 
 const MIN_BUGS = 30;
 const MIN_RATE = 0.97;

@@ -1,7 +1,7 @@
 /** Runs random schedules on correct subjects, and lists each run that is not valid. */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { Traffic } from '../harness/facts/traffic.ts';
+import { Traffic } from '../domain/facts/traffic.ts';
 import type { Run, Step } from '../harness/library/types.ts';
 import { runOnSim } from '../harness/test/e2e/scenario.testkit.ts';
 import { planOfSteps, randomSteps } from '../harness/test/steps/steps.testkit.ts';

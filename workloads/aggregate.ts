@@ -1,5 +1,5 @@
 /** Aggregation workload: sets random inputs at all members and reads the members' estimates. */
-import type { Workload, WorkloadOperation } from '../harness/model/workload.ts';
+import type { Workload, WorkloadOperation } from '../domain/model/workload.ts';
 import { arrivals, sampleMember, serialOf } from './open-loop.ts';
 
 const SET_FRACTION = 0.6;

@@ -2,7 +2,7 @@
  * Workload for application state that is gossiped with membership, such as a rack: each member repeatedly sets a few
  * keys.
  */
-import type { Workload } from '../harness/model/workload.ts';
+import type { Workload } from '../domain/model/workload.ts';
 import { arrivals, sampleMember, serialOf } from './open-loop.ts';
 
 const KEYS = ['DC', 'RACK', 'SCHEMA'];

@@ -1,5 +1,5 @@
 /** Broadcasts unique values from random members. */
-import type { Workload } from '../harness/model/workload.ts';
+import type { Workload } from '../domain/model/workload.ts';
 import { arrivals, sampleMember, serialOf } from './open-loop.ts';
 
 export const broadcast: Workload = {

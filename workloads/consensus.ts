@@ -2,7 +2,7 @@
  * Proposes values for numbered instances. Most instances get competing values from several proposers at nearly the same
  * time; some get only one. Some proposals come long after the decision, and must return the decided value.
  */
-import type { Workload, WorkloadOperation } from '../harness/model/workload.ts';
+import type { Workload, WorkloadOperation } from '../domain/model/workload.ts';
 import { arrivals, roundToMicros, sampleMember, serialOf, startedBy } from './open-loop.ts';
 
 /** Competing proposals are made within this time of each other, ms. */

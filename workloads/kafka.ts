@@ -2,7 +2,7 @@
  * Maelstrom's `kafka` workload, for `--program`: messages are appended to logs, and consumers poll from their last
  * offset.
  */
-import type { Workload, WorkloadContext, WorkloadOperation } from '../harness/model/workload.ts';
+import type { Workload, WorkloadContext, WorkloadOperation } from '../domain/model/workload.ts';
 import { arrivals, sampleMember, serialOf, startedBy } from './open-loop.ts';
 
 /**

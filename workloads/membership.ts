@@ -1,5 +1,5 @@
 /** Reads members' views, like a client of a membership service. Joins and crashes come from the nemesis. */
-import type { Workload } from '../harness/model/workload.ts';
+import type { Workload } from '../domain/model/workload.ts';
 import { arrivals, sampleMember } from './open-loop.ts';
 
 export const membership: Workload = {

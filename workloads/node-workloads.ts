@@ -1,5 +1,5 @@
 /** Maelstrom workloads that have no built-in equivalent, for programs that speak Maelstrom's protocol (`--program`). */
-import type { Workload, WorkloadContext, WorkloadOperation } from '../harness/model/workload.ts';
+import type { Workload, WorkloadContext, WorkloadOperation } from '../domain/model/workload.ts';
 import type { Data } from '../impl/protocol.ts';
 import { arrivals, sampleMember, serialOf } from './open-loop.ts';
 

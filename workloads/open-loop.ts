@@ -1,5 +1,5 @@
 /** Arrival times for open-loop load: each operation is sent on schedule, whether or not earlier ones have completed. */
-import type { WorkloadContext } from '../harness/model/workload.ts';
+import type { WorkloadContext } from '../domain/model/workload.ts';
 
 export interface ArrivalOptions {
   /** Delay before the first operation, ms; capped at a tenth of the load phase. Defaults to 500. */

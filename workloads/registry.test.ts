@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { definitionOf, PROPERTY_NAMES } from '../harness/model/properties/catalogue.ts';
-import { operationLabel } from '../harness/model/workload.ts';
+import { definitionOf, PROPERTY_NAMES } from '../domain/model/properties/catalogue.ts';
+import { operationLabel } from '../domain/model/workload.ts';
 import { checkedProperties, workloads } from './registry.ts';
 
 describe('registry', () => {

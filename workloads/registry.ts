@@ -1,8 +1,8 @@
 /** All workloads and checkers. */
 
-import type { CreateChecker, NamedChecker } from '../harness/facts/checker.ts';
-import type { PropertyName } from '../harness/model/properties/catalogue.ts';
-import type { Workload } from '../harness/model/workload.ts';
+import type { CreateChecker, NamedChecker } from '../domain/facts/checker.ts';
+import type { PropertyName } from '../domain/model/properties/catalogue.ts';
+import type { Workload } from '../domain/model/workload.ts';
 import { aggregate } from './aggregate.ts';
 import { applicationStates } from './application-states.ts';
 import { broadcast } from './broadcast.ts';

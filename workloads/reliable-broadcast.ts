@@ -2,7 +2,7 @@
  * Broadcasts that every correct member must deliver, including duplicate payloads. These catch a protocol that
  * identifies votes by value alone: it confuses different origins and loses a repeated broadcast.
  */
-import type { Workload, WorkloadOperation } from '../harness/model/workload.ts';
+import type { Workload, WorkloadOperation } from '../domain/model/workload.ts';
 import { arrivals, sampleMember, serialOf } from './open-loop.ts';
 
 export const reliableBroadcast: Workload = {

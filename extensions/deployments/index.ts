@@ -1,9 +1,9 @@
 /** Kubernetes, and clusters that are already running. */
 
+import type { Contribution } from '../../domain/model/extension-point.ts';
 import { DEPLOYMENTS, PROTOCOLS_IN_PODS } from '../../harness/app/extension-points.ts';
 import { commands, POD_CLEANUP } from '../../harness/cli/extension-points.ts';
 import { ATTACHED_RUNS } from '../../harness/clusters/docker/extension-points.ts';
-import type { Contribution } from '../../harness/model/extension-point.ts';
 
 export const contributions: readonly Contribution[] = [
   commands({

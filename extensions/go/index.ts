@@ -1,9 +1,9 @@
 /** Go services and third-party gossip libraries in the simulator. */
 
+import type { Contribution } from '../../domain/model/extension-point.ts';
 import { LIBRARIES, PROGRAM_PROTOCOLS } from '../../harness/app/declaration-points.ts';
 import { GO_SERVICES } from '../../harness/app/extension-points.ts';
 import { GO_SCAFFOLD } from '../../harness/cli/extension-points.ts';
-import type { Contribution } from '../../harness/model/extension-point.ts';
 
 export const contributions: readonly Contribution[] = [
   LIBRARIES.providedBy(async () => [...(await import('./libraries/registry.ts')).libraries.values()]),

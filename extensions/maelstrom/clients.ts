@@ -2,7 +2,7 @@
  * Clients of Maelstrom nodes. As in Maelstrom, each has a unique name, sends one request at a time, and is replaced
  * after a timeout. A response is routed by its `dest`, whichever node sent it.
  */
-import { NS_PER_MS } from '../../harness/util/time-units.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { Clock } from './clock.ts';
 import type { Directory } from './directory.ts';
 import type { MaelstromBody, MaelstromMessage } from './messages.ts';

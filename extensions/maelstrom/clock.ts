@@ -1,6 +1,7 @@
 /** The clock of a run. Node code gets it injected, so that the same code runs in real and in virtual time. */
+
+import type { Cluster } from '../../domain/model/cluster.ts';
 import { TimerQueue } from '../../harness/clusters/common/timer-queue.ts';
-import type { Cluster } from '../../harness/model/cluster.ts';
 
 /** Times are in ns since the run's start, as in a Cluster. */
 export type Clock = Pick<Cluster, 'now' | 'at'>;

@@ -3,8 +3,8 @@
  * https://github.com/jepsen-io/maelstrom (doc/protocol.md, doc/workloads.md).
  */
 
-import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
-import type { PropertyName } from '../../harness/model/properties/catalogue.ts';
+import { MAELSTROM_PROTOCOL } from '../../domain/model/claims/declarations.ts';
+import type { PropertyName } from '../../domain/model/properties/catalogue.ts';
 import { guaranteed } from '../../impl/primitives/common-claims.ts';
 import type { Claim, Conditions, Declaration, IgnoredSettings, SettingsSpec } from '../../impl/protocol.ts';
 import { NODE_BYZANTINE_BEHAVIOURS } from './byzantine.ts';

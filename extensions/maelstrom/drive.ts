@@ -1,10 +1,10 @@
 /** Drives a simulation that includes user programs, and provides the machine that each of them runs on. */
 
 import type { ProgramRunContext } from '../../harness/clusters/sim/program-environment.ts';
-import { InvariantError } from '../../harness/model/errors.ts';
 import { ENDLESS_LOOP_ERROR, runWithWatchdog } from '../../harness/subjects/watchdog/watchdog.ts';
-import { NS_PER_MS } from '../../harness/util/time-units.ts';
 import type { Context } from '../../impl/protocol.ts';
+import { InvariantError } from '../../util/errors.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { MemoryDisk } from '../sandbox/memory-disk.ts';
 import type { Machine } from '../sandbox/program.ts';
 

@@ -4,9 +4,9 @@
  * requested yet.
  */
 
-import { storedOffset } from '../../harness/model/recorded/log-offsets.ts';
-import { NS_PER_MS } from '../../harness/util/time-units.ts';
+import { storedOffset } from '../../domain/model/recorded/log-offsets.ts';
 import type { Observation } from '../../impl/protocol.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { NodeClients } from './clients.ts';
 import type { Clock } from './clock.ts';
 import { kafka, offsetToSend, type PolledMessages, positionAfter } from './kafka.ts';

@@ -1,8 +1,8 @@
 /** Programs that speak Maelstrom's protocol. */
 
+import type { Contribution } from '../../domain/model/extension-point.ts';
 import { DECLARATIONS } from '../../harness/app/declaration-points.ts';
 import { PROGRAMS } from '../../harness/app/extension-points.ts';
-import type { Contribution } from '../../harness/model/extension-point.ts';
 
 export const contributions: readonly Contribution[] = [
   DECLARATIONS.providedBy(async () => [(await import('./declaration.ts')).nodes]),

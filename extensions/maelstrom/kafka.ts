@@ -1,8 +1,8 @@
 /** The `kafka` workload as Maelstrom messages. Each node has one consumer, which resumes from its last position. */
 
-import { higher, isOffset, type StoredOffset } from '../../harness/model/recorded/log-offsets.ts';
-import { exactNumber, withPlainNumbers } from '../../harness/util/exact-json.ts';
+import { higher, isOffset, type StoredOffset } from '../../domain/model/recorded/log-offsets.ts';
 import type { Data } from '../../impl/protocol.ts';
+import { exactNumber, withPlainNumbers } from '../../util/exact-json.ts';
 import type { Request } from './clients.ts';
 import type { MaelstromBody } from './messages.ts';
 import type { NodeRequestContext, NodeWorkload, Positions } from './node-workload.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { split } from '../../harness/util/rng.ts';
+import { split } from '../../util/rng.ts';
 import {
   forClient,
   type MaelstromBody,

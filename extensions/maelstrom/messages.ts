@@ -4,9 +4,9 @@
  * they were written.
  */
 
-import { excerpt } from '../../harness/model/errors.ts';
-import { exactNumber, literalOf, parseExact, stringifyExact, withPlainNumbers } from '../../harness/util/exact-json.ts';
 import type { Data } from '../../impl/protocol.ts';
+import { excerpt } from '../../util/errors.ts';
+import { exactNumber, literalOf, parseExact, stringifyExact, withPlainNumbers } from '../../util/exact-json.ts';
 
 export interface MaelstromBody {
   readonly type?: string | undefined;

@@ -1,11 +1,11 @@
 /** A member that runs a Maelstrom program as an OS process, and counts its messages. */
 
+import { digestOf } from '../../domain/model/canonical-json.ts';
+import type { TrafficLine } from '../../domain/model/history.ts';
 import type { ControllerCommand } from '../../harness/clusters/common/control.ts';
 import type { Launch, MemberEvents, MemberHandle } from '../../harness/clusters/common/deployment.ts';
 import { errorLineOfLog, MemberProcess } from '../../harness/clusters/common/member-process.ts';
 import { RunQueueMonitor } from '../../harness/clusters/common/run-queue-monitor.ts';
-import { digestOf } from '../../harness/model/canonical-json.ts';
-import type { TrafficLine } from '../../harness/model/history.ts';
 import { ReceiverCounts } from '../../harness/shaping/receiver-counts.ts';
 import type { RealClock } from './clock.ts';
 import { nodes } from './declaration.ts';

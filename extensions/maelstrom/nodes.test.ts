@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { split } from '../../harness/util/rng.ts';
+import { split } from '../../util/rng.ts';
 import { topologyOf } from '../../workloads/node-topology.ts';
 import { readMessage, withShiftedNumbers } from './messages.ts';
 import { createServices } from './services.ts';

@@ -1,13 +1,13 @@
 /** Opens a cluster of Maelstrom programs: one process per node, connected by an in-process router. */
 
 import { join } from 'node:path';
+import type { OpenCluster } from '../../domain/model/cluster.ts';
 import type { OpenBackend } from '../../harness/clusters/common/backend.ts';
 import { createOpenReal } from '../../harness/clusters/common/open-real.ts';
 import { localBackend } from '../../harness/clusters/local/local.ts';
 import { UsageCgroups } from '../../harness/clusters/usage/usage-cgroups.ts';
-import type { OpenCluster } from '../../harness/model/cluster.ts';
-import { StartError, UnavailableError } from '../../harness/model/errors.ts';
-import { singleQuote } from '../../harness/util/shell-quote.ts';
+import { StartError, UnavailableError } from '../../util/errors.ts';
+import { singleQuote } from '../../util/shell-quote.ts';
 import { languageOf } from '../sandbox/languages.ts';
 import { RealClock } from './clock.ts';
 import { NodeMember } from './node-member.ts';

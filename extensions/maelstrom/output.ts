@@ -1,5 +1,5 @@
 /** Splits a program's stdout into messages and validates them. */
-import { LineSplitter } from '../../harness/util/line-splitter.ts';
+import { LineSplitter } from '../../util/line-splitter.ts';
 import type { Directory } from './directory.ts';
 import { forClient, type MaelstromMessage, readMessage } from './messages.ts';
 

@@ -3,9 +3,9 @@
  * response proves nothing, because it may depend on a lost message, so reads are retried until one succeeds.
  */
 
-import { formatExitReason } from '../../harness/model/recorded/exit-reason.ts';
-import { quoteOutput } from '../../harness/util/mask.ts';
-import { NS_PER_MS } from '../../harness/util/time-units.ts';
+import { formatExitReason } from '../../domain/model/recorded/exit-reason.ts';
+import { quoteOutput } from '../../util/mask.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { ResponseHandler } from './clients.ts';
 import type { Clock } from './clock.ts';
 import type { MaelstromBody } from './messages.ts';

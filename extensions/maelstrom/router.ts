@@ -3,18 +3,18 @@
  * messages of Byzantine nodes.
  */
 
+import type { Plan } from '../../domain/model/plan.ts';
 import type { FaultInjector } from '../../harness/clusters/common/deployment.ts';
-import { linksOf, targetsOf } from '../../harness/model/fault.ts';
-import type { Plan } from '../../harness/model/plan.ts';
-import { type EffectCounts, Effects } from '../../harness/model/recorded/effects.ts';
 import { BaseLatency } from '../../harness/shaping/base-latency.ts';
 import type { ReceiverCounts } from '../../harness/shaping/receiver-counts.ts';
-import { LinkShaper } from '../../harness/shaping/shaper.ts';
 import { createUplinks, type Uplink } from '../../harness/shaping/uplink.ts';
-import { stringifyExact } from '../../harness/util/exact-json.ts';
-import { split } from '../../harness/util/rng.ts';
 import type { ActiveBehaviour, BehaviourContext } from '../../impl/protocol.ts';
+import { type EffectCounts, Effects } from '../../nemesis/contract/effects.ts';
+import { linksOf, targetsOf } from '../../nemesis/contract/fault.ts';
 import { blocksIo, byzantineBehaviourOf, type PlannedFault } from '../../nemesis/registry.ts';
+import { LinkShaper } from '../../nemesis/shaping/shaper.ts';
+import { stringifyExact } from '../../util/exact-json.ts';
+import { split } from '../../util/rng.ts';
 import { NODE_BYZANTINE_BEHAVIOURS } from './byzantine.ts';
 import type { Clock } from './clock.ts';
 import type { Directory } from './directory.ts';

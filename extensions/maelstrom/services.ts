@@ -4,9 +4,9 @@
  * either of two replicas.
  */
 
-import { canonicalJson } from '../../harness/model/canonical-json.ts';
-import { exactNumber, withLiterals, withPlainNumbers } from '../../harness/util/exact-json.ts';
+import { canonicalJson } from '../../domain/model/canonical-json.ts';
 import type { Data, Random } from '../../impl/protocol.ts';
+import { exactNumber, withLiterals, withPlainNumbers } from '../../util/exact-json.ts';
 import type { MaelstromBody } from './messages.ts';
 
 export const SERVICES = ['lin-kv', 'seq-kv', 'lww-kv', 'lin-tso'] as const;

@@ -2,12 +2,12 @@
  * hearsay's session with one node: sends Maelstrom's init, topology and client requests, and interprets the responses.
  */
 
-import { NOTHING_TO_REQUEST } from '../../harness/model/history.ts';
-import { formatExitReason } from '../../harness/model/recorded/exit-reason.ts';
-import { higher, isOffset } from '../../harness/model/recorded/log-offsets.ts';
-import { quoteOutput } from '../../harness/util/mask.ts';
+import { NOTHING_TO_REQUEST } from '../../domain/model/history.ts';
+import { formatExitReason } from '../../domain/model/recorded/exit-reason.ts';
+import { higher, isOffset } from '../../domain/model/recorded/log-offsets.ts';
 import type { Data, Observation, Outcome } from '../../impl/protocol.ts';
 import { endsProcesses } from '../../nemesis/registry.ts';
+import { quoteOutput } from '../../util/mask.ts';
 import { elementOf } from '../../workloads/node-workloads.ts';
 import { type ClientDirectory, NodeClients, type Request } from './clients.ts';
 import type { Clock } from './clock.ts';

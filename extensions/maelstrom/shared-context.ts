@@ -1,8 +1,8 @@
 /** State shared by all nodes of a run. */
 
-import { UserError } from '../../harness/model/errors.ts';
-import type { Plan } from '../../harness/model/plan.ts';
+import type { Plan } from '../../domain/model/plan.ts';
 import { type Data, settingsOf } from '../../impl/protocol.ts';
+import { UserError } from '../../util/errors.ts';
 import { type Topology, topologyOf } from '../../workloads/node-topology.ts';
 import { type NodeSettings, nodes } from './declaration.ts';
 import { Directory } from './directory.ts';

@@ -6,10 +6,10 @@
 import { StringDecoder } from 'node:string_decoder';
 import { errorLineOf } from '../../harness/clusters/common/member-process.ts';
 import { ProgramExit, type ProgramProtocol } from '../../harness/clusters/sim/program-environment.ts';
-import { stringifyExact } from '../../harness/util/exact-json.ts';
-import { split } from '../../harness/util/rng.ts';
-import { NS_PER_MS } from '../../harness/util/time-units.ts';
 import type { AnyProtocol, Context, Data, ProtocolEvent } from '../../impl/protocol.ts';
+import { stringifyExact } from '../../util/exact-json.ts';
+import { split } from '../../util/rng.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { MemoryDisk } from '../sandbox/memory-disk.ts';
 import type { SandboxedProgram, StartProgram } from '../sandbox/program.ts';
 import { NODE_BYZANTINE_BEHAVIOURS } from './byzantine.ts';

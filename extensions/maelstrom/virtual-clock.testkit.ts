@@ -1,5 +1,5 @@
 /** Test support: a clock that advances only when the test calls `advance`. */
-import { EventQueue } from '../../harness/util/event-queue.ts';
+import { EventQueue } from '../../util/event-queue.ts';
 import type { Clock } from './clock.ts';
 
 export class VirtualClock implements Clock {

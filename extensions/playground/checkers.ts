@@ -1,7 +1,7 @@
 /** The checkers that apply to the playground's protocols. The whole registry would make its page much larger. */
 
-import type { NamedChecker } from '../../harness/facts/checker.ts';
-import type { PropertyName } from '../../harness/model/properties/catalogue.ts';
+import type { NamedChecker } from '../../domain/facts/checker.ts';
+import type { PropertyName } from '../../domain/model/properties/catalogue.ts';
 import { createFinalAvailabilityChecker } from '../../workloads/checkers/availability/final-availability.ts';
 import { createJoinBeforeServingChecker } from '../../workloads/checkers/availability/join-before-serving.ts';
 import { createNoResponseChecker } from '../../workloads/checkers/availability/no-response.ts';

@@ -1,13 +1,13 @@
 /** Reads the run files that a user drops onto the playground. Each error is one sentence for the user. */
 
+import { HISTORY_FORMAT, type HistoryLine } from '../../domain/model/history.ts';
+import { PLAN_FORMAT, type Plan } from '../../domain/model/plan.ts';
+import { type RunVerdict, VERDICT_FORMAT } from '../../domain/model/verdict.ts';
 import { READABLE_HISTORY_VERSIONS } from '../../harness/migrations/history.ts';
-import { HISTORY_FORMAT, type HistoryLine } from '../../harness/model/history.ts';
-import { PLAN_FORMAT, type Plan } from '../../harness/model/plan.ts';
-import { type RunVerdict, VERDICT_FORMAT } from '../../harness/model/verdict.ts';
 import { HistoryHash } from '../../harness/run/store/history-hash.ts';
 import { lineProblem } from '../../harness/run/store/history-validation.ts';
-import { attempt } from '../../harness/util/attempt.ts';
-import { formatNumber } from '../../harness/util/format.ts';
+import { attempt } from '../../util/attempt.ts';
+import { formatNumber } from '../../util/format.ts';
 import { MAX_MEMBERS } from './view/link.ts';
 import type { Recording } from './view/recording.ts';
 import { namesIn, PlaybackLineFilter, recordingOf, type StoredPlayback } from './view/stored-run.ts';

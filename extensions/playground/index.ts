@@ -1,8 +1,8 @@
 /** The simulator in a browser, and the playback of stored runs. */
 
+import type { Contribution } from '../../domain/model/extension-point.ts';
 import { PLAYBACK } from '../../harness/app/extension-points.ts';
 import { commands } from '../../harness/cli/extension-points.ts';
-import type { Contribution } from '../../harness/model/extension-point.ts';
 
 export const contributions: readonly Contribution[] = [
   commands({

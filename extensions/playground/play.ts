@@ -9,10 +9,10 @@ import { text } from '../../harness/app/options/option-kinds.ts';
 import { addCommand, type CommandHelp } from '../../harness/cli/common/help.ts';
 import { type CliIo, isInteractive } from '../../harness/cli/common/io.ts';
 import { makeDirectories } from '../../harness/host/directories.ts';
-import { environmentFor } from '../../harness/host/environment.ts';
 import { programPath } from '../../harness/host/program-path.ts';
-import { UserError } from '../../harness/model/errors.ts';
 import { FILES, writeAtomically } from '../../harness/run/store/store.ts';
+import { environmentFor } from '../../util/environment.ts';
+import { UserError } from '../../util/errors.ts';
 import { readRun } from './read-run.ts';
 import { playPage } from './view/document.ts';
 

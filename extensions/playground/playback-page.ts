@@ -1,11 +1,11 @@
 /** The playback page of a run. It is written next to the report, which links to points in time in it. */
 import { readFileSync } from 'node:fs';
-import type { Facts } from '../../harness/facts/facts.ts';
+import type { Facts } from '../../domain/facts/facts.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
 import { programPath } from '../../harness/host/program-path.ts';
-import { UnavailableError } from '../../harness/model/errors.ts';
-import type { HistoryLine } from '../../harness/model/history.ts';
-import type { Plan } from '../../harness/model/plan.ts';
-import type { RunVerdict } from '../../harness/model/verdict.ts';
+import { UnavailableError } from '../../util/errors.ts';
 import { playPage } from './view/document.ts';
 import { PlaybackLineFilter } from './view/stored-run.ts';
 

@@ -1,6 +1,6 @@
 /** Generates a random playground URL fragment as a user might: a scene, settings and up to three actions. */
 
-import { split } from '../../harness/util/rng.ts';
+import { split } from '../../util/rng.ts';
 import { readLink } from './view/link.ts';
 import { supportsByzantine } from './view/scenario-spec.ts';
 import { SCENES } from './view/scenes.ts';

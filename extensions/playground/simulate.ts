@@ -1,10 +1,10 @@
 /** Turns a playground scenario into a plan and simulates it. Runs in the page's worker, but needs no browser. */
 
+import type { HistoryLine } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { exitCode } from '../../domain/model/results/exit-code.ts';
+import { combineVerdicts } from '../../domain/model/verdict.ts';
 import { createOpenSim } from '../../harness/clusters/sim/sim.ts';
-import type { HistoryLine } from '../../harness/model/history.ts';
-import type { Plan } from '../../harness/model/plan.ts';
-import { exitCode } from '../../harness/model/results/exit-code.ts';
-import { combineVerdicts } from '../../harness/model/verdict.ts';
 import { checkPlan } from '../../harness/plan/check-plan.ts';
 import { LARGE_POLL_EVERY_MS, makePlan, withDeadline } from '../../harness/plan/make-plan.ts';
 import { runPlanSync } from '../../harness/run/run-plan.ts';

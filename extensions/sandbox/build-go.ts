@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join, sep } from 'node:path';
 import { Scratch, withScratch } from '../../harness/host/scratch.ts';
-import { UserError } from '../../harness/model/errors.ts';
+import { UserError } from '../../util/errors.ts';
 import { firstError, readBuilt, runGo, SIMULATOR_TARGET } from './go-command.ts';
 import type { Language } from './language.ts';
 import { isWasm } from './wasm/binary.ts';

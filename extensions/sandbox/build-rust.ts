@@ -3,9 +3,9 @@ import { type SpawnSyncReturns, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, delimiter, dirname, extname, join, resolve } from 'node:path';
 import { isProgram, searchPath } from '../../harness/clusters/requirements.ts';
-import { environmentFor } from '../../harness/host/environment.ts';
 import { isInScratch, withScratch } from '../../harness/host/scratch.ts';
-import { UnavailableError, UserError } from '../../harness/model/errors.ts';
+import { environmentFor } from '../../util/environment.ts';
+import { UnavailableError, UserError } from '../../util/errors.ts';
 import type { Language } from './language.ts';
 
 export const rust: Language = {

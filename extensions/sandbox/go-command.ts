@@ -2,11 +2,11 @@
 import { spawnSync } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { environmentFor } from '../../harness/host/environment.ts';
+import { DiskFullError } from '../../domain/model/disk-full.ts';
 import { withScratch } from '../../harness/host/scratch.ts';
-import { DiskFullError } from '../../harness/model/disk-full.ts';
-import { UnavailableError } from '../../harness/model/errors.ts';
-import { plural } from '../../harness/util/format.ts';
+import { environmentFor } from '../../util/environment.ts';
+import { UnavailableError } from '../../util/errors.ts';
+import { plural } from '../../util/format.ts';
 import { COMPILED_LINE, withProgress } from './go-progress.ts';
 import { isTruncated } from './wasm/binary.ts';
 

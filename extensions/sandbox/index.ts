@@ -1,7 +1,7 @@
 /** Foreign programs in virtual time. */
 
+import type { Contribution } from '../../domain/model/extension-point.ts';
 import { PROGRAM_SOURCES } from '../../harness/app/declaration-points.ts';
-import type { Contribution } from '../../harness/model/extension-point.ts';
 
 export const contributions: readonly Contribution[] = [
   PROGRAM_SOURCES.providedBy(async () => {

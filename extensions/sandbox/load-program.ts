@@ -1,7 +1,7 @@
 /** Determines what kind of program `--program` names, and prepares it for the simulator. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { extname } from 'node:path';
-import { UserError } from '../../harness/model/errors.ts';
+import { UserError } from '../../util/errors.ts';
 import { bundleScript, isScript } from './js/bundle.ts';
 import { Script, sourceOf } from './js/script.ts';
 import { languageOf } from './languages.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { split } from '../../harness/util/rng.ts';
+import { split } from '../../util/rng.ts';
 import { type DiskFile, type DiskHost, MemoryDisk } from './memory-disk.ts';
 import { PageCache } from './page-cache.ts';
 

@@ -1,10 +1,11 @@
 /**
  * A batch of trials that run sequentially. The same task yields the same tally, whichever thread runs it and whenever.
  */
-import type { Nemesis } from '../../harness/model/nemesis.ts';
-import type { Plan } from '../../harness/model/plan.ts';
+
+import type { Plan } from '../../domain/model/plan.ts';
 import type { PlanCatalog } from '../../harness/plan/check-plan.ts';
 import type { TrialDependencies } from '../../harness/run/analyzer.ts';
+import type { Nemesis } from '../../nemesis/contract/nemesis.ts';
 import { decideTrial, type FinishedTrial } from './decide-trial.ts';
 import { generateTrial } from './generate/generate-trial.ts';
 import type { TrialSpace } from './generate/trial-space.ts';

@@ -6,8 +6,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import type { Plan } from '../../domain/model/plan.ts';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.testkit.ts';
-import type { Plan } from '../../harness/model/plan.ts';
 import { checkPlan } from '../../harness/plan/check-plan.ts';
 import { parsePlan } from '../../harness/plan/read-plan.ts';
 import { mutantProtocol } from '../../harness/test/e2e/mutant-protocol.testkit.ts';

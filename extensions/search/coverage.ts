@@ -3,8 +3,8 @@
  * (states that some run should reach).
  */
 
-import { isGoService } from '../../harness/model/claims/declarations.ts';
-import type { Plan } from '../../harness/model/plan.ts';
+import { isGoService } from '../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../domain/model/plan.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
 import { preempt } from '../../nemesis/preempt.ts';
 import {

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
+import type { Plan } from '../../domain/model/plan.ts';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.testkit.ts';
-import type { Plan } from '../../harness/model/plan.ts';
 import { checkPlan } from '../../harness/plan/check-plan.ts';
 import { planOf } from '../../harness/test/e2e/scenario.testkit.ts';
-import { split } from '../../harness/util/rng.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
 import { push } from '../../impl/push/push.ts';
 import { protocols } from '../../impl/registry.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
+import { split } from '../../util/rng.ts';
 import { decideTrial } from './decide-trial.ts';
 import { withEarlyProposal } from './generate/early-proposal.ts';
 import { withLivenessMode } from './generate/liveness-mode.ts';

@@ -5,8 +5,8 @@
  * is stored and replayed.
  */
 
-import type { Plan } from '../../harness/model/plan.ts';
-import type { PropertyResult } from '../../harness/model/verdict.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import type { PropertyResult } from '../../domain/model/verdict.ts';
 import type { PlanCatalog } from '../../harness/plan/check-plan.ts';
 import { withExtendedCrashes } from '../../harness/plan/check-windows.ts';
 import type { TrialDependencies } from '../../harness/run/analyzer.ts';

@@ -4,8 +4,8 @@
  */
 // @module-tag slow
 import { expect, it } from 'vitest';
+import type { Plan } from '../../domain/model/plan.ts';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.testkit.ts';
-import type { Plan } from '../../harness/model/plan.ts';
 import { mutantProtocol } from '../../harness/test/e2e/mutant-protocol.testkit.ts';
 import { planOf, seedCount } from '../../harness/test/e2e/scenario.testkit.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';

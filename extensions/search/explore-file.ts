@@ -1,13 +1,13 @@
 /** explore.json: the search results of one machine, and how the files of several machines are merged. */
 
+import type { BuildPart } from '../../domain/model/recorded/build.ts';
+import { exitCodeFor } from '../../domain/model/results/exit-code.ts';
+import { areExpectationResults } from '../../domain/model/results/expectation.ts';
 import { isFields } from '../../harness/migrations/fields.ts';
 import { migrateExploreFile } from '../../harness/migrations/search.ts';
-import { UserError } from '../../harness/model/errors.ts';
-import { NAME_PATTERN } from '../../harness/model/plans/plan-limits.ts';
-import type { BuildPart } from '../../harness/model/recorded/build.ts';
-import { exitCodeFor } from '../../harness/model/results/exit-code.ts';
-import { areExpectationResults } from '../../harness/model/results/expectation.ts';
-import { attempt } from '../../harness/util/attempt.ts';
+import { NAME_PATTERN } from '../../nemesis/contract/plan-limits.ts';
+import { attempt } from '../../util/attempt.ts';
+import { UserError } from '../../util/errors.ts';
 import type { Shard } from './explore.ts';
 import { GENERATOR_REVISION } from './generate/generator.ts';
 import type { TrialSpace } from './generate/trial-space.ts';

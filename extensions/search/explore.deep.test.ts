@@ -1,10 +1,10 @@
 // @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.testkit.ts';
-import { userErrorMessage } from '../../harness/model/user-error.testkit.ts';
 import { mutantProtocol } from '../../harness/test/e2e/mutant-protocol.testkit.ts';
 import { protocols } from '../../impl/registry.ts';
 import { NEMESES } from '../../nemesis/registry.ts';
+import { userErrorMessage } from '../../util/user-error.testkit.ts';
 import { type BatchTask, runBatch } from './batch.ts';
 import { explore, type Shard } from './explore.ts';
 import { type ExploreFile, exploreExitCode, exploreFile, mergeExploreFiles, parseExploreFile } from './explore-file.ts';

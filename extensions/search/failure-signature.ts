@@ -1,5 +1,5 @@
 /** Reduces a failure to a signature without names, times and values, so that similar failures can be grouped. */
-import type { PropertyResult } from '../../harness/model/verdict.ts';
+import type { PropertyResult } from '../../domain/model/verdict.ts';
 
 const MAX_SIGNATURE_LENGTH = 240;
 

@@ -1,7 +1,7 @@
 /** Tests of the plans that a search generates for a user's program. */
 import { expect, it } from 'vitest';
+import type { Plan } from '../../domain/model/plan.ts';
 import { createRegistry } from '../../harness/app/registry.ts';
-import type { Plan } from '../../harness/model/plan.ts';
 import { NEMESES } from '../../nemesis/registry.ts';
 import { DEFAULT_SPACE, generateTrial } from './generate/generate-trial.ts';
 

@@ -1,8 +1,8 @@
 /** Random plans, shrinking, and searches for regressions. */
 
+import type { Contribution } from '../../domain/model/extension-point.ts';
 import { SEARCH_OPTIONS } from '../../harness/app/extension-points.ts';
 import { commands, REPLAY_BREAK, SEARCH_COMPARISON } from '../../harness/cli/extension-points.ts';
-import type { Contribution } from '../../harness/model/extension-point.ts';
 
 export const contributions: readonly Contribution[] = [
   commands(

@@ -6,8 +6,8 @@
 // @module-tag slow
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import type { Plan } from '../../domain/model/plan.ts';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.testkit.ts';
-import type { Plan } from '../../harness/model/plan.ts';
 import { planOf } from '../../harness/test/e2e/scenario.testkit.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
 import { protocols } from '../../impl/registry.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Plan } from '../../harness/model/plan.ts';
-import { uncheckedName } from '../../harness/model/properties/catalogue.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { uncheckedName } from '../../domain/model/properties/catalogue.ts';
 import { protocols } from '../../impl/registry.ts';
 import { workloads } from '../../workloads/registry.ts';
 import { emptyCoverage } from './coverage.ts';

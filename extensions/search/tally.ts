@@ -1,13 +1,13 @@
 /** Aggregated results of many trials. Tallies of batches, threads and machines can be added in any order. */
 
-import { conditionsOf } from '../../harness/model/claims/conditions.ts';
-import type { Plan } from '../../harness/model/plan.ts';
-import { definitionOf, type PropertyName } from '../../harness/model/properties/catalogue.ts';
-import { type ExpectationResult, sumExpectationResults } from '../../harness/model/results/expectation.ts';
-import { excusedViolations } from '../../harness/model/results/verdict-display.ts';
-import { addCodeCoverage, type CodeCoverage } from '../../harness/model/systems/code-coverage.ts';
-import { combineVerdicts, type PropertyResult } from '../../harness/model/verdict.ts';
-import { type TrialMetrics, trialMetricsOf } from '../../harness/slo/paired.ts';
+import { conditionsOf } from '../../domain/model/claims/conditions.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { definitionOf, type PropertyName } from '../../domain/model/properties/catalogue.ts';
+import { type ExpectationResult, sumExpectationResults } from '../../domain/model/results/expectation.ts';
+import { excusedViolations } from '../../domain/model/results/verdict-display.ts';
+import { addCodeCoverage, type CodeCoverage } from '../../domain/model/systems/code-coverage.ts';
+import { combineVerdicts, type PropertyResult } from '../../domain/model/verdict.ts';
+import { type TrialMetrics, trialMetricsOf } from '../../domain/slo/paired.ts';
 import { addCoverage, type Coverage, emptyCoverage } from './coverage.ts';
 import { failureSignature } from './failure-signature.ts';
 import { addClaimCounts, type ClaimCounts } from './tested-claims.ts';

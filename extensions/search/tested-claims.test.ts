@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { builtinProtocols } from '../../harness/app/protocol-registry.ts';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { type FaultFlags, planOf } from '../../harness/test/e2e/scenario.testkit.ts';
-import { EXIT } from '../../harness/util/exit-codes.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { runTrials } from './batch.ts';
 import { exploreExitCode } from './explore-file.ts';
 import { DEFAULT_SPACE } from './generate/generate-trial.ts';

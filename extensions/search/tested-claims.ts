@@ -1,12 +1,12 @@
 /** How many trials of a search tested each claimed property. */
 
-import { type Declarations, MAX_RETENTION_MS, retentionOf } from '../../harness/model/claims/channel-claims.ts';
-import { conditionsOf } from '../../harness/model/claims/conditions.ts';
-import { declarationOf } from '../../harness/model/claims/declarations.ts';
-import { isDerived } from '../../harness/model/claims/refutation-claim.ts';
-import type { Plan } from '../../harness/model/plan.ts';
-import { definitionOf, type PropertyName } from '../../harness/model/properties/catalogue.ts';
-import type { PropertyResult } from '../../harness/model/verdict.ts';
+import { type Declarations, MAX_RETENTION_MS, retentionOf } from '../../domain/model/claims/channel-claims.ts';
+import { conditionsOf } from '../../domain/model/claims/conditions.ts';
+import { declarationOf } from '../../domain/model/claims/declarations.ts';
+import { isDerived } from '../../domain/model/claims/refutation-claim.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { definitionOf, type PropertyName } from '../../domain/model/properties/catalogue.ts';
+import type { PropertyResult } from '../../domain/model/verdict.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { withKillsFor } from './generate/host-failures.ts';
 import type { TrialSpace } from './generate/trial-space.ts';

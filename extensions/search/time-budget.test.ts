@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { userErrorMessage } from '../../harness/model/user-error.testkit.ts';
+import { userErrorMessage } from '../../util/user-error.testkit.ts';
 import { type ExploreOptions, explore } from './explore.ts';
 import { exploreFile, mergeExploreFiles, parseExploreFile } from './explore-file.ts';
 import { emptyTally } from './tally.ts';

@@ -1,20 +1,20 @@
 /** A trial runs one plan in the simulator and checks it, without writing, hashing or storing the history. */
 
+import { isProgram } from '../../domain/model/claims/declarations.ts';
+import type { Cluster, ClusterOptions } from '../../domain/model/cluster.ts';
+import type { HistorySink } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { uncheckedName } from '../../domain/model/properties/catalogue.ts';
+import type { ExpectationResult, ScopedExpectation } from '../../domain/model/results/expectation.ts';
+import type { Measurements } from '../../domain/model/results/measurements.ts';
+import type { PropertyResult } from '../../domain/model/verdict.ts';
+import { withExpectedFailures } from '../../domain/slo/expected-failures.ts';
 import type { StderrLogger } from '../../harness/clusters/sim/program-environment.ts';
 import { createOpenSim, type SimOptions } from '../../harness/clusters/sim/sim.ts';
-import { isProgram } from '../../harness/model/claims/declarations.ts';
-import type { Cluster, ClusterOptions } from '../../harness/model/cluster.ts';
-import { SetupError, UserError } from '../../harness/model/errors.ts';
-import type { HistorySink } from '../../harness/model/history.ts';
-import type { Plan } from '../../harness/model/plan.ts';
-import { uncheckedName } from '../../harness/model/properties/catalogue.ts';
-import type { ExpectationResult, ScopedExpectation } from '../../harness/model/results/expectation.ts';
-import type { Measurements } from '../../harness/model/results/measurements.ts';
-import type { PropertyResult } from '../../harness/model/verdict.ts';
 import type { AnalyzerDependencies, TrialDependencies } from '../../harness/run/analyzer.ts';
 import { runPlanSync } from '../../harness/run/run-plan.ts';
-import { withExpectedFailures } from '../../harness/slo/expected-failures.ts';
 import { rerunIfStalled } from '../../harness/subjects/watchdog/watchdog.ts';
+import { SetupError, UserError } from '../../util/errors.ts';
 import { isGuaranteedAtEnd } from '../../workloads/checkers/common/claims.ts';
 import { nodes } from '../maelstrom/declaration.ts';
 import { type Coverage, coverageOf, emptyCoverage, SometimesTracker } from './coverage.ts';

@@ -1,7 +1,7 @@
 /** What changed in the verdicts between two searches of the same plans. */
-import { ALPHA } from '../../harness/slo/compare.ts';
-import { holm, mannWhitneyP } from '../../harness/slo/rank-tests.ts';
-import { names, plural } from '../../harness/util/format.ts';
+import { ALPHA } from '../../domain/slo/compare.ts';
+import { holm, mannWhitneyP } from '../../domain/slo/rank-tests.ts';
+import { names, plural } from '../../util/format.ts';
 import { type ExploreFile, haveSamePlans } from './explore-file.ts';
 import { type FailureGroup, type SearchTally, trialCount } from './tally.ts';
 

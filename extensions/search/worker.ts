@@ -1,10 +1,10 @@
 /** The worker thread of all searches in the simulator. `explore/pool.ts` calls it. */
 
+import { installExtensions } from '../../domain/model/extension-point.ts';
 import { preloadSubjects } from '../../harness/app/protocol-registry.ts';
-import { EXTENSIONS } from '../../harness/builtins.ts';
-import { rethrowToParent } from '../../harness/model/errors.ts';
-import { installExtensions } from '../../harness/model/extension-point.ts';
 import { sendConsoleToStderr } from '../../harness/subjects/protocols/console-to-stderr.ts';
+import { rethrowToParent } from '../../util/errors.ts';
+import { EXTENSIONS } from '../builtins.ts';
 import { TASKS, type Tasks } from './explore/tasks.ts';
 
 sendConsoleToStderr();

@@ -1,7 +1,7 @@
 /** Benchmarks, tuning, known failures and published tables. */
 
+import type { Contribution } from '../../domain/model/extension-point.ts';
 import { commands } from '../../harness/cli/extension-points.ts';
-import type { Contribution } from '../../harness/model/extension-point.ts';
 
 export const contributions: readonly Contribution[] = [
   commands(

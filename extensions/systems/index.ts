@@ -1,8 +1,8 @@
 /** Ready-made adapters for published systems, and their known failures. */
 
+import type { Contribution } from '../../domain/model/extension-point.ts';
 import { DECLARATIONS } from '../../harness/app/declaration-points.ts';
 import { KNOWN_FAILURES } from '../../harness/app/extension-points.ts';
-import type { Contribution } from '../../harness/model/extension-point.ts';
 
 export const contributions: readonly Contribution[] = [
   DECLARATIONS.providedBy(async () => [...(await import('./registry.ts')).systems.values()]),

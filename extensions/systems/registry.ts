@@ -1,5 +1,5 @@
 /** The real systems that hearsay has adapters for. */
-import type { AnySystem } from '../../harness/model/system.ts';
+import type { AnySystem } from '../../domain/model/system.ts';
 import { alertmanager } from './adapters/alertmanager/alertmanager.ts';
 import { cassandra } from './adapters/cassandra/cassandra.ts';
 import { consul } from './adapters/consul/consul.ts';

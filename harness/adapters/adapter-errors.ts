@@ -1,7 +1,7 @@
 /** An error in an adapter, worded for its author: what went wrong, and where to fix it. */
 import { basename } from 'node:path';
-import { excerpt, UserError } from '../model/errors.ts';
-import { quoteOutput } from '../util/mask.ts';
+import { excerpt, UserError } from '../../util/errors.ts';
+import { quoteOutput } from '../../util/mask.ts';
 
 export interface AdapterProblem {
   readonly what: string;

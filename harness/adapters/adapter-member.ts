@@ -1,5 +1,5 @@
+import type { Access, Member } from '../../domain/model/system.ts';
 import type { WatchedCluster } from '../clusters/common/backend.ts';
-import type { Access, Member } from '../model/system.ts';
 
 /**
  * Builds the `Member` that the driver passes to the adapter. `place` is its index, `among` the address at which peers

@@ -5,10 +5,10 @@
 
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import type { AnyClient, AnySystem, Member, MemberObservation } from '../../domain/model/system.ts';
 import type { Data } from '../../impl/protocol.ts';
-import type { AnyClient, AnySystem, Member, MemberObservation } from '../model/system.ts';
-import { LineSplitter } from '../util/line-splitter.ts';
-import { PendingCalls } from '../util/pending-calls.ts';
+import { LineSplitter } from '../../util/line-splitter.ts';
+import { PendingCalls } from '../../util/pending-calls.ts';
 import type { RemoteStep } from './step-attempt.ts';
 import { listenTcpProxy } from './tcp-proxy.ts';
 

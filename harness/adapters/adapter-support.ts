@@ -3,20 +3,24 @@
  * others.
  */
 
-import { METRICS } from '../facts/metrics/catalogue.ts';
-import type { MetricSpec } from '../facts/metrics/declaration.ts';
-import { ADAPTATION_METRICS } from '../facts/metrics/declarations/adaptation.ts';
-import { AMOUNT_SPECS } from '../facts/metrics/declarations/amounts.ts';
-import { CONVERGENCE_METRICS } from '../facts/metrics/declarations/convergence.ts';
-import { DISSEMINATION_METRICS } from '../facts/metrics/declarations/dissemination.ts';
-import { MEMBERSHIP_METRICS } from '../facts/metrics/declarations/membership.ts';
-import { OUTAGES_METRICS } from '../facts/metrics/declarations/outages.ts';
-import { VIEW_SIZE_METRICS } from '../facts/metrics/declarations/view-size.ts';
-import { BROADCAST_WORKLOADS } from '../model/claims/broadcast-claims.ts';
-import { type AdapterWorkload, GUARANTEE_CHECKS, isAdapterWorkload } from '../model/claims/declared-checks.ts';
-import { withRefutation } from '../model/claims/refutation-claim.ts';
-import { definitionOf, type PropertyName, propertiesWhere } from '../model/properties/catalogue.ts';
-import type { SystemWith } from '../model/systems/system-capabilities.ts';
+import { METRICS } from '../../domain/facts/metrics/catalogue.ts';
+import type { MetricSpec } from '../../domain/facts/metrics/declaration.ts';
+import { ADAPTATION_METRICS } from '../../domain/facts/metrics/declarations/adaptation.ts';
+import { AMOUNT_SPECS } from '../../domain/facts/metrics/declarations/amounts.ts';
+import { CONVERGENCE_METRICS } from '../../domain/facts/metrics/declarations/convergence.ts';
+import { DISSEMINATION_METRICS } from '../../domain/facts/metrics/declarations/dissemination.ts';
+import { MEMBERSHIP_METRICS } from '../../domain/facts/metrics/declarations/membership.ts';
+import { OUTAGES_METRICS } from '../../domain/facts/metrics/declarations/outages.ts';
+import { VIEW_SIZE_METRICS } from '../../domain/facts/metrics/declarations/view-size.ts';
+import { BROADCAST_WORKLOADS } from '../../domain/model/claims/broadcast-claims.ts';
+import {
+  type AdapterWorkload,
+  GUARANTEE_CHECKS,
+  isAdapterWorkload,
+} from '../../domain/model/claims/declared-checks.ts';
+import { withRefutation } from '../../domain/model/claims/refutation-claim.ts';
+import { definitionOf, type PropertyName, propertiesWhere } from '../../domain/model/properties/catalogue.ts';
+import type { SystemWith } from '../../domain/model/systems/system-capabilities.ts';
 import { type ClientMethod, clientMethodsOf, reportsDeliveries } from './client-methods.ts';
 
 export interface Support<Name = string> {

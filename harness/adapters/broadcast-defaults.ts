@@ -1,8 +1,8 @@
 /** The defaults of a custom adapter that reports deliveries. */
 
-import { BROADCAST_WORKLOADS } from '../model/claims/broadcast-claims.ts';
-import { UserError } from '../model/errors.ts';
-import type { AnySystem } from '../model/system.ts';
+import { BROADCAST_WORKLOADS } from '../../domain/model/claims/broadcast-claims.ts';
+import type { AnySystem } from '../../domain/model/system.ts';
+import { UserError } from '../../util/errors.ts';
 import { clientMethodsOf, reportsDeliveries } from './client-methods.ts';
 import { withOverrides } from './flat-adapter.ts';
 import { DEFAULT_BOUNDS } from './implied-claims.ts';

@@ -1,7 +1,6 @@
 /** Refuses what an adapter declares and no run would check. The ties are in `declared-checks.ts`. */
 
-import type { Bounds, Conditions } from '../../impl/protocol.ts';
-import type { FallbackClaim } from '../model/claims/channel-claims.ts';
+import type { FallbackClaim } from '../../domain/model/claims/channel-claims.ts';
 import {
   BOUND_CHECKS,
   GUARANTEE_CHECKS,
@@ -9,13 +8,19 @@ import {
   isAdapterWorkload,
   NEEDED_BOUNDS,
   WORKLOAD_CHECKS,
-} from '../model/claims/declared-checks.ts';
-import { withRefutation } from '../model/claims/refutation-claim.ts';
-import { UserError, unknownName } from '../model/errors.ts';
-import { definitionOf, isPropertyName, type PropertyName, propertiesWhere } from '../model/properties/catalogue.ts';
-import type { AnySystem } from '../model/system.ts';
-import { isDataWorkload } from '../model/systems/system-data.ts';
-import { didYouMean } from '../util/did-you-mean.ts';
+} from '../../domain/model/claims/declared-checks.ts';
+import { withRefutation } from '../../domain/model/claims/refutation-claim.ts';
+import {
+  definitionOf,
+  isPropertyName,
+  type PropertyName,
+  propertiesWhere,
+} from '../../domain/model/properties/catalogue.ts';
+import type { AnySystem } from '../../domain/model/system.ts';
+import { isDataWorkload } from '../../domain/model/systems/system-data.ts';
+import type { Bounds, Conditions } from '../../impl/protocol.ts';
+import { didYouMean } from '../../util/did-you-mean.ts';
+import { UserError, unknownName } from '../../util/errors.ts';
 import { AdapterSupport } from './adapter-support.ts';
 
 export interface DeclaredRun {

@@ -1,5 +1,5 @@
 /** Validates the fields of one named part of an adapter, such as a group or a dependency. */
-import { UserError, unknownName } from '../model/errors.ts';
+import { UserError, unknownName } from '../../util/errors.ts';
 
 /** The names of such parts are also those of hosts, images and logs. */
 export const HOST_NAME = /^[a-z]([a-z\d-]{0,30}[a-z\d])?$/;

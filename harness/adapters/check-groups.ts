@@ -1,9 +1,10 @@
 /** Validates an adapter's `groups`. */
+
+import type { MemberGroup } from '../../domain/model/system.ts';
+import { dependencyNamesOf, type SystemWith } from '../../domain/model/systems/system-capabilities.ts';
+import { PLAN_LIMITS } from '../../nemesis/contract/plan-limits.ts';
 import { parseTargets } from '../../nemesis/targets.ts';
-import { UserError, unknownName } from '../model/errors.ts';
-import { PLAN_LIMITS } from '../model/plans/plan-limits.ts';
-import type { MemberGroup } from '../model/system.ts';
-import { dependencyNamesOf, type SystemWith } from '../model/systems/system-capabilities.ts';
+import { UserError, unknownName } from '../../util/errors.ts';
 import { checkFields, type FieldRules, HOST_NAME, isObject, isText } from './check-fields.ts';
 
 const FIELDS: FieldRules<MemberGroup> = {

@@ -1,7 +1,8 @@
 /** Validates the fields of an adapter's `preparation`. */
-import { UserError } from '../model/errors.ts';
-import type { Dependency } from '../model/system.ts';
-import type { SystemWith } from '../model/systems/system-capabilities.ts';
+
+import type { Dependency } from '../../domain/model/system.ts';
+import type { SystemWith } from '../../domain/model/systems/system-capabilities.ts';
+import { UserError } from '../../util/errors.ts';
 import { checkFields, type FieldRules, HOST_NAME, isObject, isText } from './check-fields.ts';
 
 const FIELDS: FieldRules<Dependency> = {

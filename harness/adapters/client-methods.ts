@@ -1,9 +1,9 @@
 /** Finds out which optional methods an adapter's clients have, without a cluster. */
 
+import { BROADCAST_WORKLOADS } from '../../domain/model/claims/broadcast-claims.ts';
+import { samplePreparation } from '../../domain/model/systems/sample-member.ts';
+import type { SystemWith } from '../../domain/model/systems/system-capabilities.ts';
 import { settingsOf } from '../../impl/protocol.ts';
-import { BROADCAST_WORKLOADS } from '../model/claims/broadcast-claims.ts';
-import { samplePreparation } from '../model/systems/sample-member.ts';
-import type { SystemWith } from '../model/systems/system-capabilities.ts';
 
 const METHODS = ['view', 'operate', 'numbers', 'deliveries', 'onDelivery', 'leave', 'close'] as const;
 

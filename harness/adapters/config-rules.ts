@@ -1,9 +1,9 @@
 /** Helpers for adapters that import a system's native configuration file. */
 
+import type { System } from '../../domain/model/system.ts';
 import type { Data } from '../../impl/protocol.ts';
-import type { System } from '../model/system.ts';
 
-export { NO_EFFECT, REPLACED, SET_BY_HEARSAY } from '../model/systems/omitted-keys.ts';
+export { NO_EFFECT, REPLACED, SET_BY_HEARSAY } from '../../domain/model/systems/omitted-keys.ts';
 
 /** A reason for excluding a key of the file that raises a caveat. */
 export const SECRET = 'ignored as secrets';

@@ -1,8 +1,8 @@
 /** Validates the default export of a custom adapter module, and fills in defaults for missing optional fields. */
 
-import { UserError } from '../model/errors.ts';
-import { PROTOCOL_PATTERN } from '../model/plans/plan-limits.ts';
-import type { AnySystem } from '../model/system.ts';
+import type { AnySystem } from '../../domain/model/system.ts';
+import { PROTOCOL_PATTERN } from '../../nemesis/contract/plan-limits.ts';
+import { UserError } from '../../util/errors.ts';
 import { checkBroadcastGuarantee, withBroadcastDefaults } from './broadcast-defaults.ts';
 import { checkGroups } from './check-groups.ts';
 import { checkPreparation } from './check-preparation.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { claim } from '../facts/history.testkit.ts';
+import { claim } from '../../domain/facts/history.testkit.ts';
 import { AdapterSupport } from './adapter-support.ts';
 import { completeAdapter } from './custom-adapter.ts';
 

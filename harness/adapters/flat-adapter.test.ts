@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { UserError } from '../../util/errors.ts';
 import { exportAdapter } from '../library/adapter-bridge.ts';
-import { UserError } from '../model/errors.ts';
 import { completeAdapter } from './custom-adapter.ts';
 import { withOverrides } from './flat-adapter.ts';
 

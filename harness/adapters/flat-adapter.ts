@@ -1,8 +1,9 @@
 /** Resolves an adapter's named capabilities to the flat form, which is the only one that the rest of hearsay reads. */
-import { UserError, unknownName } from '../model/errors.ts';
-import type { AnySystem } from '../model/system.ts';
-import { CAPABILITY_FIELDS } from '../model/systems/system-capabilities.ts';
-import { didYouMean } from '../util/did-you-mean.ts';
+
+import type { AnySystem } from '../../domain/model/system.ts';
+import { CAPABILITY_FIELDS } from '../../domain/model/systems/system-capabilities.ts';
+import { didYouMean } from '../../util/did-you-mean.ts';
+import { UserError, unknownName } from '../../util/errors.ts';
 
 const CAPABILITIES = Object.entries<readonly string[]>(CAPABILITY_FIELDS);
 

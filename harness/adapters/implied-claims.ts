@@ -1,11 +1,16 @@
 /** Adds the claims that follow from an adapter's workloads and guarantees. An entry in `claims` takes precedence. */
 
+import { DEFAULT_CLAIM_SOURCE, type FallbackClaim } from '../../domain/model/claims/channel-claims.ts';
+import {
+  GUARANTEE_CHECKS,
+  guaranteesIn,
+  isAdapterWorkload,
+  WORKLOAD_CHECKS,
+} from '../../domain/model/claims/declared-checks.ts';
+import type { PropertyName } from '../../domain/model/properties/catalogue.ts';
+import type { AnySystem } from '../../domain/model/system.ts';
+import { dataModelOf } from '../../domain/model/systems/system-capabilities.ts';
 import type { Claim, Conditions } from '../../impl/protocol.ts';
-import { DEFAULT_CLAIM_SOURCE, type FallbackClaim } from '../model/claims/channel-claims.ts';
-import { GUARANTEE_CHECKS, guaranteesIn, isAdapterWorkload, WORKLOAD_CHECKS } from '../model/claims/declared-checks.ts';
-import type { PropertyName } from '../model/properties/catalogue.ts';
-import type { AnySystem } from '../model/system.ts';
-import { dataModelOf } from '../model/systems/system-capabilities.ts';
 import { AdapterSupport } from './adapter-support.ts';
 
 export const DEFAULT_BOUNDS = { convergenceMs: 60_000, detectionMs: 30_000 } as const;

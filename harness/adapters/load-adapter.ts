@@ -1,9 +1,9 @@
 /** Loads a user's adapter. */
 
 import { existsSync } from 'node:fs';
-import { UserError } from '../model/errors.ts';
-import { outOfScope } from '../model/support/out-of-scope.ts';
-import type { AnySystem } from '../model/system.ts';
+import { outOfScope } from '../../domain/model/support/out-of-scope.ts';
+import type { AnySystem } from '../../domain/model/system.ts';
+import { UserError } from '../../util/errors.ts';
 import { importAgain, importHint, importModule } from '../subjects/protocols/import-module.ts';
 import { completeAdapter } from './custom-adapter.ts';
 

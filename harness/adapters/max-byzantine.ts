@@ -1,9 +1,9 @@
 /** Turns an adapter's `maxByzantine` into the tolerance that the planner and the checkers read. */
 
+import { propertiesWhere } from '../../domain/model/properties/catalogue.ts';
+import type { AnySystem } from '../../domain/model/system.ts';
 import type { Tolerance } from '../../impl/protocol.ts';
-import { UserError } from '../model/errors.ts';
-import { propertiesWhere } from '../model/properties/catalogue.ts';
-import type { AnySystem } from '../model/system.ts';
+import { UserError } from '../../util/errors.ts';
 
 const HINT = 'write maxByzantine: (n) => Math.floor((n - 1) / 3), or a number such as 1';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import type { AnySystem, Member } from '../../domain/model/system.ts';
 import { thrownBy } from '../cli/wording.testkit.ts';
 import { directoriesOf } from '../clusters/common/backend.ts';
-import type { AnySystem, Member } from '../model/system.ts';
 import { commandOf } from './member-command.ts';
 
 const MEMBER = { name: 'n1', address: '198.18.0.1', others: [] } as unknown as Member;

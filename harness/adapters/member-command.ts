@@ -5,11 +5,11 @@
 import { existsSync, statSync } from 'node:fs';
 import { isAbsolute, normalize } from 'node:path';
 import { isUint8Array } from 'node:util/types';
+import type { AnySystem, Member, MemberCommand } from '../../domain/model/system.ts';
+import { UserError } from '../../util/errors.ts';
+import { addSecrets } from '../../util/mask.ts';
 import { addSecretsOfCommand, addSecretsOfDocument, addSecretsOfFile } from '../host/secret-files.ts';
-import { UserError } from '../model/errors.ts';
-import type { AnySystem, Member, MemberCommand } from '../model/system.ts';
 import { checkKeys } from '../subjects/unknown-keys.ts';
-import { addSecrets } from '../util/mask.ts';
 import { adapterProblemOf, toUserError } from './adapter-errors.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** Maps addresses and system-assigned ids to member names, for systems whose views do not use the plan's names. */
-import type { Member } from '../model/system.ts';
+import type { Member } from '../../domain/model/system.ts';
 
 type AddressedMember = Pick<Member, 'name' | 'address' | 'others'>;
 

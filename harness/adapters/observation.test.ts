@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { AnyClient } from '../model/system.ts';
+import type { AnyClient } from '../../domain/model/system.ts';
 import { observationOf } from './observation.ts';
 
 const members = { n1: 'alive' } as const;

@@ -1,5 +1,5 @@
 /** Resolves the two ways in which a client reports an observation: as the result of `view()`, and as properties. */
-import type { MemberObservation, MemberReader, ViewResult } from '../model/system.ts';
+import type { MemberObservation, MemberReader, ViewResult } from '../../domain/model/system.ts';
 
 export const OBSERVATION_DETAILS = ['entries', 'owners', 'incarnations', 'roles', 'serves', 'isReady'] as const;
 

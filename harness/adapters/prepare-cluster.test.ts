@@ -1,13 +1,13 @@
 import { createPrivateKey, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import type { Member, NewCluster } from '../../domain/model/system.ts';
+import { userErrorMessage } from '../../util/user-error.testkit.ts';
 import { planFromOptions } from '../app/options/plan-from-options.ts';
 import { checkSupport } from '../app/support/check-support.ts';
 import { createOpenSystem } from '../app/systems/open-system.ts';
 import { managedSystem } from '../app/systems/real-system.ts';
 import { readFaults } from '../library/read-options.ts';
-import type { Member, NewCluster } from '../model/system.ts';
-import { userErrorMessage } from '../model/user-error.testkit.ts';
 import { completeAdapter } from './custom-adapter.ts';
 import { SystemMembers } from './driver/system-members.ts';
 import { prepareClusters } from './prepare-cluster.ts';

@@ -1,16 +1,16 @@
 /** Calls an adapter's `prepareCluster` for the clusters of a plan. What it returns is only ever kept in memory. */
 
+import type { Plan } from '../../domain/model/plan.ts';
+import { addedMembers } from '../../domain/model/plans/added-members.ts';
+import { foreignNamesOf } from '../../domain/model/plans/foreign-members.ts';
+import { regionByMember } from '../../domain/model/plans/network.ts';
+import { newVersionPlan } from '../../domain/model/plans/upgrade.ts';
+import type { AnySystem, NewCluster } from '../../domain/model/system.ts';
+import type { SystemWith } from '../../domain/model/systems/system-capabilities.ts';
+import type { Version } from '../../nemesis/contract/nemesis.ts';
+import { addSecrets } from '../../util/mask.ts';
 import { withTimeout } from '../clusters/common/timeout.ts';
 import { Scratch } from '../host/scratch.ts';
-import type { Version } from '../model/nemesis.ts';
-import type { Plan } from '../model/plan.ts';
-import { addedMembers } from '../model/plans/added-members.ts';
-import { foreignNamesOf } from '../model/plans/foreign-members.ts';
-import { regionByMember } from '../model/plans/network.ts';
-import { newVersionPlan } from '../model/plans/upgrade.ts';
-import type { AnySystem, NewCluster } from '../model/system.ts';
-import type { SystemWith } from '../model/systems/system-capabilities.ts';
-import { addSecrets } from '../util/mask.ts';
 import { adapterProblemOf, toUserError } from './adapter-errors.ts';
 
 const TIMEOUT_MS = 120_000;

@@ -1,10 +1,10 @@
 /** Validates an adapter's opt-outs from what hearsay expects of every store. */
 
+import { isPropertyName } from '../../domain/model/properties/catalogue.ts';
+import type { AnySystem } from '../../domain/model/system.ts';
+import { dataModelOf } from '../../domain/model/systems/system-capabilities.ts';
 import { settingsOf } from '../../impl/protocol.ts';
-import { UserError } from '../model/errors.ts';
-import { isPropertyName } from '../model/properties/catalogue.ts';
-import type { AnySystem } from '../model/system.ts';
-import { dataModelOf } from '../model/systems/system-capabilities.ts';
+import { UserError } from '../../util/errors.ts';
 
 /** Throws a UserError unless each opt-out names a check and gives a reason. */
 export function checkSkippedDataChecks(adapter: Partial<AnySystem>, path: string): void {

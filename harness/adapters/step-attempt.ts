@@ -1,6 +1,6 @@
 /** Runs one operator step of an adapter on one member, counts its commands, and aborts it if the plan says so. */
-import { completedStep, type StepOutcome } from '../model/plans/operator-steps.ts';
-import type { Member, SystemStep } from '../model/system.ts';
+import { completedStep, type StepOutcome } from '../../domain/model/plans/operator-steps.ts';
+import type { Member, SystemStep } from '../../domain/model/system.ts';
 
 export interface AttemptOptions {
   readonly abortAfter?: number | undefined;

@@ -1,7 +1,8 @@
 /** Extension points for what plans can name. Those that need a `Subject` are in extension-points.ts. */
+
+import { ExtensionPoint } from '../../domain/model/extension-point.ts';
 import type { AnyDeclaration, AnyProtocol } from '../../impl/protocol.ts';
 import type { ProgramProtocol } from '../clusters/sim/program-environment.ts';
-import { ExtensionPoint } from '../model/extension-point.ts';
 
 const PRELOADED = { isPreloaded: true };
 

@@ -1,16 +1,16 @@
 /** Extension points for the kinds of subject, and for what is added to a run's results. */
 
+import type { Facts } from '../../domain/facts/facts.ts';
+import { ExtensionPoint } from '../../domain/model/extension-point.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import type { PropertyName } from '../../domain/model/properties/catalogue.ts';
+import type { BuildPart } from '../../domain/model/recorded/build.ts';
+import type { AnySystem } from '../../domain/model/system.ts';
+import type { GoSource } from '../../domain/model/systems/go-source.ts';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
 import type { NewBuild } from '../clusters/common/backend.ts';
 import type { EnvironmentVariables, Requirement } from '../clusters/requirements.ts';
-import type { Facts } from '../facts/facts.ts';
-import { ExtensionPoint } from '../model/extension-point.ts';
-import type { HistoryLine } from '../model/history.ts';
-import type { Plan } from '../model/plan.ts';
-import type { PropertyName } from '../model/properties/catalogue.ts';
-import type { BuildPart } from '../model/recorded/build.ts';
-import type { AnySystem } from '../model/system.ts';
-import type { GoSource } from '../model/systems/go-source.ts';
-import type { RunVerdict } from '../model/verdict.ts';
 import type { OtherBuilds, ProtocolBuilds } from '../subjects/protocol-sources.ts';
 import type { OptionTable } from './options/option-kinds.ts';
 import type { ProtocolSet } from './protocol-registry.ts';

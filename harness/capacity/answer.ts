@@ -1,9 +1,9 @@
 /** The one table that answers what was asked. */
 
-import { specOfName } from '../facts/metrics/format-metric.ts';
-import { groupScope } from '../model/plans/groups.ts';
-import { CROSS_REGION } from '../model/results/cross-region.ts';
-import { displayUnit, formatNumber } from '../util/format.ts';
+import { specOfName } from '../../domain/facts/metrics/format-metric.ts';
+import { groupScope } from '../../domain/model/plans/groups.ts';
+import { CROSS_REGION } from '../../domain/model/results/cross-region.ts';
+import { displayUnit, formatNumber } from '../../util/format.ts';
 import { type CapacityTable, type Cell, cellOf, DECLINED, markOf, totalCell } from './cells.ts';
 import { CPU, DETECTION, type Estimates, MEAN, MEMORY, PEAK } from './estimates.ts';
 import { isLoaded, type Load, pointText, roundTo, valuesOf } from './load.ts';

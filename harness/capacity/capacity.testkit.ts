@@ -1,7 +1,7 @@
 /** Synthetic runs, whose growth is known. */
 
+import type { Metric, Metrics } from '../../domain/model/results/measurements.ts';
 import { builtinProtocols } from '../app/protocol-registry.ts';
-import type { Metric, Metrics } from '../model/results/measurements.ts';
 import { Estimates } from './estimates.ts';
 import type { SyncScales } from './growth.ts';
 import { aggregateCapacity, type CapacityRun, type PreformedRun } from './rows.ts';

@@ -1,11 +1,12 @@
 /** What a member without state needs until it has the keys of a store. A run of its own, without writes, measures it. */
+
+import type { HistoryLine, TrafficLine } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { maxPreloadKeys } from '../../domain/model/plans/preload.ts';
+import { wireBytesOf } from '../../domain/model/recorded/packet-headers.ts';
+import { MAX_KEYS } from '../../domain/model/workload.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
-import type { HistoryLine, TrafficLine } from '../model/history.ts';
-import type { Plan } from '../model/plan.ts';
-import { maxPreloadKeys } from '../model/plans/preload.ts';
-import { wireBytesOf } from '../model/recorded/packet-headers.ts';
-import { MAX_KEYS } from '../model/workload.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { withCrash } from './crash.ts';
 import { type Load, valuesOf } from './load.ts';
 

@@ -1,14 +1,14 @@
 /** What changes how far a reader can rely on capacity's answer, and what to run for a value that it lacks. */
 
+import { describePreload } from '../../domain/model/plans/preload.ts';
+import { describeExpectation } from '../../domain/model/results/expectation.ts';
+import { causesFirst, titleOf } from '../../domain/model/results/harm.ts';
+import { readMetric } from '../../domain/model/results/measurements.ts';
+import { MAX_KEYS } from '../../domain/model/workload.ts';
+import { describeInjectorLimit } from '../../nemesis/contract/injector.ts';
 import { isTooFewFor } from '../../reports/summary/values.ts';
+import { formatChange, formatDuration, formatNumber, listed, plural } from '../../util/format.ts';
 import { maxMembersOn } from '../app/cluster-registry.ts';
-import { describePreload } from '../model/plans/preload.ts';
-import { describeInjectorLimit } from '../model/recorded/injector.ts';
-import { describeExpectation } from '../model/results/expectation.ts';
-import { causesFirst, titleOf } from '../model/results/harm.ts';
-import { readMetric } from '../model/results/measurements.ts';
-import { MAX_KEYS } from '../model/workload.ts';
-import { formatChange, formatDuration, formatNumber, listed, plural } from '../util/format.ts';
 import type { Headline } from './answer.ts';
 import { type Caveat, cellOf, exact } from './cells.ts';
 import type { Stop } from './design.ts';

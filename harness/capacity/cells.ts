@@ -1,6 +1,6 @@
 /** The tables of `capacity` as data, and the text of an estimate in them. */
-import { formatReading, specOfName } from '../facts/metrics/format-metric.ts';
-import { formatNumber } from '../util/format.ts';
+import { formatReading, specOfName } from '../../domain/facts/metrics/format-metric.ts';
+import { formatNumber } from '../../util/format.ts';
 import type { CapacityEstimate, DeclinedEstimate } from './estimates.ts';
 
 /** `text` starts with `~` if it is extrapolated, and with `>` if it is a lower bound. */

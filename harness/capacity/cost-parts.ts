@@ -1,5 +1,5 @@
 /** The two parts of a cost, from which a planner can work out any rate. */
-import { formatDuration } from '../util/format.ts';
+import { formatDuration } from '../../util/format.ts';
 import { exact, markOf } from './cells.ts';
 import { type CapacityEstimate, CPU, type Estimates, MEAN } from './estimates.ts';
 import { dataWorkloads } from './load.ts';

@@ -2,7 +2,7 @@
  * The crash of a capacity run. It is a host failure, because a closed connection would hide the failure detector's
  * timeouts.
  */
-import type { Plan } from '../model/plan.ts';
+import type { Plan } from '../../domain/model/plan.ts';
 
 /** Returns the plan with a crash of its last member, which restarts at `untilMs`. */
 export function withCrash(

@@ -1,7 +1,7 @@
 /** Formats capacity results as CSV: a line per metric at each size that was run, and one per extrapolated value. */
 
-import { CROSS_REGION } from '../model/results/cross-region.ts';
-import { csvLine } from '../util/csv.ts';
+import { CROSS_REGION } from '../../domain/model/results/cross-region.ts';
+import { csvLine } from '../../util/csv.ts';
 import type { CatchUp } from './catch-up.ts';
 import { costPartsOf } from './cost-parts.ts';
 import { type Estimates, MEAN, payloadOf } from './estimates.ts';

@@ -2,7 +2,7 @@
  * Fits a metric by size and load. A cost is the sum of two parts, each with its own fit: what an idle member uses, and
  * what the operations add.
  */
-import { meanOf } from '../util/statistics.ts';
+import { meanOf } from '../../util/statistics.ts';
 import { type Curve, fitCurve, type Sample, type Shape, totalOf } from './fit.ts';
 import { isSameLoad, isSamePoint, type Load, valuesOf } from './load.ts';
 import { loadEffectOf } from './load-effect.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { HEARSAY_VERSION } from '../../domain/model/version.ts';
 import { enterProject } from '../app/subjects/project.testkit.ts';
-import { HEARSAY_VERSION } from '../model/version.ts';
 import { fixtureText } from '../test/compat/fixtures.testkit.ts';
 import { filesOfNewDirectory, finishedRunsIn, readOnlyDirectoryAt, runDirectoryOf } from './directory.ts';
 import type { RunSpec } from './run-spec.ts';

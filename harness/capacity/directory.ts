@@ -2,11 +2,11 @@
 
 import { existsSync, globSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
+import type { EnvironmentLine } from '../../domain/model/history.ts';
+import { HEARSAY_VERSION } from '../../domain/model/version.ts';
+import { UserError } from '../../util/errors.ts';
 import { readText } from '../app/execution/files.ts';
 import { capacityVersionOf, FINISHED_MARKERS } from '../migrations/capacity.ts';
-import { UserError } from '../model/errors.ts';
-import type { EnvironmentLine } from '../model/history.ts';
-import { HEARSAY_VERSION } from '../model/version.ts';
 import { readHistory } from '../run/store/history-file.ts';
 import { FILES } from '../run/store/store.ts';
 import { OUT_HINT } from './request.ts';

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { parseSloFile } from '../../domain/slo/slo-file.ts';
 import { pushPullScale } from '../../impl/primitives/push-pull-scale.ts';
 import { loadCharts } from '../../reports/chart.ts';
+import { split } from '../../util/rng.ts';
 import { adapterOf, enterProject } from '../app/subjects/project.testkit.ts';
 import { resolveSystem } from '../app/systems/real-system.ts';
 import { newSuiteText } from '../gates/suite/proposal/suite-text.ts';
-import { parseSloFile } from '../slo/slo-file.ts';
-import { split } from '../util/rng.ts';
 import { estimatesOf, metric, metricsOf, run, studyOf } from './capacity.testkit.ts';
 import { capacityCsv } from './csv.ts';
 import { type CapacityEstimate, DETECTION, type Estimates, MEAN, PEAK } from './estimates.ts';

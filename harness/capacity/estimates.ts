@@ -3,9 +3,9 @@
  * fit passed its test.
  */
 
-import { channelOf } from '../facts/traffic.ts';
-import { STATISTICS, splitStatistic } from '../model/results/measurements.ts';
-import { formatChange, formatNumber } from '../util/format.ts';
+import { channelOf } from '../../domain/facts/traffic.ts';
+import { STATISTICS, splitStatistic } from '../../domain/model/results/measurements.ts';
+import { formatChange, formatNumber } from '../../util/format.ts';
 import type { Prediction } from './fit.ts';
 import { type Growth, MIN_SIZES, Model, type SyncScales } from './growth.ts';
 import { isSameLoad, isSamePoint, type Load, loadOf, pointText } from './load.ts';

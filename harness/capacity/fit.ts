@@ -3,7 +3,7 @@
  * probability. The prediction is their median, and their disagreement is part of its interval.
  */
 import { Matrix, QrDecomposition } from 'ml-matrix';
-import { meanOf, sumOf } from '../util/statistics.ts';
+import { meanOf, sumOf } from '../../util/statistics.ts';
 import type { Point } from './load.ts';
 
 export interface Sample extends Point {

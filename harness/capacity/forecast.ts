@@ -1,5 +1,5 @@
 /** Forecasts what a run would take of the host, from the two largest clusters that have run. */
-import { readMetric } from '../model/results/measurements.ts';
+import { readMetric } from '../../domain/model/results/measurements.ts';
 import type { MeasuredRun } from './measured-run.ts';
 import type { RunSpec } from './run-spec.ts';
 

@@ -1,7 +1,7 @@
 /** Answers a question about a service whose costs are formulas, on a host of two cores and 16 GB. */
 
-import { CROSS_REGION } from '../model/results/cross-region.ts';
-import { split } from '../util/rng.ts';
+import { CROSS_REGION } from '../../domain/model/results/cross-region.ts';
+import { split } from '../../util/rng.ts';
 import { metric, run } from './capacity.testkit.ts';
 import { Climb } from './climb.ts';
 import { STEPS } from './design.ts';

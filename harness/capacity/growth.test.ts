@@ -1,6 +1,6 @@
 /** The model, on services whose costs are formulas. */
 import { expect, test } from 'vitest';
-import { CROSS_REGION } from '../model/results/cross-region.ts';
+import { CROSS_REGION } from '../../domain/model/results/cross-region.ts';
 import { costPartsOf } from './cost-parts.ts';
 import { type CapacityEstimate, CPU, MEAN } from './estimates.ts';
 import { ASKED, type Formula, LATENCY, measure, mesh, relay, type Service } from './formula-service.testkit.ts';

@@ -1,8 +1,8 @@
 /** The model: chooses the runs and the shapes for each metric, and tests its fit on the largest size. */
-import { BYTE_COUNTS } from '../facts/bandwidth.ts';
-import { meanKey } from '../facts/metrics/declarations/bandwidth.ts';
-import { channelOf } from '../facts/traffic.ts';
-import { median, sumOf } from '../util/statistics.ts';
+import { BYTE_COUNTS } from '../../domain/facts/bandwidth.ts';
+import { meanKey } from '../../domain/facts/metrics/declarations/bandwidth.ts';
+import { channelOf } from '../../domain/facts/traffic.ts';
+import { median, sumOf } from '../../util/statistics.ts';
 import { costCurveOf, curveOf, nearestSamples } from './curves.ts';
 import { type Curve, type Prediction, type Sample, totalOf } from './fit.ts';
 import { isSamePoint, type Load, loadOf, type Point, valuesOf } from './load.ts';

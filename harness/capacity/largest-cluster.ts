@@ -1,9 +1,9 @@
 /** `capacity --slo`: the largest cluster in which the unfavourable end of every interval meets its SLO. */
-import { formatReading } from '../facts/metrics/format-metric.ts';
-import { lateSendingReason } from '../slo/late-sending.ts';
-import type { Slo } from '../slo/slo-file.ts';
-import { meetsThreshold } from '../slo/threshold.ts';
-import { formatNumber } from '../util/format.ts';
+import { formatReading } from '../../domain/facts/metrics/format-metric.ts';
+import { lateSendingReason } from '../../domain/slo/late-sending.ts';
+import type { Slo } from '../../domain/slo/slo-file.ts';
+import { meetsThreshold } from '../../domain/slo/threshold.ts';
+import { formatNumber } from '../../util/format.ts';
 import type { Estimates } from './estimates.ts';
 import { kindOfMetric } from './metric-kinds.ts';
 import { type Basis, rowsOf } from './rows.ts';

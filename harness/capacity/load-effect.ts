@@ -2,7 +2,7 @@
  * How a metric changes with the rate and the message size. The effect is measured where one cluster ran under two
  * loads, so it includes batching, and it is assumed to be the same at every size.
  */
-import { meanOf } from '../util/statistics.ts';
+import { meanOf } from '../../util/statistics.ts';
 import type { Prediction, Sample } from './fit.ts';
 import { type Load, loadOf, valuesOf } from './load.ts';
 

@@ -1,10 +1,10 @@
 /** Whether a run's steady state carried its load, and if not, what was the limit. */
 
-import { FULL_UPLINK } from '../model/plans/uplink-queue.ts';
-import { describeInjectorLimit } from '../model/recorded/injector.ts';
-import { describeLag } from '../model/results/lag.ts';
-import type { InjectorLimit, SloInput } from '../model/verdict.ts';
-import { formatNumber, percent } from '../util/format.ts';
+import { FULL_UPLINK } from '../../domain/model/plans/uplink-queue.ts';
+import { describeLag } from '../../domain/model/results/lag.ts';
+import type { InjectorLimit, SloInput } from '../../domain/model/verdict.ts';
+import { describeInjectorLimit } from '../../nemesis/contract/injector.ts';
+import { formatNumber, percent } from '../../util/format.ts';
 import { rateText } from './load.ts';
 import type { LoadLimit } from './rows.ts';
 import type { WithSharedCores } from './shared-cores.ts';

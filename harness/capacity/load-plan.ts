@@ -1,7 +1,7 @@
 /** Plans the members, the network and the load of a run of `capacity --system`. It has no crash yet. */
 
+import type { Plan, PlannedOperation } from '../../domain/model/plan.ts';
 import { planFromOptions } from '../app/options/plan-from-options.ts';
-import type { Plan, PlannedOperation } from '../model/plan.ts';
 import { withReadBack } from '../plan/read-back.ts';
 import { dataWorkloads, isLoaded, type Point } from './load.ts';
 import { networkAt } from './network.ts';

@@ -1,6 +1,7 @@
 /** The axes of a capacity question: members, rate, message size and the size of the state. */
-import { bytesText } from '../model/units.ts';
-import { formatNumber, plural } from '../util/format.ts';
+
+import { formatNumber, plural } from '../../util/format.ts';
+import { bytesText } from '../../util/units.ts';
 
 export interface Load {
   /** Operations of each workload, in the whole cluster. Undefined for the workloads' defaults, or without clients. */

@@ -1,15 +1,15 @@
 /** Measures a stored run of a real system from its history, so that it follows today's definitions of the metrics. */
 
 import { join } from 'node:path';
-import type { HistoryLine, TrafficLine } from '../model/history.ts';
-import { lackedCpu } from '../model/recorded/overload.ts';
-import type { Contention } from '../model/verdict.ts';
-import { combineVerdicts, type PropertyResult } from '../model/verdict.ts';
+import type { HistoryLine, TrafficLine } from '../../domain/model/history.ts';
+import { lackedCpu } from '../../domain/model/recorded/overload.ts';
+import type { Contention } from '../../domain/model/verdict.ts';
+import { combineVerdicts, type PropertyResult } from '../../domain/model/verdict.ts';
+import { withExpectedFailures } from '../../domain/slo/expected-failures.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { createAnalyzer } from '../run/analyzer.ts';
 import { readHistory } from '../run/store/history-file.ts';
 import { FILES } from '../run/store/store.ts';
-import { withExpectedFailures } from '../slo/expected-failures.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
 import { type CatchUp, watchCatchUp } from './catch-up.ts';
 import { isLoaded } from './load.ts';
 import { type LoadEvidence, loadLimitOf } from './load-limit.ts';

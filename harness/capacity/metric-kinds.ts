@@ -1,6 +1,6 @@
 /** Which metrics are extrapolated, with which shapes, and how far they may be off. */
-import { LATENCY_METRICS } from '../facts/metrics/declarations/load.ts';
-import { splitStatistic } from '../model/results/measurements.ts';
+import { LATENCY_METRICS } from '../../domain/facts/metrics/declarations/load.ts';
+import { splitStatistic } from '../../domain/model/results/measurements.ts';
 import { PEERS } from './rows.ts';
 import { costShapes, latencyShapes, PEER_SHAPES, stateShapes } from './shapes.ts';
 

@@ -1,13 +1,13 @@
 /** The network of a capacity question, at each size that is run for it. */
 
+import { fieldsOf } from '../../domain/facts/data-fields.ts';
+import type { Plan, PlannedOperation } from '../../domain/model/plan.ts';
+import { servingMembers } from '../../domain/model/plans/groups.ts';
+import { carriedValue } from '../../domain/model/plans/message-size.ts';
+import { randomAt, streamKeyOf } from '../../util/rng.ts';
 import type { PlanOptions } from '../app/options/plan-from-options.ts';
-import { fieldsOf } from '../facts/data-fields.ts';
-import type { Plan, PlannedOperation } from '../model/plan.ts';
-import { servingMembers } from '../model/plans/groups.ts';
-import { carriedValue } from '../model/plans/message-size.ts';
 import { membersIn, scaledTo } from '../plan/regions.ts';
 import type { RequestedUplink } from '../plan/uplinks.ts';
-import { randomAt, streamKeyOf } from '../util/rng.ts';
 
 type Network = Pick<PlanOptions, 'regions' | 'uplink'>;
 

@@ -1,4 +1,4 @@
-import { formatDuration, formatNumber, percent, plural } from '../util/format.ts';
+import { formatDuration, formatNumber, percent, plural } from '../../util/format.ts';
 import { type Estimates, MEAN } from './estimates.ts';
 import { isLoaded } from './load.ts';
 import { VIEW_EVERY_MS } from './load-plan.ts';

@@ -1,18 +1,18 @@
 /** Checks the options of `hearsay capacity`, and makes a request of them. */
 
+import type { Plan } from '../../domain/model/plan.ts';
+import { groupSizesText } from '../../domain/model/plans/groups.ts';
+import { SIZED_WORKLOADS } from '../../domain/model/plans/message-size.ts';
+import type { Slo } from '../../domain/slo/slo-file.ts';
+import { SEED_PATTERN } from '../../nemesis/contract/plan-limits.ts';
+import { UserError } from '../../util/errors.ts';
 import { flagOf } from '../app/options/flag-names.ts';
 import type { Values } from '../app/options/option-kinds.ts';
 import { parseProtocols } from '../app/options/parse-options.ts';
 import { readSlo, slosForPlan } from '../app/options/read-slo.ts';
 import { asFlag, refuseUnusedOptions } from '../app/options/unused-options.ts';
 import type { Subject, SystemSubject } from '../app/subjects/subject.ts';
-import { UserError } from '../model/errors.ts';
-import type { Plan } from '../model/plan.ts';
-import { groupSizesText } from '../model/plans/groups.ts';
-import { SIZED_WORKLOADS } from '../model/plans/message-size.ts';
-import { SEED_PATTERN } from '../model/plans/plan-limits.ts';
 import { checkBetween, sizeOf } from '../plan/regions.ts';
-import type { Slo } from '../slo/slo-file.ts';
 import { MIN_SIZES } from './growth.ts';
 import { dataWorkloads, isLoaded, valuesOf } from './load.ts';
 import { type CAPACITY_OPTIONS, DEFAULTS } from './parse-options.ts';

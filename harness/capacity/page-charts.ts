@@ -1,11 +1,12 @@
 /** The charts of the capacity page: each main metric against the rate, the number of members and the message size. */
+
+import { specOfName } from '../../domain/facts/metrics/format-metric.ts';
+import { readMetric } from '../../domain/model/results/measurements.ts';
 import type { Layers } from '../../reports/chart.ts';
 import type { ChartRegistry } from '../../reports/chart-registry.ts';
 import { html, type Markup } from '../../reports/html.ts';
 import { seriesColour } from '../../reports/palette.ts';
-import { specOfName } from '../facts/metrics/format-metric.ts';
-import { readMetric } from '../model/results/measurements.ts';
-import { capitalize, displayUnit } from '../util/format.ts';
+import { capitalize, displayUnit } from '../../util/format.ts';
 import { headlinesOf, mainHeadlines } from './answer.ts';
 import { isSameLoad, loadOf, type Point, pointText, valuesOf } from './load.ts';
 import { heaviest, type Study } from './study.ts';

@@ -1,7 +1,7 @@
 /** The folded sections of the capacity page: the runs, and every metric at the sizes that were run. */
 
 import { html, htmlTable, type Markup } from '../../reports/html.ts';
-import { formatNumber } from '../util/format.ts';
+import { formatNumber } from '../../util/format.ts';
 import type { Estimates } from './estimates.ts';
 import { type Capacity, type CapacityRow, isCensored, ROW_STATISTICS } from './rows.ts';
 import { THEORY_NOTES } from './theory.ts';

@@ -5,7 +5,7 @@ import { ChartRegistry } from '../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../reports/document.ts';
 import { html, type Markup, SCROLL_ATTRS, tableFrame } from '../../reports/html.ts';
 import { STYLE } from '../../reports/style.ts';
-import { capitalize, formatChange, listed, sentence } from '../util/format.ts';
+import { capitalize, formatChange, listed, sentence } from '../../util/format.ts';
 import { type CapacityTable, type Column, NONE } from './cells.ts';
 import { pointText } from './load.ts';
 import { answerCharts } from './page-charts.ts';

@@ -1,14 +1,14 @@
 /** The options of `capacity`, for the command line, hearsay.yaml and the library. Invalid input throws a UserError. */
 
+import { parseMessageSize } from '../../domain/model/plans/message-size.ts';
+import { parsePreload } from '../../domain/model/plans/preload.ts';
+import { UserError } from '../../util/errors.ts';
+import { splitQuantity } from '../../util/quantities.ts';
+import { parseFraction, parseInteger, parseRate } from '../../util/units.ts';
+import { warnOnce } from '../../util/warn-once.ts';
 import { choice, commaList, integer, parsed, text, toggle, under } from '../app/options/option-kinds.ts';
 import { listOf, parseTimeLimit } from '../app/options/parse-options.ts';
 import { reworded, shared } from '../app/options/run-options.ts';
-import { UserError } from '../model/errors.ts';
-import { parseMessageSize } from '../model/plans/message-size.ts';
-import { parsePreload } from '../model/plans/preload.ts';
-import { splitQuantity } from '../model/quantities.ts';
-import { parseFraction, parseInteger, parseRate } from '../model/units.ts';
-import { warnOnce } from '../util/warn-once.ts';
 import { roundTo, valuesOf } from './load.ts';
 import { MAX_SIZE } from './request.ts';
 import { parseUpperThreshold } from './settings-search.ts';

@@ -3,16 +3,16 @@
  * state, and each peak has a known cause.
  */
 
-import { BandwidthLog, BYTE_COUNTS } from '../facts/bandwidth.ts';
-import type { CheckContext } from '../facts/checker.ts';
-import { busiestKey, meanKey, peakKey } from '../facts/metrics/declarations/bandwidth.ts';
-import { LATENCY_METRICS } from '../facts/metrics/declarations/load.ts';
-import { resourcesBetween } from '../facts/metrics/resources.ts';
-import type { HistorySink } from '../model/history.ts';
-import { groupByMember } from '../model/plans/groups.ts';
-import { CROSS_REGION } from '../model/results/cross-region.ts';
-import { type Bounds, type Measurements, splitStatistic } from '../model/results/measurements.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
+import { BandwidthLog, BYTE_COUNTS } from '../../domain/facts/bandwidth.ts';
+import type { CheckContext } from '../../domain/facts/checker.ts';
+import { busiestKey, meanKey, peakKey } from '../../domain/facts/metrics/declarations/bandwidth.ts';
+import { LATENCY_METRICS } from '../../domain/facts/metrics/declarations/load.ts';
+import { resourcesBetween } from '../../domain/facts/metrics/resources.ts';
+import type { HistorySink } from '../../domain/model/history.ts';
+import { groupByMember } from '../../domain/model/plans/groups.ts';
+import { CROSS_REGION } from '../../domain/model/results/cross-region.ts';
+import { type Bounds, type Measurements, splitStatistic } from '../../domain/model/results/measurements.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { type CapacityRun, PEAK_EVENTS, PHASE_SCOPES, type Phase, RESOURCES, scopedName } from './rows.ts';
 import { type SteadyLoad, SteadyState } from './steady-state.ts';
 

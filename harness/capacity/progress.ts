@@ -1,4 +1,4 @@
-import { roughDuration } from '../util/format.ts';
+import { roughDuration } from '../../util/format.ts';
 import { type Point, pointText } from './load.ts';
 import type { RunSpec } from './run-spec.ts';
 

@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
-import { BACKLOG } from '../facts/saturation.testkit.ts';
-import type { Plan } from '../model/plan.ts';
-import { sampled } from '../slo/measured.testkit.ts';
-import { parseSloFile } from '../slo/slo-file.ts';
+import { BACKLOG } from '../../domain/facts/saturation.testkit.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { sampled } from '../../domain/slo/measured.testkit.ts';
+import { parseSloFile } from '../../domain/slo/slo-file.ts';
 import { findRate, type Trial } from './rate-search.ts';
 
 type Service = (rate: number, limit: number, isInTurns?: boolean) => Partial<Trial>;

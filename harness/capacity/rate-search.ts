@@ -1,12 +1,12 @@
 /** `capacity --find rate`: the highest rate that meets the SLOs without a growing backlog. */
 
-import { formatReading } from '../facts/metrics/format-metric.ts';
-import type { Plan } from '../model/plan.ts';
-import { type Reading, readMetric } from '../model/results/measurements.ts';
-import type { PropertyResult, SloEvaluation } from '../model/verdict.ts';
-import { doubtAbout, prepareSlos } from '../slo/evaluate.ts';
-import type { Slo } from '../slo/slo-file.ts';
-import { percent } from '../util/format.ts';
+import { formatReading } from '../../domain/facts/metrics/format-metric.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { type Reading, readMetric } from '../../domain/model/results/measurements.ts';
+import type { PropertyResult, SloEvaluation } from '../../domain/model/verdict.ts';
+import { doubtAbout, prepareSlos } from '../../domain/slo/evaluate.ts';
+import type { Slo } from '../../domain/slo/slo-file.ts';
+import { percent } from '../../util/format.ts';
 import { type Load, loadOf, type Point, roundTo } from './load.ts';
 import { HOST_LIMIT, type LoadEvidence, loadLimitOf, MIN_CARRIED, outsideLimit } from './load-limit.ts';
 import type { LoadLimit } from './rows.ts';

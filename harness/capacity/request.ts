@@ -1,15 +1,15 @@
 /** The request of a `hearsay capacity` call, and its formatting as text and as a command. */
 
+import type { ScopedExpectation } from '../../domain/model/results/expectation.ts';
 import { pushPullScale } from '../../impl/primitives/push-pull-scale.ts';
+import { percent } from '../../util/format.ts';
+import { maskSetting } from '../../util/mask.ts';
+import { shellQuote } from '../../util/shell-quote.ts';
 import type { ClusterName } from '../app/cluster-registry.ts';
 import { formatCommand } from '../app/execution/artifacts.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
-import type { ScopedExpectation } from '../model/results/expectation.ts';
 import type { PlanRequest, Profile, SettingOverride } from '../plan/plan-request.ts';
 import { betweenText, type Region, type RegionLatencies, regionsText } from '../plan/regions.ts';
-import { percent } from '../util/format.ts';
-import { maskSetting } from '../util/mask.ts';
-import { shellQuote } from '../util/shell-quote.ts';
 import { type Load, loadOf, valuesOf } from './load.ts';
 import type { RateAnswer } from './rate-search.ts';
 import type { SystemPhases } from './run-spec.ts';

@@ -1,10 +1,10 @@
 /** Summarizes and stores the results of `capacity`. */
 import { join } from 'node:path';
+import type { Slo } from '../../domain/slo/slo-file.ts';
 import { loadCharts } from '../../reports/chart.ts';
 import type { Terminal } from '../../reports/terminal/layout.ts';
+import { mask } from '../../util/mask.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
-import type { Slo } from '../slo/slo-file.ts';
-import { mask } from '../util/mask.ts';
 import { costPartsOf } from './cost-parts.ts';
 import { capacityCsv } from './csv.ts';
 import { CPU, HEADLINE_METRICS, MEAN, MEMORY, PEAK, payloadOf } from './estimates.ts';

@@ -1,18 +1,18 @@
 /** Aggregates runs of several sizes and seeds into a row per metric, scope and size, with the theoretical value. */
 
-import type { Plan } from '../model/plan.ts';
-import { groupScope } from '../model/plans/groups.ts';
-import { CROSS_REGION } from '../model/results/cross-region.ts';
-import { type ExpectationResult, sumExpectationResults } from '../model/results/expectation.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { groupScope } from '../../domain/model/plans/groups.ts';
+import { CROSS_REGION } from '../../domain/model/results/cross-region.ts';
+import { type ExpectationResult, sumExpectationResults } from '../../domain/model/results/expectation.ts';
 import {
   type Measurements,
   type Reading,
   readMetric,
   type Statistic,
   splitStatistic,
-} from '../model/results/measurements.ts';
-import type { PropertyResult } from '../model/verdict.ts';
-import { meanOf, median } from '../util/statistics.ts';
+} from '../../domain/model/results/measurements.ts';
+import type { PropertyResult } from '../../domain/model/verdict.ts';
+import { meanOf, median } from '../../util/statistics.ts';
 
 export interface LoadLimit {
   readonly by: 'service' | 'uplink' | 'host' | 'hearsay';

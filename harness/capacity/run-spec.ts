@@ -1,9 +1,10 @@
 /** What defines one run of `capacity`, and the plan that results for a real system. */
+
+import type { Plan } from '../../domain/model/plan.ts';
+import type { ScopedExpectation } from '../../domain/model/results/expectation.ts';
 import type { PlanOptions } from '../app/options/plan-from-options.ts';
 import type { SystemConfig } from '../app/options/system-config.ts';
 import type { SystemSubject } from '../app/subjects/subject.ts';
-import type { Plan } from '../model/plan.ts';
-import type { ScopedExpectation } from '../model/results/expectation.ts';
 import type { Point } from './load.ts';
 import type { PhaseWindows } from './phase-traffic.ts';
 

@@ -2,13 +2,14 @@
  * The HTML page of a settings search: bandwidth against detection time for each interval scale, with the goal on the
  * same chart.
  */
+
+import { formatMetric } from '../../domain/facts/metrics/format-metric.ts';
 import type { Chart, ChartRenderer, Layers } from '../../reports/chart.ts';
 import { ChartRegistry } from '../../reports/chart-registry.ts';
 import { documentOf } from '../../reports/document.ts';
 import { html, tableFrame } from '../../reports/html.ts';
 import { PALETTE } from '../../reports/palette.ts';
-import { formatMetric } from '../facts/metrics/format-metric.ts';
-import { formatDuration, formatNumber, plural } from '../util/format.ts';
+import { formatDuration, formatNumber, plural } from '../../util/format.ts';
 import { MEAN } from './estimates.ts';
 import { type CapacityRequest, describeCapacity } from './request.ts';
 import { type Goal, meetsGoal, type SettingsSearchResult, type SettingsTrial, trialText } from './settings-search.ts';

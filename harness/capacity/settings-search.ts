@@ -2,15 +2,16 @@
  * `capacity --max-detection 10s --max-bandwidth 1kB/s`: searches for the settings that meet both thresholds, or come
  * closest.
  */
+
+import type { MetricSpec } from '../../domain/facts/metrics/declaration.ts';
+import { formatMetric } from '../../domain/facts/metrics/format-metric.ts';
+import { meetsThreshold, parseThreshold, type Threshold } from '../../domain/slo/threshold.ts';
 import { type AnyDeclaration, settingsOf } from '../../impl/protocol.ts';
+import { UserError } from '../../util/errors.ts';
+import { formatDuration } from '../../util/format.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
-import type { MetricSpec } from '../facts/metrics/declaration.ts';
-import { formatMetric } from '../facts/metrics/format-metric.ts';
-import { UserError } from '../model/errors.ts';
 import { parseSetting } from '../plan/check-settings.ts';
 import type { SettingOverride } from '../plan/plan-request.ts';
-import { meetsThreshold, parseThreshold, type Threshold } from '../slo/threshold.ts';
-import { formatDuration } from '../util/format.ts';
 import { DETECTION, type Estimates, MEAN } from './estimates.ts';
 import type { CapacityRequest } from './request.ts';
 

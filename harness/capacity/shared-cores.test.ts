@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { HistoryLine } from '../model/history.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
 import { metric } from './capacity.testkit.ts';
 import { MEAN } from './estimates.ts';
 import { LATENCY, measure, mesh, type Service } from './formula-service.testkit.ts';

@@ -4,15 +4,15 @@
  * A message wakes all members at once, so they queue for the cores even if the host is idle most of the time. In a
  * deployment they would not, since each has its own host.
  */
-import { LATENCY_METRICS } from '../facts/metrics/declarations/load.ts';
-import { CROWDED_MEMBERS_PER_CORE } from '../facts/timeline/cpu-accounts.ts';
-import { MIN_STALL_MS } from '../facts/timeline/stalls.ts';
-import type { HistoryLine } from '../model/history.ts';
-import { carriedValue } from '../model/plans/message-size.ts';
-import { type Measurements, readMetric, splitStatistic } from '../model/results/measurements.ts';
-import { formatDuration, plural } from '../util/format.ts';
-import { meanOf, median } from '../util/statistics.ts';
-import { NS_PER_MS, NS_PER_SECOND } from '../util/time-units.ts';
+import { LATENCY_METRICS } from '../../domain/facts/metrics/declarations/load.ts';
+import { CROWDED_MEMBERS_PER_CORE } from '../../domain/facts/timeline/cpu-accounts.ts';
+import { MIN_STALL_MS } from '../../domain/facts/timeline/stalls.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
+import { carriedValue } from '../../domain/model/plans/message-size.ts';
+import { type Measurements, readMetric, splitStatistic } from '../../domain/model/results/measurements.ts';
+import { formatDuration, plural } from '../../util/format.ts';
+import { meanOf, median } from '../../util/statistics.ts';
+import { NS_PER_MS, NS_PER_SECOND } from '../../util/time-units.ts';
 
 /** All are for the mean member. The times include the driver's waits, since it observes each delivery. */
 export interface SharedCores {

@@ -4,27 +4,27 @@
  */
 
 import { setImmediate } from 'node:timers/promises';
+import { BYTE_COUNTS } from '../../domain/facts/bandwidth.ts';
+import { meanKey, peakKey } from '../../domain/facts/metrics/declarations/bandwidth.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { maxPreloadKeys } from '../../domain/model/plans/preload.ts';
+import { type Measurements, readMetric } from '../../domain/model/results/measurements.ts';
+import { combineVerdicts } from '../../domain/model/verdict.ts';
+import { withExpectedFailures } from '../../domain/slo/expected-failures.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
 import { NEMESES } from '../../nemesis/registry.ts';
+import { InterruptedError } from '../../util/errors.ts';
+import { median } from '../../util/statistics.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
 import { protocolSubject } from '../app/subjects/protocols.ts';
 import { createOpenSim, type SimCluster } from '../clusters/sim/sim.ts';
-import { BYTE_COUNTS } from '../facts/bandwidth.ts';
-import { meanKey, peakKey } from '../facts/metrics/declarations/bandwidth.ts';
 import { runExperiment } from '../gates/runner/experiment.ts';
-import { InterruptedError } from '../model/errors.ts';
-import type { Plan } from '../model/plan.ts';
-import { maxPreloadKeys } from '../model/plans/preload.ts';
-import { type Measurements, readMetric } from '../model/results/measurements.ts';
-import { combineVerdicts } from '../model/verdict.ts';
 import { makePlan, withDeadline } from '../plan/make-plan.ts';
 import { checkMessageSize, whyNoValues } from '../plan/message-size.ts';
 import type { PlanRequest, RequestedFault } from '../plan/plan-request.ts';
 import { runPlanSync } from '../run/run-plan.ts';
-import { withExpectedFailures } from '../slo/expected-failures.ts';
 import { rerunIfStalled } from '../subjects/watchdog/watchdog.ts';
-import { median } from '../util/statistics.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
 import { type CatchUp, catchUpKeys, watchCatchUp, withCatchUp } from './catch-up.ts';
 import { withCrash } from './crash.ts';
 import { loadLimitOf } from './load-limit.ts';

@@ -1,17 +1,17 @@
 /** What is counted only in the steady state: fanout, traffic between regions, failed requests and uplinks. */
 
-import type { BandwidthLog } from '../facts/bandwidth.ts';
-import type { CheckContext } from '../facts/checker.ts';
-import { crossRegionRates } from '../facts/metrics/cross-region.ts';
-import { OK } from '../facts/operations.ts';
-import { PairTraffic, pairIntervalOf } from '../facts/pair-traffic.ts';
-import type { HistoryLine } from '../model/history.ts';
-import { carriedValue } from '../model/plans/message-size.ts';
-import { regionByMember, uplinkByMember } from '../model/plans/network.ts';
-import { wireBytesOf } from '../model/recorded/packet-headers.ts';
-import { ETHERNET_HEADER_BYTES } from '../model/uplinks.ts';
-import { meanOf } from '../util/statistics.ts';
-import { NS_PER_MS, NS_PER_SECOND } from '../util/time-units.ts';
+import type { BandwidthLog } from '../../domain/facts/bandwidth.ts';
+import type { CheckContext } from '../../domain/facts/checker.ts';
+import { crossRegionRates } from '../../domain/facts/metrics/cross-region.ts';
+import { OK } from '../../domain/facts/operations.ts';
+import { PairTraffic, pairIntervalOf } from '../../domain/facts/pair-traffic.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
+import { carriedValue } from '../../domain/model/plans/message-size.ts';
+import { regionByMember, uplinkByMember } from '../../domain/model/plans/network.ts';
+import { wireBytesOf } from '../../domain/model/recorded/packet-headers.ts';
+import { ETHERNET_HEADER_BYTES } from '../../nemesis/contract/uplinks.ts';
+import { meanOf } from '../../util/statistics.ts';
+import { NS_PER_MS, NS_PER_SECOND } from '../../util/time-units.ts';
 import { COPIES, PEERS } from './rows.ts';
 
 /** A member that gets less than this fraction of what the sender's busiest peer gets has only control traffic. */

@@ -3,9 +3,9 @@
  * left to chance, and the state grows with the length of the run. Both would look like an effect of the cluster's size.
  */
 
-import { fieldsOf } from '../facts/data-fields.ts';
-import type { Plan, PlannedOperation } from '../model/plan.ts';
-import { MAX_KEYS } from '../model/workload.ts';
+import { fieldsOf } from '../../domain/facts/data-fields.ts';
+import type { Plan, PlannedOperation } from '../../domain/model/plan.ts';
+import { MAX_KEYS } from '../../domain/model/workload.ts';
 
 /** These are the workload's own proportions, with its conflicting writes. */
 const CYCLE = ['write', 'read', 'write', 'read', 'write', 'delete', 'write', 'read', 'write', 'read', 'write'];

@@ -1,16 +1,16 @@
 /** Answers a question from the runs that another version of hearsay stored, and executes none. */
 
 import { join } from 'node:path';
+import type { Plan } from '../../domain/model/plan.ts';
+import { loadAndFaultsOf } from '../../domain/slo/conditions.ts';
+import { describeSubject } from '../../domain/slo/summary.ts';
 import { strengthOf } from '../../nemesis/registry.ts';
+import { UserError } from '../../util/errors.ts';
+import { formatDuration, names } from '../../util/format.ts';
 import { readText } from '../app/execution/files.ts';
 import { migratePhases, migrateRunSpec, type StoredCapacityRun } from '../migrations/capacity.ts';
-import { UserError } from '../model/errors.ts';
-import type { Plan } from '../model/plan.ts';
 import { parsePlan } from '../plan/read-plan.ts';
 import { FILES } from '../run/store/store.ts';
-import { loadAndFaultsOf } from '../slo/conditions.ts';
-import { describeSubject } from '../slo/summary.ts';
-import { formatDuration, names } from '../util/format.ts';
 import { isWarmBetter, strainsHost, withRepeats } from './climb.ts';
 import type { Design, Sampled } from './design.ts';
 import { type ReadOnlyDirectory, runDirectoryOf } from './directory.ts';

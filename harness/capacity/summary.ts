@@ -1,11 +1,11 @@
 /** What `capacity` shows, independent of any format: the answer, its caveats, the details and a result line. */
 
+import { exitCodeFor } from '../../domain/model/results/exit-code.ts';
+import { expectedPhrase } from '../../domain/model/results/expectation.ts';
+import { configPhrase } from '../../domain/model/systems/omitted-keys.ts';
 import type { Result } from '../../reports/summary/model.ts';
 import { type Detail, fitResult, withWarning, wordOf } from '../../reports/summary/result.ts';
-import { exitCodeFor } from '../model/results/exit-code.ts';
-import { expectedPhrase } from '../model/results/expectation.ts';
-import { configPhrase } from '../model/systems/omitted-keys.ts';
-import { formatNumber, listed, plural } from '../util/format.ts';
+import { formatNumber, listed, plural } from '../../util/format.ts';
 import { answerTable, headlinesOf, mainHeadlines, omittedOf } from './answer.ts';
 import { caveatsOf, coverageOf, failuresOf, nextStepOf, stateOf, uplinkExcessOf } from './caveats.ts';
 import { type CapacityTable, type Caveat, cellOf, DECLINED } from './cells.ts';

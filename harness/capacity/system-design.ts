@@ -1,8 +1,9 @@
 /** The limits within which a real system's runs are chosen: those of the options, the backend, the host and the time. */
+
+import { UserError } from '../../util/errors.ts';
 import { maxMembersOn } from '../app/cluster-registry.ts';
 import type { RunTarget } from '../app/execution/run-once.ts';
 import { usableCores } from '../clusters/usage/cpu-quota.ts';
-import { UserError } from '../model/errors.ts';
 import { type Design, STEPS } from './design.ts';
 import { isLoaded, loadOf, valuesOf } from './load.ts';
 import { type CapacityOptions, climbs } from './options.ts';

@@ -1,8 +1,9 @@
 /** Derives the length of each phase of a run from the system's timers. */
+
+import { checkedChannels } from '../../domain/model/claims/channel-claims.ts';
+import { conditionsOf } from '../../domain/model/claims/conditions.ts';
+import type { Plan } from '../../domain/model/plan.ts';
 import { sharedWindowMs } from '../app/options/plan-from-options.ts';
-import { checkedChannels } from '../model/claims/channel-claims.ts';
-import { conditionsOf } from '../model/claims/conditions.ts';
-import type { Plan } from '../model/plan.ts';
 import { GOLDEN_RATIO } from '../plan/fault-shift.ts';
 import { isLoaded } from './load.ts';
 import { networkAt } from './network.ts';

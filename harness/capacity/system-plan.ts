@@ -7,8 +7,8 @@
  * writes are timed gets a second phase of the same length for that. A run without a crash has no phases from
  * the shift to the restart. The idle phase comes last, when the state is written and the code is warm.
  */
-import type { Plan } from '../model/plan.ts';
-import { PRELOAD_VALUE_BYTES } from '../model/plans/plan-limits.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { PRELOAD_VALUE_BYTES } from '../../nemesis/contract/plan-limits.ts';
 import { withDeadline } from '../plan/make-plan.ts';
 import { withCatchUp } from './catch-up.ts';
 import { withCrash } from './crash.ts';

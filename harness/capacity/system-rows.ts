@@ -1,7 +1,7 @@
 /** Which values of a real system's runs can be used, and why the others cannot. */
 
-import { OVERLOADED } from '../model/recorded/overload.ts';
-import { splitStatistic } from '../model/results/measurements.ts';
+import { OVERLOADED } from '../../domain/model/recorded/overload.ts';
+import { splitStatistic } from '../../domain/model/results/measurements.ts';
 import { MAX_RATE_REACH, type Sampled } from './design.ts';
 import { MIN_SIZES, type RunsByLoad } from './growth.ts';
 import { distinctLoads, isSameLoad, isSamePoint, type Point, pointText, rateText, valuesOf } from './load.ts';

@@ -2,6 +2,9 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Build } from '../../domain/model/recorded/build.ts';
+import { OVERLOADED } from '../../domain/model/recorded/overload.ts';
+import { InterruptedError, isStartFailure } from '../../util/errors.ts';
 import type { RunTarget } from '../app/execution/run-once.ts';
 import { identifyBuild } from '../app/subjects/build-identity.ts';
 import type { Arm } from '../gates/runner/arm.ts';
@@ -9,9 +12,6 @@ import { runExperiment } from '../gates/runner/experiment.ts';
 import { isFinished } from '../gates/runner/finished-runs.ts';
 import { waitProgress } from '../gates/runner/wait-progress.ts';
 import { trapInterrupt } from '../host/interrupt.ts';
-import { InterruptedError, isStartFailure } from '../model/errors.ts';
-import type { Build } from '../model/recorded/build.ts';
-import { OVERLOADED } from '../model/recorded/overload.ts';
 import { writeAtomically } from '../run/store/store.ts';
 import { Climb, type Executor } from './climb.ts';
 import type { Design, Sampled } from './design.ts';

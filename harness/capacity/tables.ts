@@ -1,9 +1,9 @@
 /** The tables of `capacity`: estimates by cluster size, the test of the fits, and the SLOs. */
 
-import { formatReading } from '../facts/metrics/format-metric.ts';
-import { CROSS_REGION } from '../model/results/cross-region.ts';
-import { splitStatistic } from '../model/results/measurements.ts';
-import { capitalize, formatChange, formatNumber } from '../util/format.ts';
+import { formatReading } from '../../domain/facts/metrics/format-metric.ts';
+import { CROSS_REGION } from '../../domain/model/results/cross-region.ts';
+import { splitStatistic } from '../../domain/model/results/measurements.ts';
+import { capitalize, formatChange, formatNumber } from '../../util/format.ts';
 import type { Headline } from './answer.ts';
 import {
   type CapacityTable,

@@ -2,7 +2,7 @@
 import * as markdown from '../../reports/markdown/layout.ts';
 import { joinSections, type Terminal, tableLines, wrap } from '../../reports/terminal/layout.ts';
 import { closingLines } from '../../reports/terminal/sections.ts';
-import { listed, plural, sentence } from '../util/format.ts';
+import { listed, plural, sentence } from '../../util/format.ts';
 import { type CapacityTable, type Caveat, NONE } from './cells.ts';
 import type { CapacitySummary } from './summary.ts';
 

@@ -1,7 +1,8 @@
 /** Theoretical predictions for the metrics of `hearsay capacity`, from formulas and lock-step simulation. */
+
+import type { Plan, PlannedChannel } from '../../domain/model/plan.ts';
 import { detectionPeriods, probeMessagesPerPeriod } from '../../impl/theory/detection.ts';
 import { roundsUntilAll } from '../../impl/theory/rounds-distribution.ts';
-import type { Plan, PlannedChannel } from '../model/plan.ts';
 import type { LockStepSpec } from './lockstep/lock-step.ts';
 import { simulateDissemination } from './lockstep/monte-carlo.ts';
 import type { Expectation } from './rows.ts';

@@ -1,7 +1,7 @@
 /** How far the subject of a capacity plan was validated, for each kind of result. */
-import { formatReading } from '../facts/metrics/format-metric.ts';
-import { splitStatistic } from '../model/results/measurements.ts';
-import { formatChange, formatNumber, listed } from '../util/format.ts';
+import { formatReading } from '../../domain/facts/metrics/format-metric.ts';
+import { splitStatistic } from '../../domain/model/results/measurements.ts';
+import { formatChange, formatNumber, listed } from '../../util/format.ts';
 import type { Estimates } from './estimates.ts';
 import { kindOfMetric, TOLERANCES } from './metric-kinds.ts';
 import { type CapacityRequest, isSimulated } from './request.ts';

@@ -2,9 +2,10 @@
  * Runs the CLI in-process and captures its output. Charts are stubbed out: rendering them dominates a short run, and
  * few tests inspect them.
  */
+
+import { runCli } from '../../programs/commands.ts';
 import { chartLoader, loadVega } from '../../reports/chart.ts';
 import { stubRenderer } from '../../reports/stub-renderer.testkit.ts';
-import { runCli } from './program.ts';
 
 export interface CliResult {
   readonly code: number;

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
-import type { Plan } from '../model/plan.ts';
+import type { Plan } from '../../domain/model/plan.ts';
 import { callCli } from './call-cli.testkit.ts';
 import { errorLine } from './wording.testkit.ts';
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { EXIT } from '../util/exit-codes.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { callCli, callCliWithEnv } from './call-cli.testkit.ts';
 import { chartlessCli } from './chartless-cli.testkit.ts';
 import { errorLine } from './wording.testkit.ts';

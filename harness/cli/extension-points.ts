@@ -1,9 +1,9 @@
 /** Extension points for commands, and for the parts of the core's commands that an extension carries out. */
 import type { Command } from '@commander-js/extra-typings';
+import { type Contribution, ExtensionPoint } from '../../domain/model/extension-point.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
 import type { DockerCleanupResult, RunSelector } from '../clusters/docker/cleanup.ts';
 import type { Options } from '../gates/suite/proposal/standard-scenarios.ts';
-import { type Contribution, ExtensionPoint } from '../model/extension-point.ts';
 import type { CliIo, Finish } from './common/io.ts';
 import type { NewFile } from './scaffold/write-files.ts';
 

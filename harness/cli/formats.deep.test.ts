@@ -3,10 +3,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
 import { escapeText } from '../../reports/html.ts';
 import type { RunSummary } from '../../reports/summary/model.ts';
-import type { RunVerdict } from '../model/verdict.ts';
-import { markdownText } from '../util/markdown.ts';
+import { markdownText } from '../../util/markdown.ts';
 import { type CliResult, callCli } from './call-cli.testkit.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-formats-'));

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { signalGroup } from '../../util/signal-group.ts';
 import { bundleProgram } from '../clusters/common/context.testkit.ts';
 import { startFakeEngine } from '../clusters/docker/fake-engine.testkit.ts';
 import { GuardianClient } from '../host/guardian-client.ts';
@@ -10,7 +11,6 @@ import { parseGuardianMessage } from '../host/guardian-messages.ts';
 import { isRunning } from '../host/process-stat.ts';
 import { programPath } from '../host/program-path.ts';
 import { Scratch, UNDO_FILE } from '../host/scratch.ts';
-import { signalGroup } from '../host/signal-group.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-guardian-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));

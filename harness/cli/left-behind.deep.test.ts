@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
+import { runCli } from '../../programs/commands.ts';
 import { callCli } from './call-cli.testkit.ts';
-import { runCli } from './program.ts';
 import { errorLine, maskPaths } from './wording.testkit.ts';
 
 const CLI = fileURLToPath(new URL('../../dist/cli.js', import.meta.url));

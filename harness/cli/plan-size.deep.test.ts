@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, expect, test } from 'vitest';
-import type { Plan } from '../model/plan.ts';
+import type { Plan } from '../../domain/model/plan.ts';
 import { callCli } from './call-cli.testkit.ts';
 import { errorLine } from './wording.testkit.ts';
 

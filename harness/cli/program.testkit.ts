@@ -1,4 +1,4 @@
-import { loadProgram } from './program.ts';
+import { loadProgram } from '../../programs/commands.ts';
 
 /** Creates the program with all its commands. */
 export const createProgram = await loadProgram(() => true);

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Plan, PlannedOverlay } from '../model/plan.ts';
+import type { Plan, PlannedOverlay } from '../../domain/model/plan.ts';
 import { callCli } from './call-cli.testkit.ts';
 import { errorLine } from './wording.testkit.ts';
 

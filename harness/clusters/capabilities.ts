@@ -1,5 +1,5 @@
 /** What each backend can do to each kind of subject. A backend does not run a kind that it has no entry for. */
-import { CAPABILITIES, type Capability, type Support } from '../model/support/capabilities.ts';
+import { CAPABILITIES, type Capability, type Support } from '../../nemesis/contract/capabilities.ts';
 
 /**
  * What members run: protocols, a Maelstrom program, or a real system that is installed (`system`), in an image, or

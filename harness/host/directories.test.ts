@@ -11,8 +11,8 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { InvariantError, UserError } from '../../util/errors.ts';
 import { enterProject } from '../app/subjects/project.testkit.ts';
-import { InvariantError, UserError } from '../model/errors.ts';
 import { RunStore } from '../run/store/store.ts';
 import {
   createDirectory,

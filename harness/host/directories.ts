@@ -5,8 +5,8 @@
 
 import { chmodSync, lstatSync, mkdirSync, readdirSync, realpathSync, rmdirSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { InvariantError } from '../model/errors.ts';
-import { singleQuote } from '../util/shell-quote.ts';
+import { InvariantError } from '../../util/errors.ts';
+import { singleQuote } from '../../util/shell-quote.ts';
 
 /** This thread's directories, by real path. The identity tells one from a later directory of the same name. */
 const own = new Map<string, string>();

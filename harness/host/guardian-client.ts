@@ -1,7 +1,7 @@
-/** Starts a guardian (harness/cli/guardian.ts), and tells it what to clean up if this process dies. */
+/** Starts a guardian (programs/guardian.ts), and tells it what to clean up if this process dies. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { environmentFor } from './environment.ts';
+import { environmentFor } from '../../util/environment.ts';
 import type { GuardianMessage } from './guardian-messages.ts';
 import { programPath } from './program-path.ts';
 

@@ -2,7 +2,7 @@ import { appendFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { beforeEach, expect, test, vi } from 'vitest';
-import { addSecrets } from '../util/mask.ts';
+import { addSecrets } from '../../util/mask.ts';
 import { LogCopier } from './log-copier.ts';
 import { readTimedLogs } from './log-times.ts';
 import { Scratch } from './scratch.ts';

@@ -4,8 +4,8 @@
  */
 import { appendFileSync, closeSync, fstatSync, openSync, readdirSync, readSync } from 'node:fs';
 import { join } from 'node:path';
-import { attempt } from '../util/attempt.ts';
-import { quoteOutput } from '../util/mask.ts';
+import { attempt } from '../../util/attempt.ts';
+import { quoteOutput } from '../../util/mask.ts';
 import { appendLogTimes, type LogMark } from './log-times.ts';
 
 /** A line's time is late by at most this. Beyond 30 logs, it grows with their number, to bound the cost. */

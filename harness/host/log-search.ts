@@ -1,8 +1,8 @@
 /** Searches what members log from some moment on. */
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { LogSearch } from '../model/cluster.ts';
-import { attempt } from '../util/attempt.ts';
+import type { LogSearch } from '../../domain/model/cluster.ts';
+import { attempt } from '../../util/attempt.ts';
 
 /** The most that one look reads of a log, so that a flood cannot stall the controller. */
 const CHUNK_BYTES = 1 << 18;

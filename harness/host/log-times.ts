@@ -4,9 +4,9 @@
  */
 import { appendFileSync, closeSync, lstatSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
 import { join } from 'node:path';
+import type { TimedLine, TimedLog, TimedLogs } from '../../domain/model/recorded/timed-logs.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
-import type { TimedLine, TimedLog, TimedLogs } from '../model/recorded/timed-logs.ts';
-import { attempt } from '../util/attempt.ts';
+import { attempt } from '../../util/attempt.ts';
 
 const FILE = 'times.jsonl';
 /** A line that begins in a range is read this far beyond it. */

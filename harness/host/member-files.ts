@@ -5,8 +5,8 @@
 import { accessSync, constants, lstatSync, mkdirSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { UserError } from '../model/errors.ts';
-import { attempt } from '../util/attempt.ts';
+import { attempt } from '../../util/attempt.ts';
+import { UserError } from '../../util/errors.ts';
 import { adoptDirectory, createDirectory, createNewDirectory, removeDirectory } from './directories.ts';
 import { LogCopier } from './log-copier.ts';
 import { Scratch } from './scratch.ts';

@@ -4,7 +4,7 @@
  */
 import { open } from 'node:fs/promises';
 import { execa } from 'execa';
-import { environmentFor } from './environment.ts';
+import { environmentFor } from '../../util/environment.ts';
 
 /** Makes the next process read these files from disk, whatever made them. Never rejects. */
 export async function dropFromPageCache(files: readonly string[]): Promise<void> {

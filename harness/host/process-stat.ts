@@ -1,6 +1,6 @@
 /** What the system says about a process, mostly from /proc/PID/stat (proc_pid_stat(5)). */
 import { readFileSync, readlinkSync } from 'node:fs';
-import { attempt } from '../util/attempt.ts';
+import { attempt } from '../../util/attempt.ts';
 
 export interface ProcessStat {
   readonly parent: number;

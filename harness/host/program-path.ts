@@ -1,7 +1,7 @@
 /** Locates the compiled programs in this package's `dist/`, whether this module runs from source or compiled. */
 
 import { join } from 'node:path';
-import { UnavailableError } from '../model/errors.ts';
+import { UnavailableError } from '../../util/errors.ts';
 import { findUp } from './find-up.ts';
 
 /** Programs built by esbuild.config.mjs. */

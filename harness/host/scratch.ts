@@ -6,9 +6,9 @@ import { createHash, randomBytes } from 'node:crypto';
 import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { basename, join, sep } from 'node:path';
-import { attempt } from '../util/attempt.ts';
+import { attempt } from '../../util/attempt.ts';
+import { type Environment, SCRATCH_VARIABLE } from '../../util/environment.ts';
 import { adoptDirectory, createNewDirectory, removeDirectory } from './directories.ts';
-import { type Environment, SCRATCH_VARIABLE } from './environment.ts';
 import { GuardianClient } from './guardian-client.ts';
 import { isRunning, pidNamespace } from './process-stat.ts';
 

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
-import { quoteOutput } from '../util/mask.ts';
+import { quoteOutput } from '../../util/mask.ts';
 import { addSecretsOfCommand, addSecretsOfDocument } from './secret-files.ts';
 
 const forget = (): void => void Reflect.deleteProperty(globalThis, 'hearsaySecrets');

@@ -4,9 +4,9 @@ import { homedir } from 'node:os';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { parseEnv } from 'node:util';
 import { parseAllDocuments } from 'yaml';
-import { attempt } from '../util/attempt.ts';
-import { type Field, leavesOf, textFields } from '../util/document-fields.ts';
-import { addSecret, addSecretArguments, addSecrets, secretsByShape } from '../util/mask.ts';
+import { attempt } from '../../util/attempt.ts';
+import { type Field, leavesOf, textFields } from '../../util/document-fields.ts';
+import { addSecret, addSecretArguments, addSecrets, secretsByShape } from '../../util/mask.ts';
 import {
   isCertainName,
   isIdName,
@@ -15,7 +15,7 @@ import {
   isSecretBeside,
   looksRandom,
   passwordsIn,
-} from '../util/secret-values.ts';
+} from '../../util/secret-values.ts';
 
 export interface Reference {
   /** What the file is called where it is used, such as `--password-file`. */

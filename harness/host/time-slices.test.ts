@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { type Computation, computeNow } from '../util/computation.ts';
+import { type Computation, computeNow } from '../../util/computation.ts';
 import { computeInSlices } from './time-slices.ts';
 
 it.each([

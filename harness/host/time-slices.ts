@@ -1,4 +1,4 @@
-import type { Computation } from '../util/computation.ts';
+import type { Computation } from '../../util/computation.ts';
 
 const SLICE_MS = 10;
 

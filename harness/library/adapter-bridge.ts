@@ -6,8 +6,8 @@
  */
 import { types } from 'node:util';
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
-import type { AnySystem } from '../model/system.ts';
-import { ADAPTER_FIELDS } from '../model/systems/system-capabilities.ts';
+import type { AnySystem } from '../../domain/model/system.ts';
+import { ADAPTER_FIELDS } from '../../domain/model/systems/system-capabilities.ts';
 import { deserializeError, type SerializedError, serializeError } from './serialized-error.ts';
 
 /** The key path from the adapter to one of its functions, such as `['claims', '0', 'beyond']`. */

@@ -2,8 +2,8 @@
 
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
+import { PendingCalls } from '../../util/pending-calls.ts';
 import { programPath } from '../host/program-path.ts';
-import { PendingCalls } from '../util/pending-calls.ts';
 import { cloneable, inThisRealm } from './cloneable.ts';
 import {
   type ClusterAddresses,

@@ -1,7 +1,11 @@
 /** The library's `capacity`: `hearsay capacity` without terminal output. */
 
 import { realpathSync } from 'node:fs';
+import { groupInScope } from '../../domain/model/plans/groups.ts';
+import { HEARSAY_VERSION } from '../../domain/model/version.ts';
 import { MAX_COLUMNS } from '../../reports/summary/result.ts';
+import { InterruptedError } from '../../util/errors.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { loadProtocols } from '../app/load-custom-protocols.ts';
 import { loadOf } from '../capacity/load.ts';
 import { measureCapacity } from '../capacity/measure.ts';
@@ -9,10 +13,6 @@ import { checkConflicts } from '../capacity/options.ts';
 import { CAPACITY_OPTIONS } from '../capacity/parse-options.ts';
 import { storeCapacity } from '../capacity/results.ts';
 import { scopedName } from '../capacity/rows.ts';
-import { InterruptedError } from '../model/errors.ts';
-import { groupInScope } from '../model/plans/groups.ts';
-import { HEARSAY_VERSION } from '../model/version.ts';
-import { EXIT } from '../util/exit-codes.ts';
 import { readCall } from './read-options.ts';
 import type { CapacityOptions, CapacityResult } from './types.ts';
 

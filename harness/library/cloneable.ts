@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from 'node:url';
 import { deserialize, serialize } from 'node:v8';
-import { UserError } from '../model/errors.ts';
+import { UserError } from '../../util/errors.ts';
 
 /**
  * Makes options safe for structured cloning. A file URL becomes its path. Functions, and objects nested deeper than any

@@ -1,21 +1,22 @@
 /** Gives the calls of `startCluster` the targets and the waits of `steps`. */
+
+import { promisesConvergence } from '../../domain/facts/recovery/guarantees.ts';
+import { rolesOf } from '../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { regionByMember } from '../../domain/model/plans/network.ts';
+import type { InjectStep } from '../../domain/model/plans/steps.ts';
 import { type PlannedFault, processOf } from '../../nemesis/registry.ts';
+import { UserError } from '../../util/errors.ts';
+import { split } from '../../util/rng.ts';
 import { withMemberNames } from '../app/options/member-aliases.ts';
 import { parseStep } from '../app/options/steps/parse-steps.ts';
 import { LINK_KEYS } from '../app/options/steps/step-kinds.ts';
 import { isMapping, shown } from '../app/options/steps/step-values.ts';
 import type { Subject } from '../app/subjects/subject.ts';
 import { declarationsOf } from '../app/support/support.ts';
-import { promisesConvergence } from '../facts/recovery/guarantees.ts';
-import { rolesOf } from '../model/claims/declarations.ts';
-import { UserError } from '../model/errors.ts';
-import type { Plan } from '../model/plan.ts';
-import { regionByMember } from '../model/plans/network.ts';
-import type { InjectStep } from '../model/plans/steps.ts';
 import type { RequestedFault } from '../plan/plan-request.ts';
 import { aimable, checkDirection, checkLabel, type KnownNames, selectionOf, waitOf } from '../plan/steps/selectors.ts';
 import type { LiveRun } from '../run/interactive-run.ts';
-import { split } from '../util/rng.ts';
 import type { TargetedFault, Wait } from './types.ts';
 
 export const TARGET_KEYS: readonly string[] = [...LINK_KEYS, 'at', 'as'];

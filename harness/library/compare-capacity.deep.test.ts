@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
+import type { ComparedRow } from '../../domain/slo/compare.ts';
 import type { CapacityEstimate } from '../capacity/estimates.ts';
 import { callCli } from '../cli/call-cli.testkit.ts';
-import type { ComparedRow } from '../slo/compare.ts';
 import * as library from './index.ts';
 import type { CompareOptions } from './types.ts';
 

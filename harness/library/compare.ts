@@ -1,15 +1,15 @@
 /** The library's `compare`: `hearsay compare` for runs, without terminal output. */
 
+import { HEARSAY_VERSION } from '../../domain/model/version.ts';
+import type { ComparedRow } from '../../domain/slo/compare.ts';
+import { UserError } from '../../util/errors.ts';
+import { EXIT } from '../../util/exit-codes.ts';
 import { loadProtocols } from '../app/load-custom-protocols.ts';
 import { loadSystem } from '../app/systems/load-system.ts';
 import { COMPARE_OPTIONS } from '../gates/multi-run/compare-options.ts';
 import { checkComparisonFlags, compareStored } from '../gates/multi-run/compare-stored.ts';
 import { eventsJson } from '../gates/multi-run/event-findings.ts';
 import { seriesMarkdown } from '../gates/multi-run/series-summary.ts';
-import { UserError } from '../model/errors.ts';
-import { HEARSAY_VERSION } from '../model/version.ts';
-import type { ComparedRow } from '../slo/compare.ts';
-import { EXIT } from '../util/exit-codes.ts';
 import { readCall } from './read-options.ts';
 import type { ComparedMetric, CompareOptions, CompareResult } from './types.ts';
 

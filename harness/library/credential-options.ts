@@ -2,7 +2,7 @@
  * The options `username` and `password` reach a call through its environment, so that no command, plan or report can
  * repeat them.
  */
-import { UserError } from '../model/errors.ts';
+import { UserError } from '../../util/errors.ts';
 import type { RunOptions } from './types.ts';
 
 export function splitCredentials({ username, password, ...options }: RunOptions) {

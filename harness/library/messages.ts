@@ -1,5 +1,5 @@
-/** The messages between the caller's thread (call-worker.ts) and a call's worker thread (worker-main.ts). */
-import { UserError } from '../model/errors.ts';
+/** The messages between the caller's thread (call-worker.ts) and a call's worker thread (library-worker.ts). */
+import { UserError } from '../../util/errors.ts';
 import type { ExportedAdapter } from './adapter-bridge.ts';
 import type { SerializedError } from './serialized-error.ts';
 import type { CapacityOptions, CompareOptions, RunningCluster, RunOptions } from './types.ts';

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createCluster } from '@redis/client';
 import { afterAll, describe, expect, it } from 'vitest';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
 import { hasProgram } from '../clusters/requirements.ts';
-import type { RunVerdict } from '../model/verdict.ts';
 import { startCluster } from './index.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-redis-config-'));

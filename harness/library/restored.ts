@@ -1,5 +1,5 @@
+import { EXIT } from '../../util/exit-codes.ts';
 import type { AttachedCluster } from '../app/subjects/subject.ts';
-import { EXIT } from '../util/exit-codes.ts';
 
 /**
  * Calls `run`, then rejects if faults remain, naming them and the cleanup command. This takes precedence over an error

@@ -1,5 +1,5 @@
 /** Carries errors between threads. Structured cloning would drop `name` and `exitCode`. */
-import { mask } from '../util/mask.ts';
+import { mask } from '../../util/mask.ts';
 
 export interface SerializedError {
   readonly name: string;

@@ -1,6 +1,6 @@
 /** Refuses the arguments that a step of `startCluster` would ignore. */
 import { inspect } from 'node:util';
-import { UserError } from '../model/errors.ts';
+import { UserError } from '../../util/errors.ts';
 import type { StepName } from './messages.ts';
 
 /** Returns the step's argument. A step may be a callback, so what `map` or a test hook passes is no mistake. */

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
 import manifest from '../../package.json' with { type: 'json' };
+import { EXIT } from '../../util/exit-codes.ts';
 import { maskPaths } from '../cli/wording.testkit.ts';
 import { ROOT } from '../clusters/common/context.testkit.ts';
-import { EXIT } from '../util/exit-codes.ts';
 
 const directory = realpathSync(mkdtempSync(join(tmpdir(), 'hearsay-unbuilt-')));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -4,8 +4,9 @@
  *     version 1:  warm-up and shift | steady state | down | restart
  *     later:      warm-up | steady state | (read-back) | gap and shift | down | restart | (drain | idle)
  */
+
+import type { Plan } from '../../domain/model/plan.ts';
 import type { PhasedPlan, RunSpec, SystemPhases } from '../capacity/run-spec.ts';
-import type { Plan } from '../model/plan.ts';
 
 /** Either file marks a run as finished. */
 export const FINISHED_MARKERS = ['finished.txt', 'build.txt'] as const;

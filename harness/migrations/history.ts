@@ -9,7 +9,7 @@
  * - 7: `comparison`, `isCheck` and `read-repair`
  */
 
-import { HISTORY_VERSION, type HistoryLine } from '../model/history.ts';
+import { HISTORY_VERSION, type HistoryLine } from '../../domain/model/history.ts';
 
 export const READABLE_HISTORY_VERSIONS: readonly number[] = [2, 3, 4, 5, 6, 7, HISTORY_VERSION];
 

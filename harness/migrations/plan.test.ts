@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { planText } from '../../domain/model/plan.ts';
 import { settingsOf } from '../../impl/protocol.ts';
 import { PLAN_CATALOG } from '../app/registry.testkit.ts';
-import { planText } from '../model/plan.ts';
 import { parsePlan } from '../plan/read-plan.ts';
 import { planOf } from '../test/e2e/scenario.testkit.ts';
 import { completePlan, migratePlanFields } from './plan.ts';

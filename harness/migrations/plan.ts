@@ -1,11 +1,11 @@
 /** Converts the plans of earlier releases. All have version 1, so each step goes by the fields that it finds. */
 
+import { declarationOf, isSystem } from '../../domain/model/claims/declarations.ts';
+import type { Plan, PlannedChannel } from '../../domain/model/plan.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { originField } from '../../nemesis/arguments.ts';
+import { SECOND_FAULT } from '../../nemesis/contract/fault.ts';
 import { CLI_NEMESES, type PlannedFault } from '../../nemesis/registry.ts';
-import { declarationOf, isSystem } from '../model/claims/declarations.ts';
-import { SECOND_FAULT } from '../model/fault.ts';
-import type { Plan, PlannedChannel } from '../model/plan.ts';
 import { type Fields, isFields } from './fields.ts';
 
 /** Up to 0.10.0, these turned on what every run does. */

@@ -3,8 +3,8 @@
  * files belong to an extension, so their readers check the results. Nothing reads a differential.json.
  */
 
+import type { Plan } from '../../domain/model/plan.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
-import type { Plan } from '../model/plan.ts';
 import { type Fields, isFields } from './fields.ts';
 import { completePlan, migratePlanFields } from './plan.ts';
 

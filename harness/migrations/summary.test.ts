@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { checkSameConditions } from '../slo/conditions.ts';
-import { DEFINITIONS } from '../slo/definitions.ts';
-import { parseSummary } from '../slo/parse-summary.ts';
+import { checkSameConditions } from '../../domain/slo/conditions.ts';
+import { DEFINITIONS } from '../../domain/slo/definitions.ts';
+import { parseSummary } from '../gates/multi-run/parse-summary.ts';
 import { fixtureJson, fixtures, fixtureText } from '../test/compat/fixtures.testkit.ts';
 import { migrateSummary } from './summary.ts';
 

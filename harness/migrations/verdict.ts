@@ -3,8 +3,8 @@
  * computes the verdict again from the history.
  */
 
-import { NOT_GUARANTEED, OUT_OF_MODEL, TOLERANCE_EXCEEDED } from '../model/results/verdict-display.ts';
-import type { Failures, Outage, PropertyResult, RunVerdict } from '../model/verdict.ts';
+import { NOT_GUARANTEED, OUT_OF_MODEL, TOLERANCE_EXCEEDED } from '../../domain/model/results/verdict-display.ts';
+import type { Failures, Outage, PropertyResult, RunVerdict } from '../../domain/model/verdict.ts';
 import { migrateSloResult } from './slo-result.ts';
 
 /** Takes the parsed file, in which any field that a later release added may be missing. */

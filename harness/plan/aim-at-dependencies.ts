@@ -1,9 +1,10 @@
 /** Turns the faults and steps whose target is a server of the adapter's `dependsOn` into faults of that dependency. */
+
+import type { RequestedNemesis } from '../../nemesis/contract/nemesis.ts';
 import { type DependencyFault, WRAPPER_FIELDS } from '../../nemesis/dependency.ts';
 import { DEPENDENCY_KINDS } from '../../nemesis/registry.ts';
 import { describeTargets, type TargetSpec } from '../../nemesis/targets.ts';
-import { UserError } from '../model/errors.ts';
-import type { RequestedNemesis } from '../model/nemesis.ts';
+import { UserError } from '../../util/errors.ts';
 import type { RequestedFault } from './requested-fault.ts';
 import { atStep, type RequestedStep, type RequestedTargets, type StepOf } from './steps/requested-steps.ts';
 

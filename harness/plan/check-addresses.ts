@@ -1,16 +1,17 @@
 /** Validates who gets the addresses that members give up. */
-import type { AnyDeclaration } from '../../impl/protocol.ts';
-import type { PlannedFault } from '../../nemesis/registry.ts';
-import { targetsOf } from '../model/fault.ts';
-import type { FaultProblem } from '../model/nemesis.ts';
-import type { Plan } from '../model/plan.ts';
+
+import type { Plan } from '../../domain/model/plan.ts';
 import {
   donorsOf,
   foreignNamesOf,
   freesAddresses,
   MAX_FOREIGN_MEMBERS,
   startsForeignMember,
-} from '../model/plans/foreign-members.ts';
+} from '../../domain/model/plans/foreign-members.ts';
+import type { AnyDeclaration } from '../../impl/protocol.ts';
+import { targetsOf } from '../../nemesis/contract/fault.ts';
+import type { FaultProblem } from '../../nemesis/contract/nemesis.ts';
+import type { PlannedFault } from '../../nemesis/registry.ts';
 
 type PlanPart = Pick<Plan, 'faults' | 'members'>;
 

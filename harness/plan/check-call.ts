@@ -1,11 +1,11 @@
 /** Validates an operation of a plan that calls the subject's API. */
 
+import { isRecord } from '../../domain/facts/data-fields.ts';
+import { isProgram, isSystem } from '../../domain/model/claims/declarations.ts';
+import type { PlannedOperation } from '../../domain/model/plan.ts';
+import { API_WORKLOAD, CALL_API, CALL_LIMITS } from '../../domain/model/systems/api.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
-import { isRecord } from '../facts/data-fields.ts';
-import { isProgram, isSystem } from '../model/claims/declarations.ts';
-import type { FaultProblem } from '../model/nemesis.ts';
-import type { PlannedOperation } from '../model/plan.ts';
-import { API_WORKLOAD, CALL_API, CALL_LIMITS } from '../model/systems/api.ts';
+import type { FaultProblem } from '../../nemesis/contract/nemesis.ts';
 
 export function callProblem(
   { f, value, channel }: PlannedOperation,

@@ -1,4 +1,8 @@
 /** Validates twins, clones and stale restarts, and the faults that they are combined with. */
+
+import type { Plan } from '../../domain/model/plan.ts';
+import { overlap, targetsOf } from '../../nemesis/contract/fault.ts';
+import type { FaultProblem } from '../../nemesis/contract/nemesis.ts';
 import { type CopyFault, copyNameOf, isCopyFault, isStale, runsCopies } from '../../nemesis/copies.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
 import {
@@ -11,9 +15,6 @@ import {
   losesState,
   type PlannedFault,
 } from '../../nemesis/registry.ts';
-import { overlap, targetsOf } from '../model/fault.ts';
-import type { FaultProblem } from '../model/nemesis.ts';
-import type { Plan } from '../model/plan.ts';
 
 type PlanPart = Pick<Plan, 'faults' | 'members' | 'channels'>;
 

@@ -1,9 +1,10 @@
 /** Validates how the faults of a plan depend on each other: preconditions, and members that are added. */
+
+import type { Plan } from '../../domain/model/plan.ts';
+import { targetsOf } from '../../nemesis/contract/fault.ts';
+import type { FaultProblem } from '../../nemesis/contract/nemesis.ts';
 import { hitsColdStart, isFounding } from '../../nemesis/discovery.ts';
 import { processOf } from '../../nemesis/registry.ts';
-import { targetsOf } from '../model/fault.ts';
-import type { FaultProblem } from '../model/nemesis.ts';
-import type { Plan } from '../model/plan.ts';
 
 export function deploymentProblem({ faults, members, hasFormed }: Plan): FaultProblem | undefined {
   const earlier = new Set<string>();

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { userErrorMessage } from '../model/user-error.testkit.ts';
+import { userErrorMessage } from '../../util/user-error.testkit.ts';
 import { checkSettingValues, describeSetting, parseSetting } from './check-settings.ts';
 
 const SPEC = {

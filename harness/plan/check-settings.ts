@@ -1,9 +1,9 @@
 /** Checks that a protocol's settings are complete, known and in range, for `--set` and for plan files. */
 
+import { addSecretSetting } from '../../domain/model/plans/secret-settings.ts';
 import type { Setting, SettingsSpec } from '../../impl/protocol.ts';
-import { UserError, unknownName } from '../model/errors.ts';
-import { addSecretSetting } from '../model/plans/secret-settings.ts';
-import { findName } from '../util/find-name.ts';
+import { UserError, unknownName } from '../../util/errors.ts';
+import { findName } from '../../util/find-name.ts';
 
 /** The settings specification of any protocol. */
 export type AnySettingsSpec = SettingsSpec<Record<string, unknown>>;

@@ -1,9 +1,10 @@
 /** Validates the settings of a channel's new version, for `--upgrade-to` and for plan files. */
+
+import type { PlannedChannel } from '../../domain/model/plan.ts';
+import { channelAt, ownSettings, type Upgradable } from '../../domain/model/plans/upgrade.ts';
 import type { AnyDeclaration, Setting } from '../../impl/protocol.ts';
-import { UserError } from '../model/errors.ts';
-import type { PlannedChannel } from '../model/plan.ts';
-import { channelAt, ownSettings, type Upgradable } from '../model/plans/upgrade.ts';
-import { isMasked } from '../util/mask.ts';
+import { UserError } from '../../util/errors.ts';
+import { isMasked } from '../../util/mask.ts';
 import { checkSettingValues } from './check-settings.ts';
 
 /** Throws a UserError. `where` names the source of the upgrade. */

@@ -3,9 +3,18 @@
  * short.
  */
 
+import type { PlanContext } from '../../domain/facts/checker.ts';
+import { type CheckedChannel, checkedChannels } from '../../domain/model/claims/channel-claims.ts';
+import { conditionsOf, conditionsWithin, plannedKinds } from '../../domain/model/claims/conditions.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { singleSteps, stepsByFault } from '../../domain/model/plans/steps.ts';
+import type { PropertyName } from '../../domain/model/properties/catalogue.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
+import { originOf, targetsOf } from '../../nemesis/contract/fault.ts';
+import { PLAN_LIMITS } from '../../nemesis/contract/plan-limits.ts';
 import { hitsColdStart, isFounding } from '../../nemesis/discovery.ts';
 import { drainMs, effectOf, isGraceful, isPermanent, type PlannedFault } from '../../nemesis/registry.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import {
   coveredLength,
   mergeIntervals,
@@ -18,15 +27,6 @@ import {
   needsDetection,
   REAL_PLAN_MARGIN_MS,
 } from '../../workloads/checkers/membership/planned-detection.ts';
-import type { PlanContext } from '../facts/checker.ts';
-import { type CheckedChannel, checkedChannels } from '../model/claims/channel-claims.ts';
-import { conditionsOf, conditionsWithin, plannedKinds } from '../model/claims/conditions.ts';
-import { originOf, targetsOf } from '../model/fault.ts';
-import type { Plan } from '../model/plan.ts';
-import { PLAN_LIMITS } from '../model/plans/plan-limits.ts';
-import { singleSteps, stepsByFault } from '../model/plans/steps.ts';
-import type { PropertyName } from '../model/properties/catalogue.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
 
 /** A property that a fault is meant to test, and that the plan may end too early to decide. */
 export interface ShortWindow {

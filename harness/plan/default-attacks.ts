@@ -2,13 +2,14 @@
  * Chooses the behaviours of Byzantine members if the user names none: the strongest attacks under which the claims can
  * be checked.
  */
-import type { AnyDeclaration } from '../../impl/protocol.ts';
+
 import {
   type ConfiguredProtocol,
   claimedProperties,
   defenceSettings,
   propertiesLost,
-} from '../model/claims/tolerance.ts';
+} from '../../domain/model/claims/tolerance.ts';
+import type { AnyDeclaration } from '../../impl/protocol.ts';
 
 export interface AttackTarget extends ConfiguredProtocol {
   readonly protocol: AnyDeclaration;

@@ -1,6 +1,6 @@
 /** The length of a run that leaves a rollout or scaling enough time to finish. */
 import type { AnyDeclaration } from '../../impl/protocol.ts';
-import type { RolloutDefaults } from '../model/nemesis.ts';
+import type { RolloutDefaults } from '../../nemesis/contract/nemesis.ts';
 import { defaultWindowOf } from './fault-windows.ts';
 import type { RequestedFault } from './plan-request.ts';
 

@@ -3,11 +3,12 @@
  * the same phase of every periodic timer, whatever the seed (RFC 2330, section 11.1). Run i of n therefore delays all
  * its faults by a time in the i-th of n equal parts of a window that covers the subject's longest timer.
  */
+
+import type { FaultShift, PlannedChannel } from '../../domain/model/plan.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import { UserError } from '../model/errors.ts';
-import type { FaultShift, PlannedChannel } from '../model/plan.ts';
+import { UserError } from '../../util/errors.ts';
 
 /** The position of a run among repeated runs. */
 export interface Stratum {

@@ -2,10 +2,11 @@
  * Schedules when a fault is active: from `--fault-every` and `--fault-for`, or else in the default window of its family
  * (link, partition, process, ...).
  */
+
+import type { Nemesis } from '../../nemesis/contract/nemesis.ts';
+import { checkFaultCount } from '../../nemesis/contract/plan-size.ts';
 import { compile, lasting, repeat, sleep, together } from '../../nemesis/schedule.ts';
-import { UserError } from '../model/errors.ts';
-import type { Nemesis } from '../model/nemesis.ts';
-import { checkFaultCount } from '../model/plans/plan-size.ts';
+import { UserError } from '../../util/errors.ts';
 
 export interface PlannedWindow {
   readonly atMs: number;

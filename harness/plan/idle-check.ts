@@ -1,10 +1,10 @@
 /** Adds `return-to-idle` to a plan without moving its faults and operations. */
 
+import { firstDisruptionMs } from '../../domain/facts/idle/assessment.ts';
+import { declarationOf, MAELSTROM_PROTOCOL } from '../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../domain/model/plan.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
-import { firstDisruptionMs } from '../facts/idle/assessment.ts';
-import { declarationOf, MAELSTROM_PROTOCOL } from '../model/claims/declarations.ts';
-import type { Plan } from '../model/plan.ts';
-import { PLAN_LIMITS } from '../model/plans/plan-limits.ts';
+import { PLAN_LIMITS } from '../../nemesis/contract/plan-limits.ts';
 import { windowCovering } from './fault-shift.ts';
 
 /** Longer than the usual timeouts of idle connections, such as 90 s in Go's HTTP client. */

@@ -1,8 +1,9 @@
 /** Leaves some members without writes, because a member's next write often repairs what a fault has broken. */
+
+import { firstFaultMs, type Plan, type PlannedOperation } from '../../domain/model/plan.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { minorityOf, pick } from '../../nemesis/targets.ts';
-import { firstFaultMs, type Plan, type PlannedOperation } from '../model/plan.ts';
-import { split } from '../util/rng.ts';
+import { split } from '../../util/rng.ts';
 import type { Variant } from './variants.ts';
 import { victimsOf } from './victims.ts';
 

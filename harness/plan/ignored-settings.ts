@@ -3,9 +3,9 @@
  * them.
  */
 
+import type { Plan } from '../../domain/model/plan.ts';
 import type { AnyDeclaration, SettingContext } from '../../impl/protocol.ts';
-import { UserError } from '../model/errors.ts';
-import type { Plan } from '../model/plan.ts';
+import { UserError } from '../../util/errors.ts';
 import type { SettingOverride } from './plan-request.ts';
 
 /** `protocols[i]` is the protocol of the plan's `channels[i]`. Throws a UserError. */

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
+import { conditionsOf } from '../../domain/model/claims/conditions.ts';
+import { type Plan, planText } from '../../domain/model/plan.ts';
+import { describeMessageSize, parseMessageSize } from '../../domain/model/plans/message-size.ts';
 import { SUITE } from '../../impl/suite.ts';
+import { userErrorMessage } from '../../util/user-error.testkit.ts';
 import { PLAN_CATALOG } from '../app/registry.testkit.ts';
-import { conditionsOf } from '../model/claims/conditions.ts';
-import { type Plan, planText } from '../model/plan.ts';
-import { describeMessageSize, parseMessageSize } from '../model/plans/message-size.ts';
-import { userErrorMessage } from '../model/user-error.testkit.ts';
 import { planOf } from '../test/e2e/scenario.testkit.ts';
 import { checkPlan } from './check-plan.ts';
 import { checkMessageSize } from './message-size.ts';

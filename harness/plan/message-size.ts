@@ -1,13 +1,14 @@
 /** Plans and validates `--message-size`. */
+
+import { conditionsOf } from '../../domain/model/claims/conditions.ts';
+import { declarationOf, MAELSTROM_PROTOCOL } from '../../domain/model/claims/declarations.ts';
+import type { Plan, PlannedChannel, PlannedWorkload } from '../../domain/model/plan.ts';
+import { carriedValue, SIZED_WORKLOADS } from '../../domain/model/plans/message-size.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
-import { conditionsOf } from '../model/claims/conditions.ts';
-import { declarationOf, MAELSTROM_PROTOCOL } from '../model/claims/declarations.ts';
-import { UserError } from '../model/errors.ts';
-import type { FaultProblem } from '../model/nemesis.ts';
-import type { Plan, PlannedChannel, PlannedWorkload } from '../model/plan.ts';
-import { carriedValue, SIZED_WORKLOADS } from '../model/plans/message-size.ts';
-import { bytesText } from '../model/units.ts';
-import { listed } from '../util/format.ts';
+import type { FaultProblem } from '../../nemesis/contract/nemesis.ts';
+import { UserError } from '../../util/errors.ts';
+import { listed } from '../../util/format.ts';
+import { bytesText } from '../../util/units.ts';
 
 /** Printable ASCII that fits into the smallest size, with the prefixes of sized-values.ts and of a run. */
 const SHORT_VALUE = /^[ -~]{1,44}$/;

@@ -1,14 +1,14 @@
 /** What nemeses know of a request and its subject, whenever their faults are due. */
 
+import { hasAddresses, rolesOf, usesSeeds } from '../../domain/model/claims/declarations.ts';
+import { claimedProperties, toleratedMembers } from '../../domain/model/claims/tolerance.ts';
+import type { PlannedChannel } from '../../domain/model/plan.ts';
+import { subjectSupport, systemAmong } from '../../domain/model/support/subject-support.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { churn } from '../../nemesis/churn.ts';
+import type { NemesisContext } from '../../nemesis/contract/nemesis.ts';
+import type { Obstacle } from '../../nemesis/contract/refusal.ts';
 import { hasLeave } from '../adapters/client-methods.ts';
-import { hasAddresses, rolesOf, usesSeeds } from '../model/claims/declarations.ts';
-import { claimedProperties, toleratedMembers } from '../model/claims/tolerance.ts';
-import type { NemesisContext } from '../model/nemesis.ts';
-import type { PlannedChannel } from '../model/plan.ts';
-import type { Obstacle } from '../model/support/refusal.ts';
-import { subjectSupport, systemAmong } from '../model/support/subject-support.ts';
 import { type AttackTarget, defaultAttacks } from './default-attacks.ts';
 import type { PlanRequest, RequestedFault } from './plan-request.ts';
 import { faultsOf } from './steps/requested-steps.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { originOf, overlap, targetsOf } from '../model/fault.ts';
-import type { Plan } from '../model/plan.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { originOf, overlap, targetsOf } from '../../nemesis/contract/fault.ts';
 import { planOf } from '../test/e2e/scenario.testkit.ts';
 
 const LONG = { nodes: 5, timeMs: 200_000, protocols: ['swim'] };

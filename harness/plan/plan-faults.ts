@@ -1,18 +1,18 @@
 /** Plans the faults of a request. */
 
+import type { PlannedChannel, PlannedMember } from '../../domain/model/plan.ts';
+import { nemesisFor } from '../../domain/model/support/subject-support.ts';
 import type { AnyDeclaration, Random } from '../../impl/protocol.ts';
 import { faultId, originField } from '../../nemesis/arguments.ts';
+import type { FaultBase } from '../../nemesis/contract/fault.ts';
+import { targetsOf } from '../../nemesis/contract/fault.ts';
+import type { FaultWithoutId, NemesisContext } from '../../nemesis/contract/nemesis.ts';
+import { checkFaultCount, checkFaultNameCount, faultNameCount } from '../../nemesis/contract/plan-size.ts';
+import { refuseIfAny } from '../../nemesis/contract/refusal.ts';
 import { isCopyFault, isStale } from '../../nemesis/copies.ts';
 import { addedBy, endsProcesses, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import { linksAt, resolveTargets, type TargetSpec } from '../../nemesis/targets.ts';
-import type { FaultBase } from '../model/fault.ts';
-import { targetsOf } from '../model/fault.ts';
-import type { FaultWithoutId, NemesisContext } from '../model/nemesis.ts';
-import type { PlannedChannel, PlannedMember } from '../model/plan.ts';
-import { checkFaultCount, checkFaultNameCount, faultNameCount } from '../model/plans/plan-size.ts';
-import { refuseIfAny } from '../model/support/refusal.ts';
-import { nemesisFor } from '../model/support/subject-support.ts';
-import { split } from '../util/rng.ts';
+import { split } from '../../util/rng.ts';
 import { mayPreventCopy } from './check-copies.ts';
 import { faultWindows, type PlannedWindow } from './fault-windows.ts';
 import { sharedContext, unplannable } from './nemesis-context.ts';

@@ -1,16 +1,17 @@
 /** Divides a system's members among the groups of its adapter. */
+
+import { groupsOf } from '../../domain/model/claims/declarations.ts';
+import type { Plan, PlannedGroup, PlannedMember } from '../../domain/model/plan.ts';
+import { addedMembers } from '../../domain/model/plans/added-members.ts';
+import { type GroupSizes, groupByMember, groupSizesText, nonServingOf } from '../../domain/model/plans/groups.ts';
+import { systemAmong } from '../../domain/model/support/subject-support.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
+import type { FaultProblem } from '../../nemesis/contract/nemesis.ts';
+import { PLAN_LIMITS } from '../../nemesis/contract/plan-limits.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import { groupsOf } from '../model/claims/declarations.ts';
-import { UserError, unknownName } from '../model/errors.ts';
-import type { FaultProblem } from '../model/nemesis.ts';
-import type { Plan, PlannedGroup, PlannedMember } from '../model/plan.ts';
-import { addedMembers } from '../model/plans/added-members.ts';
-import { type GroupSizes, groupByMember, groupSizesText, nonServingOf } from '../model/plans/groups.ts';
-import { PLAN_LIMITS } from '../model/plans/plan-limits.ts';
-import { systemAmong } from '../model/support/subject-support.ts';
-import { parseInteger } from '../model/units.ts';
-import { sumOf } from '../util/statistics.ts';
+import { UserError, unknownName } from '../../util/errors.ts';
+import { sumOf } from '../../util/statistics.ts';
+import { parseInteger } from '../../util/units.ts';
 
 export function parseGroupSizes(text: string): GroupSizes {
   const sizes = text.split(',').map((part) => {

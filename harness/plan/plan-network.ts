@@ -1,12 +1,13 @@
 /** Plans the network that holds for the whole run: regions, round trips and uplinks. */
+
+import type { BaseLink, Plan, PlannedNetwork, PlannedRegion } from '../../domain/model/plan.ts';
+import { addedMembers } from '../../domain/model/plans/added-members.ts';
+import { regionByMember, regionsOf } from '../../domain/model/plans/network.ts';
 import type { AddedMember } from '../../impl/protocol.ts';
-import { UserError } from '../model/errors.ts';
-import type { BaseLink, Plan, PlannedNetwork, PlannedRegion } from '../model/plan.ts';
-import { addedMembers } from '../model/plans/added-members.ts';
-import { regionByMember, regionsOf } from '../model/plans/network.ts';
-import { CONGESTION_CONTROL_NAME } from '../model/plans/plan-limits.ts';
-import { regionOf } from '../util/member-names.ts';
-import { split } from '../util/rng.ts';
+import { CONGESTION_CONTROL_NAME } from '../../nemesis/contract/plan-limits.ts';
+import { UserError } from '../../util/errors.ts';
+import { regionOf } from '../../util/member-names.ts';
+import { split } from '../../util/rng.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { linksBetween, membersIn } from './regions.ts';
 import { planUplinks } from './uplinks.ts';

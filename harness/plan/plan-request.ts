@@ -1,9 +1,9 @@
 /** What a plan is built from. */
 
+import type { GroupSizes } from '../../domain/model/plans/groups.ts';
+import type { Scenario } from '../../domain/model/plans/scenario.ts';
+import type { NemesisContext } from '../../nemesis/contract/nemesis.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import type { NemesisContext } from '../model/nemesis.ts';
-import type { GroupSizes } from '../model/plans/groups.ts';
-import type { Scenario } from '../model/plans/scenario.ts';
 import type { Stratum } from './fault-shift.ts';
 import type { Region, RegionLatencies } from './regions.ts';
 import type { RequestedFault } from './requested-fault.ts';

@@ -2,11 +2,12 @@
  * Plans whose members know each other from the start, as those with over 1,000 members must. Real clusters of that size
  * grow gradually; if all joined in the same second, the joins would drown out everything else for minutes.
  */
+
+import type { Plan } from '../../domain/model/plan.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
-import { UserError } from '../model/errors.ts';
-import type { FaultProblem } from '../model/nemesis.ts';
-import type { Plan } from '../model/plan.ts';
-import { PLAN_LIMITS } from '../model/plans/plan-limits.ts';
+import type { FaultProblem } from '../../nemesis/contract/nemesis.ts';
+import { PLAN_LIMITS } from '../../nemesis/contract/plan-limits.ts';
+import { UserError } from '../../util/errors.ts';
 
 const MAX_JOINING = PLAN_LIMITS.joining;
 

@@ -1,10 +1,11 @@
 /** Plans and validates `--preload`. */
+
+import { isSystem } from '../../domain/model/claims/declarations.ts';
+import { firstFaultMs, type Plan } from '../../domain/model/plan.ts';
+import { describePreload, maxPreloadKeys } from '../../domain/model/plans/preload.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
-import { isSystem } from '../model/claims/declarations.ts';
-import { UserError } from '../model/errors.ts';
-import type { FaultProblem } from '../model/nemesis.ts';
-import { firstFaultMs, type Plan } from '../model/plan.ts';
-import { describePreload, maxPreloadKeys } from '../model/plans/preload.ts';
+import type { FaultProblem } from '../../nemesis/contract/nemesis.ts';
+import { UserError } from '../../util/errors.ts';
 
 /** Fills every protocol that has shared state. Throws a UserError if none has, or if one cannot take that many keys. */
 export function planPreload(

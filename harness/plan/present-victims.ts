@@ -1,8 +1,8 @@
 /** Keeps faults away from members that a deployment has removed by then. */
 import type { Random } from '../../impl/protocol.ts';
+import { overlap, targetsOf } from '../../nemesis/contract/fault.ts';
 import { addedBy, isPermanent, type PlannedFault } from '../../nemesis/registry.ts';
 import { minorityOf } from '../../nemesis/targets.ts';
-import { overlap, targetsOf } from '../model/fault.ts';
 
 interface Choice {
   readonly initial: readonly string[];

@@ -1,11 +1,11 @@
 /** Adds availability probes to a plan. Searches and capacity estimates do without them. */
 
+import { declarationOf } from '../../domain/model/claims/declarations.ts';
+import type { Plan, PlannedProbes } from '../../domain/model/plan.ts';
+import { initialSize } from '../../domain/model/plans/added-members.ts';
+import { servingMembers } from '../../domain/model/plans/groups.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { keyCountOf } from '../../workloads/register.ts';
-import { declarationOf } from '../model/claims/declarations.ts';
-import type { Plan, PlannedProbes } from '../model/plan.ts';
-import { initialSize } from '../model/plans/added-members.ts';
-import { servingMembers } from '../model/plans/groups.ts';
 
 const EVERY_MS = 100;
 /** Probes that cause traffic count as load, so they begin only shortly before the first fault. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { targetsOf } from '../model/fault.ts';
+import { targetsOf } from '../../nemesis/contract/fault.ts';
 import { planOf } from '../test/e2e/scenario.testkit.ts';
 
 it('never sends the only operation of a workload to a crashed member', () => {

@@ -1,10 +1,11 @@
 /**
  * Keeps a sparse load from missing the running members altogether, which would leave its properties without evidence.
  */
+
+import type { WorkloadContext, WorkloadOperation } from '../../domain/model/workload.ts';
+import { targetsOf } from '../../nemesis/contract/fault.ts';
 import { effectOf, type PlannedFault } from '../../nemesis/registry.ts';
 import { startedBy } from '../../workloads/open-loop.ts';
-import { targetsOf } from '../model/fault.ts';
-import type { WorkloadContext, WorkloadOperation } from '../model/workload.ts';
 
 /**
  * If every operation goes to a member that the plan has taken down at its time, sends them to running members instead.

@@ -1,8 +1,9 @@
 /** Decides whether a real system's writes are read back at every member, which is how their propagation is timed. */
+
+import { isBlocking } from '../../domain/facts/recovery/schedule.ts';
+import { declarationOf } from '../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../domain/model/plan.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
-import { isBlocking } from '../facts/recovery/schedule.ts';
-import { declarationOf } from '../model/claims/declarations.ts';
-import type { Plan } from '../model/plan.ts';
 
 /** About a fifth of a core for a driver that reads over HTTP. */
 const READS_PER_SECOND = 300;

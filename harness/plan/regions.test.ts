@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { BaseLink } from '../model/plan.ts';
-import { baseDelays, maxBaseLatencyMs } from '../model/plans/base-links.ts';
-import { describeNetwork } from '../model/plans/describe-network.ts';
-import { userErrorMessage } from '../model/user-error.testkit.ts';
-import { regionOf } from '../util/member-names.ts';
+import type { BaseLink } from '../../domain/model/plan.ts';
+import { baseDelays, maxBaseLatencyMs } from '../../domain/model/plans/base-links.ts';
+import { describeNetwork } from '../../domain/model/plans/describe-network.ts';
+import { regionOf } from '../../util/member-names.ts';
+import { userErrorMessage } from '../../util/user-error.testkit.ts';
 import { linksBetween, membersIn, parseBetween, parseRegions } from './regions.ts';
 
 const placed = (names: readonly string[]) =>

@@ -1,5 +1,5 @@
+import type { RequestedNemesis } from '../../nemesis/contract/nemesis.ts';
 import type { TargetSpec } from '../../nemesis/targets.ts';
-import type { RequestedNemesis } from '../model/nemesis.ts';
 
 /** A fault as a flag or a step gives it. */
 export interface RequestedFault {

@@ -1,7 +1,8 @@
 /** The length of a run that has no `--time`, and the `--time` that would be long enough. */
+
+import { faultFreeConditions } from '../../domain/model/claims/conditions.ts';
 import { type AnyDeclaration, type Data, type Setting, settingsOf } from '../../impl/protocol.ts';
-import { faultFreeConditions } from '../model/claims/conditions.ts';
-import { UserError } from '../model/errors.ts';
+import { UserError } from '../../util/errors.ts';
 import type { PlanCatalog } from './check-plan.ts';
 import { type ShortWindow, shortWindows } from './check-windows.ts';
 import { makePlan } from './make-plan.ts';

@@ -4,13 +4,13 @@
  */
 
 import { faultId } from '../../nemesis/arguments.ts';
+import { originOf, SECOND_FAULT, targetsOf } from '../../nemesis/contract/fault.ts';
+import type { TimeWindow } from '../../nemesis/contract/nemesis.ts';
 import { isCrash, type PlannedFault } from '../../nemesis/registry.ts';
 import { compile, lasting, sequence, untilReady } from '../../nemesis/schedule.ts';
 import { linksBetween, pick } from '../../nemesis/targets.ts';
-import { UserError } from '../model/errors.ts';
-import { originOf, SECOND_FAULT, targetsOf } from '../model/fault.ts';
-import type { TimeWindow } from '../model/nemesis.ts';
-import { split } from '../util/rng.ts';
+import { UserError } from '../../util/errors.ts';
+import { split } from '../../util/rng.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { Variant } from './variants.ts';
 

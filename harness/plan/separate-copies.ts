@@ -1,9 +1,9 @@
 /** Fits partitions and twins or clones to each other, so that a partition has the originals and the copies apart. */
 import type { Random } from '../../impl/protocol.ts';
+import { containsLink, type LinkBlock, overlap } from '../../nemesis/contract/fault.ts';
 import { type RunningCopyFault, runsCopies } from '../../nemesis/copies.ts';
 import { blockedLinksOf, PARTITION_SHAPES, type PartitionFault } from '../../nemesis/partition.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import { containsLink, type LinkBlock, overlap } from '../model/fault.ts';
 
 /** With few correct members, a shape may never leave one on each side. */
 const MAX_DRAWS = 100;

@@ -1,10 +1,11 @@
 /** `--uplink`: which member may send how fast. */
+
+import type { PlannedRegion, PlannedUplink } from '../../domain/model/plan.ts';
 import type { AddedMember, Random } from '../../impl/protocol.ts';
 import { chooseVictims, describeTargets, parseTargets, pick, type TargetSpec } from '../../nemesis/targets.ts';
-import { UserError, unknownName } from '../model/errors.ts';
-import type { PlannedRegion, PlannedUplink } from '../model/plan.ts';
-import { parseBandwidth } from '../model/units.ts';
-import { nameList } from '../util/member-names.ts';
+import { UserError, unknownName } from '../../util/errors.ts';
+import { nameList } from '../../util/member-names.ts';
+import { parseBandwidth } from '../../util/units.ts';
 
 export interface RequestedUplink {
   readonly bitsPerSecond: number;

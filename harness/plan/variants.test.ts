@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import { firstFaultMs, type Plan } from '../../domain/model/plan.ts';
+import { targetsOf } from '../../nemesis/contract/fault.ts';
 import { changesAddress } from '../../nemesis/registry.ts';
+import { UserError } from '../../util/errors.ts';
 import { planSupportedRuns } from '../app/support/plan-supported-runs.ts';
 import { resolveOptions } from '../library/resolve-options.ts';
 import type { RunOptions } from '../library/types.ts';
-import { UserError } from '../model/errors.ts';
-import { targetsOf } from '../model/fault.ts';
-import { firstFaultMs, type Plan } from '../model/plan.ts';
 import { checkReadable } from './read-plan.ts';
 import { victimsOf } from './victims.ts';
 

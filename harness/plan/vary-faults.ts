@@ -1,9 +1,10 @@
 /** Plans the faults of a run's variant. The load keeps its length, so that rates are comparable among the variants. */
+
+import { originOf } from '../../nemesis/contract/fault.ts';
 import { supportsShape } from '../../nemesis/partition.ts';
 import { changesAddress, isCrash, type PlannedFault } from '../../nemesis/registry.ts';
 import type { RolloutArgument } from '../../nemesis/rollout.ts';
-import { UserError } from '../model/errors.ts';
-import { originOf } from '../model/fault.ts';
+import { UserError } from '../../util/errors.ts';
 import type { PlanRequest, RequestedFault } from './plan-request.ts';
 import { checkSecondFault, FIRST_FAULT_WINDOW, planSecondFault } from './second-fault.ts';
 import { type Varied, variantOf } from './variants.ts';

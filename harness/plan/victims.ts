@@ -1,5 +1,5 @@
-import { linksOf, targetsOf } from '../model/fault.ts';
-import type { Plan } from '../model/plan.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { linksOf, targetsOf } from '../../nemesis/contract/fault.ts';
 
 /**
  * Returns the targets of the first fault that has any; of a partition, its smaller side. A role is resolved only in the

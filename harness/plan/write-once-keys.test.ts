@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import type { Plan } from '../../domain/model/plan.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
-import type { Plan } from '../model/plan.ts';
 import { withWriteOnceKeys } from './write-once-keys.ts';
 
 const STORE = { name: 'store', workloads: ['register'], connect: () => undefined, command: () => undefined };

@@ -1,13 +1,13 @@
 /** Makes the writes to a real system leave evidence of a loss, which a later write of the same key would erase. */
 
+import { declarationOf } from '../../domain/model/claims/declarations.ts';
+import type { Plan, PlannedOperation } from '../../domain/model/plan.ts';
+import { initialSize } from '../../domain/model/plans/added-members.ts';
+import { maxPreloadKeys } from '../../domain/model/plans/preload.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
+import { randomAt, streamKeyOf } from '../../util/rng.ts';
 import { CONFLICT_WINDOW_MS, hotKeyFor, isHotKey } from '../../workloads/register.ts';
-import { declarationOf } from '../model/claims/declarations.ts';
-import type { Plan, PlannedOperation } from '../model/plan.ts';
-import { initialSize } from '../model/plans/added-members.ts';
-import { maxPreloadKeys } from '../model/plans/preload.ts';
-import { randomAt, streamKeyOf } from '../util/rng.ts';
 
 /**
  * With 8 keys per member, a member owns none of them in one of 3,000 runs. Each key adds to the state that a system may

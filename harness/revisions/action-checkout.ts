@@ -1,8 +1,8 @@
 /** Checks out and builds a revision for the GitHub Action's inputs `build` and `args`, which need no hearsay.yaml. */
 import { realpathSync } from 'node:fs';
-import type { Environment } from '../host/environment.ts';
+import type { Environment } from '../../util/environment.ts';
+import { InvariantError } from '../../util/errors.ts';
 import type { Scratch } from '../host/scratch.ts';
-import { InvariantError } from '../model/errors.ts';
 import { checkOut } from './checkout.ts';
 import type { Cleanup } from './cleanup.ts';
 import { BuildContainers, type CloneBuild } from './containers/build-containers.ts';

@@ -3,8 +3,8 @@
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Environment } from '../../util/environment.ts';
 import { removeDirectory } from '../host/directories.ts';
-import type { Environment } from '../host/environment.ts';
 import type { Scratch } from '../host/scratch.ts';
 import { cloneShared } from './clone.ts';
 import { commitOf, type GitPlace, git, listFiles, type Repository, repositoryOf, tryGit } from './git.ts';

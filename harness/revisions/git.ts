@@ -3,9 +3,9 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { execa } from 'execa';
-import { type Environment, environmentFor } from '../host/environment.ts';
-import { UnavailableError } from '../model/errors.ts';
-import { singleQuote } from '../util/shell-quote.ts';
+import { type Environment, environmentFor } from '../../util/environment.ts';
+import { UnavailableError } from '../../util/errors.ts';
+import { singleQuote } from '../../util/shell-quote.ts';
 import { isInside } from './trees.ts';
 
 export interface GitPlace {

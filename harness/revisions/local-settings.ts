@@ -4,7 +4,7 @@
  */
 import { cpSync, mkdirSync, readdirSync, readFileSync, utimesSync } from 'node:fs';
 import { basename, dirname, extname, join, relative } from 'node:path';
-import { attempt } from '../util/attempt.ts';
+import { attempt } from '../../util/attempt.ts';
 import { listFiles, type Repository } from './git.ts';
 import { type BuildLine, buildLines, MAKEFILE } from './isolation/build-lines.ts';
 import { entriesUpTo, realPathOf, statsOf, textOf } from './paths.ts';

@@ -1,8 +1,8 @@
 /** Gives another revision's checkout the installed packages, which git does not have. */
 import { constants, cpSync, existsSync, lstatSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import type { Environment } from '../../util/environment.ts';
 import { removeFile } from '../host/directories.ts';
-import type { Environment } from '../host/environment.ts';
 import { listFiles, type Repository } from './git.ts';
 import { copiedPackages } from './local-packages.ts';
 import { jsonOf, realPathOf, statsOf, targetOf, textOf } from './paths.ts';

@@ -2,7 +2,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { delimiter, isAbsolute } from 'node:path';
-import type { Environment } from '../host/environment.ts';
+import type { Environment } from '../../util/environment.ts';
 import { inOldTree, isInside, type Trees } from './trees.ts';
 
 /** The user's own directories, which may lie in a repository. hearsay copies what `go install` writes. */

@@ -1,7 +1,7 @@
 /** Looks at paths that may be missing or unreadable. */
 import { type Dirent, lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync, type Stats } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { attempt } from '../util/attempt.ts';
+import { attempt } from '../../util/attempt.ts';
 
 /** Does not follow a link. */
 export const statsOf = (path: string): Stats | undefined => attempt(() => lstatSync(path));

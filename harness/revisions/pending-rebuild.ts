@@ -5,11 +5,11 @@
 import { readdirSync, realpathSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { attempt } from '../../util/attempt.ts';
 import { sha256 } from '../app/subjects/identity/digest.ts';
 import { makeDirectories, removeEmptyDirectories, removeFile } from '../host/directories.ts';
 import { isRunning } from '../host/process-stat.ts';
 import { writeAtomically } from '../run/store/store.ts';
-import { attempt } from '../util/attempt.ts';
 import { jsonOf, statsOf } from './paths.ts';
 
 /** What a build must know to overwrite the output of earlier ones. */

@@ -1,7 +1,7 @@
 /** Finds the release that users upgrade from, among a repository's tags. */
 import { dirname } from 'node:path';
-import type { Environment } from '../host/environment.ts';
-import { UserError } from '../model/errors.ts';
+import type { Environment } from '../../util/environment.ts';
+import { UserError } from '../../util/errors.ts';
 import { commitOf, type GitPlace, git, repositoryOf, tryGit } from './git.ts';
 import { compareTags, hasSamePattern, isReleaseBefore, parseTag, type ReleaseTag } from './release-tags.ts';
 

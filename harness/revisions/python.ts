@@ -7,11 +7,11 @@ import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync 
 import { basename, delimiter, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { execa } from 'execa';
+import { attempt } from '../../util/attempt.ts';
+import { type Environment, environmentFor } from '../../util/environment.ts';
 import type { LocatedBuild } from '../app/subjects/build-identity.ts';
 import { formatOf } from '../app/subjects/identity/dependencies.ts';
 import { createNewDirectory, removeEmptyDirectories, removeFile } from '../host/directories.ts';
-import { type Environment, environmentFor } from '../host/environment.ts';
-import { attempt } from '../util/attempt.ts';
 import type { Overlay } from './isolation/overlay.ts';
 import { retarget } from './isolation/retarget.ts';
 import { entriesBelow, jsonOf, lineageOf, statsOf, textOf } from './paths.ts';

@@ -3,12 +3,12 @@ import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type Environment, environmentFor } from '../../util/environment.ts';
+import { InterruptedError } from '../../util/errors.ts';
+import { quoteOutput } from '../../util/mask.ts';
+import { signalGroup } from '../../util/signal-group.ts';
 import { addProjectSecrets, forgetSearches } from '../app/secrets/project-secrets.ts';
-import { type Environment, environmentFor } from '../host/environment.ts';
 import type { Scratch } from '../host/scratch.ts';
-import { signalGroup } from '../host/signal-group.ts';
-import { InterruptedError } from '../model/errors.ts';
-import { quoteOutput } from '../util/mask.ts';
 
 const GRACE_MS = 5000;
 /** A daemon that the build starts may keep its output open. */

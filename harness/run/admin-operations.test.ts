@@ -1,8 +1,8 @@
 /** The director's own operations, and the two parts that send them. */
 import { describe, expect, it } from 'vitest';
+import { testPlan } from '../../domain/facts/metrics/metrics.testkit.ts';
+import type { Declarations } from '../../domain/model/claims/channel-claims.ts';
 import type { Observation, Outcome } from '../../impl/protocol.ts';
-import { testPlan } from '../facts/metrics/metrics.testkit.ts';
-import type { Declarations } from '../model/claims/channel-claims.ts';
 import { AdminOperations } from './admin-operations.ts';
 import { fakeClock, marks } from './fakes.testkit.ts';
 import { Preloader } from './preloader.ts';

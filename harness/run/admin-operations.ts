@@ -2,8 +2,9 @@
  * Operations that the director sends to protocols on its own behalf. They are not in the history, so no workload's
  * checker sees them.
  */
+
+import type { Cluster } from '../../domain/model/cluster.ts';
 import type { Data, Outcome } from '../../impl/protocol.ts';
-import type { Cluster } from '../model/cluster.ts';
 
 /** Above the id of every client operation. */
 const FIRST_ID = 2 ** 30;

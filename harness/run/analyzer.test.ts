@@ -1,11 +1,11 @@
 /** If the analysis throws, no verdict that depends on the failed part may be valid. */
 
 import { describe, expect, test } from 'vitest';
-import type { Checker } from '../facts/checker.ts';
-import { claim } from '../facts/history.testkit.ts';
-import type { HistoryLine } from '../model/history.ts';
-import type { Plan } from '../model/plan.ts';
-import { combineVerdicts, type PropertyResult } from '../model/verdict.ts';
+import type { Checker } from '../../domain/facts/checker.ts';
+import { claim } from '../../domain/facts/history.testkit.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { combineVerdicts, type PropertyResult } from '../../domain/model/verdict.ts';
 import { type AnalyzerDependencies, createAnalyzer } from './analyzer.ts';
 import { declared, MS, type PlanChanges, smallPlan } from './fakes.testkit.ts';
 

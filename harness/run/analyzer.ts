@@ -1,42 +1,45 @@
 /** Computes property results and metrics from history lines, for a live run or a stored history. */
 
-import type { AnyProtocol } from '../../impl/protocol.ts';
-import { MAX_DATAGRAM_BYTES } from '../../impl/wire/frame.ts';
-import { byzantineOn } from '../../nemesis/registry.ts';
-import { type CheckContext, type Checker, type LineKind, lineKindOf, type NamedChecker } from '../facts/checker.ts';
-import { clientsOf } from '../facts/clients.ts';
-import { byzantineOutcome } from '../facts/copies.ts';
-import { Facts } from '../facts/facts.ts';
-import { membershipAnomalies } from '../facts/membership-anomalies.ts';
-import { measureLoad } from '../facts/metrics/load.ts';
-import { MetricRecorder, withAmounts } from '../facts/metrics/recorder.ts';
-import { resourceCaveats } from '../facts/metrics/resources.ts';
-import { withStalledCounts } from '../facts/metrics/stalled-counts.ts';
-import { multicastLossOf } from '../facts/multicast.ts';
-import { discountFullTable } from '../facts/neighbour-table.ts';
-import { optOutsOf } from '../facts/opt-outs.ts';
-import { loadOf } from '../facts/saturation.ts';
-import { stepTotalsOf } from '../facts/step-totals.ts';
-import { uplinkCaveats } from '../facts/uplink-caveats.ts';
-import { withStep } from '../facts/violation-step.ts';
-import { discountStalls } from '../facts/violations.ts';
+import {
+  type CheckContext,
+  type Checker,
+  type LineKind,
+  lineKindOf,
+  type NamedChecker,
+} from '../../domain/facts/checker.ts';
+import { clientsOf } from '../../domain/facts/clients.ts';
+import { byzantineOutcome } from '../../domain/facts/copies.ts';
+import { Facts } from '../../domain/facts/facts.ts';
+import { membershipAnomalies } from '../../domain/facts/membership-anomalies.ts';
+import { measureLoad } from '../../domain/facts/metrics/load.ts';
+import { MetricRecorder, withAmounts } from '../../domain/facts/metrics/recorder.ts';
+import { resourceCaveats } from '../../domain/facts/metrics/resources.ts';
+import { withStalledCounts } from '../../domain/facts/metrics/stalled-counts.ts';
+import { multicastLossOf } from '../../domain/facts/multicast.ts';
+import { discountFullTable } from '../../domain/facts/neighbour-table.ts';
+import { optOutsOf } from '../../domain/facts/opt-outs.ts';
+import { loadOf } from '../../domain/facts/saturation.ts';
+import { stepTotalsOf } from '../../domain/facts/step-totals.ts';
+import { uplinkCaveats } from '../../domain/facts/uplink-caveats.ts';
+import { withStep } from '../../domain/facts/violation-step.ts';
+import { discountStalls } from '../../domain/facts/violations.ts';
 import {
   checkedChannels,
   type Declarations,
   explicitGuarantees,
   hasDefaultClaims,
-} from '../model/claims/channel-claims.ts';
-import { conditionsOf, plannedKinds } from '../model/claims/conditions.ts';
-import { propertiesTestedBy } from '../model/claims/tested-properties.ts';
-import { configuredOf, defencesOf, propertiesLost } from '../model/claims/tolerance.ts';
-import type { HistoryLine } from '../model/history.ts';
-import type { Plan } from '../model/plan.ts';
-import { uncheckedName } from '../model/properties/catalogue.ts';
-import type { ScopedExpectation } from '../model/results/expectation.ts';
-import type { Measurements } from '../model/results/measurements.ts';
-import { READ_REPAIR } from '../model/results/recoveries.ts';
-import { isExempt, isUnchecked } from '../model/results/verdict-display.ts';
-import { configCaveats } from '../model/systems/omitted-keys.ts';
+} from '../../domain/model/claims/channel-claims.ts';
+import { conditionsOf, plannedKinds } from '../../domain/model/claims/conditions.ts';
+import { propertiesTestedBy } from '../../domain/model/claims/tested-properties.ts';
+import { configuredOf, defencesOf, propertiesLost } from '../../domain/model/claims/tolerance.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { uncheckedName } from '../../domain/model/properties/catalogue.ts';
+import type { ScopedExpectation } from '../../domain/model/results/expectation.ts';
+import type { Measurements } from '../../domain/model/results/measurements.ts';
+import { READ_REPAIR } from '../../domain/model/results/recoveries.ts';
+import { isExempt, isUnchecked } from '../../domain/model/results/verdict-display.ts';
+import { configCaveats } from '../../domain/model/systems/omitted-keys.ts';
 import type {
   Backlog,
   ClientSummary,
@@ -44,10 +47,13 @@ import type {
   PropertyResult,
   RunVerdict,
   Serving,
-} from '../model/verdict.ts';
-import { type Computation, computeNow } from '../util/computation.ts';
-import { listed, plural } from '../util/format.ts';
-import { mask } from '../util/mask.ts';
+} from '../../domain/model/verdict.ts';
+import type { AnyProtocol } from '../../impl/protocol.ts';
+import { MAX_DATAGRAM_BYTES } from '../../impl/wire/frame.ts';
+import { byzantineOn } from '../../nemesis/registry.ts';
+import { type Computation, computeNow } from '../../util/computation.ts';
+import { listed, plural } from '../../util/format.ts';
+import { mask } from '../../util/mask.ts';
 
 /** The protocols and checkers that the analysis needs, injected by the caller. */
 export interface AnalyzerDependencies {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Cluster } from '../model/cluster.ts';
-import { API_WORKLOAD, CALL_API } from '../model/systems/api.ts';
+import type { Cluster } from '../../domain/model/cluster.ts';
+import { API_WORKLOAD, CALL_API } from '../../domain/model/systems/api.ts';
 import { scheduleApiCalls } from './api-calls.ts';
 import { fakeClock, MS, operation, smallPlan } from './fakes.testkit.ts';
 

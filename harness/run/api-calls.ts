@@ -1,8 +1,8 @@
 /** Sends a plan's API calls to its members. They do not reply: how a call went is in their observations. */
 
-import type { Cluster } from '../model/cluster.ts';
-import type { Plan } from '../model/plan.ts';
-import { argumentsOf, isApiOperation } from '../model/systems/api.ts';
+import type { Cluster } from '../../domain/model/cluster.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { argumentsOf, isApiOperation } from '../../domain/model/systems/api.ts';
 
 export function scheduleApiCalls(plan: Plan, cluster: Cluster, isUp: (member: string) => boolean): void {
   const names = plan.members.map(({ name }) => name);

@@ -2,8 +2,9 @@
  * A chained fault is one that has `after`. Its precondition is that the fault that it names is over, and that its
  * members are ready. A step of a deployment also waits for the members of all earlier steps, as a StatefulSet does.
  */
+
+import { targetsOf } from '../../nemesis/contract/fault.ts';
 import { isDeploymentStep, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
-import { targetsOf } from '../model/fault.ts';
 
 /** What preconditions need to know about members. */
 export interface MemberReadiness {

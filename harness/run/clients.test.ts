@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import type { Cluster } from '../../domain/model/cluster.ts';
+import { type HistoryLine, MEMBER_DOWN, TIMEOUT_ERROR } from '../../domain/model/history.ts';
+import type { Plan, PlannedOperation } from '../../domain/model/plan.ts';
 import type { Outcome } from '../../impl/protocol.ts';
-import type { Cluster } from '../model/cluster.ts';
-import { type HistoryLine, MEMBER_DOWN, TIMEOUT_ERROR } from '../model/history.ts';
-import type { Plan, PlannedOperation } from '../model/plan.ts';
 import { ClientPool } from './clients.ts';
 import { fakeClock, MS, operation, smallPlan } from './fakes.testkit.ts';
 

@@ -1,7 +1,6 @@
 /** Invokes the plan's operations on schedule and records each completion as `ok`, `fail` or `info`, as in Jepsen. */
 
-import type { Outcome } from '../../impl/protocol.ts';
-import type { Cluster } from '../model/cluster.ts';
+import type { Cluster } from '../../domain/model/cluster.ts';
 import {
   type CompletionLine,
   type HistorySink,
@@ -9,12 +8,13 @@ import {
   MEMBER_DOWN,
   NOTHING_TO_REQUEST,
   TIMEOUT_ERROR,
-} from '../model/history.ts';
-import type { Plan, PlannedOperation } from '../model/plan.ts';
-import { PLAN_LIMITS } from '../model/plans/plan-limits.ts';
-import { isApiOperation } from '../model/systems/api.ts';
-import { quoteOutput } from '../util/mask.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
+} from '../../domain/model/history.ts';
+import type { Plan, PlannedOperation } from '../../domain/model/plan.ts';
+import { isApiOperation } from '../../domain/model/systems/api.ts';
+import type { Outcome } from '../../impl/protocol.ts';
+import { PLAN_LIMITS } from '../../nemesis/contract/plan-limits.ts';
+import { quoteOutput } from '../../util/mask.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 
 const RUN_ENDED = 'run ended';
 /** Checkers read these, so they are never masked. */

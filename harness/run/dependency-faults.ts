@@ -1,8 +1,9 @@
 /** Crashes and pauses the servers that members depend on. A crash lasts until its server accepts connections again. */
+
+import type { Cluster } from '../../domain/model/cluster.ts';
+import type { EffectCounts } from '../../nemesis/contract/effects.ts';
 import { serverActionOf } from '../../nemesis/dependency.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import type { Cluster } from '../model/cluster.ts';
-import type { EffectCounts } from '../model/recorded/effects.ts';
 import type { NonMembers } from './non-members.ts';
 
 export class DependencyFaults {

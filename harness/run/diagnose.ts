@@ -1,7 +1,7 @@
 /** Decides whose stacks and sockets are taken once a run has its verdict. */
-import type { CheckContext } from '../facts/checker.ts';
-import { fieldsOf } from '../facts/data-fields.ts';
-import type { RunVerdict } from '../model/verdict.ts';
+import type { CheckContext } from '../../domain/facts/checker.ts';
+import { fieldsOf } from '../../domain/facts/data-fields.ts';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
 
 const MAX_MEMBERS = 6;
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Cluster } from '../model/cluster.ts';
-import type { Discovery } from '../model/plans/seeds.ts';
+import type { Cluster } from '../../domain/model/cluster.ts';
+import type { Discovery } from '../../domain/model/plans/seeds.ts';
 import { DiscoveryPublisher } from './discovery-publisher.ts';
 
 it('publishes only changes, lists gone members only for a stale lookup, and keeps a founder permanently', () => {

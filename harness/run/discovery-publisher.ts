@@ -2,10 +2,11 @@
  * Keeps the cluster informed of what a lookup of seeds depends on: the active `discovery` faults, and which members are
  * there.
  */
+
+import type { Cluster } from '../../domain/model/cluster.ts';
+import { type Discovery, HEALTHY_DISCOVERY } from '../../domain/model/plans/seeds.ts';
 import { type DiscoveryFault, isDiscovery, isFounding } from '../../nemesis/discovery.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import type { Cluster } from '../model/cluster.ts';
-import { type Discovery, HEALTHY_DISCOVERY } from '../model/plans/seeds.ts';
 
 export interface DiscoveredMembers {
   /** The members that a fault has yet to add, or has removed. */

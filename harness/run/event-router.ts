@@ -1,12 +1,10 @@
 /** Passes each event of the cluster to the parts of the director that need it, and to the history. */
 
-import type { Data, Observation, Outcome } from '../../impl/protocol.ts';
-import { hitsColdStart } from '../../nemesis/discovery.ts';
-import { injectorStallsIn } from '../facts/timeline/injector-load.ts';
-import { faultStallsIn } from '../facts/timeline/late-faults.ts';
-import { stallsIn } from '../facts/timeline/stalls.ts';
-import { uplinkWaitIn } from '../facts/timeline/uplinks.ts';
-import type { ClusterEvents, ProcessReport } from '../model/cluster.ts';
+import { injectorStallsIn } from '../../domain/facts/timeline/injector-load.ts';
+import { faultStallsIn } from '../../domain/facts/timeline/late-faults.ts';
+import { stallsIn } from '../../domain/facts/timeline/stalls.ts';
+import { uplinkWaitIn } from '../../domain/facts/timeline/uplinks.ts';
+import type { ClusterEvents, ProcessReport } from '../../domain/model/cluster.ts';
 import type {
   AppliedLine,
   ClocksLine,
@@ -16,7 +14,9 @@ import type {
   ObserveLine,
   TrafficLine,
   UsageLine,
-} from '../model/history.ts';
+} from '../../domain/model/history.ts';
+import type { Data, Observation, Outcome } from '../../impl/protocol.ts';
+import { hitsColdStart } from '../../nemesis/discovery.ts';
 import type { FaultInjector } from './fault-injector.ts';
 import type { Load } from './load.ts';
 import { Readiness } from './readiness.ts';

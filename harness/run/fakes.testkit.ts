@@ -2,16 +2,17 @@
  * Test support for the parts of the director: a virtual clock, a scripted cluster, and short forms of plans and
  * observations.
  */
+
+import type { CheckContext, NamedChecker } from '../../domain/facts/checker.ts';
+import { Facts } from '../../domain/facts/facts.ts';
+import { claim } from '../../domain/facts/history.testkit.ts';
+import type { CheckedChannel, Declarations } from '../../domain/model/claims/channel-claims.ts';
+import { plannedKinds } from '../../domain/model/claims/conditions.ts';
+import type { Cluster, ClusterEvents } from '../../domain/model/cluster.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
+import { PLAN_FORMAT, PLAN_VERSION, type Plan, type PlannedOperation } from '../../domain/model/plan.ts';
 import { faultFreeConditions } from '../../impl/protocol.testkit.ts';
 import type { Conditions, Data, MemberStatus, Observation } from '../../impl/protocol.ts';
-import type { CheckContext, NamedChecker } from '../facts/checker.ts';
-import { Facts } from '../facts/facts.ts';
-import { claim } from '../facts/history.testkit.ts';
-import type { CheckedChannel, Declarations } from '../model/claims/channel-claims.ts';
-import { plannedKinds } from '../model/claims/conditions.ts';
-import type { Cluster, ClusterEvents } from '../model/cluster.ts';
-import type { HistoryLine } from '../model/history.ts';
-import { PLAN_FORMAT, PLAN_VERSION, type Plan, type PlannedOperation } from '../model/plan.ts';
 import { Director, type DirectorOptions } from './director.ts';
 import { QuiescenceDetector } from './quiescence.ts';
 

@@ -1,11 +1,11 @@
 /** Carries out the changes that the fault schedule decides: on the network, on discovery and on the members. */
 
+import { delayedBy } from '../../domain/facts/timeline/fault-windows.ts';
+import type { Declarations } from '../../domain/model/claims/channel-claims.ts';
 import type { Observation } from '../../impl/protocol.ts';
 import { isDiscovery } from '../../nemesis/discovery.ts';
 import { asInjected, drainMs, type PlannedFault, processOf } from '../../nemesis/registry.ts';
-import { delayedBy } from '../facts/timeline/fault-windows.ts';
-import type { Declarations } from '../model/claims/channel-claims.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { DiscoveryPublisher } from './discovery-publisher.ts';
 import { FaultSchedule } from './fault-schedule.ts';
 import { RoleHolders } from './role-holders.ts';

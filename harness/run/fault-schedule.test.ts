@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { testPlan } from '../../domain/facts/metrics/metrics.testkit.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import { testPlan } from '../facts/metrics/metrics.testkit.ts';
 import { fakeClock, MS } from './fakes.testkit.ts';
 import { FaultSchedule } from './fault-schedule.ts';
 import { RoleHolders } from './role-holders.ts';

@@ -3,18 +3,18 @@
  * resolved.
  */
 
+import type { Stalls } from '../../domain/facts/timeline/stalls.ts';
+import type { Cluster } from '../../domain/model/cluster.ts';
+import type { HistorySink } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { EXTENSION_STEP_MS } from '../../domain/model/plans/executed-plan.ts';
+import { outlastsHeal } from '../../domain/model/plans/liveness-core.ts';
+import { linksOf, targetsOf } from '../../nemesis/contract/fault.ts';
 import { isCopyFault } from '../../nemesis/copies.ts';
 import { serverActionOf } from '../../nemesis/dependency.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
 import { byzantineBehaviourOf, isGraceful, type PlannedFault } from '../../nemesis/registry.ts';
-import type { Stalls } from '../facts/timeline/stalls.ts';
-import type { Cluster } from '../model/cluster.ts';
-import { linksOf, targetsOf } from '../model/fault.ts';
-import type { HistorySink } from '../model/history.ts';
-import type { Plan } from '../model/plan.ts';
-import { EXTENSION_STEP_MS } from '../model/plans/executed-plan.ts';
-import { outlastsHeal } from '../model/plans/liveness-core.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { ChainedFaults, type MemberReadiness } from './chained-faults.ts';
 import type { RoleHolders } from './role-holders.ts';
 

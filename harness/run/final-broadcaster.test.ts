@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
+import { claim, MEMBERS, TestHistory } from '../../domain/facts/history.testkit.ts';
+import type { CheckedChannel } from '../../domain/model/claims/channel-claims.ts';
+import type { Cluster } from '../../domain/model/cluster.ts';
 import type { Claim } from '../../impl/protocol.ts';
-import { claim, MEMBERS, TestHistory } from '../facts/history.testkit.ts';
-import type { CheckedChannel } from '../model/claims/channel-claims.ts';
-import type { Cluster } from '../model/cluster.ts';
 import { fakeClock, MS } from './fakes.testkit.ts';
 import { FinalBroadcaster, finalBroadcastChannels } from './final-broadcaster.ts';
 

@@ -5,14 +5,14 @@
  * significance level.
  */
 
-import type { CheckContext } from '../facts/checker.ts';
-import { recoveredAt } from '../facts/final-broadcasts.ts';
-import type { CheckedChannel } from '../model/claims/channel-claims.ts';
-import type { Cluster } from '../model/cluster.ts';
-import type { ObserveLine } from '../model/history.ts';
-import { copiedMembers, withoutCopied } from '../model/plans/copied-members.ts';
-import { servingMembers } from '../model/plans/groups.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
+import type { CheckContext } from '../../domain/facts/checker.ts';
+import { recoveredAt } from '../../domain/facts/final-broadcasts.ts';
+import type { CheckedChannel } from '../../domain/model/claims/channel-claims.ts';
+import type { Cluster } from '../../domain/model/cluster.ts';
+import type { ObserveLine } from '../../domain/model/history.ts';
+import { copiedMembers, withoutCopied } from '../../domain/model/plans/copied-members.ts';
+import { servingMembers } from '../../domain/model/plans/groups.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 
 const FIRST_ROUND = { count: 50, maxNs: 3000 * NS_PER_MS };
 /**

@@ -3,13 +3,13 @@
  * acknowledged message. Without it, such a message could be either lost or just not requested yet.
  */
 
+import { fieldsOf } from '../../domain/facts/data-fields.ts';
+import { MAELSTROM_PROTOCOL } from '../../domain/model/claims/declarations.ts';
+import type { HistorySink } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { servingAmong } from '../../domain/model/plans/groups.ts';
 import type { Data } from '../../impl/protocol.ts';
-import { fieldsOf } from '../facts/data-fields.ts';
-import { MAELSTROM_PROTOCOL } from '../model/claims/declarations.ts';
-import type { HistorySink } from '../model/history.ts';
-import type { Plan } from '../model/plan.ts';
-import { servingAmong } from '../model/plans/groups.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { Load } from './load.ts';
 import type { Coroutine } from './phases/coroutine.ts';
 import type { RunState } from './run-state.ts';

@@ -3,18 +3,18 @@
  * has decided. This comes last in a run, so that it can neither repair nor damage what other checkers read.
  */
 
+import type { NeedsProbes } from '../../domain/facts/checker.ts';
+import { FinalProbes } from '../../domain/facts/final-probes.ts';
+import { upAtEnd } from '../../domain/facts/timeline/uptimes.ts';
+import type { Declarations } from '../../domain/model/claims/channel-claims.ts';
+import { declarationOf } from '../../domain/model/claims/declarations.ts';
+import type { FinalProbeLine } from '../../domain/model/history.ts';
+import type { Plan, PlannedOperation } from '../../domain/model/plan.ts';
+import { copiedMembers } from '../../domain/model/plans/copied-members.ts';
+import { servingAmong } from '../../domain/model/plans/groups.ts';
 import { probeArgument } from '../../impl/member/dry-run.ts';
 import type { Data, Outcome } from '../../impl/protocol.ts';
-import type { NeedsProbes } from '../facts/checker.ts';
-import { FinalProbes } from '../facts/final-probes.ts';
-import { upAtEnd } from '../facts/timeline/uptimes.ts';
-import type { Declarations } from '../model/claims/channel-claims.ts';
-import { declarationOf } from '../model/claims/declarations.ts';
-import type { FinalProbeLine } from '../model/history.ts';
-import type { Plan, PlannedOperation } from '../model/plan.ts';
-import { copiedMembers } from '../model/plans/copied-members.ts';
-import { servingAmong } from '../model/plans/groups.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { AdminOperations } from './admin-operations.ts';
 import type { RunState } from './run-state.ts';
 
@@ -147,7 +147,7 @@ function eventOf(outcome: Outcome, tookNs: number): FinalProbeLine['event'] {
 
 /**
  * Only real clusters get them. A plan with `viewEveryMs` measures costs, to which they would add. With Byzantine
- * members, the probes of outages decide (harness/facts/resumed-service.ts).
+ * members, the probes of outages decide (domain/facts/resumed-service.ts).
  */
 export function hasFinalProbes({ plan, cluster, hasAdapter }: RunState): boolean {
   const isRealSystem = hasAdapter && cluster?.kind !== 'sim';

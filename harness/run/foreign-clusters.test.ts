@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
+import type { Cluster } from '../../domain/model/cluster.ts';
+import type { HistoryLine, TrafficLine } from '../../domain/model/history.ts';
 import type { Observation } from '../../impl/protocol.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import type { Cluster } from '../model/cluster.ts';
-import type { HistoryLine, TrafficLine } from '../model/history.ts';
 import { fakeClock, MS, marks } from './fakes.testkit.ts';
 import { ForeignClusters } from './foreign-clusters.ts';
 import { NonMembers } from './non-members.ts';

@@ -1,9 +1,10 @@
 /** Starts foreign members at freed addresses, and records what reaches them and who lists whom as `foreign` lines. */
+
+import type { Cluster } from '../../domain/model/cluster.ts';
+import type { ForeignLine, HistorySink, TrafficLine } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { foreignNamesOf } from '../../domain/model/plans/foreign-members.ts';
 import type { Observation } from '../../impl/protocol.ts';
-import type { Cluster } from '../model/cluster.ts';
-import type { ForeignLine, HistorySink, TrafficLine } from '../model/history.ts';
-import type { Plan } from '../model/plan.ts';
-import { foreignNamesOf } from '../model/plans/foreign-members.ts';
 import type { NonMembers } from './non-members.ts';
 
 const POLL_EVERY_NS = 1e9;

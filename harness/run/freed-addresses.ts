@@ -1,8 +1,9 @@
 /**
  * Tracks the addresses that members give up, and hands each to the member that the plan names, or to a foreign member.
  */
+
+import { donorsOf, freesAddresses, startsForeignMember } from '../../domain/model/plans/foreign-members.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import { donorsOf, freesAddresses, startsForeignMember } from '../model/plans/foreign-members.ts';
 
 interface Claim {
   readonly fault: string;

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { claim, TestHistory } from '../facts/history.testkit.ts';
-import type { Cluster } from '../model/cluster.ts';
-import type { HistoryLine } from '../model/history.ts';
-import type { IdleBaseline } from '../model/plan.ts';
-import type { ResourceUsage } from '../model/plans/idle.ts';
+import { claim, TestHistory } from '../../domain/facts/history.testkit.ts';
+import type { Cluster } from '../../domain/model/cluster.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
+import type { IdleBaseline } from '../../domain/model/plan.ts';
+import type { ResourceUsage } from '../../domain/model/plans/idle.ts';
 import { contextOf, fakeClock, MS, smallPlan } from './fakes.testkit.ts';
 import { IdleWatch } from './idle-watch.ts';
 

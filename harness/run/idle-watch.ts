@@ -2,13 +2,13 @@
  * Takes the measurements of `return-to-idle`. After the final read it keeps the run going, without polls, only while a
  * level is too high.
  */
-import type { CheckContext } from '../facts/checker.ts';
-import { baselineOf, idlingChannels, overdueAt, settledAt } from '../facts/idle/assessment.ts';
-import { assessLocks, assessUsage } from '../facts/idle/resource-levels.ts';
-import { assessTraffic } from '../facts/idle/traffic-level.ts';
-import type { Cluster } from '../model/cluster.ts';
-import type { HistorySink } from '../model/history.ts';
-import type { InspectionDepth } from '../model/plans/idle.ts';
+import type { CheckContext } from '../../domain/facts/checker.ts';
+import { baselineOf, idlingChannels, overdueAt, settledAt } from '../../domain/facts/idle/assessment.ts';
+import { assessLocks, assessUsage } from '../../domain/facts/idle/resource-levels.ts';
+import { assessTraffic } from '../../domain/facts/idle/traffic-level.ts';
+import type { Cluster } from '../../domain/model/cluster.ts';
+import type { HistorySink } from '../../domain/model/history.ts';
+import type { InspectionDepth } from '../../domain/model/plans/idle.ts';
 
 const [MS, SECOND] = [1e6, 1e9];
 /** Real members' counts of a second have reached the facts after this long. */

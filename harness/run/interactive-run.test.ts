@@ -2,10 +2,10 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import type { ClusterOptions } from '../../domain/model/cluster.ts';
+import { DiskFullError } from '../../domain/model/disk-full.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import type { ClusterOptions } from '../model/cluster.ts';
-import { DiskFullError } from '../model/disk-full.ts';
-import type { HistoryLine } from '../model/history.ts';
 import { type ClusterScript, declared, fakeCluster, MS, operation, smallPlan } from './fakes.testkit.ts';
 import { LiveRun } from './interactive-run.ts';
 

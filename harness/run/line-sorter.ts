@@ -3,7 +3,7 @@
  * timestamp order. Each line is buffered briefly and emitted in time order. A line that misses the window is emitted
  * out of order, never dropped.
  */
-import type { HistoryLine, HistorySink } from '../model/history.ts';
+import type { HistoryLine, HistorySink } from '../../domain/model/history.ts';
 
 /** A line may be this much older than the newest one and still be emitted in order. */
 const REORDER_WINDOW_NS = 300e6;

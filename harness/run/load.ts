@@ -1,13 +1,13 @@
 /** Everything that a run asks of the members: client operations, API calls, probes, operator steps and the preload. */
 
+import { resumedService } from '../../domain/facts/resumed-service.ts';
+import type { Declarations } from '../../domain/model/claims/channel-claims.ts';
+import type { Cluster } from '../../domain/model/cluster.ts';
+import type { ObserveLine } from '../../domain/model/history.ts';
+import { copiedMembers, withoutCopied } from '../../domain/model/plans/copied-members.ts';
 import type { Observation, Outcome } from '../../impl/protocol.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import { resumedService } from '../facts/resumed-service.ts';
-import type { Declarations } from '../model/claims/channel-claims.ts';
-import type { Cluster } from '../model/cluster.ts';
-import type { ObserveLine } from '../model/history.ts';
-import { copiedMembers, withoutCopied } from '../model/plans/copied-members.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { AdminOperations } from './admin-operations.ts';
 import { scheduleApiCalls } from './api-calls.ts';
 import { ClientPool } from './clients.ts';

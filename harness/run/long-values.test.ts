@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { HistoryLine } from '../model/history.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
 import { withDigests } from './long-values.ts';
 
 const long = (last: string): string => last.padStart(50_000, 'x');

@@ -1,9 +1,9 @@
 /** Keeps the long values of an edited plan out of the history. Members get them as they are. */
-import type { HistorySink } from '../model/history.ts';
-import type { Plan } from '../model/plan.ts';
-import { carriedValue } from '../model/plans/message-size.ts';
-import { describeLong } from '../model/plans/sized-values.ts';
-import { mapTexts } from '../util/map-texts.ts';
+import type { HistorySink } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { carriedValue } from '../../domain/model/plans/message-size.ts';
+import { describeLong } from '../../domain/model/plans/sized-values.ts';
+import { mapTexts } from '../../util/map-texts.ts';
 
 const MAX_RECORDED_LENGTH = 512;
 

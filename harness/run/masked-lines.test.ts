@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
-import type { HistoryLine } from '../model/history.ts';
-import type { Plan } from '../model/plan.ts';
-import { addSecrets } from '../util/mask.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { addSecrets } from '../../util/mask.ts';
 import { withMasks } from './masked-lines.ts';
 
 afterEach(() => void Reflect.deleteProperty(globalThis, 'hearsaySecrets'));

@@ -2,11 +2,11 @@
  * Masks what members report as it enters the history, so that checkers, reports and the stored file have the same text.
  * What came from hearsay stays: a masked read of a value that a client wrote would be a phantom value.
  */
-import type { HistoryLine, HistorySink } from '../model/history.ts';
-import type { Plan } from '../model/plan.ts';
-import { formatExitReason, parseExitReason } from '../model/recorded/exit-reason.ts';
-import { mask } from '../util/mask.ts';
-import { isOrdinary, MIN_DISTINCT_LENGTH } from '../util/secret-values.ts';
+import type { HistoryLine, HistorySink } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { formatExitReason, parseExitReason } from '../../domain/model/recorded/exit-reason.ts';
+import { mask } from '../../util/mask.ts';
+import { isOrdinary, MIN_DISTINCT_LENGTH } from '../../util/secret-values.ts';
 
 /** What hearsay makes outside operations: a hybrid clock's version, a member with its life, and its extra keys. */
 const GENERATED = /^([\da-f]{15}![\w-]+![\da-f]{6}|n\d+\/\d+|(once|preload|probe|trial|unread)\d+)$/;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import type { Cluster } from '../../domain/model/cluster.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import type { Cluster } from '../model/cluster.ts';
 import { type DirectedRun, directedRun, MS, marks, operation, type RunSetup } from './fakes.testkit.ts';
 import { lineProblem } from './store/history-validation.ts';
 

@@ -1,8 +1,9 @@
 /** Carries out the faults that copy members: starts and ends twins and clones, and saves directories for `stale`. */
+
+import type { Cluster } from '../../domain/model/cluster.ts';
 import { copyNameOf, isStale, runsCopies } from '../../nemesis/copies.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import type { Cluster } from '../model/cluster.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { MemberLives } from './member-lifecycle.ts';
 import type { NonMembers } from './non-members.ts';
 

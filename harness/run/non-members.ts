@@ -2,11 +2,12 @@
  * Starts and stops the processes outside the roster (model/plans/non-members.ts), and records that. Their events never
  * become lines of members, so the rest of the run and its analysis do not see them.
  */
+
+import type { Cluster, StartOptions } from '../../domain/model/cluster.ts';
+import type { HistorySink, NonMemberLine } from '../../domain/model/history.ts';
+import { type NonMember, nonMembersOf, type PlanOfNonMembers } from '../../domain/model/plans/non-members.ts';
 import { serverActionOf } from '../../nemesis/dependency.ts';
-import type { Cluster, StartOptions } from '../model/cluster.ts';
-import { invariant } from '../model/errors.ts';
-import type { HistorySink, NonMemberLine } from '../model/history.ts';
-import { type NonMember, nonMembersOf, type PlanOfNonMembers } from '../model/plans/non-members.ts';
+import { invariant } from '../../util/errors.ts';
 import type { LifecycleState } from './members/member.ts';
 
 interface Process extends NonMember {

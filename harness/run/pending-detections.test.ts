@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { testPlan } from '../../domain/facts/metrics/metrics.testkit.ts';
 import type { Observation } from '../../impl/protocol.ts';
-import { testPlan } from '../facts/metrics/metrics.testkit.ts';
 import { marks } from './fakes.testkit.ts';
 import { PendingDetections } from './pending-detections.ts';
 

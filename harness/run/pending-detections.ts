@@ -1,9 +1,10 @@
 /** Tracks whether any observer has yet to detect a member that is permanently down. */
+
+import type { PlanWithoutOps } from '../../domain/model/plan.ts';
+import { nonCoreMembers } from '../../domain/model/plans/liveness-core.ts';
 import type { Observation } from '../../impl/protocol.ts';
+import { targetsOf } from '../../nemesis/contract/fault.ts';
 import { isPermanent } from '../../nemesis/registry.ts';
-import { targetsOf } from '../model/fault.ts';
-import type { PlanWithoutOps } from '../model/plan.ts';
-import { nonCoreMembers } from '../model/plans/liveness-core.ts';
 
 export class PendingDetections {
   readonly #observers: ReadonlySet<string>;

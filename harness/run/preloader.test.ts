@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Outcome } from '../../impl/protocol.ts';
-import { PRELOAD_VALUE_BYTES } from '../model/plans/plan-limits.ts';
+import { PRELOAD_VALUE_BYTES } from '../../nemesis/contract/plan-limits.ts';
 import { AdminOperations } from './admin-operations.ts';
 import { declared, fakeClock, type PlanChanges, smallPlan } from './fakes.testkit.ts';
 import { Preloader } from './preloader.ts';

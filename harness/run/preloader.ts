@@ -2,11 +2,12 @@
  * Fills the shared state of protocols and libraries before the first fault. A real system is filled by its driver,
  * before the run.
  */
+
+import { declarationOf, isSystem } from '../../domain/model/claims/declarations.ts';
+import { firstFaultMs } from '../../domain/model/plan.ts';
 import { PRELOAD } from '../../impl/primitives/preload.ts';
 import type { Outcome } from '../../impl/protocol.ts';
-import { declarationOf, isSystem } from '../model/claims/declarations.ts';
-import { firstFaultMs } from '../model/plan.ts';
-import { PRELOAD_VALUE_BYTES } from '../model/plans/plan-limits.ts';
+import { PRELOAD_VALUE_BYTES } from '../../nemesis/contract/plan-limits.ts';
 import type { AdminContext } from './protocol-steps.ts';
 
 export class Preloader {

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import type { CheckContext } from '../../domain/facts/checker.ts';
+import { outagesOf } from '../../domain/facts/outage-paths.ts';
+import { Stalls } from '../../domain/facts/timeline/stalls.ts';
+import type { Cluster } from '../../domain/model/cluster.ts';
+import type { ProbesLine } from '../../domain/model/history.ts';
+import type { Plan, PlannedProbes } from '../../domain/model/plan.ts';
 import type { Probe } from '../../impl/protocol.ts';
-import type { CheckContext } from '../facts/checker.ts';
-import { outagesOf } from '../facts/outage-paths.ts';
-import { Stalls } from '../facts/timeline/stalls.ts';
-import type { Cluster } from '../model/cluster.ts';
-import type { ProbesLine } from '../model/history.ts';
-import type { Plan, PlannedProbes } from '../model/plan.ts';
 import { Prober } from './prober.ts';
 
 beforeEach(() => void vi.useFakeTimers({ now: 0 }));

@@ -3,7 +3,7 @@
  * of the longest outage need only three things: a dense path at each member, a look at all paths just before and after
  * a change, and the end of the oldest failure.
  */
-import { NS_PER_MS } from '../util/time-units.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { PacedPath } from './probe-pacing.ts';
 
 /** The interval of all other paths. */

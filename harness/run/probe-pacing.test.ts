@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import type { Cluster } from '../../domain/model/cluster.ts';
+import type { ProbesLine } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
 import type { Probe } from '../../impl/protocol.ts';
-import type { Cluster } from '../model/cluster.ts';
-import type { ProbesLine } from '../model/history.ts';
-import type { Plan } from '../model/plan.ts';
 import { MS } from './fakes.testkit.ts';
 import { ProbeDensity, type SampledPath } from './probe-density.ts';
 import { duePaths, type PacedPath } from './probe-pacing.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import type { Cluster } from '../../domain/model/cluster.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
+import type { Plan, PlannedProbes } from '../../domain/model/plan.ts';
 import type { Outcome, Probe } from '../../impl/protocol.ts';
-import type { Cluster } from '../model/cluster.ts';
-import type { HistoryLine } from '../model/history.ts';
-import type { Plan, PlannedProbes } from '../model/plan.ts';
 import { fakeClock, MS, operation, type PlanChanges, smallPlan } from './fakes.testkit.ts';
 import { Prober } from './prober.ts';
 

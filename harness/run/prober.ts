@@ -3,16 +3,16 @@
  * as operations, so no checker and no other metric sees them.
  */
 
+import type { ProbedPath } from '../../domain/facts/resumed-service.ts';
+import { RESPONSE_TIMEOUT_NS, StreakEncoder } from '../../domain/facts/streaks.ts';
+import type { Cluster } from '../../domain/model/cluster.ts';
+import type { HistorySink } from '../../domain/model/history.ts';
+import { type Plan, type PlannedProbes, probesStartMs } from '../../domain/model/plan.ts';
+import { servingMembers } from '../../domain/model/plans/groups.ts';
+import { singleSteps } from '../../domain/model/plans/steps.ts';
+import { isMutation } from '../../domain/model/workload.ts';
 import type { Outcome, Probe } from '../../impl/protocol.ts';
-import type { ProbedPath } from '../facts/resumed-service.ts';
-import { RESPONSE_TIMEOUT_NS, StreakEncoder } from '../facts/streaks.ts';
-import type { Cluster } from '../model/cluster.ts';
-import type { HistorySink } from '../model/history.ts';
-import { type Plan, type PlannedProbes, probesStartMs } from '../model/plan.ts';
-import { servingMembers } from '../model/plans/groups.ts';
-import { singleSteps } from '../model/plans/steps.ts';
-import { isMutation } from '../model/workload.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { ProbeDensity, type SampledPath } from './probe-density.ts';
 import { duePaths, isWaiting } from './probe-pacing.ts';
 

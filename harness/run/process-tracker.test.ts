@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { HistoryLine } from '../model/history.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
 import { ProcessTracker } from './process-tracker.ts';
 
 function started() {

@@ -1,7 +1,7 @@
 /** Records the lifecycle of a real system's processes, and the errors of the adapter's calls. Times are in ns. */
-import type { ProcessReport } from '../model/cluster.ts';
-import type { HistorySink, ProcessLine, ProcessState } from '../model/history.ts';
-import { quoteOutput } from '../util/mask.ts';
+import type { ProcessReport } from '../../domain/model/cluster.ts';
+import type { HistorySink, ProcessLine, ProcessState } from '../../domain/model/history.ts';
+import { quoteOutput } from '../../util/mask.ts';
 
 /** Further errors of a process are only counted. */
 const MAX_DISTINCT_ERRORS = 20;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import type { Declarations } from '../../domain/model/claims/channel-claims.ts';
 import type { Observation } from '../../impl/protocol.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import type { Declarations } from '../model/claims/channel-claims.ts';
 import { AdminOperations } from './admin-operations.ts';
 import { declared, fakeClock, marks, smallPlan } from './fakes.testkit.ts';
 import { ProtocolSteps } from './protocol-steps.ts';

@@ -1,13 +1,19 @@
 /**
  * Runs a plan's operator steps on protocols and libraries, as operations. A real system's steps are run by its driver.
  */
+
+import type { Declarations } from '../../domain/model/claims/channel-claims.ts';
+import { declarationOf, isSystem } from '../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import {
+  completedStep,
+  isOperatorFault,
+  type StepOutcome,
+  StepScheduler,
+} from '../../domain/model/plans/operator-steps.ts';
 import type { MemberStatus, Observation, OperatorStep } from '../../impl/protocol.ts';
 import type { OperatorFault } from '../../nemesis/operator.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import type { Declarations } from '../model/claims/channel-claims.ts';
-import { declarationOf, isSystem } from '../model/claims/declarations.ts';
-import type { Plan } from '../model/plan.ts';
-import { completedStep, isOperatorFault, type StepOutcome, StepScheduler } from '../model/plans/operator-steps.ts';
 import type { AdminOperations } from './admin-operations.ts';
 
 /** What the director provides for its own operations. */

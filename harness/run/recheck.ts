@@ -1,14 +1,14 @@
 /** Rechecks a stored history, and regenerates its report. */
 
 import { join } from 'node:path';
-import type { CheckContext } from '../facts/checker.ts';
+import type { CheckContext } from '../../domain/facts/checker.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { executedPlan, hasOpenDecisions, isDecision } from '../../domain/model/plans/executed-plan.ts';
+import type { RunAttachments } from '../../domain/model/recorded/run-attachments.ts';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
+import { UserError } from '../../util/errors.ts';
 import { historyMigration } from '../migrations/history.ts';
-import { UserError } from '../model/errors.ts';
-import type { HistoryLine } from '../model/history.ts';
-import type { Plan } from '../model/plan.ts';
-import { executedPlan, hasOpenDecisions, isDecision } from '../model/plans/executed-plan.ts';
-import type { RunAttachments } from '../model/recorded/run-attachments.ts';
-import type { RunVerdict } from '../model/verdict.ts';
 import { type AnalyzerDependencies, createAnalyzer } from './analyzer.ts';
 import { type ArtifactWriters, guardDraft, verdictOf } from './run-and-store.ts';
 import { type ReadHistoryOptions, readHistory } from './store/history-file.ts';

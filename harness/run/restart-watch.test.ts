@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { TestHistory } from '../facts/history.testkit.ts';
-import type { CheckedChannel } from '../model/claims/channel-claims.ts';
+import { TestHistory } from '../../domain/facts/history.testkit.ts';
+import type { CheckedChannel } from '../../domain/model/claims/channel-claims.ts';
 import { MS } from './fakes.testkit.ts';
 import { RestartWatch } from './restart-watch.ts';
 

@@ -2,9 +2,10 @@
  * Keeps a run going until each restarted or added process of a foreign program has run long enough to crash. A service
  * often fails only after its startup retries are used up, and its view may be correct until then.
  */
+
+import type { CheckContext } from '../../domain/facts/checker.ts';
+import type { CheckedChannel } from '../../domain/model/claims/channel-claims.ts';
 import { addedBy } from '../../nemesis/registry.ts';
-import type { CheckContext } from '../facts/checker.ts';
-import type { CheckedChannel } from '../model/claims/channel-claims.ts';
 
 /**
  * For a subject without `restartMs`. It covers the common startup timeout of 10 s, a start delay of up to 1 s, and the

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { testPlan } from '../facts/metrics/metrics.testkit.ts';
+import { testPlan } from '../../domain/facts/metrics/metrics.testkit.ts';
 import { RoleHolders } from './role-holders.ts';
 
 const window = { id: 'f', atMs: 0, untilMs: 1, targets: ['n1', 'n2'] };

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { CheckContext } from '../facts/checker.ts';
-import { testPlan } from '../facts/metrics/metrics.testkit.ts';
-import type { Cluster, ClusterOptions } from '../model/cluster.ts';
-import type { HistoryLine } from '../model/history.ts';
+import type { CheckContext } from '../../domain/facts/checker.ts';
+import { testPlan } from '../../domain/facts/metrics/metrics.testkit.ts';
+import type { Cluster, ClusterOptions } from '../../domain/model/cluster.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
 import type { RunProgress } from './director.ts';
 import { declared, fakeCluster, MS, operation, type PlanChanges, smallPlan } from './fakes.testkit.ts';
 import { type PlanRunOptions, runPlan, runPlanSync } from './run-plan.ts';

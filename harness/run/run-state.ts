@@ -1,12 +1,12 @@
 /** What the parts of the director share: the plan, the phase, the members, the history and the cluster's clock. */
 
+import { Stalls } from '../../domain/facts/timeline/stalls.ts';
+import type { Cluster } from '../../domain/model/cluster.ts';
+import type { HistorySink } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { uplinkByMember } from '../../domain/model/plans/network.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import { Stalls } from '../facts/timeline/stalls.ts';
-import type { Cluster } from '../model/cluster.ts';
-import type { HistorySink } from '../model/history.ts';
-import type { Plan } from '../model/plan.ts';
-import { uplinkByMember } from '../model/plans/network.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { DependencyFaults } from './dependency-faults.ts';
 import { ForeignClusters } from './foreign-clusters.ts';
 import { MemberCopies } from './member-copies.ts';

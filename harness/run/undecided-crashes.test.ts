@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
+import { claim } from '../../domain/facts/history.testkit.ts';
+import { testPlan } from '../../domain/facts/metrics/metrics.testkit.ts';
+import type { Declarations } from '../../domain/model/claims/channel-claims.ts';
 import type { Observation } from '../../impl/protocol.ts';
-import { claim } from '../facts/history.testkit.ts';
-import { testPlan } from '../facts/metrics/metrics.testkit.ts';
-import type { Declarations } from '../model/claims/channel-claims.ts';
 import { marks } from './fakes.testkit.ts';
 import { UndecidedCrashes } from './undecided-crashes.ts';
 

@@ -1,12 +1,13 @@
 /**
  * Tracks, for the crashes that may be extended, whether a running member has yet to detect them or to see a failover.
  */
+
+import type { Declarations } from '../../domain/model/claims/channel-claims.ts';
+import { declarationOf } from '../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../domain/model/plan.ts';
 import type { Observation } from '../../impl/protocol.ts';
+import { targetsOf } from '../../nemesis/contract/fault.ts';
 import { byzantineBehaviourOf, type PlannedFault } from '../../nemesis/registry.ts';
-import type { Declarations } from '../model/claims/channel-claims.ts';
-import { declarationOf } from '../model/claims/declarations.ts';
-import { targetsOf } from '../model/fault.ts';
-import type { Plan } from '../model/plan.ts';
 
 /** What one process has reported. */
 interface ReportedState {

@@ -1,9 +1,9 @@
 /** Polls the members' views in numbered rounds, and records the responses. */
 
+import { type ComparedKeys, secondsBetweenLines, type ViewLine } from '../../domain/model/history.ts';
+import { copiedMembers } from '../../domain/model/plans/copied-members.ts';
 import type { Data } from '../../impl/protocol.ts';
-import { type ComparedKeys, secondsBetweenLines, type ViewLine } from '../model/history.ts';
-import { copiedMembers } from '../model/plans/copied-members.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { RunState } from './run-state.ts';
 
 export class ViewPoller {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { BaseLink } from '../model/plan.ts';
-import { baseDelays, maxBaseLatencyMs } from '../model/plans/base-links.ts';
+import type { BaseLink } from '../../domain/model/plan.ts';
+import { baseDelays, maxBaseLatencyMs } from '../../domain/model/plans/base-links.ts';
 import { BaseLatency } from './base-latency.ts';
 
 const LINKS: readonly BaseLink[] = [

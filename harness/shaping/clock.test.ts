@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { Effects } from '../../nemesis/contract/effects.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import { Effects } from '../model/recorded/effects.ts';
 import { ClockFaultVerifier, MemberClock, READ_EVERY_MS } from './clock.ts';
 
 const window = { atMs: 0, untilMs: 10_000, targets: ['a'] };

@@ -3,7 +3,7 @@
  * it is throttled until the next period. Overruns are charged to later periods, and unused time is lost. The simulator
  * charges a fixed cost per handled event. A member below its quota is never throttled.
  */
-import { type EffectTally, recordDemand } from '../model/recorded/effects.ts';
+import { type EffectTally, recordDemand } from '../../nemesis/contract/effects.ts';
 
 const PERIOD_NS = 100e6;
 

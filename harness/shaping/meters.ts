@@ -1,6 +1,6 @@
 /** Counts a member's traffic by message kind, one interval at a time. */
-import type { StreamCount, TrafficLine } from '../model/history.ts';
-import { segmentsOf } from '../model/recorded/packet-headers.ts';
+import type { StreamCount, TrafficLine } from '../../domain/model/history.ts';
+import { segmentsOf } from '../../domain/model/recorded/packet-headers.ts';
 
 /**
  * Bootstrap often takes a few milliseconds, which a count per second cannot resolve. So this many first messages are

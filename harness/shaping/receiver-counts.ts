@@ -1,6 +1,6 @@
 /** Counts what one member sends by receiver, one interval at a time. */
-import type { SentTo } from '../model/history.ts';
-import { HEADER_BYTES, segmentsOf } from '../model/recorded/packet-headers.ts';
+import type { SentTo } from '../../domain/model/history.ts';
+import { HEADER_BYTES, segmentsOf } from '../../domain/model/recorded/packet-headers.ts';
 
 export class ReceiverCounts {
   readonly #counts = new Map<string, [packets: number, bytes: number, wireBytes: number]>();

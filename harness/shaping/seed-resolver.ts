@@ -1,7 +1,8 @@
 /** Answers one process's lookups of its seeds, and counts those that a fault affected. */
+
+import { type Discovery, discoveryFaultOn, seedsOf, staleSeedsOf } from '../../domain/model/plans/seeds.ts';
 import type { SeedAnswer } from '../../impl/protocol.ts';
-import { type Discovery, discoveryFaultOn, seedsOf, staleSeedsOf } from '../model/plans/seeds.ts';
-import type { Effects } from '../model/recorded/effects.ts';
+import type { Effects } from '../../nemesis/contract/effects.ts';
 
 export class SeedResolver {
   readonly #member: string;

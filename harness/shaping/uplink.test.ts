@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { TrafficLine } from '../model/history.ts';
+import type { TrafficLine } from '../../domain/model/history.ts';
 import { Uplink } from './uplink.ts';
 
 const MS = 1e6;

@@ -2,12 +2,12 @@
  * A member's uplink, where no kernel provides one. Datagrams wait in a bounded queue. TCP keeps its data in socket
  * buffers, so it gets the rest of the rate, and does not fill that queue.
  */
-import type { TrafficLine } from '../model/history.ts';
-import type { Plan } from '../model/plan.ts';
-import { uplinkByMember } from '../model/plans/network.ts';
-import { transmissionMs } from '../model/plans/uplink-queue.ts';
-import { UPLINK_QUEUE_MS } from '../model/uplinks.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
+import type { TrafficLine } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { uplinkByMember } from '../../domain/model/plans/network.ts';
+import { transmissionMs } from '../../domain/model/plans/uplink-queue.ts';
+import { UPLINK_QUEUE_MS } from '../../nemesis/contract/uplinks.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 
 /** A transfer that would wait longer is given up, as after memberlist's TCP timeout. */
 const MAX_TCP_WAIT_MS = 10_000;

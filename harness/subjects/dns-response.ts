@@ -12,7 +12,7 @@ import {
   RECURSION_DESIRED,
   TRUNCATED_RESPONSE,
 } from 'dns-packet';
-import { attempt } from '../util/attempt.ts';
+import { attempt } from '../../util/attempt.ts';
 
 /** What one name resolves to. */
 export interface DnsRecord {

@@ -1,11 +1,11 @@
 /** Writes the stderr of simulated programs to the same log files that real processes use. */
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { ignoreDiskFull } from '../../domain/model/disk-full.ts';
+import { quoteOutput } from '../../util/mask.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { StderrLogger } from '../clusters/sim/program-environment.ts';
 import { appendLogTimes } from '../host/log-times.ts';
-import { ignoreDiskFull } from '../model/disk-full.ts';
-import { quoteOutput } from '../util/mask.ts';
-import { NS_PER_MS } from '../util/time-units.ts';
 
 /** Returns a logger that writes into the run's directory, or undefined if the run has none. `now` is in ns. */
 export function createMemberLog(directory: string | undefined, now: () => number): StderrLogger | undefined {

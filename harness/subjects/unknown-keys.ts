@@ -3,10 +3,10 @@
  * are optional.
  */
 
+import type { MemberCommand } from '../../domain/model/system.ts';
 import type { AnyDeclaration, Bounds } from '../../impl/protocol.ts';
-import { UserError } from '../model/errors.ts';
-import type { MemberCommand } from '../model/system.ts';
-import { didYouMean } from '../util/did-you-mean.ts';
+import { didYouMean } from '../../util/did-you-mean.ts';
+import { UserError } from '../../util/errors.ts';
 
 const KEYS = {
   'command()': {

@@ -1,8 +1,8 @@
 /** Runs before each test file, as an entry point would. */
 
+import { installExtensions } from '../../domain/model/extension-point.ts';
+import { EXTENSIONS } from '../../extensions/builtins.ts';
 import { preloadSubjects } from '../app/protocol-registry.ts';
-import { EXTENSIONS } from '../builtins.ts';
-import { installExtensions } from '../model/extension-point.ts';
 
 await installExtensions(EXTENSIONS);
 await preloadSubjects();

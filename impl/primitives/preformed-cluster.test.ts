@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { split } from '../../harness/util/rng.ts';
+import { split } from '../../util/rng.ts';
 import { aliveUpdateFactory, rosterIndexes } from './member-table.ts';
 import { initialMembershipOf, PreformedPeers, PreformedRoundRobin } from './preformed-cluster.ts';
 

@@ -1,6 +1,6 @@
 /** A member that was paused or starved of CPU must not suspect others for their silence during that time. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { split } from '../../harness/util/rng.ts';
+import { split } from '../../util/rng.ts';
 import { type Data, type Observation, settingsOf } from '../protocol.ts';
 import type { SwimMessage } from './messages.ts';
 import { swimSettings } from './settings.ts';

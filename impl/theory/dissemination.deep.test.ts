@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { split } from '../../harness/util/rng.ts';
+import { split } from '../../util/rng.ts';
 import { type GossipMode, pushResidue, roundsToAll } from './dissemination.ts';
 
 /** Simulates the round model of `roundsToAll`. */

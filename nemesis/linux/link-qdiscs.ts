@@ -6,7 +6,7 @@
  * An update never modifies a class that carries traffic: it creates new classes and moves the filters. The old
  * classes stay and drain, so no packet is lost when a fault begins or ends.
  */
-import { type EffectCounts, Effects } from '../../harness/model/recorded/effects.ts';
+import { type EffectCounts, Effects } from '../contract/effects.ts';
 import { LinkFilters } from './link-filters.ts';
 import {
   FRAME_BYTES,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Effects } from '../../harness/model/recorded/effects.ts';
+import { Effects } from '../contract/effects.ts';
 import type { PlannedFault } from '../registry.ts';
 import type { KernelFeature } from './capabilities.ts';
 import { NamespaceFaults } from './namespace-faults.ts';

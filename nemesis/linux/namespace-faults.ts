@@ -5,10 +5,10 @@
  * end with the run; for the others, see `HUB_CLEANUP` and fault-removal.ts.
  */
 
-import { UnavailableError } from '../../harness/model/errors.ts';
-import { containsLink, linksOf, targetsOf } from '../../harness/model/fault.ts';
-import { type EffectCounts, Effects } from '../../harness/model/recorded/effects.ts';
-import { type InjectorReport, NO_COUNTS } from '../../harness/model/recorded/injector.ts';
+import { UnavailableError } from '../../util/errors.ts';
+import { type EffectCounts, Effects } from '../contract/effects.ts';
+import { containsLink, linksOf, targetsOf } from '../contract/fault.ts';
+import { type InjectorReport, NO_COUNTS } from '../contract/injector.ts';
 import { blocksIo, kindOf, type PlannedFault } from '../registry.ts';
 import { FEATURE_HINTS, type KernelCapabilities, type KernelFeature } from './capabilities.ts';
 import { DETOUR, DETOUR_REMOVAL, DETOUR_SETUP } from './detour.ts';

@@ -1,5 +1,5 @@
 /** The plan's network as the kernel applies it to a real system. hearsay's member program applies its own. */
-import type { LinkBlock } from '../../harness/model/fault.ts';
+import type { LinkBlock } from '../contract/fault.ts';
 
 export interface KernelNetwork {
   /** The blocks of links that have a delay. */

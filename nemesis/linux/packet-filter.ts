@@ -7,8 +7,8 @@
  * a hook drops every queued packet.
  */
 
-import type { FilterRule } from '../../harness/model/nemesis.ts';
-import { type EffectCounts, Effects } from '../../harness/model/recorded/effects.ts';
+import { type EffectCounts, Effects } from '../contract/effects.ts';
+import type { FilterRule } from '../contract/nemesis.ts';
 import { DETOUR } from './detour.ts';
 import { COPY_RECEIVER, IGMP, IS_MULTICAST } from './multicast.ts';
 import {

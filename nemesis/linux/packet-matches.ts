@@ -1,5 +1,5 @@
 /** nft expressions that select the packets of a fault: by link, transport and port. */
-import type { FaultBase } from '../../harness/model/fault.ts';
+import type { FaultBase } from '../contract/fault.ts';
 import { IGMP } from './multicast.ts';
 
 export const IP_PROTOCOLS = { tcp: 6, udp: 17 } as const;

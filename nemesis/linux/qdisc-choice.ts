@@ -1,5 +1,5 @@
 /** Decides whether qdiscs would have the effects and the counts of the shaper's rules in a plan. */
-import { type LinkBlock, linksOf, targetsOf } from '../../harness/model/fault.ts';
+import { type LinkBlock, linksOf, targetsOf } from '../contract/fault.ts';
 import { effectOf, endsProcesses, isPartitionFault, kindOf, type PlannedFault, processEndOf } from '../registry.ts';
 import { type KernelCapabilities, MAX_NETEM_JITTER_MS } from './capabilities.ts';
 import { MAX_TABLES } from './link-filters.ts';

@@ -1,6 +1,7 @@
 /** Turns the statistics of qdiscs into the counts of faults and uplinks. A packet counts when it is sent. */
-import type { RateLimit } from '../../harness/model/nemesis.ts';
-import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
+
+import type { EffectCounts } from '../contract/effects.ts';
+import type { RateLimit } from '../contract/nemesis.ts';
 
 /** A full Ethernet frame without its checksum, which is what a qdisc counts. */
 export const FRAME_BYTES = 1514;

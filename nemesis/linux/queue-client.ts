@@ -1,7 +1,7 @@
 /** Client for the NFQUEUE program (queue.ts). */
 import { posix } from 'node:path';
-import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
-import type { InjectorReport } from '../../harness/model/recorded/injector.ts';
+import type { EffectCounts } from '../contract/effects.ts';
+import type { InjectorReport } from '../contract/injector.ts';
 import { QUEUE_NUMBER } from './packet-filter.ts';
 import type { QueueOutput } from './queue.ts';
 import type { QueueCommand } from './queue-rules.ts';

@@ -1,5 +1,5 @@
 /** Measures how late the NFQUEUE program releases packets, and whether its own work is the cause. */
-import { type InjectorReport, NO_COUNTS } from '../../harness/model/recorded/injector.ts';
+import { type InjectorReport, NO_COUNTS } from '../contract/injector.ts';
 
 const TOLERANCE_MS = 1;
 const TOLERANCE_OF_DELAY = 0.05;

@@ -1,7 +1,7 @@
 /** The messages of nfnetlink_queue. Headers are in the host's byte order, and values in that of the network. */
 import { readFileSync } from 'node:fs';
 import { endianness } from 'node:os';
-import { attempt } from '../../harness/util/attempt.ts';
+import { attempt } from '../../util/attempt.ts';
 import { COPIED, QUEUE_NUMBER } from './packet-filter.ts';
 import { IP_PROTOCOLS } from './packet-matches.ts';
 

@@ -1,9 +1,9 @@
 /** Decides what happens to a queued packet, and when, by the simulator's rules. Times are on the program's clock. */
 
-import { Effects } from '../../harness/model/recorded/effects.ts';
-import { ETHERNET_HEADER_BYTES } from '../../harness/model/uplinks.ts';
-import { type Link, LinkShaper } from '../../harness/shaping/shaper.ts';
+import { Effects } from '../contract/effects.ts';
+import { ETHERNET_HEADER_BYTES } from '../contract/uplinks.ts';
 import type { PlannedFault } from '../registry.ts';
+import { type Link, LinkShaper } from '../shaping/shaper.ts';
 import { IP_PROTOCOLS } from './packet-matches.ts';
 import { addressKey, type QueuedPacket, type Verdict } from './queue-netlink.ts';
 

@@ -3,9 +3,9 @@
  * heap then faults on the next write.
  */
 import { randomUUID } from 'node:crypto';
-import type { Environment } from '../../harness/host/environment.ts';
-import { signalGroup } from '../../harness/host/signal-group.ts';
-import { singleQuote } from '../../harness/util/shell-quote.ts';
+import type { Environment } from '../../util/environment.ts';
+import { singleQuote } from '../../util/shell-quote.ts';
+import { signalGroup } from '../../util/signal-group.ts';
 import {
   CommandError,
   CommandTimeoutError,

@@ -1,6 +1,6 @@
 /** Lists what the qdiscs of a namespace do to each link, for link-qdiscs.ts. */
-import { type Links, linksOf } from '../../harness/model/fault.ts';
-import { UPLINK_QUEUE_MS, uplinkKeyOf } from '../../harness/model/uplinks.ts';
+import { type Links, linksOf } from '../contract/fault.ts';
+import { UPLINK_QUEUE_MS, uplinkKeyOf } from '../contract/uplinks.ts';
 import { kindOf, type PlannedFault } from '../registry.ts';
 import type { ShapedLink, Shaping } from './link-qdiscs.ts';
 import type { KernelNetwork } from './network.ts';

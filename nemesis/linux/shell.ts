@@ -1,7 +1,7 @@
 /** Runs commands inside a network namespace, which may belong to root or to an unprivileged user. */
 import { createInterface } from 'node:readline';
 import { execa } from 'execa';
-import { type Environment, environmentFor } from '../../harness/host/environment.ts';
+import { type Environment, environmentFor } from '../../util/environment.ts';
 
 /** A failed command. The message is one line with the command and its error output. */
 export class CommandError extends Error {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { split } from '../../harness/util/rng.ts';
+import { split } from '../../util/rng.ts';
 import { localShell } from './shell.ts';
 import { chooseConnection, listConnections } from './tcp-connections.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { UnavailableError } from '../../harness/model/errors.ts';
+import { UnavailableError } from '../../util/errors.ts';
 import { CommandError } from './shell.ts';
 import { probeTwinRules } from './twin-rules.ts';
 

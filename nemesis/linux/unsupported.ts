@@ -2,8 +2,8 @@
  * Determines, before a run, which kernel feature injects each fault, and which of a plan's faults this machine cannot
  * inject.
  */
-import { UnavailableError } from '../../harness/model/errors.ts';
-import { isSelective } from '../../harness/model/fault.ts';
+import { UnavailableError } from '../../util/errors.ts';
+import { isSelective } from '../contract/fault.ts';
 import { asInjected, blocksIo, kindOf, type PlannedFault, processEndOf } from '../registry.ts';
 import { FEATURE_HINTS, type KernelCapabilities, type KernelFeature } from './capabilities.ts';
 import type { KernelNetwork } from './network.ts';

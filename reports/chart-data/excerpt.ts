@@ -1,9 +1,9 @@
 /** Chooses the part of a run with many faults that charts show in detail. */
 
-import type { Facts } from '../../harness/facts/facts.ts';
-import { recoveriesOf } from '../../harness/facts/recovery/recoveries.ts';
-import type { RunVerdict } from '../../harness/model/verdict.ts';
-import { seconds } from '../../harness/util/format.ts';
+import type { Facts } from '../../domain/facts/facts.ts';
+import { recoveriesOf } from '../../domain/facts/recovery/recoveries.ts';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
+import { seconds } from '../../util/format.ts';
 import { hasManyFaults, type RunFrame } from '../charts/frame.ts';
 import { witnessTimes } from '../space-time/selection.ts';
 

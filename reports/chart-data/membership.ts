@@ -2,11 +2,11 @@
  * Collects the members' views of each other over time for one membership protocol, as input for charts and summaries.
  */
 
-import type { DetectorQuality } from '../../harness/facts/membership/detector-quality.ts';
-import type { Merge } from '../../harness/facts/recovery/recoveries.ts';
-import { endOf, isRunning } from '../../harness/facts/timeline/uptimes.ts';
-import type { Timeline } from '../../harness/facts/timeline.ts';
-import type { ViewEntry, ViewHistory } from '../../harness/facts/views.ts';
+import type { DetectorQuality } from '../../domain/facts/membership/detector-quality.ts';
+import type { Merge } from '../../domain/facts/recovery/recoveries.ts';
+import { endOf, isRunning } from '../../domain/facts/timeline/uptimes.ts';
+import type { Timeline } from '../../domain/facts/timeline.ts';
+import type { ViewEntry, ViewHistory } from '../../domain/facts/views.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { MemberStatus } from '../../impl/protocol.ts';
 import { type DeadInterval, type DetectionSummary, summarizeDetections } from '../summary/false-positives.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { Traffic } from '../../harness/facts/traffic.ts';
-import type { TrafficLine } from '../../harness/model/history.ts';
+import { Traffic } from '../../domain/facts/traffic.ts';
+import type { TrafficLine } from '../../domain/model/history.ts';
 import { bandwidthChart } from './bandwidth-chart.ts';
 import type { RunFrame } from './frame.ts';
 

@@ -1,5 +1,5 @@
 /** Bandwidth over time under the fault windows: the mean per member, stacked by protocol, and the busiest member. */
-import { channelOf, type Traffic } from '../../harness/facts/traffic.ts';
+import { channelOf, type Traffic } from '../../domain/facts/traffic.ts';
 import type { Chart } from '../chart.ts';
 import { PALETTE } from '../palette.ts';
 import { background, type RunFrame, round, timeAxis } from './frame.ts';

@@ -2,7 +2,7 @@
  * Picks the end of the time axis. Members that never converge are polled for a long time, which would squash the rest
  * of the chart.
  */
-import type { Facts } from '../../harness/facts/facts.ts';
+import type { Facts } from '../../domain/facts/facts.ts';
 
 /** The fraction by which the axis extends past the last event. */
 const MARGIN = 0.15;

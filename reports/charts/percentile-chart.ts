@@ -2,7 +2,7 @@
  * Latency by percentile, with the tail stretched as in HdrHistogram's plots. Censored samples are dashed, at their
  * lower bounds.
  */
-import { formatDuration } from '../../harness/util/format.ts';
+import { formatDuration } from '../../util/format.ts';
 import type { Chart } from '../chart.ts';
 import { sanitize } from '../html.ts';
 import type { PercentilePoint } from '../summary/percentiles.ts';

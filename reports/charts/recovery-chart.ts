@@ -1,8 +1,8 @@
 /** The recovery time at each check by repetition, which shows whether a cluster gets slower with every fault. */
-import type { Recoveries } from '../../harness/facts/recovery/recoveries.ts';
-import type { StepRun } from '../../harness/facts/steps.ts';
-import { describeStep } from '../../harness/model/plans/steps.ts';
-import { formatDuration } from '../../harness/util/format.ts';
+import type { Recoveries } from '../../domain/facts/recovery/recoveries.ts';
+import type { StepRun } from '../../domain/facts/steps.ts';
+import { describeStep } from '../../domain/model/plans/steps.ts';
+import { formatDuration } from '../../util/format.ts';
 import type { Chart } from '../chart.ts';
 import type { LegendEntry } from '../chart-registry.ts';
 import { sanitize } from '../html.ts';

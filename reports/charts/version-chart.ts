@@ -1,7 +1,7 @@
 /** One lane per member, with the version of each of its processes. Data keys: `t` start, `u` end, `d` description. */
 
-import type { Versions } from '../../harness/facts/timeline/versions.ts';
-import type { Version } from '../../harness/model/nemesis.ts';
+import type { Versions } from '../../domain/facts/timeline/versions.ts';
+import type { Version } from '../../nemesis/contract/nemesis.ts';
 import type { Chart } from '../chart.ts';
 import type { LegendEntry } from '../chart-registry.ts';
 import { sanitize } from '../html.ts';

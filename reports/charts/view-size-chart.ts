@@ -1,6 +1,6 @@
 /** The number of entries in views over time, beside the number of running members. */
-import type { Facts } from '../../harness/facts/facts.ts';
-import { endOf } from '../../harness/facts/timeline/uptimes.ts';
+import type { Facts } from '../../domain/facts/facts.ts';
+import { endOf } from '../../domain/facts/timeline/uptimes.ts';
 import type { Chart } from '../chart.ts';
 import { TimeGrid } from '../chart-data/time-grid.ts';
 import type { LegendEntry } from '../chart-registry.ts';

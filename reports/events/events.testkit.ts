@@ -2,9 +2,9 @@
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import type { PropertyResult } from '../../domain/model/verdict.ts';
 import { appendLogTimes, readTimedLogs } from '../../harness/host/log-times.ts';
 import { Scratch } from '../../harness/host/scratch.ts';
-import type { PropertyResult } from '../../harness/model/verdict.ts';
 import { renderReport, syntheticRun } from '../synthetic-run.testkit.ts';
 
 export const VIOLATION_MS = 15_000;

@@ -1,9 +1,9 @@
 /** Collects the events of a history. Of a kind that has too many, it keeps the first and the last. */
-import type { CompletionLine, HistoryLine, InvokeLine, ObserveLine } from '../../harness/model/history.ts';
-import type { Plan } from '../../harness/model/plan.ts';
-import { describeStep, singleSteps, stepKey } from '../../harness/model/plans/steps.ts';
-import { formatDuration, names, plural } from '../../harness/util/format.ts';
-import { NS_PER_MS } from '../../harness/util/time-units.ts';
+import type { CompletionLine, HistoryLine, InvokeLine, ObserveLine } from '../../domain/model/history.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { describeStep, singleSteps, stepKey } from '../../domain/model/plans/steps.ts';
+import { formatDuration, names, plural } from '../../util/format.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { shorten } from '../html.ts';
 import { describeFault } from '../report-model.ts';
 import type { EventKind, RunEvent } from './event.ts';

@@ -1,8 +1,8 @@
 /** Turns log lines into events, and tells those of a failure from those that a healthy run has too. */
 import { stripVTControlCharacters } from 'node:util';
-import { parseLine } from '../../harness/facts/logs/log-formats.ts';
-import { templateOf } from '../../harness/facts/logs/templates.ts';
-import type { TimedLine, TimedLog } from '../../harness/model/recorded/timed-logs.ts';
+import { parseLine } from '../../domain/facts/logs/log-formats.ts';
+import { templateOf } from '../../domain/facts/logs/templates.ts';
+import type { TimedLine, TimedLog } from '../../domain/model/recorded/timed-logs.ts';
 import { sanitize, shorten } from '../html.ts';
 import type { RunEvent } from './event.ts';
 import type { SuspectTime } from './suspect-time.ts';

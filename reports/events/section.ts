@@ -1,7 +1,8 @@
 /** The list of a run's events, below a timeline on which to select a range. Without its script, it shows a few rows. */
-import { formatInOneUnit, formatNumber, listed, plural } from '../../harness/util/format.ts';
-import { NS_PER_MS } from '../../harness/util/time-units.ts';
+
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
+import { formatInOneUnit, formatNumber, listed, plural } from '../../util/format.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { html, inertJson, type Markup, trusted } from '../html.ts';
 import { faultColour } from '../palette.ts';
 import type { ReportModel } from '../report-model.ts';

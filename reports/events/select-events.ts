@@ -1,8 +1,8 @@
 /** Chooses the events that fit into a page: those nearest to the violation, to the fault before it, and to the start. */
 
-import type { TimedLog } from '../../harness/model/recorded/timed-logs.ts';
-import { formatInOneUnit, formatNumber } from '../../harness/util/format.ts';
+import type { TimedLog } from '../../domain/model/recorded/timed-logs.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
+import { formatInOneUnit, formatNumber } from '../../util/format.ts';
 import { inertJson, sanitize } from '../html.ts';
 import { EVENT_KINDS, type EventKind, type RunEvent } from './event.ts';
 import type { HistoryEvents, LazyEvent } from './history-events.ts';

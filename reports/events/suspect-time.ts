@@ -1,8 +1,8 @@
 /** Finds the part of a run in which to look for the cause of its first violation. */
-import { timesOfWitness } from '../../harness/facts/violation-step.ts';
-import type { Plan } from '../../harness/model/plan.ts';
-import type { RunVerdict } from '../../harness/model/verdict.ts';
-import { NS_PER_MS } from '../../harness/util/time-units.ts';
+import { timesOfWitness } from '../../domain/facts/violation-step.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 
 export interface SuspectTime {
   /** The run was healthy before this. */

@@ -1,6 +1,6 @@
 /** Lays out GitHub-flavoured Markdown. A block is a paragraph, list or table; an empty one is left out. */
-import { HEARSAY_VERSION } from '../../harness/model/version.ts';
-import { markdownCode, markdownText } from '../../harness/util/markdown.ts';
+import { HEARSAY_VERSION } from '../../domain/model/version.ts';
+import { markdownCode, markdownText } from '../../util/markdown.ts';
 import type { Result } from '../summary/model.ts';
 import type { Table } from '../table.ts';
 import { emojiOf, printable } from '../terminal/layout.ts';

@@ -1,6 +1,6 @@
 /** Writes the summary of one run or of several as Markdown, for a CI job summary or a pull request. */
-import { capitalize, plural, sentence } from '../../harness/util/format.ts';
-import { markdownCodeBlock } from '../../harness/util/markdown.ts';
+import { capitalize, plural, sentence } from '../../util/format.ts';
+import { markdownCodeBlock } from '../../util/markdown.ts';
 import { firstScreen } from '../summary/findings.ts';
 import { propertyHighlights } from '../summary/highlights.ts';
 import type { Finding, RunSummary, RunsSummary, SloRow, StepsSummary } from '../summary/model.ts';

@@ -1,5 +1,5 @@
 /** The stacks, threads and sockets that were taken before the teardown. */
-import { parseDiagnostics } from '../../harness/model/recorded/diagnostics.ts';
+import { parseDiagnostics } from '../../domain/model/recorded/diagnostics.ts';
 import { html, type Markup } from '../html.ts';
 import type { ReportModel } from '../report-model.ts';
 

@@ -1,7 +1,7 @@
 /** The dissemination section: how fast broadcasts and writes reached the members. */
-import { linksOf } from '../../harness/model/fault.ts';
-import { formatNumber, percent, plural, seconds } from '../../harness/util/format.ts';
+import { linksOf } from '../../nemesis/contract/fault.ts';
 import { lossRateOf } from '../../nemesis/registry.ts';
+import { formatNumber, percent, plural, seconds } from '../../util/format.ts';
 import type { ChannelCoverage } from '../chart-data/coverage.ts';
 import type { ChartRegistry, LegendEntry } from '../chart-registry.ts';
 import { type CoverageGroup, coverageChart, groupItems, MAX_LINES } from '../charts/coverage-chart.ts';

@@ -1,5 +1,5 @@
-import { roleOf } from '../../harness/model/recorded/run-label.ts';
-import { formatNumber, plural } from '../../harness/util/format.ts';
+import { roleOf } from '../../domain/model/recorded/run-label.ts';
+import { formatNumber, plural } from '../../util/format.ts';
 import type { ChartRegistry } from '../chart-registry.ts';
 import { bandwidthChart } from '../charts/bandwidth-chart.ts';
 import { html, htmlTable, type Markup, tableFrame } from '../html.ts';

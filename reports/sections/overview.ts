@@ -1,7 +1,7 @@
 /** The parts of a first screen that one run and several runs share. They only lay out the summary. */
-import { isConfigCaveat } from '../../harness/model/systems/omitted-keys.ts';
-import { EXIT } from '../../harness/util/exit-codes.ts';
-import { capitalize, plural, sentence } from '../../harness/util/format.ts';
+import { isConfigCaveat } from '../../domain/model/systems/omitted-keys.ts';
+import { EXIT } from '../../util/exit-codes.ts';
+import { capitalize, plural, sentence } from '../../util/format.ts';
 import type { ChartRegistry } from '../chart-registry.ts';
 import { PERCENTILE_LEGEND, percentileChart } from '../charts/percentile-chart.ts';
 import { type HtmlValue, html, type Markup, noBreakUnits, shorten } from '../html.ts';

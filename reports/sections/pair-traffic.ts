@@ -1,6 +1,6 @@
 /** Who sent to whom during the load, by region and by member. */
-import type { PairTraffic } from '../../harness/facts/pair-traffic.ts';
-import { plural } from '../../harness/util/format.ts';
+import type { PairTraffic } from '../../domain/facts/pair-traffic.ts';
+import { plural } from '../../util/format.ts';
 import { html, type Markup } from '../html.ts';
 import type { ReportModel } from '../report-model.ts';
 import { heatMap, matrixTable, type TrafficMatrix } from '../traffic-matrix.ts';

@@ -1,5 +1,5 @@
 /** The commands that replay and shrink a run. */
-import { plural } from '../../harness/util/format.ts';
+import { plural } from '../../util/format.ts';
 import { html, type Markup } from '../html.ts';
 import type { ReportModel } from '../report-model.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { measuredFrom } from '../../harness/facts/metrics/metrics.testkit.ts';
-import { SAMPLED_PLAN as plan, sampledLines } from '../../harness/facts/metrics/resources.testkit.ts';
-import type { HistoryLine } from '../../harness/model/history.ts';
+import { measuredFrom } from '../../domain/facts/metrics/metrics.testkit.ts';
+import { SAMPLED_PLAN as plan, sampledLines } from '../../domain/facts/metrics/resources.testkit.ts';
+import type { HistoryLine } from '../../domain/model/history.ts';
 import { ChartRegistry } from '../chart-registry.ts';
 import type { ReportModel } from '../report-model.ts';
 import { stubRenderer } from '../stub-renderer.testkit.ts';

@@ -1,7 +1,7 @@
 /** The section on resources: each member's CPU, memory, open files and disk space over time, under the faults. */
-import { CPU, HELD_RESOURCES } from '../../harness/facts/metrics/declarations/resources.ts';
-import type { UsageSeries } from '../../harness/facts/usage.ts';
-import { capitalize } from '../../harness/util/format.ts';
+import { CPU, HELD_RESOURCES } from '../../domain/facts/metrics/declarations/resources.ts';
+import type { UsageSeries } from '../../domain/facts/usage.ts';
+import { capitalize } from '../../util/format.ts';
 import { TimeGrid } from '../chart-data/time-grid.ts';
 import type { ChartRegistry } from '../chart-registry.ts';
 import { background, round, timeAxis } from '../charts/frame.ts';

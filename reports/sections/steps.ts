@@ -1,6 +1,6 @@
 /** A scenario's steps, and the recovery time of each repetition. */
-import { recoveriesOf } from '../../harness/facts/recovery/recoveries.ts';
-import { describeStep } from '../../harness/model/plans/steps.ts';
+import { recoveriesOf } from '../../domain/facts/recovery/recoveries.ts';
+import { describeStep } from '../../domain/model/plans/steps.ts';
 import type { ChartRegistry } from '../chart-registry.ts';
 import { recoveryChart } from '../charts/recovery-chart.ts';
 import { type HtmlValue, html, htmlTable, type Markup } from '../html.ts';

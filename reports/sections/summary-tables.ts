@@ -1,5 +1,5 @@
 /** The latency, bandwidth and SLO tables of a summary, for the page of one run and that of several. */
-import { sentence } from '../../harness/util/format.ts';
+import { sentence } from '../../util/format.ts';
 import { swatch } from '../chart-registry.ts';
 import { breakable, html, htmlTable, type Markup, tableCells, tableFrame } from '../html.ts';
 import type { SeriesStyle } from '../series-style.ts';

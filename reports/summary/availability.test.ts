@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Serving } from '../../harness/model/verdict.ts';
+import type { Serving } from '../../domain/model/verdict.ts';
 import { servingText } from './availability.ts';
 
 const BASELINE: Serving = { system: 'redis', answers: 3912, members: 6, refusals: 0, refused: [], silent: [] };

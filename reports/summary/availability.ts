@@ -1,8 +1,8 @@
 /** Summarizes in one sentence whether the members could serve clients, according to the system's own status reports. */
-import { missingEvidence } from '../../harness/model/results/evidence.ts';
-import { outageText } from '../../harness/model/results/verdict-display.ts';
-import type { Serving, UnservedShard } from '../../harness/model/verdict.ts';
-import { formatDuration, names, plural } from '../../harness/util/format.ts';
+import { missingEvidence } from '../../domain/model/results/evidence.ts';
+import { outageText } from '../../domain/model/results/verdict-display.ts';
+import type { Serving, UnservedShard } from '../../domain/model/verdict.ts';
+import { formatDuration, names, plural } from '../../util/format.ts';
 
 /** Shorter gaps in service are not reported. */
 const MIN_MS = 1000;

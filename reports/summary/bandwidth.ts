@@ -1,9 +1,9 @@
 /** The bandwidth table: what a member sent and received, in total, by protocol, by group and by phase. */
 
-import { busiestKey, meanKey, peakKey } from '../../harness/facts/metrics/declarations/bandwidth.ts';
-import { groupScope } from '../../harness/model/plans/groups.ts';
-import { CROSS_REGION } from '../../harness/model/results/cross-region.ts';
-import type { Measurements } from '../../harness/model/results/measurements.ts';
+import { busiestKey, meanKey, peakKey } from '../../domain/facts/metrics/declarations/bandwidth.ts';
+import { groupScope } from '../../domain/model/plans/groups.ts';
+import { CROSS_REGION } from '../../domain/model/results/cross-region.ts';
+import type { Measurements } from '../../domain/model/results/measurements.ts';
 import type { BandwidthRow } from './model.ts';
 import { groupsIn, readValue } from './values.ts';
 

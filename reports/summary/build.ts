@@ -5,8 +5,8 @@ import {
   type BuiltModule,
   isSameBuild,
   type Revision,
-} from '../../harness/model/recorded/build.ts';
-import { plural } from '../../harness/util/format.ts';
+} from '../../domain/model/recorded/build.ts';
+import { plural } from '../../util/format.ts';
 import type { Tested } from './model.ts';
 
 const MAX_PARTS_SHOWN = 3;

@@ -1,11 +1,11 @@
 /** Says who reached which copy of a real system's Byzantine members, and what each process acknowledged. */
-import type { PlanWithoutOps } from '../../harness/model/plan.ts';
-import { copiedMembers, withoutCopied } from '../../harness/model/plans/copied-members.ts';
-import type { ByzantineOutcome } from '../../harness/model/verdict.ts';
-import { formatNumber, names, plural, seconds } from '../../harness/util/format.ts';
-import { NS_PER_MS } from '../../harness/util/time-units.ts';
+import type { PlanWithoutOps } from '../../domain/model/plan.ts';
+import { copiedMembers, withoutCopied } from '../../domain/model/plans/copied-members.ts';
+import type { ByzantineOutcome } from '../../domain/model/verdict.ts';
 import { copyNameOf, isCopyFault, runsCopies } from '../../nemesis/copies.ts';
 import { isPartitionFault } from '../../nemesis/registry.ts';
+import { formatNumber, names, plural, seconds } from '../../util/format.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import type { TableRow } from '../table.ts';
 import type { ByzantineSummary } from './model.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { PropertyName } from '../../harness/model/properties/catalogue.ts';
-import type { ClientSummary, OperationImpact } from '../../harness/model/verdict.ts';
+import type { PropertyName } from '../../domain/model/properties/catalogue.ts';
+import type { ClientSummary, OperationImpact } from '../../domain/model/verdict.ts';
 import { clientsText, downMembersText } from './clients.ts';
 import { whyDetectionUnchecked } from './guarantees.ts';
 import { outagesText } from './notes.ts';

@@ -1,11 +1,11 @@
 /** Summarizes the client impact in one sentence. */
 
-import { formatReading } from '../../harness/facts/metrics/format-metric.ts';
-import type { Plan } from '../../harness/model/plan.ts';
-import { missingEvidence } from '../../harness/model/results/evidence.ts';
-import type { Measurements } from '../../harness/model/results/measurements.ts';
-import type { ClientSummary, OperationImpact, Outage } from '../../harness/model/verdict.ts';
-import { formatNumber, listed, percent, plural } from '../../harness/util/format.ts';
+import { formatReading } from '../../domain/facts/metrics/format-metric.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { missingEvidence } from '../../domain/model/results/evidence.ts';
+import type { Measurements } from '../../domain/model/results/measurements.ts';
+import type { ClientSummary, OperationImpact, Outage } from '../../domain/model/verdict.ts';
+import { formatNumber, listed, percent, plural } from '../../util/format.ts';
 import { readValue } from './values.ts';
 
 const MAX_ERRORS = 3;

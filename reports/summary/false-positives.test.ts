@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { recoveriesOf } from '../../harness/facts/recovery/recoveries.ts';
+import { recoveriesOf } from '../../domain/facts/recovery/recoveries.ts';
 import { MembershipChartData } from '../chart-data/membership.ts';
 import { factsOf, syntheticRun } from '../synthetic-run.testkit.ts';
 

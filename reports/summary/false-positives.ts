@@ -1,7 +1,7 @@
 /** Describes false positives in sentences: which running members were declared dead, and how that ended. */
-import type { Merge } from '../../harness/facts/recovery/recoveries.ts';
-import { faultName, plural, seconds } from '../../harness/util/format.ts';
-import { nameList } from '../../harness/util/member-names.ts';
+import type { Merge } from '../../domain/facts/recovery/recoveries.ts';
+import { faultName, plural, seconds } from '../../util/format.ts';
+import { nameList } from '../../util/member-names.ts';
 
 /** False positives that start closer together than this belong to one episode. */
 const EPISODE_GAP_NS = 3e9;

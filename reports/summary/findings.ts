@@ -1,9 +1,9 @@
 /** The findings of one run or of several, in the order of harm, with each symptom under its cause. */
 
-import { AMOUNT_SPECS } from '../../harness/facts/metrics/declarations/amounts.ts';
-import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
-import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
-import { type PropertyName, uncheckedName } from '../../harness/model/properties/catalogue.ts';
+import { AMOUNT_SPECS } from '../../domain/facts/metrics/declarations/amounts.ts';
+import { specOfName } from '../../domain/facts/metrics/format-metric.ts';
+import { MAELSTROM_PROTOCOL } from '../../domain/model/claims/declarations.ts';
+import { type PropertyName, uncheckedName } from '../../domain/model/properties/catalogue.ts';
 import {
   byHarm,
   evidenceOf,
@@ -13,10 +13,10 @@ import {
   harmOfViolation,
   isMemberFailure,
   titleOf,
-} from '../../harness/model/results/harm.ts';
-import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
-import type { NamedReason, SummarizedRun } from '../../harness/slo/summary.ts';
-import { capitalize, plural } from '../../harness/util/format.ts';
+} from '../../domain/model/results/harm.ts';
+import type { PropertyResult, RunVerdict } from '../../domain/model/verdict.ts';
+import type { NamedReason, SummarizedRun } from '../../domain/slo/summary.ts';
+import { capitalize, plural } from '../../util/format.ts';
 import { backlogFindings } from './load.ts';
 import type { Finding, PropertyRow, RunRow, SloRow } from './model.ts';
 import { amountsText } from './notes.ts';

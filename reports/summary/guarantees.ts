@@ -6,9 +6,9 @@ import {
   unclaimedAnomalies,
   type VerdictDisplay,
   verdictDisplay,
-} from '../../harness/model/results/verdict-display.ts';
-import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
-import { listed } from '../../harness/util/format.ts';
+} from '../../domain/model/results/verdict-display.ts';
+import type { PropertyResult, RunVerdict } from '../../domain/model/verdict.ts';
+import { listed } from '../../util/format.ts';
 
 /** The parts of a verdict that decide its label and colour. */
 type GuaranteeResults = Pick<RunVerdict, 'properties' | 'clients' | 'serving' | 'unpromised' | 'isOverloaded'>;

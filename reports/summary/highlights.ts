@@ -1,10 +1,10 @@
 /** The few values that a page shows first. */
 
-import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
-import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
-import type { Measurements } from '../../harness/model/results/measurements.ts';
-import type { RunVerdict } from '../../harness/model/verdict.ts';
-import { plural } from '../../harness/util/format.ts';
+import { specOfName } from '../../domain/facts/metrics/format-metric.ts';
+import { MAELSTROM_PROTOCOL } from '../../domain/model/claims/declarations.ts';
+import type { Measurements } from '../../domain/model/results/measurements.ts';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
+import { plural } from '../../util/format.ts';
 import { metricOf } from './latency.ts';
 import { isMainProperty, MAIN_PROPERTIES } from './main-properties.ts';
 import type { Highlight, LatencyRow, PropertyRow, RunSummary } from './model.ts';

@@ -1,10 +1,11 @@
 /** What a summary says about an overloaded host, and about the runs that were discarded. */
-import { describeInjectorLimit, INJECTOR_LIMIT_HINT } from '../../harness/model/recorded/injector.ts';
-import { describeContention, TOO_LARGE, TOO_LARGE_HINT } from '../../harness/model/recorded/overload.ts';
-import type { Contention, InjectorLimit } from '../../harness/model/verdict.ts';
-import { unexplainedDiscards } from '../../harness/slo/discarded-runs.ts';
-import type { Summary } from '../../harness/slo/summary.ts';
-import { plural } from '../../harness/util/format.ts';
+
+import { describeContention, TOO_LARGE, TOO_LARGE_HINT } from '../../domain/model/recorded/overload.ts';
+import type { Contention, InjectorLimit } from '../../domain/model/verdict.ts';
+import { unexplainedDiscards } from '../../domain/slo/discarded-runs.ts';
+import type { Summary } from '../../domain/slo/summary.ts';
+import { describeInjectorLimit, INJECTOR_LIMIT_HINT } from '../../nemesis/contract/injector.ts';
+import { plural } from '../../util/format.ts';
 import type { Finding } from './model.ts';
 
 export function hostFinding(status: 'unknown' | 'allowed', text: string, evidence: readonly string[] = []): Finding {

@@ -1,7 +1,7 @@
 /** The latency table: one row for each distribution of times, by protocol if several run. */
-import { METRICS } from '../../harness/facts/metrics/catalogue.ts';
-import type { MetricSpec } from '../../harness/facts/metrics/declaration.ts';
-import type { Measurements } from '../../harness/model/results/measurements.ts';
+import { METRICS } from '../../domain/facts/metrics/catalogue.ts';
+import type { MetricSpec } from '../../domain/facts/metrics/declaration.ts';
+import type { Measurements } from '../../domain/model/results/measurements.ts';
 import type { LatencyRow } from './model.ts';
 import { readStatistic, readValue } from './values.ts';
 

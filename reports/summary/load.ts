@@ -1,8 +1,9 @@
 /** Describes the offered and the carried rate, and a backlog. */
-import { INJECTOR_LIMIT_HINT } from '../../harness/model/recorded/injector.ts';
-import type { Measurements } from '../../harness/model/results/measurements.ts';
-import type { Backlog } from '../../harness/model/verdict.ts';
-import { formatDuration, formatNumber, listed, names } from '../../harness/util/format.ts';
+
+import type { Measurements } from '../../domain/model/results/measurements.ts';
+import type { Backlog } from '../../domain/model/verdict.ts';
+import { INJECTOR_LIMIT_HINT } from '../../nemesis/contract/injector.ts';
+import { formatDuration, formatNumber, listed, names } from '../../util/format.ts';
 import type { Finding } from './model.ts';
 import { readValue } from './values.ts';
 

@@ -1,7 +1,7 @@
 /** The properties that the first screen of a run shows for every subject. */
-import { BROADCAST_WORKLOADS } from '../../harness/model/claims/broadcast-claims.ts';
-import type { PlanWithoutOps } from '../../harness/model/plan.ts';
-import { definitionOf, propertiesWhere } from '../../harness/model/properties/catalogue.ts';
+import { BROADCAST_WORKLOADS } from '../../domain/model/claims/broadcast-claims.ts';
+import type { PlanWithoutOps } from '../../domain/model/plan.ts';
+import { definitionOf, propertiesWhere } from '../../domain/model/properties/catalogue.ts';
 import type { PropertyRow } from './model.ts';
 
 export const MAIN_PROPERTIES = propertiesWhere(({ isMain }) => isMain);

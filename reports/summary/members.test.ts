@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { PropertyName } from '../../harness/model/properties/catalogue.ts';
-import type { MembershipAnomalies, PropertyResult, UndetectedCrash } from '../../harness/model/verdict.ts';
+import type { PropertyName } from '../../domain/model/properties/catalogue.ts';
+import type { MembershipAnomalies, PropertyResult, UndetectedCrash } from '../../domain/model/verdict.ts';
 import { runDisplay, whyDetectionUnchecked } from './guarantees.ts';
 import { memberAnomalyTexts, undetectedCrashText } from './members.ts';
 

@@ -1,6 +1,6 @@
 /** Describes membership anomalies that no guarantee covers: unplanned exits, false positives and undetected crashes. */
-import type { RunVerdict, UndetectedCrash } from '../../harness/model/verdict.ts';
-import { formatDuration, formatNumber, plural } from '../../harness/util/format.ts';
+import type { RunVerdict, UndetectedCrash } from '../../domain/model/verdict.ts';
+import { formatDuration, formatNumber, plural } from '../../util/format.ts';
 
 type MemberSummaryInput = Pick<RunVerdict, 'properties' | 'members' | 'unpromised'>;
 

@@ -3,12 +3,12 @@
  * lay this out, so they show the same counts and values. Texts are lower case and have no full stop.
  */
 
-import type { PropertyName } from '../../harness/model/properties/catalogue.ts';
-import type { ExpectationResult } from '../../harness/model/results/expectation.ts';
-import type { Harm } from '../../harness/model/results/harm.ts';
-import type { Reading } from '../../harness/model/results/measurements.ts';
-import type { SloStatus, Verdict, Witness } from '../../harness/model/verdict.ts';
-import type { JudgedFailure } from '../../harness/slo/summary.ts';
+import type { PropertyName } from '../../domain/model/properties/catalogue.ts';
+import type { ExpectationResult } from '../../domain/model/results/expectation.ts';
+import type { Harm } from '../../domain/model/results/harm.ts';
+import type { Reading } from '../../domain/model/results/measurements.ts';
+import type { SloStatus, Verdict, Witness } from '../../domain/model/verdict.ts';
+import type { JudgedFailure } from '../../domain/slo/summary.ts';
 import type { Table } from '../table.ts';
 
 /** A value of a metric. `text` never shows a censored or bounded value as exact. */

@@ -3,17 +3,17 @@
  * overloaded host.
  */
 
-import { blocksLinks } from '../../harness/facts/membership/separations.ts';
-import { AMOUNT_SPECS } from '../../harness/facts/metrics/declarations/amounts.ts';
-import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
-import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
-import type { Plan } from '../../harness/model/plan.ts';
-import { OVERLOADED } from '../../harness/model/recorded/overload.ts';
-import type { Measurements } from '../../harness/model/results/measurements.ts';
-import { unclaimedAnomalies } from '../../harness/model/results/verdict-display.ts';
-import type { RunVerdict } from '../../harness/model/verdict.ts';
-import { formatDuration, formatNumber, listed, names, plural } from '../../harness/util/format.ts';
+import { blocksLinks } from '../../domain/facts/membership/separations.ts';
+import { AMOUNT_SPECS } from '../../domain/facts/metrics/declarations/amounts.ts';
+import { specOfName } from '../../domain/facts/metrics/format-metric.ts';
+import { MAELSTROM_PROTOCOL } from '../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import { OVERLOADED } from '../../domain/model/recorded/overload.ts';
+import type { Measurements } from '../../domain/model/results/measurements.ts';
+import { unclaimedAnomalies } from '../../domain/model/results/verdict-display.ts';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
 import { isPartitionFault, type PlannedFault, processOf } from '../../nemesis/registry.ts';
+import { formatDuration, formatNumber, listed, names, plural } from '../../util/format.ts';
 import { servingText, wasAlwaysServing } from './availability.ts';
 import { clientsText, downMembersText, probesText, requestsText, type Workloads } from './clients.ts';
 import { partlyCheckedText, whyDetectionUnchecked } from './guarantees.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { PropertyResult, RunVerdict } from '../../domain/model/verdict.ts';
 import { migrateVerdict } from '../../harness/migrations/verdict.ts';
-import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
 import { outOfModelOf } from './out-of-scope.ts';
 
 const property = (reason: string, beyondClaims?: string, violations = 0): PropertyResult => ({

@@ -3,8 +3,8 @@
  * repeats.
  */
 
-import { outOfModelText } from '../../harness/model/results/verdict-display.ts';
-import type { PropertyResult } from '../../harness/model/verdict.ts';
+import { outOfModelText } from '../../domain/model/results/verdict-display.ts';
+import type { PropertyResult } from '../../domain/model/verdict.ts';
 
 export interface OutOfModelFinding {
   /** `outside the Byzantine fault model (...)` or `outside the fault model (...)`. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Distribution } from '../../harness/facts/metrics/distribution.ts';
+import { Distribution } from '../../domain/facts/metrics/distribution.ts';
 import { highlightsOf } from './highlights.ts';
 import { latencyRows } from './latency.ts';
 import { sampledPercentiles, storedPercentiles } from './percentiles.ts';

@@ -1,6 +1,6 @@
 /** The points of a percentile plot. */
-import { Distribution } from '../../harness/facts/metrics/distribution.ts';
-import type { Measurements } from '../../harness/model/results/measurements.ts';
+import { Distribution } from '../../domain/facts/metrics/distribution.ts';
+import type { Measurements } from '../../domain/model/results/measurements.ts';
 import { readStatistic } from './values.ts';
 
 export interface PercentilePoint {

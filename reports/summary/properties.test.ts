@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { PropertyResult } from '../../harness/model/verdict.ts';
+import type { PropertyResult } from '../../domain/model/verdict.ts';
 import { badge } from '../sections/properties.ts';
 import { propertyCounts, propertyGroups, propertyRows } from './properties.ts';
 

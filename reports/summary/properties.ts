@@ -1,12 +1,12 @@
 /** The properties of a run, and their counts. */
 
-import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
+import { MAELSTROM_PROTOCOL } from '../../domain/model/claims/declarations.ts';
 import {
   definitionOf,
   isPropertyName,
   type PropertyName,
   propertiesWhere,
-} from '../../harness/model/properties/catalogue.ts';
+} from '../../domain/model/properties/catalogue.ts';
 import {
   excusedViolations,
   isExempt,
@@ -14,8 +14,8 @@ import {
   isUnchecked,
   propertiesHeld,
   whyPartlyChecked,
-} from '../../harness/model/results/verdict-display.ts';
-import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
+} from '../../domain/model/results/verdict-display.ts';
+import type { PropertyResult, RunVerdict } from '../../domain/model/verdict.ts';
 import { whyDetectionUnchecked } from './guarantees.ts';
 import { isMainProperty } from './main-properties.ts';
 import type { PropertyCounts, PropertyRow, PropertyStatus } from './model.ts';

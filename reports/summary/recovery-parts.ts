@@ -1,13 +1,8 @@
 /** Says which parts of a recovery took how long, since each has a timer of its own to tune. */
-import { formatReading } from '../../harness/facts/metrics/format-metric.ts';
-import type { Measurements } from '../../harness/model/results/measurements.ts';
-import {
-  partMetric,
-  RECOVERY_PARTS,
-  type Recovery,
-  type RecoveryPart,
-} from '../../harness/model/results/recoveries.ts';
-import { plural } from '../../harness/util/format.ts';
+import { formatReading } from '../../domain/facts/metrics/format-metric.ts';
+import type { Measurements } from '../../domain/model/results/measurements.ts';
+import { partMetric, RECOVERY_PARTS, type Recovery, type RecoveryPart } from '../../domain/model/results/recoveries.ts';
+import { plural } from '../../util/format.ts';
 import { readValue } from './values.ts';
 
 const PAUSE = 'Each check pauses the load, so a service that is kept busy may take longer.';

@@ -1,9 +1,9 @@
 /** How long the cluster took to recover, each time with the words that define it. */
-import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
-import { RESPONSE_TIMEOUT_NS } from '../../harness/facts/streaks.ts';
-import type { PlanWithoutOps } from '../../harness/model/plan.ts';
-import type { Measurements } from '../../harness/model/results/measurements.ts';
-import { formatNumber, plural } from '../../harness/util/format.ts';
+import { specOfName } from '../../domain/facts/metrics/format-metric.ts';
+import { RESPONSE_TIMEOUT_NS } from '../../domain/facts/streaks.ts';
+import type { PlanWithoutOps } from '../../domain/model/plan.ts';
+import type { Measurements } from '../../domain/model/results/measurements.ts';
+import { formatNumber, plural } from '../../util/format.ts';
 import { latencyLabel, metricOf } from './latency.ts';
 import type { FirstScreen, Highlight, LatencyRow, Value } from './model.ts';
 import { longestParts } from './recovery-parts.ts';

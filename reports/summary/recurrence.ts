@@ -1,7 +1,7 @@
 /** What a gate found by repeating a failure on both builds, and what its time limit left open. */
-import { expectationLabel } from '../../harness/model/results/expectation.ts';
-import type { JudgedFailure, Summary } from '../../harness/slo/summary.ts';
-import { capitalize, plural } from '../../harness/util/format.ts';
+import { expectationLabel } from '../../domain/model/results/expectation.ts';
+import type { JudgedFailure, Summary } from '../../domain/slo/summary.ts';
+import { capitalize, plural } from '../../util/format.ts';
 import type { Finding, RunRow } from './model.ts';
 
 /** Returns the expected failures that the user wrote. */

@@ -1,8 +1,8 @@
 /** What a member costs: one line, and another for each group. */
-import { meanKey } from '../../harness/facts/metrics/declarations/bandwidth.ts';
-import { CPU, HELD_RESOURCES } from '../../harness/facts/metrics/declarations/resources.ts';
-import { groupScope } from '../../harness/model/plans/groups.ts';
-import type { Measurements } from '../../harness/model/results/measurements.ts';
+import { meanKey } from '../../domain/facts/metrics/declarations/bandwidth.ts';
+import { CPU, HELD_RESOURCES } from '../../domain/facts/metrics/declarations/resources.ts';
+import { groupScope } from '../../domain/model/plans/groups.ts';
+import type { Measurements } from '../../domain/model/results/measurements.ts';
 import { groupsIn, readValue } from './values.ts';
 
 /** Growth is shown from the size at which a comparison counts it. */

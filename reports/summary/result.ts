@@ -1,10 +1,10 @@
 /** The result line: one word, the reason, and the exit code. */
 
-import { causesFirst } from '../../harness/model/results/harm.ts';
-import { configPhrase } from '../../harness/model/systems/omitted-keys.ts';
-import type { RunVerdict } from '../../harness/model/verdict.ts';
-import { EXIT } from '../../harness/util/exit-codes.ts';
-import { names, plural } from '../../harness/util/format.ts';
+import { causesFirst } from '../../domain/model/results/harm.ts';
+import { configPhrase } from '../../domain/model/systems/omitted-keys.ts';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
+import { EXIT } from '../../util/exit-codes.ts';
+import { names, plural } from '../../util/format.ts';
 import type { PropertyCounts, Result, SloRow } from './model.ts';
 import { tallyText } from './slos.ts';
 

@@ -1,8 +1,8 @@
 /** Builds the summary of one run. */
 
-import type { PlanWithoutOps } from '../../harness/model/plan.ts';
-import type { Build } from '../../harness/model/recorded/build.ts';
-import type { RunVerdict } from '../../harness/model/verdict.ts';
+import type { PlanWithoutOps } from '../../domain/model/plan.ts';
+import type { Build } from '../../domain/model/recorded/build.ts';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
 import { bandwidthRows } from './bandwidth.ts';
 import { describeBuild } from './build.ts';
 import { byzantineSummary } from './byzantine.ts';

@@ -3,19 +3,19 @@
  * peak their maximum.
  */
 
-import { formatReading } from '../../harness/facts/metrics/format-metric.ts';
-import { networkHeading } from '../../harness/model/plans/describe-network.ts';
-import { worstExit } from '../../harness/model/results/exit-code.ts';
-import { describeExpectation, expectedPhrase } from '../../harness/model/results/expectation.ts';
-import { byHarm, harmOfViolation, titleOf } from '../../harness/model/results/harm.ts';
-import type { Bounds, Measurements } from '../../harness/model/results/measurements.ts';
-import { configPhrase } from '../../harness/model/systems/omitted-keys.ts';
-import { discardedLines } from '../../harness/slo/discarded-runs.ts';
-import { exitCodeOfRuns } from '../../harness/slo/outcome.ts';
-import { type RunTotals, sloKey } from '../../harness/slo/run-totals.ts';
-import { anomalyLines, type Summary, uncountedLines } from '../../harness/slo/summary.ts';
-import { EXIT } from '../../harness/util/exit-codes.ts';
-import { plural } from '../../harness/util/format.ts';
+import { formatReading } from '../../domain/facts/metrics/format-metric.ts';
+import { networkHeading } from '../../domain/model/plans/describe-network.ts';
+import { worstExit } from '../../domain/model/results/exit-code.ts';
+import { describeExpectation, expectedPhrase } from '../../domain/model/results/expectation.ts';
+import { byHarm, harmOfViolation, titleOf } from '../../domain/model/results/harm.ts';
+import type { Bounds, Measurements } from '../../domain/model/results/measurements.ts';
+import { configPhrase } from '../../domain/model/systems/omitted-keys.ts';
+import { discardedLines } from '../../domain/slo/discarded-runs.ts';
+import { exitCodeOfRuns } from '../../domain/slo/outcome.ts';
+import { type RunTotals, sloKey } from '../../domain/slo/run-totals.ts';
+import { anomalyLines, type Summary, uncountedLines } from '../../domain/slo/summary.ts';
+import { EXIT } from '../../util/exit-codes.ts';
+import { plural } from '../../util/format.ts';
 import { bandwidthRows } from './bandwidth.ts';
 import { describeBuild } from './build.ts';
 import { downMembersText } from './clients.ts';

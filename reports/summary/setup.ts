@@ -1,21 +1,21 @@
 /** What ran, and the faults with their measured effects. */
 
-import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
-import { linksOf, targetsOf } from '../../harness/model/fault.ts';
-import type { PlanWithoutOps } from '../../harness/model/plan.ts';
-import { describeNetwork, networkHeading } from '../../harness/model/plans/describe-network.ts';
-import { describeMessageSize } from '../../harness/model/plans/message-size.ts';
-import { isShaped } from '../../harness/model/plans/network.ts';
-import { describeRoleTargets } from '../../harness/model/plans/role-targets.ts';
-import { describeUpgrade } from '../../harness/model/plans/upgrade.ts';
-import { storedEffects } from '../../harness/model/results/stored-effects.ts';
-import type { RunVerdict } from '../../harness/model/verdict.ts';
-import { formatDuration, formatNumber, percent, plural } from '../../harness/util/format.ts';
-import { nameList } from '../../harness/util/member-names.ts';
+import { MAELSTROM_PROTOCOL } from '../../domain/model/claims/declarations.ts';
+import type { PlanWithoutOps } from '../../domain/model/plan.ts';
+import { describeNetwork, networkHeading } from '../../domain/model/plans/describe-network.ts';
+import { describeMessageSize } from '../../domain/model/plans/message-size.ts';
+import { isShaped } from '../../domain/model/plans/network.ts';
+import { describeRoleTargets } from '../../domain/model/plans/role-targets.ts';
+import { describeUpgrade } from '../../domain/model/plans/upgrade.ts';
+import { storedEffects } from '../../domain/model/results/stored-effects.ts';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
+import { linksOf, targetsOf } from '../../nemesis/contract/fault.ts';
 import { runsCopies } from '../../nemesis/copies.ts';
 import { serverActionOf } from '../../nemesis/dependency.ts';
 import { isPartitionFault, type PlannedFault, strengthOf } from '../../nemesis/registry.ts';
 import { isTcpFault } from '../../nemesis/tcp-fault.ts';
+import { formatDuration, formatNumber, percent, plural } from '../../util/format.ts';
+import { nameList } from '../../util/member-names.ts';
 import { actualSystemName } from '../system-version.ts';
 import type { FaultRow, Setup } from './model.ts';
 

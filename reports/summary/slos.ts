@@ -1,15 +1,15 @@
 /** The SLO table, for one run and for several. */
 
-import { formatReading, specOfName } from '../../harness/facts/metrics/format-metric.ts';
-import { type Bounds, splitStatistic } from '../../harness/model/results/measurements.ts';
-import type { RunVerdict, SloResult } from '../../harness/model/verdict.ts';
-import type { SloOverRuns } from '../../harness/slo/over-runs.ts';
-import { CONFIDENCE } from '../../harness/slo/recoveries/confidence.ts';
-import { type SloInRun, sloKey } from '../../harness/slo/run-totals.ts';
-import { UNKNOWN_RUNS } from '../../harness/slo/slo-file.ts';
-import { formatSlo } from '../../harness/slo/slo-text.ts';
-import { isAboutRecoveries, parseSloThreshold } from '../../harness/slo/threshold.ts';
-import { formatNumber, percent, plural } from '../../harness/util/format.ts';
+import { formatReading, specOfName } from '../../domain/facts/metrics/format-metric.ts';
+import { type Bounds, splitStatistic } from '../../domain/model/results/measurements.ts';
+import type { RunVerdict, SloResult } from '../../domain/model/verdict.ts';
+import type { SloOverRuns } from '../../domain/slo/over-runs.ts';
+import { CONFIDENCE } from '../../domain/slo/recoveries/confidence.ts';
+import { type SloInRun, sloKey } from '../../domain/slo/run-totals.ts';
+import { UNKNOWN_RUNS } from '../../domain/slo/slo-file.ts';
+import { formatSlo } from '../../domain/slo/slo-text.ts';
+import { isAboutRecoveries, parseSloThreshold } from '../../domain/slo/threshold.ts';
+import { formatNumber, percent, plural } from '../../util/format.ts';
 import type { Status } from '../table.ts';
 import type { SloRow, SloRuns } from './model.ts';
 import { isTooFewFor } from './values.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { StepTotal } from '../../harness/model/results/step-totals.ts';
+import type { StepTotal } from '../../domain/model/results/step-totals.ts';
 import { stepsBlock } from '../markdown/summary.ts';
 import { stepsSection } from '../sections/steps.ts';
 import { stepLines } from '../terminal/sections.ts';

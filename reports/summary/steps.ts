@@ -1,8 +1,8 @@
 /** The table of a scenario's steps, for one run or several, in every format. */
-import { describeStep, type StepLabel } from '../../harness/model/plans/steps.ts';
-import { inNumericOrder, type StepTotal, sumByStep } from '../../harness/model/results/step-totals.ts';
-import type { RunVerdict } from '../../harness/model/verdict.ts';
-import { formatDuration, formatNumber, names, plural, sentence } from '../../harness/util/format.ts';
+import { describeStep, type StepLabel } from '../../domain/model/plans/steps.ts';
+import { inNumericOrder, type StepTotal, sumByStep } from '../../domain/model/results/step-totals.ts';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
+import { formatDuration, formatNumber, names, plural, sentence } from '../../util/format.ts';
 import type { TableRow } from '../table.ts';
 import type { StepsSummary } from './model.ts';
 import { describeRecoveries } from './recovery-parts.ts';

@@ -2,7 +2,7 @@
  * The latency, bandwidth and SLO tables of a summary, for every format. `missing` stands for a value that was not
  * measured.
  */
-import { formatNumber } from '../../harness/util/format.ts';
+import { formatNumber } from '../../util/format.ts';
 import type { Table, TableRow } from '../table.ts';
 import type { BandwidthRow, LatencyRow, SloRow } from './model.ts';
 

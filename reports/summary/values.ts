@@ -1,8 +1,8 @@
 /** Reads the values that a summary shows. */
 
-import { formatReading } from '../../harness/facts/metrics/format-metric.ts';
-import { groupInScope } from '../../harness/model/plans/groups.ts';
-import { type Measurements, readMetric, type Statistic } from '../../harness/model/results/measurements.ts';
+import { formatReading } from '../../domain/facts/metrics/format-metric.ts';
+import { groupInScope } from '../../domain/model/plans/groups.ts';
+import { type Measurements, readMetric, type Statistic } from '../../domain/model/results/measurements.ts';
 import type { Value } from './model.ts';
 
 /** With fewer samples, a percentile is just their maximum; a median needs two. */

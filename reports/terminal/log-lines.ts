@@ -1,8 +1,8 @@
 /** Prints the log lines before a violation that the healthy part of the run does not have. */
-import type { Plan } from '../../harness/model/plan.ts';
-import type { TimedLogs } from '../../harness/model/recorded/timed-logs.ts';
-import type { RunVerdict } from '../../harness/model/verdict.ts';
-import { formatNumber, plural } from '../../harness/util/format.ts';
+import type { Plan } from '../../domain/model/plan.ts';
+import type { TimedLogs } from '../../domain/model/recorded/timed-logs.ts';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
+import { formatNumber, plural } from '../../util/format.ts';
 import { LogEvents } from '../events/log-events.ts';
 import { suspectTimeOf } from '../events/suspect-time.ts';
 import { shorten } from '../html.ts';

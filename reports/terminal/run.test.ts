@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { Distribution } from '../../harness/facts/metrics/distribution.ts';
-import { BACKLOG } from '../../harness/facts/saturation.testkit.ts';
-import type { PlanWithoutOps } from '../../harness/model/plan.ts';
-import { uncheckedName } from '../../harness/model/properties/catalogue.ts';
-import type { Measurements } from '../../harness/model/results/measurements.ts';
-import type { PropertyResult, RunVerdict, SloResult } from '../../harness/model/verdict.ts';
+import { Distribution } from '../../domain/facts/metrics/distribution.ts';
+import { BACKLOG } from '../../domain/facts/saturation.testkit.ts';
+import type { PlanWithoutOps } from '../../domain/model/plan.ts';
+import { uncheckedName } from '../../domain/model/properties/catalogue.ts';
+import type { Measurements } from '../../domain/model/results/measurements.ts';
+import type { PropertyResult, RunVerdict, SloResult } from '../../domain/model/verdict.ts';
 import { junit } from '../junit.ts';
 import { type RunContext, summarizeRun } from '../summary/run.ts';
 import type { Terminal } from './layout.ts';

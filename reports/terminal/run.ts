@@ -1,5 +1,5 @@
 /** Prints the summary of one run. */
-import { formatNumber, plural } from '../../harness/util/format.ts';
+import { formatNumber, plural } from '../../util/format.ts';
 import type { FaultRow, Highlight, PropertyRow, RunSummary } from '../summary/model.ts';
 import { createExplainer, propertyGroups, worstFirst } from '../summary/properties.ts';
 import { effectText } from '../summary/setup.ts';

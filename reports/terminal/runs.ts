@@ -1,5 +1,5 @@
 /** Prints the summary of several runs. */
-import { plural } from '../../harness/util/format.ts';
+import { plural } from '../../util/format.ts';
 import type { RunsSummary } from '../summary/model.ts';
 import { joinSections, type Terminal, wrap } from './layout.ts';
 import {

@@ -1,5 +1,5 @@
 /** The sections that one run and several runs share. */
-import { plural, sentence } from '../../harness/util/format.ts';
+import { plural, sentence } from '../../util/format.ts';
 import { firstScreen } from '../summary/findings.ts';
 import type {
   BandwidthRow,

@@ -4,8 +4,8 @@
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { UserError } from '../../harness/model/errors.ts';
-import { median } from '../../harness/util/statistics.ts';
+import { UserError } from '../../util/errors.ts';
+import { median } from '../../util/statistics.ts';
 
 /** Returns the path of a checkout's `bench.js`. */
 export function benchOf(checkout: string): string {

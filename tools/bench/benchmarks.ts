@@ -5,8 +5,8 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { YOUNG_GENERATION_MB } from '../../harness/gates/runner/threads.ts';
-import { median } from '../../harness/util/statistics.ts';
 import { SUITE } from '../../impl/suite.ts';
+import { median } from '../../util/statistics.ts';
 import { faultLatenessMs } from './fault-lateness.ts';
 import { costOfRun, cpuRatio, growth, latencyRatio, sentPerAnswered } from './load.ts';
 import {

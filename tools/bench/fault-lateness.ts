@@ -2,14 +2,14 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
+import { planText } from '../../domain/model/plan.ts';
 import { programPath } from '../../harness/host/program-path.ts';
-import { UserError } from '../../harness/model/errors.ts';
-import { planText } from '../../harness/model/plan.ts';
 import { readHistory } from '../../harness/run/store/history-file.ts';
 import { FILES } from '../../harness/run/store/store.ts';
-import { NS_PER_MS } from '../../harness/util/time-units.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { linksBetween } from '../../nemesis/targets.ts';
+import { UserError } from '../../util/errors.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 import { withTempDirectory } from './measurements.ts';
 import { defaultPlan } from './plans.ts';
 

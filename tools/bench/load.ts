@@ -2,10 +2,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
+import { readMetric } from '../../domain/model/results/measurements.ts';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
 import { programPath } from '../../harness/host/program-path.ts';
-import { UserError } from '../../harness/model/errors.ts';
-import { readMetric } from '../../harness/model/results/measurements.ts';
-import type { RunVerdict } from '../../harness/model/verdict.ts';
+import { UserError } from '../../util/errors.ts';
 import { withTempDirectory } from './measurements.ts';
 
 interface RunCost {

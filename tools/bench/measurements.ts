@@ -3,6 +3,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
+import type { Cluster, ClusterEvents } from '../../domain/model/cluster.ts';
+import { type Plan, planText } from '../../domain/model/plan.ts';
 import { createOpenNodes } from '../../extensions/maelstrom/open-nodes.ts';
 import { SearchPool } from '../../extensions/search/explore/pool.ts';
 import { explore } from '../../extensions/search/explore.ts';
@@ -12,14 +14,12 @@ import { createRegistry } from '../../harness/app/registry.ts';
 import { createOpenSim } from '../../harness/clusters/sim/sim.ts';
 import { programPath } from '../../harness/host/program-path.ts';
 import { Scratch } from '../../harness/host/scratch.ts';
-import type { Cluster, ClusterEvents } from '../../harness/model/cluster.ts';
-import { UserError } from '../../harness/model/errors.ts';
-import { type Plan, planText } from '../../harness/model/plan.ts';
 import { runPlan, runPlanSync } from '../../harness/run/run-plan.ts';
 import { createOpenLocal } from '../../harness/subjects/protocols/open-protocols.ts';
-import { median } from '../../harness/util/statistics.ts';
 import { protocols } from '../../impl/registry.ts';
 import { NEMESES } from '../../nemesis/registry.ts';
+import { UserError } from '../../util/errors.ts';
+import { median } from '../../util/statistics.ts';
 import { defaultPlan, longPlan } from './plans.ts';
 
 export const secondsSince = (started: number): number => (performance.now() - started) / 1000;

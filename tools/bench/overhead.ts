@@ -4,9 +4,9 @@ import { basename, join } from 'node:path';
 import { execa } from 'execa';
 import { readStatFields } from '../../harness/host/process-stat.ts';
 import { programPath } from '../../harness/host/program-path.ts';
-import { UserError } from '../../harness/model/errors.ts';
 import { readHistory } from '../../harness/run/store/history-file.ts';
 import { FILES } from '../../harness/run/store/store.ts';
+import { UserError } from '../../util/errors.ts';
 import { withTempDirectory } from './measurements.ts';
 
 const TICK_MS = 10;

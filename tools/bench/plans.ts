@@ -1,7 +1,7 @@
 /** Plans for `npm run bench`. */
 
+import type { Plan } from '../../domain/model/plan.ts';
 import { builtinProtocols } from '../../harness/app/protocol-registry.ts';
-import type { Plan } from '../../harness/model/plan.ts';
 import type { PlanCatalog } from '../../harness/plan/check-plan.ts';
 import { makePlan } from '../../harness/plan/make-plan.ts';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';

@@ -7,8 +7,8 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { programPath } from '../../harness/host/program-path.ts';
-import { UserError } from '../../harness/model/errors.ts';
-import { attempt } from '../../harness/util/attempt.ts';
+import { attempt } from '../../util/attempt.ts';
+import { UserError } from '../../util/errors.ts';
 import { withTempDirectory } from './measurements.ts';
 
 const SAMPLE_EVERY_MS = 250;

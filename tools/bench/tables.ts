@@ -1,8 +1,8 @@
 /** Lays out the results of `npm run bench`. */
 
-import { formatNumber } from '../../harness/util/format.ts';
 import { table as markdownTable } from '../../reports/markdown/layout.ts';
 import { tableLines } from '../../reports/terminal/layout.ts';
+import { formatNumber } from '../../util/format.ts';
 import type { PairedResult } from './against.ts';
 import type { PerfBenchmark } from './benchmarks.ts';
 

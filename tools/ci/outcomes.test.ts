@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { OVERLOADED } from '../../harness/model/recorded/overload.ts';
+import { OVERLOADED } from '../../domain/model/recorded/overload.ts';
 import { outcomeOf, type TestOutcome } from './outcomes.ts';
 
 function countedAs(fields: Partial<TestOutcome>, runsSlowTests: boolean): string[] {

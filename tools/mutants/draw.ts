@@ -26,9 +26,9 @@ const AREAS = {
   gates: {
     directories: ['harness/gates'],
     only: /\/(budget|upgrade)\/|\/multi-run\/(compare-(events|failures|metrics)|comparison|run-series|baseline-slos)\.ts$/,
-    tests: ['harness/gates', 'harness/slo', 'harness/test/budget', 'harness/test/upgrades'],
+    tests: ['harness/gates', 'domain/slo', 'harness/test/budget', 'harness/test/upgrades'],
   },
-  slos: { directories: ['harness/slo'], only: /(?<!-text)\.ts$/, tests: ['harness/slo', 'harness/gates'] },
+  slos: { directories: ['domain/slo'], only: /(?<!-text)\.ts$/, tests: ['domain/slo', 'harness/gates'] },
   steps: {
     directories: ['harness/run/steps', 'harness/plan/steps'],
     only: /./,

@@ -1,5 +1,5 @@
 /** Database replicas in two zones connected by a WAN, synchronized by anti-entropy. */
-import type { Scenario } from '../../harness/model/plans/scenario.ts';
+import type { Scenario } from '../../domain/model/plans/scenario.ts';
 
 /** A cross-continent link: 80 to 100 ms round trip. */
 const WAN = { latencyMs: 40, jitterMs: 10 } as const;

@@ -2,7 +2,7 @@
  * Peers on a sparse random graph, each with four neighbours. Rumor mongering disseminates updates, and anti-entropy
  * replicates a map. Paths are long, so a rumor must be repeated more often than in a full mesh.
  */
-import type { Scenario } from '../../harness/model/plans/scenario.ts';
+import type { Scenario } from '../../domain/model/plans/scenario.ts';
 
 /**
  * The overlay is the union of this many random rings through all peers. Each ring adds two neighbours and keeps the

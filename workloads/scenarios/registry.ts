@@ -1,5 +1,5 @@
 /** All scenarios by name: the values that `--scenario NAME` accepts. */
-import type { Scenario } from '../../harness/model/plans/scenario.ts';
+import type { Scenario } from '../../domain/model/plans/scenario.ts';
 import { distributedDatabase } from './distributed-database.ts';
 import { peerToPeer } from './peer-to-peer.ts';
 import { sensors } from './sensors.ts';

@@ -2,8 +2,8 @@
  * Eight temperature sensors in a ring, each knowing the next three. Gossip aggregation estimates their average, sum,
  * maximum and so on, and the estimates are compared with the actual readings.
  */
-import type { Scenario } from '../../harness/model/plans/scenario.ts';
-import type { WorkloadContext, WorkloadOperation } from '../../harness/model/workload.ts';
+import type { Scenario } from '../../domain/model/plans/scenario.ts';
+import type { WorkloadContext, WorkloadOperation } from '../../domain/model/workload.ts';
 import { arrivals, roundToMicros } from '../open-loop.ts';
 
 const NEIGHBOURS = 3;

@@ -3,8 +3,8 @@
  * are replicated in one map by anti-entropy. Services know only the control plane, so health flows up to it and
  * configuration down from it. A membership protocol runs alongside, so that failed members are detected and skipped.
  */
-import type { Scenario } from '../../harness/model/plans/scenario.ts';
-import type { WorkloadContext, WorkloadOperation } from '../../harness/model/workload.ts';
+import type { Scenario } from '../../domain/model/plans/scenario.ts';
+import type { WorkloadContext, WorkloadOperation } from '../../domain/model/workload.ts';
 import { arrivals } from '../open-loop.ts';
 
 const CONTROLLERS = 3;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { unlistedParts } from './allowlist.ts';
 
 const step = { id: 'rollout-1', atMs: 0, untilMs: 1, targets: ['n1'] };

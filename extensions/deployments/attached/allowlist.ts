@@ -3,9 +3,9 @@
  * a new one is never applied to a user's cluster unreviewed.
  */
 
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { Obstacle } from '../../../harness/model/support/refusal.ts';
-import { hasCalls } from '../../../harness/model/systems/api.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { hasCalls } from '../../../domain/model/systems/api.ts';
+import type { Obstacle } from '../../../nemesis/contract/refusal.ts';
 import { endsProcesses, flagOf, type PlannedFault } from '../../../nemesis/registry.ts';
 
 const FAULTS: readonly PlannedFault['type'][] = [

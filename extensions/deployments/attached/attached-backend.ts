@@ -3,18 +3,18 @@
  * existing ones, or has the platform replace them, and injects packet faults in their network namespaces.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Termination } from '../../../domain/model/cluster.ts';
+import type { TrafficLine } from '../../../domain/model/history.ts';
+import type { SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
 import { type EnteredNetwork, enterNetwork, QUEUE_COMMAND } from '../../../harness/clusters/agents/injector-client.ts';
 import type { Backend, BackendContext, MemberTask } from '../../../harness/clusters/common/backend.ts';
 import type { MemberReport } from '../../../harness/clusters/common/control.ts';
 import type { DeploymentClocks, MemberEvents, MemberHandle } from '../../../harness/clusters/common/deployment.ts';
 import type { KernelFaults } from '../../../harness/clusters/common/kernel-faults.ts';
 import { MemberNetworks } from '../../../harness/clusters/common/member-networks.ts';
-import type { Termination } from '../../../harness/model/cluster.ts';
-import { excerpt, InvariantError, UnavailableError } from '../../../harness/model/errors.ts';
-import type { TrafficLine } from '../../../harness/model/history.ts';
-import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import type { KernelCapabilities } from '../../../nemesis/linux/capabilities.ts';
 import type { NamespaceShell, RunningProgram } from '../../../nemesis/linux/shell.ts';
+import { excerpt, InvariantError, UnavailableError } from '../../../util/errors.ts';
 import { AttachedProcess, DETACHED } from './attached-process.ts';
 import { GracefulStops } from './graceful-stops.ts';
 import type { AttachedEndpoint, ClientContainer, ClusterEndpoints } from './member-endpoints.ts';

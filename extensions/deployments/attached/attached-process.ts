@@ -1,7 +1,7 @@
 /** Handle for a member that belongs to the user. It can be paused, killed and restarted, but is never removed. */
 import { createWriteStream, type WriteStream } from 'node:fs';
 import type { MemberEvents, MemberHandle, Signal } from '../../../harness/clusters/common/deployment.ts';
-import { UserError } from '../../../harness/model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import type { Platform, ProcessHandle, Server } from './platform.ts';
 
 /** Exit reason for a member that hearsay detached from and left running. */

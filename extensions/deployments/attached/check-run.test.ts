@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { AnySystem } from '../../../harness/model/system.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { AnySystem } from '../../../domain/model/system.ts';
 import { changesAddress } from '../../../nemesis/registry.ts';
 import { cassandra } from '../../systems/adapters/cassandra/cassandra.ts';
 import { redis } from '../../systems/adapters/redis/redis.ts';

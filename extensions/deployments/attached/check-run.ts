@@ -1,13 +1,13 @@
 /** Preflight checks that refuse a run if the user's containers could not be restored afterwards. */
 
-import { UserError } from '../../../harness/model/errors.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
-import { type Obstacle, refuseIfAny } from '../../../harness/model/support/refusal.ts';
-import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { isOperatorFault } from '../../../domain/model/plans/operator-steps.ts';
+import type { SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
+import { type Obstacle, refuseIfAny } from '../../../nemesis/contract/refusal.ts';
 import { isPacketFault } from '../../../nemesis/linux/unsupported.ts';
 import { changesAddress, flagOf, losesState, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
+import { UserError } from '../../../util/errors.ts';
 import { unlistedParts } from './allowlist.ts';
 import type { AttachedMember } from './find-members.ts';
 import type { AttachedEndpoint } from './member-endpoints.ts';

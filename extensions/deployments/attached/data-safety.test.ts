@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { AnySystem } from '../../../harness/model/system.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { AnySystem } from '../../../domain/model/system.ts';
 import { consul } from '../../systems/adapters/consul/consul.ts';
 import { redis } from '../../systems/adapters/redis/redis.ts';
 import { serf } from '../../systems/adapters/serf/serf.ts';

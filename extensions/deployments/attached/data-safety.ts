@@ -3,12 +3,12 @@
  * directory.
  */
 import { normalize } from 'node:path/posix';
-import { UserError } from '../../../harness/model/errors.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { dataModelOf, type SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
-import { names } from '../../../harness/util/format.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { dataModelOf, type SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { changesAddress, flagOf, type PlannedFault, processEndOf, processOf } from '../../../nemesis/registry.ts';
+import { UserError } from '../../../util/errors.ts';
+import { names } from '../../../util/format.ts';
 import type { Mount } from './platform.ts';
 
 export const ALLOW_DATA_LOSS_FLAG = '--allow-data-loss';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { AnySystem } from '../../../harness/model/system.ts';
+import type { AnySystem } from '../../../domain/model/system.ts';
 import { alertmanager } from '../../systems/adapters/alertmanager/alertmanager.ts';
 import { cassandra } from '../../systems/adapters/cassandra/cassandra.ts';
 import { consul } from '../../systems/adapters/consul/consul.ts';

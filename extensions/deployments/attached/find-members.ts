@@ -1,9 +1,9 @@
 /** Discovers the members of a running cluster by looking for the system's server processes. */
 import { basename } from 'node:path/posix';
-import { UserError } from '../../../harness/model/errors.ts';
-import { NAME_PATTERN } from '../../../harness/model/plans/plan-limits.ts';
-import type { Endpoint } from '../../../harness/model/system.ts';
-import { installationOf, type SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
+import type { Endpoint } from '../../../domain/model/system.ts';
+import { installationOf, type SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
+import { NAME_PATTERN } from '../../../nemesis/contract/plan-limits.ts';
+import { UserError } from '../../../util/errors.ts';
 import type { Container, Network, Platform, ProcessListing, Server } from './platform.ts';
 
 /** What it takes to recognize a system's servers among a container's processes. */

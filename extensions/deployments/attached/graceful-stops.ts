@@ -2,8 +2,8 @@
  * Stops a user's containers as a deployment does, through their platform, so that their hooks and stop signals apply.
  */
 
-import type { Termination } from '../../../harness/model/cluster.ts';
-import type { RolloutDefaults } from '../../../harness/model/nemesis.ts';
+import type { Termination } from '../../../domain/model/cluster.ts';
+import type { RolloutDefaults } from '../../../nemesis/contract/nemesis.ts';
 import { MAX_GRACE_MS } from '../../../nemesis/restart.ts';
 import type { Container, Lifecycle, Platform } from './platform.ts';
 

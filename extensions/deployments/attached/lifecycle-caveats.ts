@@ -1,6 +1,6 @@
-import { targetsOf } from '../../../harness/model/fault.ts';
-import { names } from '../../../harness/util/format.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { endsProcesses, isGraceful, type PlannedFault } from '../../../nemesis/registry.ts';
+import { names } from '../../../util/format.ts';
 import type { AttachedMember } from './find-members.ts';
 
 type Members = readonly Pick<AttachedMember, 'name' | 'lifecycle'>[];

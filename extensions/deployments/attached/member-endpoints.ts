@@ -1,6 +1,6 @@
 /** Resolves the addresses of an attached cluster's members, and the networks from which all of them are reachable. */
 import { parseIp } from '../../../harness/clusters/sim/sim-addresses.ts';
-import { UserError } from '../../../harness/model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import { type AttachedMember, type FoundMembers, LOOPBACK } from './find-members.ts';
 import type { Addresses, Container, DriverNetworks, Network } from './platform.ts';
 

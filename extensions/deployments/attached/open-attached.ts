@@ -1,17 +1,17 @@
 /** Attaches to a running cluster, after checking that the run can restore it afterwards. */
 
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
 import { AgentError } from '../../../harness/clusters/agents/agent-client.ts';
 import type { ProcessId } from '../../../harness/clusters/agents/container-processes.ts';
 import { probeHost } from '../../../harness/clusters/agents/injector-client.ts';
 import type { Backend, BackendContext, OpenBackend } from '../../../harness/clusters/common/backend.ts';
 import { checkKernel } from '../../../harness/clusters/common/member-networks.ts';
 import type { GuardianClient } from '../../../harness/host/guardian-client.ts';
-import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import type { KernelCapabilities } from '../../../nemesis/linux/capabilities.ts';
 import { isPacketFault } from '../../../nemesis/linux/unsupported.ts';
 import { longestGraceMs } from '../../../nemesis/registry.ts';
+import { UnavailableError, UserError } from '../../../util/errors.ts';
 import { AttachedBackend } from './attached-backend.ts';
 import { detectBypass } from './bypass-detector.ts';
 import { checkNoOtherRun, checkPacketFaults } from './check-run.ts';

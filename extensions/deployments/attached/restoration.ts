@@ -1,7 +1,7 @@
 /** Teardown of a run on an attached cluster: restores it once, verifies the result, and describes the outcome. */
 
+import { missingEvidence } from '../../../domain/model/results/evidence.ts';
 import type { GuardianClient } from '../../../harness/host/guardian-client.ts';
-import { missingEvidence } from '../../../harness/model/results/evidence.ts';
 import type { InjectorPool } from './injector-pool.ts';
 import type { AttachedEndpoint } from './member-endpoints.ts';
 import type { PlatformSession, RunRecord, ServerControl } from './platform.ts';

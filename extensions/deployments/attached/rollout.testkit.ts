@@ -1,9 +1,9 @@
 /** Test support: reads what a stored run did in a rollout. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { HistoryLine, MemberLine } from '../../../harness/model/history.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { RunVerdict } from '../../../harness/model/verdict.ts';
+import type { HistoryLine, MemberLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 
 /** Returns the events of an undisturbed rollout of these members, in the format of `rolloutOf`. */
 export const stepsOf = (members: readonly string[]): string[] =>

@@ -10,6 +10,8 @@ import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { until } from '../../../harness/clusters/common/context.testkit.ts';
 import { engineAt } from '../../../harness/clusters/docker/engine/engine.ts';
 import {
@@ -24,8 +26,6 @@ import { collectImageFiles, STATE_DIRECTORY } from '../../../harness/clusters/do
 import { hasProgram } from '../../../harness/clusters/requirements.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
 import { startCluster } from '../../../harness/library/index.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { RunVerdict } from '../../../harness/model/verdict.ts';
 
 const SUBNET = '198.18.246';
 const ADDRESSES = [2, 3, 4].map((host) => `${SUBNET}.${host}`);

@@ -5,7 +5,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { execa } from 'execa';
-import { environmentFor } from '../../../harness/host/environment.ts';
+import { environmentFor } from '../../../util/environment.ts';
 import { COMPOSE } from './select-containers.ts';
 
 export type Labels = Readonly<Record<string, string | undefined>>;

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { until } from '../../../harness/clusters/common/context.testkit.ts';
 import { TestController } from '../../../harness/clusters/common/controller.testkit.ts';
 import { engineAt } from '../../../harness/clusters/docker/engine/engine.ts';
@@ -19,7 +20,6 @@ import {
 import { ensureImported } from '../../../harness/clusters/docker/image/image.ts';
 import { collectImageFiles, STATE_DIRECTORY } from '../../../harness/clusters/docker/image/image-files.ts';
 import { hasProgram } from '../../../harness/clusters/requirements.ts';
-import type { RunVerdict } from '../../../harness/model/verdict.ts';
 
 const PORTS = [7001, 7002, 7003];
 const SUBNET = '198.18.247';

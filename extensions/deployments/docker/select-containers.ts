@@ -1,6 +1,6 @@
 /** Resolves the value of `--attach` to containers. */
 import type Docker from 'dockerode';
-import { UserError } from '../../../harness/model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import { toMemberName } from '../attached/find-members.ts';
 
 export const COMPOSE = 'com.docker.compose';

@@ -1,8 +1,8 @@
 /** Runs kubectl with the user's credentials and permissions, against a target that was resolved once (target.ts). */
 import { execa } from 'execa';
-import { environmentFor } from '../../../harness/host/environment.ts';
-import { excerpt, UnavailableError } from '../../../harness/model/errors.ts';
 import { type NamespaceShell, prefixShell, type RunningProgram } from '../../../nemesis/linux/shell.ts';
+import { environmentFor } from '../../../util/environment.ts';
+import { excerpt, UnavailableError } from '../../../util/errors.ts';
 
 const CALL_TIMEOUT_MS = 60_000;
 /**

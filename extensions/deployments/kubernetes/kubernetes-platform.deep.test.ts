@@ -1,7 +1,7 @@
 import { execa } from 'execa';
 import { describe, expect, test } from 'vitest';
+import type { AnySystem } from '../../../domain/model/system.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
-import type { AnySystem } from '../../../harness/model/system.ts';
 import { alertmanager } from '../../systems/adapters/alertmanager/alertmanager.ts';
 import { redis } from '../../systems/adapters/redis/redis.ts';
 import { checkNoOtherRun } from '../attached/check-run.ts';

@@ -2,8 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ROLE_LABEL, RUN_LABEL } from '../../../harness/clusters/docker/engine/labels.ts';
-import { UnavailableError } from '../../../harness/model/errors.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
+import { UnavailableError } from '../../../util/errors.ts';
 import type { Kubectl } from './kubectl.ts';
 import { ipv4Of, type Pod, startFailureOf } from './pods.ts';
 

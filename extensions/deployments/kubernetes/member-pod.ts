@@ -9,7 +9,7 @@ import type { MemberEvents, MemberHandle } from '../../../harness/clusters/commo
 import { NODE_PATH } from '../../../harness/clusters/common/image-layout.ts';
 import { ReportReader } from '../../../harness/clusters/common/report-reader.ts';
 import { agentUsageReader } from '../../../harness/clusters/usage/agent-usage.ts';
-import { UnavailableError } from '../../../harness/model/errors.ts';
+import { UnavailableError } from '../../../util/errors.ts';
 import type { Kubectl } from './kubectl.ts';
 import { type ManagedPodSpec, podAddress, startPod } from './managed-pod.ts';
 

@@ -10,10 +10,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { until } from '../../../harness/clusters/common/context.testkit.ts';
 import { skipLoudly } from '../../../harness/clusters/docker/engine.testkit.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
-import type { RunVerdict } from '../../../harness/model/verdict.ts';
 import { rolloutOf, stepsOf } from '../attached/rollout.testkit.ts';
 
 const image = process.env.HEARSAY_TEST_KUBERNETES;

@@ -4,8 +4,8 @@
 
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
-import { UnavailableError } from '../../../harness/model/errors.ts';
 import { localShell } from '../../../nemesis/linux/shell.ts';
+import { UnavailableError } from '../../../util/errors.ts';
 import { type AttachedMember, LOOPBACK } from '../attached/find-members.ts';
 import { firstErrorLine, type Kubectl } from './kubectl.ts';
 import { ipv4Of, type Pod } from './pods.ts';

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeEach, expect, test } from 'vitest';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { readHistoryLines } from '../../../harness/cli/command-run.testkit.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
-import type { RunVerdict } from '../../../harness/model/verdict.ts';
-import { EXIT } from '../../../harness/util/exit-codes.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { kubeconfigOf } from './fake-kubectl.testkit.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-pods-'));

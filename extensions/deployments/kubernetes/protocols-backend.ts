@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import type { OpenBackend } from '../../../harness/clusters/common/backend.ts';
 import { EngineClocks } from '../../../harness/clusters/docker/hosts/engine-clocks.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
-import { UnavailableError } from '../../../harness/model/errors.ts';
+import { UnavailableError } from '../../../util/errors.ts';
 import { bundleCustomProtocols } from './custom-protocol-files.ts';
 import { type Kubectl, toStartupError } from './kubectl.ts';
 import { cleanupArgs, removeOrphans, removeRun } from './managed-pod.ts';

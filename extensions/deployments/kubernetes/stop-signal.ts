@@ -4,7 +4,7 @@
  */
 
 import { withTimeout } from '../../../harness/clusters/common/timeout.ts';
-import { UnavailableError } from '../../../harness/model/errors.ts';
+import { UnavailableError } from '../../../util/errors.ts';
 import type { Kubectl } from './kubectl.ts';
 import { startPod } from './managed-pod.ts';
 

@@ -3,14 +3,14 @@ import { existsSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } fro
 import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { expect, test } from 'vitest';
+import type { MemberCommand } from '../../../domain/model/system.ts';
+import { installationOf } from '../../../domain/model/systems/system-capabilities.ts';
 import type { InjectionTarget } from '../../../harness/clusters/agents/injector-client.ts';
 import type { MemberTask } from '../../../harness/clusters/common/backend.ts';
 import { until } from '../../../harness/clusters/common/context.testkit.ts';
 import type { MemberEvents } from '../../../harness/clusters/common/deployment.ts';
 import { stubProgramsDir } from '../../../harness/clusters/stub-programs.testkit.ts';
 import type { ReadUsage } from '../../../harness/clusters/usage/usage-reader.ts';
-import type { MemberCommand } from '../../../harness/model/system.ts';
-import { installationOf } from '../../../harness/model/systems/system-capabilities.ts';
 import { SKIP_FLAGS, testKubectl } from './fake-kubectl.testkit.ts';
 import { SystemPod } from './system-pod.ts';
 

@@ -6,15 +6,15 @@
 
 import { createWriteStream, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
+import type { MemberCommand } from '../../../domain/model/system.ts';
+import type { Installation } from '../../../domain/model/systems/system-capabilities.ts';
 import type { InjectionTarget } from '../../../harness/clusters/agents/injector-client.ts';
 import { directoriesOf, type MemberTask } from '../../../harness/clusters/common/backend.ts';
 import type { MemberEvents, MemberHandle, Signal } from '../../../harness/clusters/common/deployment.ts';
 import { agentUsageReader } from '../../../harness/clusters/usage/agent-usage.ts';
-import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
-import type { MemberCommand } from '../../../harness/model/system.ts';
-import type { Installation } from '../../../harness/model/systems/system-capabilities.ts';
-import { singleQuote } from '../../../harness/util/shell-quote.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
+import { UnavailableError, UserError } from '../../../util/errors.ts';
+import { singleQuote } from '../../../util/shell-quote.ts';
 import type { Kubectl } from './kubectl.ts';
 import { type ManagedPodSpec, startPod } from './managed-pod.ts';
 import type { StopSignal } from './stop-signal.ts';

@@ -3,6 +3,8 @@
  * members are polled the same way as with `--attach`.
  */
 
+import type { Plan } from '../../../domain/model/plan.ts';
+import { sampleMember } from '../../../domain/model/systems/sample-member.ts';
 import {
   enterNetwork,
   type InjectionTarget,
@@ -12,10 +14,8 @@ import {
 import type { Backend, OpenBackend, SystemPackage } from '../../../harness/clusters/common/backend.ts';
 import { checkKernel, MemberNetworks } from '../../../harness/clusters/common/member-networks.ts';
 import { checkNoLocalFiles } from '../../../harness/clusters/docker/image/system-image.ts';
-import { InvariantError, UserError } from '../../../harness/model/errors.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { sampleMember } from '../../../harness/model/systems/sample-member.ts';
 import { isGraceful } from '../../../nemesis/registry.ts';
+import { InvariantError, UserError } from '../../../util/errors.ts';
 import { InjectorPool } from '../attached/injector-pool.ts';
 import type { Driver } from '../attached/platform.ts';
 import { startDriverPod } from './driver-pod.ts';

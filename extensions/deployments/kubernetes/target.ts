@@ -2,7 +2,7 @@
 import { devNull, homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { readText } from '../../../harness/host/process-stat.ts';
-import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
+import { UnavailableError, UserError } from '../../../util/errors.ts';
 import { Kubectl, KubectlError, type KubernetesTarget, runKubectl } from './kubectl.ts';
 
 export interface TargetFlags {

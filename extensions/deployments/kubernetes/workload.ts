@@ -1,5 +1,5 @@
 /** The workload that `--attach` names, and the pods that it owns. */
-import { UserError } from '../../../harness/model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import { type Kubectl, KubectlError } from './kubectl.ts';
 import type { Pod } from './pods.ts';
 

@@ -6,8 +6,8 @@
 import type { ClusterName } from '../../../harness/app/cluster-registry.ts';
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
 import { describeHost, engineHost } from '../../../harness/clusters/docker/engine/engine.ts';
-import { UserError } from '../../../harness/model/errors.ts';
 import { changesAddress, isGraceful, operatorStepOf } from '../../../nemesis/registry.ts';
+import { UserError } from '../../../util/errors.ts';
 import type { AttachedMember } from '../attached/find-members.ts';
 import type { ConnectPlatform } from '../attached/open-attached.ts';
 import type { Platform } from '../attached/platform.ts';

@@ -1,6 +1,9 @@
 /** `--attach`: the system under test is already running in the user's containers. */
 
 import { randomBytes } from 'node:crypto';
+import { rolesOf } from '../../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { AnySystem } from '../../../domain/model/system.ts';
 import { commandPrefix } from '../../../harness/app/execution/self-command.ts';
 import type { AttachFlags } from '../../../harness/app/extension-points.ts';
 import { ReportedSettings } from '../../../harness/app/options/attached-settings.ts';
@@ -11,14 +14,11 @@ import { unidentified } from '../../../harness/app/subjects/identity/build-input
 import type { RestorationSummary, SystemSubject } from '../../../harness/app/subjects/subject.ts';
 import { createOpenSystem } from '../../../harness/app/systems/open-system.ts';
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
-import { rolesOf } from '../../../harness/model/claims/declarations.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { AnySystem } from '../../../harness/model/system.ts';
-import { names, plural } from '../../../harness/util/format.ts';
-import { shellQuote } from '../../../harness/util/shell-quote.ts';
 import { isPacketFault } from '../../../nemesis/linux/unsupported.ts';
 import { withImage } from '../../../reports/system-version.ts';
+import { UserError } from '../../../util/errors.ts';
+import { names, plural } from '../../../util/format.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { checkKills, checkPlan, checkReplacements, unsafeParts, withRecreations } from '../attached/check-run.ts';
 import {
   checkDataLoss,

@@ -3,6 +3,7 @@
  * the first.
  */
 
+import type { AnySystem } from '../../../domain/model/system.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { adapterInputs, containerInputs, pulledImage } from '../../../harness/app/subjects/identity/build-inputs.ts';
 import { protocolSubject } from '../../../harness/app/subjects/protocols.ts';
@@ -12,7 +13,6 @@ import type { PodFlags } from '../../../harness/app/subjects/subject-flags.ts';
 import { createOpenSystem } from '../../../harness/app/systems/open-system.ts';
 import { imagesOf, managedSystem } from '../../../harness/app/systems/real-system.ts';
 import type { NewBuild } from '../../../harness/clusters/common/backend.ts';
-import type { AnySystem } from '../../../harness/model/system.ts';
 import { createOpenProtocols } from '../../../harness/subjects/protocols/open-protocols.ts';
 import { UPGRADE_ARROW, withImage } from '../../../reports/system-version.ts';
 import type { Kubectl } from '../kubernetes/kubectl.ts';

@@ -1,5 +1,7 @@
 /** Queries the configuration of members that are already running. */
 
+import type { Access } from '../../../domain/model/system.ts';
+import type { SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
 import { toAdapterMember } from '../../../harness/adapters/adapter-member.ts';
 import type {
   DataDirectoriesCommand,
@@ -10,8 +12,6 @@ import type {
 import { onReport } from '../../../harness/adapters/driver/driver-lines.ts';
 import { ReportedSettings } from '../../../harness/app/options/attached-settings.ts';
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
-import type { Access } from '../../../harness/model/system.ts';
-import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import { type AnyDeclaration, settingsOf } from '../../../impl/protocol.ts';
 import type { AttachedMember } from '../attached/find-members.ts';
 

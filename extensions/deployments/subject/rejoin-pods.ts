@@ -1,13 +1,13 @@
 /** Rejoins members that a run replaced, after that run was killed or lost its connection. Needs no hearsay pod. */
 
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Member } from '../../../domain/model/system.ts';
 import { toAdapterMember } from '../../../harness/adapters/adapter-member.ts';
 import { onReport } from '../../../harness/adapters/driver/driver-lines.ts';
 import type { RejoinCommand, RejoinResponse } from '../../../harness/adapters/driver/rejoin.ts';
 import { readCredentials } from '../../../harness/app/options/credentials.ts';
 import { loadSystem } from '../../../harness/app/systems/load-system.ts';
-import { UnavailableError } from '../../../harness/model/errors.ts';
-import type { Member } from '../../../harness/model/system.ts';
+import { UnavailableError } from '../../../util/errors.ts';
 import { type AttachedMember, type Findable, findMembers } from '../attached/find-members.ts';
 import type { Container, Platform } from '../attached/platform.ts';
 import type { KubernetesTarget } from '../kubernetes/kubectl.ts';

@@ -20,7 +20,7 @@ import { type ResolvedCall, resolveCall } from '../../../harness/library/resolve
 import { prepareRun } from '../../../harness/library/run.ts';
 import { planStep, prepareCluster } from '../../../harness/library/start-cluster.ts';
 import type { CapacityOptions, Faults, RunOptions } from '../../../harness/library/types.ts';
-import { UserError } from '../../../harness/model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import { startFakeProject } from '../docker/fake-project.testkit.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-options-'));

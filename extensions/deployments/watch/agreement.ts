@@ -1,10 +1,10 @@
 /** Tracks whether the members' views agree on who is alive, and reports changes. */
 
+import { missingEvidence } from '../../../domain/model/results/evidence.ts';
+import { exitCodeFor } from '../../../domain/model/results/exit-code.ts';
+import type { AnySystem } from '../../../domain/model/system.ts';
 import { findDisagreement, type ViewDisagreement } from '../../../harness/adapters/driver/view-disagreement.ts';
-import { missingEvidence } from '../../../harness/model/results/evidence.ts';
-import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
-import type { AnySystem } from '../../../harness/model/system.ts';
-import { formatDuration, names, plural } from '../../../harness/util/format.ts';
+import { formatDuration, names, plural } from '../../../util/format.ts';
 import type { ResponseTracker } from './response-tracker.ts';
 
 /** An ongoing disagreement about the same members is reported again only after this interval. */

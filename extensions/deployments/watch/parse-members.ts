@@ -1,7 +1,7 @@
 /** Parses `--addresses`. */
 
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
-import { UserError } from '../../../harness/model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 
 const HINT = 'use HOST:PORT,HOST:PORT, such as node-a:7373,node-b:7373';
 

@@ -2,10 +2,10 @@
  * Tracks the evidence behind `watch`: which members responded and how often, and how long the others were unresponsive.
  */
 
+import type { MemberView } from '../../../domain/model/system.ts';
 import type { ReportedView } from '../../../harness/adapters/driver/view-disagreement.ts';
 import type { MemberPollResult } from '../../../harness/adapters/driver/watch-members.ts';
-import type { MemberView } from '../../../harness/model/system.ts';
-import { formatDuration, plural } from '../../../harness/util/format.ts';
+import { formatDuration, plural } from '../../../util/format.ts';
 
 /** A response older than this is stale. Members are polled twice a second, with a 2 s timeout. */
 export const STALE_MS = 5000;

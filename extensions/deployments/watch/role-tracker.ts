@@ -1,7 +1,7 @@
 /** Tracks what members report about their roles, data ownership and ability to serve clients, and reports changes. */
 
 import type { MemberPollResult } from '../../../harness/adapters/driver/watch-members.ts';
-import { formatDuration, names } from '../../../harness/util/format.ts';
+import { formatDuration, names } from '../../../util/format.ts';
 import { type ResponseTracker, STALE_MS } from './response-tracker.ts';
 
 /** Debounces a value. Members are polled sequentially, so a change counts only when two consecutive checks see it. */

@@ -4,7 +4,7 @@
  */
 
 import type { ProgramRunContext } from '../../../harness/clusters/sim/program-environment.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 
 export type SocketContext = Pick<ProgramRunContext, 'now' | 'at' | 'pass' | 'uplinkBacklogNs' | 'failedHosts'>;
 

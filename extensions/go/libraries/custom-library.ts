@@ -4,8 +4,8 @@
  */
 import { dirname, resolve } from 'node:path';
 import type { ProgramProtocol } from '../../../harness/clusters/sim/program-environment.ts';
-import { UserError } from '../../../harness/model/errors.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
+import { UserError } from '../../../util/errors.ts';
 import { loadProgram, readProgram } from '../../sandbox/load-program.ts';
 import { resolveGoSource } from '../services/build/go-source.ts';
 import { createService } from '../services/service-protocol.ts';

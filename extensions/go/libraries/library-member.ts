@@ -6,9 +6,9 @@
 import { errorLineOf } from '../../../harness/clusters/common/member-process.ts';
 import { OpaqueMessage } from '../../../harness/clusters/sim/opaque-message.ts';
 import { NO_HOLDER, ProgramExit } from '../../../harness/clusters/sim/program-environment.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Context, Data, Observation, ProtocolEvent } from '../../../impl/protocol.ts';
 import { changesSeeds } from '../../../nemesis/registry.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { createMachine, type DrivenRun, type MemberMachine, ROUNDING_MS } from '../../maelstrom/drive.ts';
 import { MemoryDisk } from '../../sandbox/memory-disk.ts';
 import type { SandboxedProgram, StartProgram } from '../../sandbox/program.ts';

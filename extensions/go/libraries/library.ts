@@ -1,8 +1,8 @@
 /** Builds a simulator protocol from a gossip library's declaration and program. */
 
+import { foreignNamesOf } from '../../../domain/model/plans/foreign-members.ts';
 import type { OpaqueMessage } from '../../../harness/clusters/sim/opaque-message.ts';
 import type { ProgramProtocol, RunProtocol } from '../../../harness/clusters/sim/program-environment.ts';
-import { foreignNamesOf } from '../../../harness/model/plans/foreign-members.ts';
 import type { AnyProtocol, Context, Declaration, ProtocolEvent } from '../../../impl/protocol.ts';
 import { drive } from '../../maelstrom/drive.ts';
 import type { StartProgram } from '../../sandbox/program.ts';

@@ -1,8 +1,8 @@
 /** The files that `hearsay new --go` writes, from the templates in go/templates/. */
 import { readFileSync } from 'node:fs';
 import { isAbsolute, posix } from 'node:path';
+import { isPublished } from '../../../domain/model/systems/go-source.ts';
 import { stringLiteral } from '../../../harness/cli/scaffold/adapter-template.ts';
-import { isPublished } from '../../../harness/model/systems/go-source.ts';
 import { goPath } from '../services/build/overlay.ts';
 
 const MAX_HELP_LINES = 80;

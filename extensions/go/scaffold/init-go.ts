@@ -1,12 +1,12 @@
 /** What `init --go` tests. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isPublished } from '../../../domain/model/systems/go-source.ts';
 import type { ChosenSubject } from '../../../harness/cli/extension-points.ts';
 import { ADAPTER, ownName, withAdapter } from '../../../harness/cli/scaffold/init-subject.ts';
 import { explicitPath } from '../../../harness/cli/scaffold/project.ts';
 import type { Options } from '../../../harness/gates/suite/proposal/standard-scenarios.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import { isPublished } from '../../../harness/model/systems/go-source.ts';
+import { UserError } from '../../../util/errors.ts';
 import { resolveGoSource } from '../services/build/go-source.ts';
 import { executableOf, fillTemplate, glueFileOf, helpComment } from './go-templates.ts';
 import { inspect } from './new-go.ts';

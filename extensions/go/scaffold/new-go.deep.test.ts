@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { errorLine } from '../../../harness/cli/wording.testkit.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { RunVerdict } from '../../../harness/model/verdict.ts';
-import { EXIT } from '../../../harness/util/exit-codes.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { GoSandbox, goMod, hasGo, library, mainPrinting } from '../services/build/go-modules.testkit.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../../examples/go-service', import.meta.url));

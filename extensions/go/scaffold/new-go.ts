@@ -3,13 +3,13 @@
  */
 
 import { writeFileSync } from 'node:fs';
+import type { GoSource } from '../../../domain/model/system.ts';
+import { isPublished } from '../../../domain/model/systems/go-source.ts';
 import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import { paragraphs } from '../../../harness/app/text/terminal-text.ts';
 import type { CliIo } from '../../../harness/cli/common/io.ts';
 import { checkAbsent, writeNewFiles } from '../../../harness/cli/scaffold/write-files.ts';
-import type { GoSource } from '../../../harness/model/system.ts';
-import { isPublished } from '../../../harness/model/systems/go-source.ts';
-import { shellQuote } from '../../../harness/util/shell-quote.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { inBuildDirectory } from '../services/build/build-service.ts';
 import { mainPackages, ownPackage, setUpBuild } from '../services/build/compile-service.ts';
 import { resolveGoSource } from '../services/build/go-source.ts';

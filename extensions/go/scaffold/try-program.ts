@@ -1,10 +1,10 @@
 /** Runs a Go program briefly in the simulator, to learn its flags and whether it starts without any. */
 
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { describeExitReason } from '../../../domain/model/recorded/exit-reason.ts';
+import type { GoSource } from '../../../domain/model/system.ts';
 import { BASE_REQUEST } from '../../../harness/cli/common/plan-request.ts';
 import { createOpenSim } from '../../../harness/clusters/sim/sim.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
-import { describeExitReason } from '../../../harness/model/recorded/exit-reason.ts';
-import type { GoSource } from '../../../harness/model/system.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';
 import { rerunIfStalled } from '../../../harness/subjects/watchdog/watchdog.ts';

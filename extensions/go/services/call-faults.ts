@@ -1,11 +1,11 @@
 /** Decides which system calls of a run's members fail, and counts them. */
 
 import type { ProgramRunContext } from '../../../harness/clusters/sim/program-environment.ts';
-import { containsLink, linksOf } from '../../../harness/model/fault.ts';
-import { split } from '../../../harness/util/rng.ts';
 import type { Random } from '../../../impl/protocol.ts';
+import { containsLink, linksOf } from '../../../nemesis/contract/fault.ts';
 import { fullDisksOf, isFullPartition, type PlannedFault } from '../../../nemesis/registry.ts';
 import type { ErrorOf, SocketCall, SystemCall } from '../../../nemesis/syscall-error.ts';
+import { split } from '../../../util/rng.ts';
 import type { DiskCall, DiskCode } from '../../sandbox/memory-disk.ts';
 import type { SimNetwork } from './network/sim-network.ts';
 import { ERRNO } from './network/socket.ts';

@@ -3,9 +3,9 @@
  * for it.
  */
 
-import { isRecord } from '../../../harness/facts/data-fields.ts';
-import { UserError } from '../../../harness/model/errors.ts';
+import { isRecord } from '../../../domain/facts/data-fields.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { UserError } from '../../../util/errors.ts';
 
 const STATUSES: readonly unknown[] = ['alive', 'suspect', 'dead', 'left'];
 

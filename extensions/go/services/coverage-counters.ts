@@ -3,7 +3,7 @@
  * too.
  */
 import { createHash } from 'node:crypto';
-import type { CoveredFile } from '../../../harness/model/systems/code-coverage.ts';
+import type { CoveredFile } from '../../../domain/model/systems/code-coverage.ts';
 import type { WatchedGuest } from '../../sandbox/wasm/guest.ts';
 
 const PREFIX = Buffer.from('\xf7counter', 'latin1');

@@ -1,6 +1,6 @@
 /** A process's descriptors other than files: its sockets, and the pipes for signals and for its glue. */
 
-import type { InspectionDepth, ResourceUsage } from '../../../harness/model/plans/idle.ts';
+import type { InspectionDepth, ResourceUsage } from '../../../domain/model/plans/idle.ts';
 import { ByteQueue } from '../../sandbox/byte-queue.ts';
 import { ERRNO, ignoreChange, type Socket } from './network/socket.ts';
 import { TcpListener, TcpSocket } from './network/tcp-socket.ts';

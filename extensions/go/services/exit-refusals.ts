@@ -2,7 +2,7 @@
  * Exits that are no crash of the program: it has given up on something that the simulator lacks. Many programs try and
  * carry on.
  */
-import { excerpt, UserError } from '../../../harness/model/errors.ts';
+import { excerpt, UserError } from '../../../util/errors.ts';
 import { cgoError } from './build/package-refusals.ts';
 
 /** An exit this soon after a failed attempt is attributed to it. A later one is a crash. */

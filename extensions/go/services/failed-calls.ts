@@ -1,5 +1,5 @@
 /** The system calls of one process that failed, by which a busy loop and an exit on a disk error are recognized. */
-import { formatExitReason } from '../../../harness/model/recorded/exit-reason.ts';
+import { formatExitReason } from '../../../domain/model/recorded/exit-reason.ts';
 import { WasiExit } from '../../sandbox/wasm/wasi.ts';
 
 /** Far more than a burst of messages to one peer, and a fraction of a second of CPU time. */

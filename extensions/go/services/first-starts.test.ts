@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { SetupError } from '../../../harness/model/errors.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { SetupError } from '../../../util/errors.ts';
 import { FirstStarts, STARTUP_MS } from './first-starts.ts';
 
 const MEMBERS = [

@@ -2,9 +2,10 @@
  * Tells a service that cannot start at all, as with a wrong flag, from one that crashes: the first is a usage error,
  * and no finding.
  */
+
+import { describeExitReason } from '../../../domain/model/recorded/exit-reason.ts';
 import type { ProgramRunContext } from '../../../harness/clusters/sim/program-environment.ts';
-import { SetupError } from '../../../harness/model/errors.ts';
-import { describeExitReason } from '../../../harness/model/recorded/exit-reason.ts';
+import { SetupError } from '../../../util/errors.ts';
 
 /** A later exit is a crash. */
 export const STARTUP_MS = 5000;

@@ -6,7 +6,7 @@ import type {
   LockWait,
   Resources,
   ResourceUsage,
-} from '../../../harness/model/plans/idle.ts';
+} from '../../../domain/model/plans/idle.ts';
 import type { GuestMemory } from '../../sandbox/wasm/memory.ts';
 import type { WasmFunction } from '../../sandbox/wasm/web-assembly.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { DiscoveryFault } from '../../../nemesis/discovery.ts';
 import { MemberNames } from './member-names.ts';
 

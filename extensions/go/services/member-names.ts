@@ -1,8 +1,8 @@
 /** The names that simulated services can resolve, and what `--discovery` does to them. */
 
+import type { Plan } from '../../../domain/model/plan.ts';
+import { type Discovery, discoveryFaultOn } from '../../../domain/model/plans/seeds.ts';
 import { SystemSeeds } from '../../../harness/adapters/driver/system-seeds.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { type Discovery, discoveryFaultOn } from '../../../harness/model/plans/seeds.ts';
 import type { DnsRecord } from '../../../harness/subjects/dns-response.ts';
 
 /** Each name also resolves with this suffix, for clients that insist on a dot. */

@@ -1,10 +1,10 @@
 /** Go protocols that run another checkout or version than the declared one. */
 
+import type { Upgradable } from '../../../domain/model/plans/upgrade.ts';
 import { type GoProtocol, goProtocolsAmong, isGoProtocol } from '../../../harness/clusters/sim/program-environment.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import type { Upgradable } from '../../../harness/model/plans/upgrade.ts';
 import type { ProtocolBuilds } from '../../../harness/subjects/protocol-sources.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
+import { UserError } from '../../../util/errors.ts';
 import { otherSource } from './build/other-source.ts';
 
 /** Equal builds share one loaded program. Throws a UserError that names `flag`. */

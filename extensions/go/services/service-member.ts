@@ -3,12 +3,12 @@
  * (go/hearsay).
  */
 
+import { foreignNamesOf } from '../../../domain/model/plans/foreign-members.ts';
+import type { Inspection } from '../../../domain/model/plans/idle.ts';
+import type { Member, MemberCommand } from '../../../domain/model/system.ts';
+import { hasCalls } from '../../../domain/model/systems/api.ts';
 import { commandOf } from '../../../harness/adapters/member-command.ts';
 import { ProgramExit } from '../../../harness/clusters/sim/program-environment.ts';
-import { foreignNamesOf } from '../../../harness/model/plans/foreign-members.ts';
-import type { Inspection } from '../../../harness/model/plans/idle.ts';
-import type { Member, MemberCommand } from '../../../harness/model/system.ts';
-import { hasCalls } from '../../../harness/model/systems/api.ts';
 import type { Context, Data, Observation, Outcome, ProtocolEvent } from '../../../impl/protocol.ts';
 import type { StartProgram } from '../../sandbox/program.ts';
 import { withoutForeign } from '../libraries/foreign-entries.ts';

@@ -4,15 +4,15 @@
  */
 
 import { readFileSync } from 'node:fs';
+import type { Inspection } from '../../../domain/model/plans/idle.ts';
+import { resolvConf } from '../../../domain/model/plans/resolv-conf.ts';
+import { formatExitReason, parseExitReason } from '../../../domain/model/recorded/exit-reason.ts';
+import type { MemberCommand } from '../../../domain/model/system.ts';
 import { errorLineOf } from '../../../harness/clusters/common/member-process.ts';
 import { ProgramCrash, ProgramExit } from '../../../harness/clusters/sim/program-environment.ts';
-import type { Inspection } from '../../../harness/model/plans/idle.ts';
-import { resolvConf } from '../../../harness/model/plans/resolv-conf.ts';
-import { formatExitReason, parseExitReason } from '../../../harness/model/recorded/exit-reason.ts';
-import type { MemberCommand } from '../../../harness/model/system.ts';
-import { parseExact, withPlainNumbers } from '../../../harness/util/exact-json.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
 import type { Context, Data } from '../../../impl/protocol.ts';
+import { parseExact, withPlainNumbers } from '../../../util/exact-json.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { createMachine, type MemberMachine, ROUNDING_MS } from '../../maelstrom/drive.ts';
 import type { DiskFile, DiskHost, MemoryDisk } from '../../sandbox/memory-disk.ts';
 import type { ProcessInterface, SandboxedProgram, StartProgram } from '../../sandbox/program.ts';

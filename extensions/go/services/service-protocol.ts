@@ -1,10 +1,10 @@
 /** Makes a simulator protocol of a Go service, from the declaration of its claims and its source. */
 
+import type { Member, MemberCommand } from '../../../domain/model/system.ts';
+import type { GoSource } from '../../../domain/model/systems/go-source.ts';
+import { DEFAULT_LEAVE_MS } from '../../../domain/model/systems/system-capabilities.ts';
 import type { OpaqueMessage } from '../../../harness/clusters/sim/opaque-message.ts';
 import type { GoProtocol, ProgramProtocol, RunProtocol } from '../../../harness/clusters/sim/program-environment.ts';
-import type { Member, MemberCommand } from '../../../harness/model/system.ts';
-import type { GoSource } from '../../../harness/model/systems/go-source.ts';
-import { DEFAULT_LEAVE_MS } from '../../../harness/model/systems/system-capabilities.ts';
 import type { AnyProtocol, Context, Declaration, ProtocolEvent } from '../../../impl/protocol.ts';
 import { drive } from '../../maelstrom/drive.ts';
 import type { StartProgram } from '../../sandbox/program.ts';

@@ -1,7 +1,7 @@
 /** What the services of one simulated run share: the network, its names, and each member's disk and latest process. */
 
 import type { ProgramRunContext } from '../../../harness/clusters/sim/program-environment.ts';
-import { split } from '../../../harness/util/rng.ts';
+import { split } from '../../../util/rng.ts';
 import type { DrivenRun } from '../../maelstrom/drive.ts';
 import { MemoryDisk } from '../../sandbox/memory-disk.ts';
 import { PageCache } from '../../sandbox/page-cache.ts';

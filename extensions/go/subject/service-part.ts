@@ -1,9 +1,9 @@
 import { basename } from 'node:path';
+import type { BuildPart } from '../../../domain/model/recorded/build.ts';
+import { type GoSource, isPublished } from '../../../domain/model/systems/go-source.ts';
 import { portablePath } from '../../../harness/app/execution/self-command.ts';
 import type { GoServices } from '../../../harness/app/extension-points.ts';
 import { revisionAt } from '../../../harness/app/subjects/identity/revision.ts';
-import type { BuildPart } from '../../../harness/model/recorded/build.ts';
-import { type GoSource, isPublished } from '../../../harness/model/systems/go-source.ts';
 import { buildAhead, latestBuild } from '../services/build/build-service.ts';
 import { buildNameOf } from '../services/build/other-source.ts';
 

@@ -1,16 +1,16 @@
 import { readFileSync } from 'node:fs';
 import { basename, isAbsolute } from 'node:path';
+import type { OpenCluster } from '../../../domain/model/cluster.ts';
+import type { AnySystem, GoSource } from '../../../domain/model/system.ts';
+import { isPublished, type SystemBuilds } from '../../../domain/model/systems/go-source.ts';
+import type { SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
 import { adapterInputs, commandInputs } from '../../../harness/app/subjects/identity/build-inputs.ts';
 import { sameBuildError } from '../../../harness/app/subjects/new-build.ts';
 import { settingsText } from '../../../harness/app/subjects/settings-text.ts';
 import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
-import type { OpenCluster } from '../../../harness/model/cluster.ts';
-import { invariant, UserError } from '../../../harness/model/errors.ts';
-import type { AnySystem, GoSource } from '../../../harness/model/system.ts';
-import { isPublished, type SystemBuilds } from '../../../harness/model/systems/go-source.ts';
-import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import { buildFlags, type OtherBuilds } from '../../../harness/subjects/protocol-sources.ts';
 import { UPGRADE_ARROW } from '../../../reports/system-version.ts';
+import { invariant, UserError } from '../../../util/errors.ts';
 import { resolveGoSource } from '../services/build/go-source.ts';
 import { buildNameOf, otherSource } from '../services/build/other-source.ts';
 

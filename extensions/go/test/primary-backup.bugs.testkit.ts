@@ -1,13 +1,13 @@
 /** Seeded bugs for the properties of real systems: the Go service in primary-backup/ runs in the simulator. */
 import { fileURLToPath } from 'node:url';
+import type { SystemBuilds } from '../../../domain/model/systems/go-source.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import { planRuns } from '../../../harness/app/options/plan-from-options.ts';
 import { toRunRequest } from '../../../harness/app/options/run-request.ts';
 import { chooseSubject } from '../../../harness/app/subjects/choose-subject.ts';
 import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
 import { readFaults, readOptions } from '../../../harness/library/read-options.ts';
 import type { RunOptions } from '../../../harness/library/types.ts';
-import type { SystemBuilds } from '../../../harness/model/systems/go-source.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';
 import { rerunIfStalled } from '../../../harness/subjects/watchdog/watchdog.ts';
 import type { SeededBug } from '../../../harness/test/seeded-bugs/seeded-bug.testkit.ts';

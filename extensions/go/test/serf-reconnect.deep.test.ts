@@ -1,15 +1,15 @@
 /** Compares the reconnects of the `consul` model with those of Serf's own code, both in the simulator. */
 // @module-tag slow
 import { describe, expect, it } from 'vitest';
+import type { HistorySink } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { builtinProtocols } from '../../../harness/app/protocol-registry.ts';
 import { withCrash } from '../../../harness/capacity/crash.ts';
 import { createOpenSim, type SimOptions } from '../../../harness/clusters/sim/sim.ts';
-import type { HistorySink } from '../../../harness/model/history.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';
 import { requestOf } from '../../../harness/test/e2e/scenario.testkit.ts';
-import { median } from '../../../harness/util/statistics.ts';
+import { median } from '../../../util/statistics.ts';
 import { hasGo } from '../services/build/go-modules.testkit.ts';
 
 type Subject = readonly [protocol: string, settings: object];

@@ -4,9 +4,9 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { createOpenSim } from '../../../harness/clusters/sim/sim.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';
 import { type FaultFlags, requestOf } from '../../../harness/test/e2e/scenario.testkit.ts';

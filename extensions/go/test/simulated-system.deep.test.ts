@@ -4,6 +4,8 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { ClusterOptions } from '../../../domain/model/cluster.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
 import { planRuns } from '../../../harness/app/options/plan-from-options.ts';
 import { toRunRequest } from '../../../harness/app/options/run-request.ts';
 import { chooseSubject } from '../../../harness/app/subjects/choose-subject.ts';
@@ -11,8 +13,6 @@ import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
 import { callCli } from '../../../harness/cli/call-cli.testkit.ts';
 import { readFaults, readOptions } from '../../../harness/library/read-options.ts';
 import type { RunOptions } from '../../../harness/library/types.ts';
-import type { ClusterOptions } from '../../../harness/model/cluster.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';
 import { rerunIfStalled } from '../../../harness/subjects/watchdog/watchdog.ts';
 import type { StartProgram } from '../../sandbox/program.ts';

@@ -1,10 +1,10 @@
 /** Opens the simulator with a user's Maelstrom program in each member, and records their messages. */
 
+import type { OpenCluster } from '../../../domain/model/cluster.ts';
 import type { MessageWithBody, RecordedMessages } from '../../../harness/app/explain/value-trace.ts';
 import { makeInterruptible } from '../../../harness/app/subjects/interruptible-sim.ts';
 import { createOpenSim } from '../../../harness/clusters/sim/sim.ts';
 import type { MessageTap } from '../../../harness/clusters/sim/sim-transport.ts';
-import type { OpenCluster } from '../../../harness/model/cluster.ts';
 import { createMemberLog } from '../../../harness/subjects/member-log.ts';
 import { loadProgram, readProgram } from '../../sandbox/load-program.ts';
 import { nodes } from '../declaration.ts';

@@ -1,7 +1,7 @@
 /** Wraps a user's Maelstrom program as a protocol, for commands that simulate thousands of plans. */
 
+import type { Plan } from '../../../domain/model/plan.ts';
 import { createProtocolSet, type ProtocolSet } from '../../../harness/app/protocol-registry.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import { readProgram } from '../../sandbox/load-program.ts';
 import { withSearchedProgram } from '../searched-program.ts';
 

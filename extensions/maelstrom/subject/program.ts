@@ -9,7 +9,7 @@ import { settingsText } from '../../../harness/app/subjects/settings-text.ts';
 import type { Subject } from '../../../harness/app/subjects/subject.ts';
 import { hasProgram, isProgram } from '../../../harness/clusters/requirements.ts';
 import { addSecretsOfCommand } from '../../../harness/host/secret-files.ts';
-import { UserError } from '../../../harness/model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import { isScript } from '../../sandbox/js/bundle.ts';
 import { languageOf } from '../../sandbox/languages.ts';
 import { isForSimulator } from '../../sandbox/load-program.ts';

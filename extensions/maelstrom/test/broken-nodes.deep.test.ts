@@ -6,9 +6,9 @@
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { OVERLOADED } from '../../../domain/model/recorded/overload.ts';
 import { maskNumbers, rejectionOf } from '../../../harness/cli/wording.testkit.ts';
 import { markedProcesses } from '../../../harness/clusters/common/marked-processes.ts';
-import { OVERLOADED } from '../../../harness/model/recorded/overload.ts';
 import { checkNodes, nodesPlan } from './nodes.testkit.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../harness/test/e2e/broken-node.mjs', import.meta.url));

@@ -1,6 +1,6 @@
 /** Runs the example Maelstrom programs, correct and faulty, as real processes. */
 import { describe, expect, it } from 'vitest';
-import { OVERLOADED } from '../../../harness/model/recorded/overload.ts';
+import { OVERLOADED } from '../../../domain/model/recorded/overload.ts';
 import { checkNodes, exampleNode, nodesPlan } from './nodes.testkit.ts';
 
 describe('example programs', () => {

@@ -1,8 +1,8 @@
 /** Test support: runs a Maelstrom program as local processes and returns the property results. */
 import { fileURLToPath } from 'node:url';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import { createRegistry } from '../../../harness/app/registry.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { runPlan } from '../../../harness/run/run-plan.ts';
 import { requestOf } from '../../../harness/test/e2e/scenario.testkit.ts';

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
 import { createRegistry } from '../../../harness/app/registry.ts';
-import { UnavailableError } from '../../../harness/model/errors.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
 import { runPlan } from '../../../harness/run/run-plan.ts';
+import { UnavailableError } from '../../../util/errors.ts';
 import { createOpenSimNodes } from '../subject/open-maelstrom-sim.ts';
 import { nodesPlan } from './nodes.testkit.ts';
 

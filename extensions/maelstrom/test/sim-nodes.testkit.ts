@@ -1,10 +1,10 @@
 /** Test support: runs the source of a Maelstrom program in the simulator, and returns the property results. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import { createRegistry } from '../../../harness/app/registry.ts';
 import { withScratch } from '../../../harness/host/scratch.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { runPlan } from '../../../harness/run/run-plan.ts';
 import { createOpenSimNodes } from '../subject/open-maelstrom-sim.ts';
 

@@ -3,11 +3,11 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { violationDiagram } from '../../../harness/app/explain/violation-context.ts';
 import { callCli } from '../../../harness/cli/call-cli.testkit.ts';
 import { maskMeasurements } from '../../../harness/cli/wording.testkit.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import { spaceTimeSection } from '../../../reports/space-time/diagram.ts';
 import { exampleNode } from './nodes.testkit.ts';
 

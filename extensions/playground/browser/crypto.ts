@@ -1,4 +1,4 @@
-/** Browser replacement for the parts of node:crypto that member keys need (harness/model/plans/keys.ts). */
+/** Browser replacement for the parts of node:crypto that member keys need (domain/model/plans/keys.ts). */
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import { Buffer } from './buffer.ts';

@@ -1,9 +1,9 @@
 /** Tests the cluster snapshots at the top of a report, on simulated runs. */
 import { expect, it } from 'vitest';
+import type { Facts } from '../../../domain/facts/facts.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { ANALYZER_DEPENDENCIES } from '../../../harness/app/registry.testkit.ts';
 import { createOpenSim } from '../../../harness/clusters/sim/sim.ts';
-import type { Facts } from '../../../harness/facts/facts.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';
 import { MembershipChartData } from '../../../reports/chart-data/membership.ts';
 import { chartsEnd } from '../../../reports/charts/end.ts';

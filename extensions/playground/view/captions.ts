@@ -1,10 +1,11 @@
 /**
  * Captions for the current playback time. Every sentence is computed from the recording; none is scripted for a scene.
  */
-import { capitalize, formatNumber } from '../../../harness/util/format.ts';
+
 import { at } from '../../../reports/circle/at.ts';
 import type { PartitionLine } from '../../../reports/circle/circle.ts';
 import { ALIVE, DEAD, DOWN, LEFT, PAUSED, SUSPECT } from '../../../reports/circle/states.ts';
+import { capitalize, formatNumber } from '../../../util/format.ts';
 import { clocksText, isByzantineAt, namesOf, sidesText } from './fault-labels.ts';
 import type { PlaybackState } from './playback-state.ts';
 import { isActiveAt } from './scenario-spec.ts';

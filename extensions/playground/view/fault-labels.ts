@@ -1,10 +1,10 @@
 /** Labels for the faults of a recording, whether the user injected them or they come from a stored run's plan. */
 
-import { formatDuration } from '../../../harness/util/format.ts';
-import { nameList } from '../../../harness/util/member-names.ts';
-import { HOUR_MS } from '../../../harness/util/time-units.ts';
 import { kindOf } from '../../../nemesis/registry.ts';
 import { type PartitionLine, type Position, sidesOf } from '../../../reports/circle/circle.ts';
+import { formatDuration } from '../../../util/format.ts';
+import { nameList } from '../../../util/member-names.ts';
+import { HOUR_MS } from '../../../util/time-units.ts';
 import type { PlaybackFault, Recording } from './recording.ts';
 import { CLOCK_SKEW_MS, isActiveAt, type UserAction } from './scenario-spec.ts';
 

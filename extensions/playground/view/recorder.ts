@@ -1,7 +1,7 @@
 /**
  * Turns history lines and the simulator's messages into a columnar recording that can be played forwards and backwards.
  */
-import type { HistoryLine, MemberLine, ObserveLine } from '../../../harness/model/history.ts';
+import type { HistoryLine, MemberLine, ObserveLine } from '../../../domain/model/history.ts';
 import { at } from '../../../reports/circle/at.ts';
 import { ALIVE, DOWN, PAUSED, RUNNING, STATES, UNKNOWN } from '../../../reports/circle/states.ts';
 import type { RecordingColumns, StateTransition } from './recording.ts';

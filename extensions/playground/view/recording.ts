@@ -3,7 +3,7 @@
  * `members`.
  */
 
-import type { RunVerdict } from '../../../harness/model/verdict.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import type { PartitionLine } from '../../../reports/circle/circle.ts';
 import type { ScenarioSpec } from './scenario-spec.ts';
 

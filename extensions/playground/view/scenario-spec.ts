@@ -1,5 +1,5 @@
 /** A playground scenario: a cluster, and the faults that the user injects into it. */
-import type { TimeWindow } from '../../../harness/model/nemesis.ts';
+import type { TimeWindow } from '../../../nemesis/contract/nemesis.ts';
 
 /**
  * A fault that lasts until `untilMs` or the heal. A `cut` is a partition along the chord from `a` to `b`, in 1/3600

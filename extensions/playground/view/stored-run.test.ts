@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import type { HistoryLine } from '../../../harness/model/history.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
 import { captionOf } from './captions.ts';
 import { PlaybackState } from './playback-state.ts';
 import { PlaybackLineFilter, recordingOf, type StoredPlayback } from './stored-run.ts';

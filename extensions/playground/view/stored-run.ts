@@ -1,14 +1,14 @@
 /** Builds a recording from a stored run of any system under test. Histories contain no messages, so none are drawn. */
 
+import type { EnvironmentLine, FaultLine, HistoryLine, PhaseLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { executedPlan } from '../../../domain/model/plans/executed-plan.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { migrateVerdict } from '../../../harness/migrations/verdict.ts';
-import type { EnvironmentLine, FaultLine, HistoryLine, PhaseLine } from '../../../harness/model/history.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { executedPlan } from '../../../harness/model/plans/executed-plan.ts';
-import type { RunVerdict } from '../../../harness/model/verdict.ts';
-import { plural } from '../../../harness/util/format.ts';
 import { type PlannedFault, strengthOf } from '../../../nemesis/registry.ts';
 import { orderBySide, partitionLineOf } from '../../../reports/circle/layout.ts';
 import { versionOf } from '../../../reports/system-version.ts';
+import { plural } from '../../../util/format.ts';
 import { clockText } from './fault-labels.ts';
 import { itemIdOf, Recorder } from './recorder.ts';
 import type { PlaybackFault, Recording } from './recording.ts';

@@ -8,9 +8,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { checkFreeSpace } from '../../../harness/clusters/common/free-space.ts';
 import { hasProgram, isProgram } from '../../../harness/clusters/requirements.ts';
-import { environmentFor } from '../../../harness/host/environment.ts';
 import { withScratch } from '../../../harness/host/scratch.ts';
-import { excerpt, UnavailableError, UserError } from '../../../harness/model/errors.ts';
+import { environmentFor } from '../../../util/environment.ts';
+import { excerpt, UnavailableError, UserError } from '../../../util/errors.ts';
 import { cachedBuild } from '../build-cache.ts';
 import { BLOCKING_CALLS } from './wasi.ts';
 

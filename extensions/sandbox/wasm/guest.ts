@@ -2,7 +2,7 @@
  * A WASI preview 1 program, whose clocks, randomness and files all come from its Machine. `run` returns as soon as the
  * program blocks. It then has no frames on any stack, so it can be discarded or resumed at any time.
  */
-import { excerpt } from '../../../harness/model/errors.ts';
+import { excerpt } from '../../../util/errors.ts';
 import { ByteQueue } from '../byte-queue.ts';
 import type { Machine, SandboxedProgram } from '../program.ts';
 import { GuestMemory } from './memory.ts';

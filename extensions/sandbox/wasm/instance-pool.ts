@@ -3,7 +3,7 @@
  * and the kernel zeroes every page. Resetting an instance is equivalent, provided that all its mutable state is in its
  * memory and exported globals.
  */
-import { InvariantError } from '../../../harness/model/errors.ts';
+import { InvariantError } from '../../../util/errors.ts';
 import { type ImportResolver, instantiate, type WasmExports, type WasmFunction } from './web-assembly.ts';
 
 /** Memory is compared and restored in chunks of this size. It divides WebAssembly's page size. */

@@ -1,5 +1,5 @@
 /** Makes a WebAssembly module suspendable, so that the simulator can pause the program wherever it blocks. */
-import { excerpt, UserError } from '../../../harness/model/errors.ts';
+import { excerpt, UserError } from '../../../util/errors.ts';
 import { INSTALL_GO } from '../go-command.ts';
 import { asyncify } from './asyncify.ts';
 import { exportedFunction, isWasm, SECTION, sectionsOf } from './binary.ts';

@@ -1,5 +1,5 @@
 /** Types for the parts of the WebAssembly API used here. TypeScript ships them only with its browser library. */
-import { UnavailableError } from '../../../harness/model/errors.ts';
+import { UnavailableError } from '../../../util/errors.ts';
 
 export interface WasmExports {
   readonly memory: { readonly buffer: ArrayBuffer };

@@ -1,6 +1,6 @@
 /** The bugs of test/mailbox/main.go. Each runs on the first plan of random calls that exposes it. */
 import { expect } from 'vitest';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { SeededBug } from '../../../harness/test/seeded-bugs/seeded-bug.testkit.ts';
 import { type FailingTrial, firstFailing, NO_BUG, runMailbox, violationsIn } from './mailbox.testkit.ts';
 

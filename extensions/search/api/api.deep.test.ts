@@ -1,7 +1,7 @@
 // @module-tag slow
 import { describe, expect, it } from 'vitest';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { argumentsOf } from '../../../harness/model/systems/api.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { argumentsOf } from '../../../domain/model/systems/api.ts';
 import { checkPlan } from '../../../harness/plan/check-plan.ts';
 import type { FaultFlags } from '../../../harness/test/e2e/scenario.testkit.ts';
 import { hasGo } from '../../go/services/build/go-modules.testkit.ts';

@@ -1,8 +1,8 @@
 /** Learns the actions and options that a subject declares, from a short run without faults. */
 
-import { UserError } from '../../../harness/model/errors.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { API_WORKLOAD, type Api, DESCRIBE_API } from '../../../harness/model/systems/api.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { API_WORKLOAD, type Api, DESCRIBE_API } from '../../../domain/model/systems/api.ts';
+import { UserError } from '../../../util/errors.ts';
 import { trialSeed } from '../batch.ts';
 import type { TrialSpace } from '../generate/trial-space.ts';
 import { withHealAt } from '../shrink/smaller-plan.ts';

@@ -1,8 +1,8 @@
 /** Test support: the Go service in test/mailbox/, and plans that call its API. */
 import { fileURLToPath } from 'node:url';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { Api } from '../../../harness/model/systems/api.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { Api } from '../../../domain/model/systems/api.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { type FaultFlags, requestOf } from '../../../harness/test/e2e/scenario.testkit.ts';
 import { checkers, workloads } from '../../../workloads/registry.ts';

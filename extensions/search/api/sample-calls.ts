@@ -1,18 +1,18 @@
 /** Swarm testing (Groce et al., 2012): each trial has a random subset of the subject's options and actions. */
 
-import { targetsOf } from '../../../harness/model/fault.ts';
-import { firstFaultMs, type Plan, type PlannedOperation } from '../../../harness/model/plan.ts';
+import { firstFaultMs, type Plan, type PlannedOperation } from '../../../domain/model/plan.ts';
 import {
   API_WORKLOAD,
   type Api,
   CALL_API,
   CALL_LIMITS,
   type DeclaredAction,
-} from '../../../harness/model/systems/api.ts';
+} from '../../../domain/model/systems/api.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
-import { split } from '../../../harness/util/rng.ts';
 import type { Data, Random } from '../../../impl/protocol.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { hasPreemption, preempt } from '../../../nemesis/preempt.ts';
+import { split } from '../../../util/rng.ts';
 import { withLead } from '../generate/after-bootstrap.ts';
 import { pickOne } from '../generate/pick.ts';
 

@@ -1,5 +1,5 @@
-import type { PlannedOperation } from '../../../harness/model/plan.ts';
-import { argumentsOf } from '../../../harness/model/systems/api.ts';
+import type { PlannedOperation } from '../../../domain/model/plan.ts';
+import { argumentsOf } from '../../../domain/model/systems/api.ts';
 
 /**
  * Returns shrink candidates of an API call, best first. Taking the first that fails, again and again, finds a threshold

@@ -4,6 +4,16 @@
 
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
+import { missingEvidence } from '../../../domain/model/results/evidence.ts';
+import { exitCodeFor, worstExit } from '../../../domain/model/results/exit-code.ts';
+import { areCurrent } from '../../../domain/slo/definitions.ts';
+import {
+  comparePairs,
+  DEFAULT_SEARCH_CHANGE,
+  MIN_CHANGED_TRIALS,
+  type PairedRow,
+  type SearchMetrics,
+} from '../../../domain/slo/paired.ts';
 import { writeOutputFiles } from '../../../harness/app/execution/files.ts';
 import { caveatLines, storedCaveats } from '../../../harness/app/text/caveat-lines.ts';
 import { createOutDirectory } from '../../../harness/cli/common/flags.ts';
@@ -11,23 +21,13 @@ import { type CliIo, terminalOf } from '../../../harness/cli/common/io.ts';
 import { jsonLine } from '../../../harness/cli/common/json-output.ts';
 import type { CompareSearchesOptions } from '../../../harness/cli/extension-points.ts';
 import { resultFiles } from '../../../harness/gates/multi-run/result-files.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import { missingEvidence } from '../../../harness/model/results/evidence.ts';
-import { exitCodeFor, worstExit } from '../../../harness/model/results/exit-code.ts';
-import { areCurrent } from '../../../harness/slo/definitions.ts';
-import {
-  comparePairs,
-  DEFAULT_SEARCH_CHANGE,
-  MIN_CHANGED_TRIALS,
-  type PairedRow,
-  type SearchMetrics,
-} from '../../../harness/slo/paired.ts';
-import { formatNumber, percent, plural } from '../../../harness/util/format.ts';
-import { markdownText } from '../../../harness/util/markdown.ts';
 import { FOOTER, table as markdownTable } from '../../../reports/markdown/layout.ts';
 import type { Outcome } from '../../../reports/summary/model.ts';
 import type { Table } from '../../../reports/table.ts';
 import { tableLines } from '../../../reports/terminal/layout.ts';
+import { UserError } from '../../../util/errors.ts';
+import { formatNumber, percent, plural } from '../../../util/format.ts';
+import { markdownText } from '../../../util/markdown.ts';
 import { EXPLORE_FILE, explorePathOf, readExploreFile } from '../explore/stored-search.ts';
 import { resultText } from '../explore/summary.ts';
 import { type ExploreFile, exploreExitCode, haveSamePlans, searchDifference } from '../explore-file.ts';

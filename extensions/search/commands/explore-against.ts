@@ -1,14 +1,15 @@
 /** `hearsay explore --against`: a differential search. */
+
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { Api } from '../../../domain/model/systems/api.ts';
+import { coverageOfBlocks } from '../../../domain/model/systems/code-coverage.ts';
+import { HEARSAY_VERSION } from '../../../domain/model/version.ts';
 import { writeOutputFiles } from '../../../harness/app/execution/files.ts';
 import { createRunDirectory } from '../../../harness/app/execution/run-directory.ts';
 import { readPlanOrRun } from '../../../harness/app/options/read-plan-argument.ts';
 import type { CliIo } from '../../../harness/cli/common/io.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { Api } from '../../../harness/model/systems/api.ts';
-import { coverageOfBlocks } from '../../../harness/model/systems/code-coverage.ts';
-import { HEARSAY_VERSION } from '../../../harness/model/version.ts';
-import { formatDuration } from '../../../harness/util/format.ts';
+import { UserError } from '../../../util/errors.ts';
+import { formatDuration } from '../../../util/format.ts';
 import type { CodeChange } from '../../go/services/change/code-change.ts';
 import { PairComparer } from '../differential/differences.ts';
 import { differentialSearch } from '../differential/differential-search.ts';

@@ -1,9 +1,9 @@
 /** Checks the flags of `hearsay explore` for combinations that a kind of search would ignore. */
 
+import type { ScopedExpectation } from '../../../domain/model/results/expectation.ts';
 import { flagOf } from '../../../harness/app/options/flag-names.ts';
 import type { Values } from '../../../harness/app/options/option-kinds.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import type { ScopedExpectation } from '../../../harness/model/results/expectation.ts';
+import { UserError } from '../../../util/errors.ts';
 import { checkKinds, type EXPLORE_OPTIONS, type FaultSelection, SIMULATED_KINDS } from '../explore/parse-options.ts';
 import { SAMPLED_KINDS, SIMULATED_SYSTEM_KINDS } from '../generate/weighted-faults.ts';
 

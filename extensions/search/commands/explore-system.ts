@@ -1,6 +1,7 @@
 /** `hearsay explore --system`: runs random plans against a real system until the time budget is spent. */
 
 import { availableParallelism } from 'node:os';
+import { exitCodeFor } from '../../../domain/model/results/exit-code.ts';
 import type { ClusterName } from '../../../harness/app/cluster-registry.ts';
 import { generateSeed, parseProfile } from '../../../harness/app/options/parse-options.ts';
 import { checkPlacement, requestFor } from '../../../harness/app/options/plan-from-options.ts';
@@ -12,14 +13,13 @@ import { missingImage } from '../../../harness/app/support/support.ts';
 import { resolveSystem } from '../../../harness/app/systems/real-system.ts';
 import type { CliIo } from '../../../harness/cli/common/io.ts';
 import { jsonLine } from '../../../harness/cli/common/json-output.ts';
-import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
-import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
-import { refuseIfAny } from '../../../harness/model/support/refusal.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { checkLoadSize } from '../../../harness/plan/make-plan.ts';
 import type { Profile } from '../../../harness/plan/plan-request.ts';
-import { EXIT } from '../../../harness/util/exit-codes.ts';
-import { formatDuration, plural } from '../../../harness/util/format.ts';
+import { refuseIfAny } from '../../../nemesis/contract/refusal.ts';
+import { UnavailableError, UserError } from '../../../util/errors.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
+import { formatDuration, plural } from '../../../util/format.ts';
 import { knownFailuresOf } from '../../systems/known-failures/match-known-failure.ts';
 import { failureText } from '../explore/systems/failure-text.ts';
 import { openSearchDirectory, profileOfSearch, writeFindings } from '../explore/systems/search-files.ts';

@@ -1,13 +1,14 @@
 /** `hearsay explore` in the simulator, for one build. */
+
+import { HEARSAY_VERSION } from '../../../domain/model/version.ts';
+import { DEFINITIONS } from '../../../domain/slo/definitions.ts';
+import { TRIAL_METRIC_NAMES } from '../../../domain/slo/paired.ts';
 import type { OutputDirectory } from '../../../harness/app/execution/files.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { declaredCaveats } from '../../../harness/app/text/caveat-lines.ts';
 import type { CliIo } from '../../../harness/cli/common/io.ts';
-import { HEARSAY_VERSION } from '../../../harness/model/version.ts';
-import { DEFINITIONS } from '../../../harness/slo/definitions.ts';
-import { TRIAL_METRIC_NAMES } from '../../../harness/slo/paired.ts';
-import { EXIT } from '../../../harness/util/exit-codes.ts';
-import { formatDuration, plural } from '../../../harness/util/format.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
+import { formatDuration, plural } from '../../../util/format.ts';
 import { SearchPool } from '../explore/pool.ts';
 import { searchedBuilds } from '../explore/searched-builds.ts';
 import { exploreText, storeSearch } from '../explore/stored-search.ts';

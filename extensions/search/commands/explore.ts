@@ -2,6 +2,8 @@
 
 import { availableParallelism } from 'node:os';
 import type { Command } from '@commander-js/extra-typings';
+import { HEARSAY_VERSION } from '../../../domain/model/version.ts';
+import { DEFAULT_CHANGE } from '../../../domain/slo/compare.ts';
 import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import { generateSeed, parseProtocols } from '../../../harness/app/options/parse-options.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
@@ -11,9 +13,7 @@ import { addCommand, type CommandHelp, EXIT_HELP } from '../../../harness/cli/co
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
 import { isGoProtocol } from '../../../harness/clusters/sim/program-environment.ts';
 import { prepareLibraries } from '../../../harness/gates/runner/threads.ts';
-import { UserError, unknownName } from '../../../harness/model/errors.ts';
-import { HEARSAY_VERSION } from '../../../harness/model/version.ts';
-import { DEFAULT_CHANGE } from '../../../harness/slo/compare.ts';
+import { UserError, unknownName } from '../../../util/errors.ts';
 import { withGoBuilds } from '../../go/subject/go-builds.ts';
 import { nodes } from '../../maelstrom/declaration.ts';
 import { withProgram } from '../../maelstrom/subject/program-as-protocol.ts';

@@ -1,5 +1,6 @@
 /** `hearsay replay PLAN --break`: stops a simulated run at the step that violates a property. */
 
+import { exitCodeFor } from '../../../domain/model/results/exit-code.ts';
 import { causeOf } from '../../../harness/app/explain/failure-cause.ts';
 import { messagesOf, violatedIn } from '../../../harness/app/explain/violation-context.ts';
 import { flagOf } from '../../../harness/app/options/flag-names.ts';
@@ -9,9 +10,8 @@ import { subjectOf } from '../../../harness/app/subjects/choose-subject.ts';
 import { protocolSubject } from '../../../harness/app/subjects/protocols.ts';
 import { caveatLines, caveatsOfPlan } from '../../../harness/app/text/caveat-lines.ts';
 import type { BreakFlags } from '../../../harness/cli/extension-points.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
 import { rerunIfStalled } from '../../../harness/subjects/watchdog/watchdog.ts';
+import { UserError } from '../../../util/errors.ts';
 import { withGoBuilds } from '../../go/subject/go-builds.ts';
 import { nodes } from '../../maelstrom/declaration.ts';
 import { recordMessageBodies } from '../../maelstrom/subject/open-maelstrom-sim.ts';

@@ -1,6 +1,11 @@
 /** What `hearsay shrink` runs its plans on: protocols, a Maelstrom program, or a system in the simulator. */
 
 import { dirname, join } from 'node:path';
+import { isProgram } from '../../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { PropertyName } from '../../../domain/model/properties/catalogue.ts';
+import type { ScopedExpectation } from '../../../domain/model/results/expectation.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import { buildFlagsFor, formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import { checkUpgradeTarget, withUpgrade } from '../../../harness/app/options/plan-upgrade.ts';
 import { readPlanOrRun } from '../../../harness/app/options/read-plan-argument.ts';
@@ -10,13 +15,8 @@ import { subjectOf } from '../../../harness/app/subjects/choose-subject.ts';
 import { protocolSubject } from '../../../harness/app/subjects/protocols.ts';
 import type { Subject } from '../../../harness/app/subjects/subject.ts';
 import { resolveSystem } from '../../../harness/app/systems/real-system.ts';
-import { isProgram } from '../../../harness/model/claims/declarations.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
-import type { ScopedExpectation } from '../../../harness/model/results/expectation.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { shellQuote } from '../../../harness/util/shell-quote.ts';
+import { UserError } from '../../../util/errors.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { withGoBuilds } from '../../go/subject/go-builds.ts';
 import { nodes } from '../../maelstrom/declaration.ts';
 import { nodeProgram } from '../../maelstrom/subject/program.ts';

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { builtinProtocols } from '../../../harness/app/protocol-registry.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { seedCount } from '../../../harness/test/e2e/scenario.testkit.ts';
-import { split } from '../../../harness/util/rng.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
+import { split } from '../../../util/rng.ts';
 import type { CodeChange } from '../../go/services/change/code-change.ts';
 import { withCalls } from '../api/sample-calls.ts';
 import { type DifferentialOptions, differentialSearch } from './differential-search.ts';

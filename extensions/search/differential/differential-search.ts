@@ -3,7 +3,7 @@
  * threads and the clock.
  */
 
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { CodeChange } from '../../go/services/change/code-change.ts';
 import type { ExploreOptions } from '../explore.ts';
 import { searchLoop } from '../search-loop.ts';

@@ -6,8 +6,8 @@
  * A failure that only the new build has shown is judged by the gate's rule for recurrence. A search meets many failures
  * and looks after every pair, so while it has time it goes on repeating one until a sequential test agrees.
  */
-import type { Frequency } from '../../../harness/slo/decision/fisher.ts';
-import { judgeRecurrence, type Recurrence } from '../../../harness/slo/decision/recurrence.ts';
+import type { Frequency } from '../../../domain/slo/decision/fisher.ts';
+import { judgeRecurrence, type Recurrence } from '../../../domain/slo/decision/recurrence.ts';
 import { type Difference, DifferenceSums, type Differences } from './differences.ts';
 import { alphaSpending, newFailureFactor, sequentialSignP } from './error-rates.ts';
 import { ALL_PLANS, type Example, exampleOf, type Finding, type Pair, type RunFailure } from './pair.ts';

@@ -1,5 +1,5 @@
 /** Chooses the plan on which one failure of one trial is repeated: that with the most occurrences for its cost. */
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { estimatedCost } from './smaller-plans.ts';
 
 export interface Repeat {

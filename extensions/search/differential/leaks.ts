@@ -1,8 +1,8 @@
 /** Finds leaks below the limits of `return-to-idle`, by comparing the final levels of two builds under one plan. */
 
-import type { Excess } from '../../../harness/facts/idle/assessment.ts';
-import { type FinalLevels, type Growth, RETURN_TO_IDLE, totalOf } from '../../../harness/model/plans/idle.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import type { Excess } from '../../../domain/facts/idle/assessment.ts';
+import { type FinalLevels, type Growth, RETURN_TO_IDLE, totalOf } from '../../../domain/model/plans/idle.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import { idleViolation } from '../../../workloads/checkers/processes/return-to-idle.ts';
 
 /** A smaller rise in goroutines or descriptors may be due to exchanges in progress. */

@@ -1,10 +1,10 @@
 /** Lets some plans run both builds side by side. The plan without versions, on the old build, is the control. */
-import type { Plan } from '../../../harness/model/plan.ts';
-import { startsNewVersion } from '../../../harness/model/plans/upgrade.ts';
-import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
-import { split } from '../../../harness/util/rng.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { startsNewVersion } from '../../../domain/model/plans/upgrade.ts';
+import { sampledKindOf } from '../../../domain/slo/fault-kinds.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { rollout } from '../../../nemesis/rollout.ts';
+import { split } from '../../../util/rng.ts';
 
 /** The probability that a plan's rollout is an upgrade. */
 const UPGRADE_P = 0.6;

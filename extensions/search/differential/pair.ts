@@ -1,7 +1,7 @@
 /** The unit of a differential search: one plan and one schedule, run with both builds. */
 
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { Margin } from '../../../harness/slo/margins.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { Margin } from '../../../domain/slo/margins.ts';
 
 export interface Sides<T> {
   readonly old: T;

@@ -2,7 +2,7 @@
  * A group-sequential test of whether the new build is worse under one plan. It uses only fresh schedules, and stops
  * early for futility.
  */
-import { mannWhitneyP } from '../../../harness/slo/rank-tests.ts';
+import { mannWhitneyP } from '../../../domain/slo/rank-tests.ts';
 import { type Difference, DifferenceSums, type Differences } from './differences.ts';
 import { sequentialSignP } from './error-rates.ts';
 import type { Example, Finding } from './pair.ts';

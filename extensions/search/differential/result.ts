@@ -1,6 +1,6 @@
 /** The result of a differential search, and the evidence that a pass needs. */
-import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
-import { plural } from '../../../harness/util/format.ts';
+import { exitCodeFor } from '../../../domain/model/results/exit-code.ts';
+import { plural } from '../../../util/format.ts';
 import type { NewFailure } from './failure-rates.ts';
 import type { Finding } from './pair.ts';
 

@@ -3,13 +3,13 @@
  * edits of the code.
  */
 
-import type { MemberLogs } from '../../../harness/facts/logs/member-logs.ts';
-import { templateOf, withoutClosures } from '../../../harness/facts/logs/templates.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
-import { describeExitReason, parseExitReason } from '../../../harness/model/recorded/exit-reason.ts';
-import { causesFirst } from '../../../harness/model/results/harm.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatTimestamp } from '../../../harness/util/format.ts';
+import type { MemberLogs } from '../../../domain/facts/logs/member-logs.ts';
+import { templateOf, withoutClosures } from '../../../domain/facts/logs/templates.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { describeExitReason, parseExitReason } from '../../../domain/model/recorded/exit-reason.ts';
+import { causesFirst } from '../../../domain/model/results/harm.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import { formatTimestamp } from '../../../util/format.ts';
 import { undecidedProperties } from '../tally.ts';
 import { violatedProperties } from '../trial.ts';
 import type { RunFailure } from './pair.ts';

@@ -3,14 +3,14 @@
  * Traffic and logs are counted until the heal, because a run's length after it depends on the build.
  */
 
-import type { MemberLogs } from '../../../harness/facts/logs/member-logs.ts';
-import { AMOUNT_SPECS } from '../../../harness/facts/metrics/declarations/amounts.ts';
-import { type HistoryLine, MEMBER_DOWN, type MemberLine, type ObserveLine } from '../../../harness/model/history.ts';
-import type { RunLogs } from '../../../harness/model/recorded/run-logs.ts';
-import { readMetric } from '../../../harness/model/results/measurements.ts';
-import { excusedViolations } from '../../../harness/model/results/verdict-display.ts';
-import { MARGINS, type Margin, SINGLE_RUN_METRICS } from '../../../harness/slo/margins.ts';
-import { sumOf } from '../../../harness/util/statistics.ts';
+import type { MemberLogs } from '../../../domain/facts/logs/member-logs.ts';
+import { AMOUNT_SPECS } from '../../../domain/facts/metrics/declarations/amounts.ts';
+import { type HistoryLine, MEMBER_DOWN, type MemberLine, type ObserveLine } from '../../../domain/model/history.ts';
+import type { RunLogs } from '../../../domain/model/recorded/run-logs.ts';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
+import { excusedViolations } from '../../../domain/model/results/verdict-display.ts';
+import { MARGINS, type Margin, SINGLE_RUN_METRICS } from '../../../domain/slo/margins.ts';
+import { sumOf } from '../../../util/statistics.ts';
 import type { TrialResult } from '../trial.ts';
 import type { Measure, RunOutcome } from './pair.ts';
 

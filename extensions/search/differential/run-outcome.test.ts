@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { MemberLogs } from '../../../harness/facts/logs/member-logs.ts';
-import { templateOf } from '../../../harness/facts/logs/templates.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { firstVersionOf, versionSetBy } from '../../../harness/model/plans/upgrade.ts';
+import { MemberLogs } from '../../../domain/facts/logs/member-logs.ts';
+import { templateOf } from '../../../domain/facts/logs/templates.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { firstVersionOf, versionSetBy } from '../../../domain/model/plans/upgrade.ts';
 import { emptyCoverage } from '../coverage.ts';
 import { withMixedVersions, withOneBuild } from './mixed-versions.ts';
 import { RunFailures } from './run-failures.ts';

@@ -1,10 +1,10 @@
 /** Runs one plan and schedule with both builds. */
 
-import { MemberLogs } from '../../../harness/facts/logs/member-logs.ts';
-import { declarationOf } from '../../../harness/model/claims/declarations.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
+import { MemberLogs } from '../../../domain/facts/logs/member-logs.ts';
+import { declarationOf } from '../../../domain/model/claims/declarations.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { sampledKindOf } from '../../../domain/slo/fault-kinds.ts';
 import { rerunIfStalled } from '../../../harness/subjects/watchdog/watchdog.ts';
 import { type Data, settingsOf } from '../../../impl/protocol.ts';
 import { hasPreemption } from '../../../nemesis/preempt.ts';

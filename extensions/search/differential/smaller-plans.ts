@@ -2,11 +2,11 @@
  * Cheaper plans that may show the same as a given one, guessed from when it happened and which calls were in progress.
  */
 
-import { targetsOf } from '../../../harness/model/fault.ts';
-import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
-import { RETURN_TO_IDLE } from '../../../harness/model/plans/idle.ts';
-import { argumentsOf, isApiOperation } from '../../../harness/model/systems/api.ts';
-import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
+import type { Plan, PlannedOperation } from '../../../domain/model/plan.ts';
+import { RETURN_TO_IDLE } from '../../../domain/model/plans/idle.ts';
+import { argumentsOf, isApiOperation } from '../../../domain/model/systems/api.ts';
+import { sampledKindOf } from '../../../domain/slo/fault-kinds.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { hasPreemption, preempt } from '../../../nemesis/preempt.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { withCore, withFaults, withHealAt, withMembers } from '../shrink/smaller-plan.ts';

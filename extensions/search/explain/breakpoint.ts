@@ -3,12 +3,12 @@
  * handle.
  */
 import { inspect } from 'node:util';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { OpaqueMessage } from '../../../harness/clusters/sim/opaque-message.ts';
 import { isProgramProtocol, isRunProtocol } from '../../../harness/clusters/sim/program-environment.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import type { TrialDependencies } from '../../../harness/run/analyzer.ts';
-import { formatTimestamp } from '../../../harness/util/format.ts';
 import { markOf } from '../../../reports/space-time/marks.ts';
+import { formatTimestamp } from '../../../util/format.ts';
 import { type TracedRun, type TracedStep, traceRun } from './step-tracer.ts';
 
 const MAX_LOG_LINES = 12;

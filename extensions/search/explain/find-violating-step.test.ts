@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { ANALYZER_DEPENDENCIES } from '../../../harness/app/registry.testkit.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import { mutantProtocol } from '../../../harness/test/e2e/mutant-protocol.testkit.ts';
 import { withSwaps } from '../swaps.testkit.ts';
 import { findViolatingStep, type LocatedViolation } from './find-violating-step.ts';

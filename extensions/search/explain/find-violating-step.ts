@@ -4,12 +4,12 @@
  * contributed to the violation.
  */
 
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { executedPlan } from '../../../domain/model/plans/executed-plan.ts';
+import type { ValueTrace } from '../../../domain/model/recorded/run-attachments.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import { witnessOf } from '../../../harness/app/explain/failure-cause.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { executedPlan } from '../../../harness/model/plans/executed-plan.ts';
-import type { ValueTrace } from '../../../harness/model/recorded/run-attachments.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { createAnalyzer, type TrialDependencies } from '../../../harness/run/analyzer.ts';
 import { rerunIfStalled } from '../../../harness/subjects/watchdog/watchdog.ts';
 import { type TracedRun, type TracedStep, traceRun } from './step-tracer.ts';

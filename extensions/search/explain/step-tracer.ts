@@ -1,10 +1,10 @@
 /** Runs a plan in the simulator and traces each step. A step is one member handling one event. */
 
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import { isProgramProtocol, type ProgramRunContext } from '../../../harness/clusters/sim/program-environment.ts';
 import { createOpenSim, type SimCluster, type SimOptions } from '../../../harness/clusters/sim/sim.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import type { TrialDependencies } from '../../../harness/run/analyzer.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';
 import type { AnyProtocol, Context, ProtocolEvent } from '../../../impl/protocol.ts';

@@ -1,8 +1,8 @@
 /** The part of a search's summary that says how many trials tested each claimed property. */
 
 import { PLAIN_TERMINAL, wrapped } from '../../../harness/app/text/terminal-text.ts';
-import { formatNumber } from '../../../harness/util/format.ts';
 import { table } from '../../../reports/terminal/layout.ts';
+import { formatNumber } from '../../../util/format.ts';
 import { type ClaimCounts, missedClaims, untestedClaims } from '../tested-claims.ts';
 
 export function claimsTable(counts: ClaimCounts): string[] {

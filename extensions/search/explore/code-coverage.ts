@@ -1,9 +1,9 @@
 /** A search's code coverage, in its summary and in its output directory. */
 import { posix } from 'node:path';
+import { type CodeCoverage, coverProfile, uncoveredFunctions } from '../../../domain/model/systems/code-coverage.ts';
 import { PLAIN_TERMINAL, wrapped } from '../../../harness/app/text/terminal-text.ts';
-import { type CodeCoverage, coverProfile, uncoveredFunctions } from '../../../harness/model/systems/code-coverage.ts';
-import { formatNumber, plural } from '../../../harness/util/format.ts';
 import { table } from '../../../reports/terminal/layout.ts';
+import { formatNumber, plural } from '../../../util/format.ts';
 
 const PROFILE_FILE = 'coverage.out';
 const FUNCTIONS_FILE = 'uncovered-functions.txt';

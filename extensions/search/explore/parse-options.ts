@@ -1,5 +1,6 @@
 /** The options of `explore`, for the command line and hearsay.yaml. Invalid input throws a UserError. */
 
+import { DEFAULT_CHANGE } from '../../../domain/slo/compare.ts';
 import { clustersFor, SYSTEMS_CLUSTER } from '../../../harness/app/cluster-registry.ts';
 import {
   choice,
@@ -13,12 +14,11 @@ import {
 } from '../../../harness/app/options/option-kinds.ts';
 import { MAX_NODES, parseList } from '../../../harness/app/options/parse-options.ts';
 import { RUN_OPTIONS, reworded, shared } from '../../../harness/app/options/run-options.ts';
-import { UserError, unknownName } from '../../../harness/model/errors.ts';
-import { parseFraction, parseInteger } from '../../../harness/model/units.ts';
-import { DEFAULT_CHANGE } from '../../../harness/slo/compare.ts';
 import { hostFailure } from '../../../nemesis/host-failure.ts';
 import { preempt } from '../../../nemesis/preempt.ts';
 import { SEARCHED_NEMESES } from '../../../nemesis/registry.ts';
+import { UserError, unknownName } from '../../../util/errors.ts';
+import { parseFraction, parseInteger } from '../../../util/units.ts';
 import { nodes } from '../../maelstrom/declaration.ts';
 import type { Shard } from '../explore.ts';
 import { DEPLOYMENT_FLAGS } from '../generate/deployment.ts';

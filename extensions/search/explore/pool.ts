@@ -3,8 +3,8 @@
 import type { Tinypool } from 'tinypool';
 import { startThreads } from '../../../harness/gates/runner/threads.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
-import { rethrowFromWorker } from '../../../harness/model/errors.ts';
 import type { ProtocolSources } from '../../../harness/subjects/protocol-sources.ts';
+import { rethrowFromWorker } from '../../../util/errors.ts';
 import type { Tasks } from './tasks.ts';
 
 export class SearchPool implements AsyncDisposable {

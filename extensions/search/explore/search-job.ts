@@ -3,11 +3,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { stringify } from 'yaml';
+import { withMaskedSettings } from '../../../domain/model/plans/masked-settings.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { isProgramProtocol } from '../../../harness/clusters/sim/program-environment.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import { withMaskedSettings } from '../../../harness/model/plans/masked-settings.ts';
+import { UserError } from '../../../util/errors.ts';
 import { bundleCustomProtocols } from '../../deployments/kubernetes/custom-protocol-files.ts';
 import { KubectlError } from '../../deployments/kubernetes/kubectl.ts';
 import type { Pod } from '../../deployments/kubernetes/pods.ts';

@@ -1,9 +1,9 @@
 /** The directory of a search in the simulator: explore.json, and a plan for each kind of failure. */
 
 import { join } from 'node:path';
+import { withMaskedSettings } from '../../../domain/model/plans/masked-settings.ts';
 import { isDirectory, type OutputDirectory, readText, writeOutputFiles } from '../../../harness/app/execution/files.ts';
 import { createRunDirectory } from '../../../harness/app/execution/run-directory.ts';
-import { withMaskedSettings } from '../../../harness/model/plans/masked-settings.ts';
 import { type ExploreFile, parseExploreFile } from '../explore-file.ts';
 import type { FailureGroup } from '../tally.ts';
 import { codeCoverageFiles } from './code-coverage.ts';

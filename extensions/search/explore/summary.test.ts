@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import type { PropertyName } from '../../../domain/model/properties/catalogue.ts';
 import { builtinProtocols } from '../../../harness/app/protocol-registry.ts';
 import { timeLeft } from '../../../harness/app/text/terminal-text.ts';
-import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import { heartbeatRing } from '../../../harness/test/e2e/heartbeat-ring.testkit.ts';
 import { planOf } from '../../../harness/test/e2e/scenario.testkit.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';

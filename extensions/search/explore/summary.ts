@@ -1,5 +1,8 @@
 /** Formats the progress and results of a simulated search. */
 
+import type { Plan } from '../../../domain/model/plan.ts';
+import { noViolationText } from '../../../domain/model/results/expectation.ts';
+import { sampledKindOf } from '../../../domain/slo/fault-kinds.ts';
 import { buildFlagsFor, formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { caveatLines, declaredCaveats } from '../../../harness/app/text/caveat-lines.ts';
@@ -10,14 +13,11 @@ import {
   timeLeft,
   wrapped,
 } from '../../../harness/app/text/terminal-text.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { noViolationText } from '../../../harness/model/results/expectation.ts';
-import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
-import { EXIT } from '../../../harness/util/exit-codes.ts';
-import { formatNumber, plural } from '../../../harness/util/format.ts';
-import { shellQuote } from '../../../harness/util/shell-quote.ts';
 import { hostFailure } from '../../../nemesis/host-failure.ts';
 import { joinSections, table } from '../../../reports/terminal/layout.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
+import { formatNumber, plural } from '../../../util/format.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { coverable, coverableBy } from '../coverage.ts';
 import { type ExploreFile, exploreExitCode } from '../explore-file.ts';
 import { samplesHostFailures } from '../generate/host-failures.ts';

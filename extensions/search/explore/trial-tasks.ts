@@ -1,13 +1,13 @@
 /** What a worker thread does for a search of one build. A thread serves one search, so it loads its subject once. */
 
 import { Tinypool } from 'tinypool';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { PropertyName } from '../../../domain/model/properties/catalogue.ts';
+import type { ScopedExpectation } from '../../../domain/model/results/expectation.ts';
+import { isSameForm } from '../../../domain/slo/expected-failures.ts';
 import { withProtocolFiles } from '../../../harness/app/load-custom-protocols.ts';
 import { builtinProtocols, createProtocolSet, type ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { goProtocolsAmong } from '../../../harness/clusters/sim/program-environment.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
-import type { ScopedExpectation } from '../../../harness/model/results/expectation.ts';
-import { isSameForm } from '../../../harness/slo/expected-failures.ts';
 import type { ProtocolSources } from '../../../harness/subjects/protocol-sources.ts';
 import { SEARCHED_NEMESES } from '../../../nemesis/registry.ts';
 import { takeCodeCoverage } from '../../go/services/build/build-service.ts';

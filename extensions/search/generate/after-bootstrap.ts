@@ -3,7 +3,7 @@
  * member that never joined, and a cluster that loses its founder never forms.
  */
 
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { shiftFaults } from '../../../harness/plan/fault-shift.ts';
 import { withDeadline } from '../../../harness/plan/make-plan.ts';

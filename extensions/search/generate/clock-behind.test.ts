@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { generateRequest } from '../../../harness/plan/random-request.ts';
 import { withClockBehind } from './clock-behind.ts';

@@ -4,11 +4,11 @@
  * persisted state. Independently generated faults rarely coincide like this, and almost never with a client operation.
  */
 
-import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
+import type { Plan, PlannedOperation } from '../../../domain/model/plan.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { withDeadline } from '../../../harness/plan/make-plan.ts';
-import { split } from '../../../harness/util/rng.ts';
 import { byzantineOn, endsProcesses, isPermanent, losesState, type PlannedFault } from '../../../nemesis/registry.ts';
+import { split } from '../../../util/rng.ts';
 
 /** Further back than the member's uptime, so the clock shows a time before the member started. */
 const SKEW_MS = -3_600_000;

@@ -3,16 +3,16 @@
  * or race.
  */
 
-import { hasAddresses, isGoService, isSystem, usesSeeds } from '../../../harness/model/claims/declarations.ts';
-import type { RequestedNemesis } from '../../../harness/model/nemesis.ts';
+import { hasAddresses, isGoService, isSystem, usesSeeds } from '../../../domain/model/claims/declarations.ts';
 import type { RequestedFault } from '../../../harness/plan/plan-request.ts';
-import { split } from '../../../harness/util/rng.ts';
 import type { AnyDeclaration, Random } from '../../../impl/protocol.ts';
+import type { RequestedNemesis } from '../../../nemesis/contract/nemesis.ts';
 import { discovery } from '../../../nemesis/discovery.ts';
 import { foreignMember } from '../../../nemesis/foreign-member.ts';
 import { operator } from '../../../nemesis/operator.ts';
 import { rollout } from '../../../nemesis/rollout.ts';
 import { scale } from '../../../nemesis/scale.ts';
+import { split } from '../../../util/rng.ts';
 import { isolationOf } from './isolation.ts';
 import { pickOne } from './pick.ts';
 

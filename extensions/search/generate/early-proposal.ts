@@ -1,7 +1,7 @@
 /** A cluster that loses its majority early decides nothing, which leaves no decision that the faults could endanger. */
 
-import { conditionsOf } from '../../../harness/model/claims/conditions.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import { conditionsOf } from '../../../domain/model/claims/conditions.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { consensus } from '../../../workloads/consensus.ts';
 
 /** Before the first fault of a sampled plan. */

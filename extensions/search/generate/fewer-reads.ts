@@ -1,7 +1,7 @@
 /** Makes the trials of a simulated system cheaper. */
 
-import { conditionsOf } from '../../../harness/model/claims/conditions.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import { conditionsOf } from '../../../domain/model/claims/conditions.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
 
 /**

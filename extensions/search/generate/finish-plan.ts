@@ -3,11 +3,11 @@
  * chosen.
  */
 
-import { isProgram, isSystem } from '../../../harness/model/claims/declarations.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import { isProgram, isSystem } from '../../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
-import { split } from '../../../harness/util/rng.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
+import { split } from '../../../util/rng.ts';
 import { withApiCalls } from '../api/sample-calls.ts';
 import { withIdleCheck } from './idle-check.ts';
 import type { TrialSpace } from './trial-space.ts';

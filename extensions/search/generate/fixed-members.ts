@@ -1,6 +1,6 @@
 /** Keeps a trial within what a protocol with `hasFixedMembers` is made for. */
 
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { withDeadline } from '../../../harness/plan/make-plan.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';

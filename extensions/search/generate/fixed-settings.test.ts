@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
-import { userErrorMessage } from '../../../harness/model/user-error.testkit.ts';
 import { settingsOf } from '../../../impl/protocol.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
+import { userErrorMessage } from '../../../util/user-error.testkit.ts';
 import { checkSpace, generateTrial } from './generate-trial.ts';
 import type { TrialSpace } from './trial-space.ts';
 

@@ -1,11 +1,11 @@
 /** Generates the plan of one trial (faults, their windows, load and settings) from the trial's seed alone. */
 
-import type { Nemesis } from '../../../harness/model/nemesis.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { subjectSupport } from '../../../harness/model/support/subject-support.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { subjectSupport } from '../../../domain/model/support/subject-support.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { checkLoadSize, makePlan } from '../../../harness/plan/make-plan.ts';
 import { generateRequest } from '../../../harness/plan/random-request.ts';
+import type { Nemesis } from '../../../nemesis/contract/nemesis.ts';
 import { needsOf } from '../../../nemesis/registry.ts';
 import { withFixedSettings } from './fixed-settings.ts';
 import { generatePlan, ifFeasible, isUsable } from './generator.ts';

@@ -1,8 +1,8 @@
 // @module-tag slow
 import { describe, expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { initialSize } from '../../../domain/model/plans/added-members.ts';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { initialSize } from '../../../harness/model/plans/added-members.ts';
 import { checkPlan } from '../../../harness/plan/check-plan.ts';
 import { seedCount } from '../../../harness/test/e2e/scenario.testkit.ts';
 import { protocols } from '../../../impl/registry.ts';

@@ -1,11 +1,11 @@
 /** The plan generator of all searches: picks a trial's strategy, and completes its plan. */
 
-import { UserError } from '../../../harness/model/errors.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { hasNoneOf } from '../../../domain/slo/fault-kinds.ts';
 import { GOLDEN_RATIO } from '../../../harness/plan/fault-shift.ts';
-import { hasNoneOf } from '../../../harness/slo/fault-kinds.ts';
-import { split } from '../../../harness/util/rng.ts';
 import { isCrash } from '../../../nemesis/registry.ts';
+import { UserError } from '../../../util/errors.ts';
+import { split } from '../../../util/rng.ts';
 import { withLossesAfterBootstrap } from './after-bootstrap.ts';
 import { withEarlyProposal } from './early-proposal.ts';
 import { withFewerReads } from './fewer-reads.ts';

@@ -3,14 +3,14 @@
  * that kills have.
  */
 
-import { isProgram } from '../../../harness/model/claims/declarations.ts';
-import { originOf } from '../../../harness/model/fault.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { split } from '../../../harness/util/rng.ts';
+import { isProgram } from '../../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
+import { originOf } from '../../../nemesis/contract/fault.ts';
 import { hostFailure } from '../../../nemesis/host-failure.ts';
 import { kill } from '../../../nemesis/kill.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { split } from '../../../util/rng.ts';
 
 const CONVERTED_FRACTION = 0.25;
 

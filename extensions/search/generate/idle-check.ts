@@ -3,18 +3,18 @@
  * times.
  */
 
-import { MAX_RETENTION_MS } from '../../../harness/model/claims/channel-claims.ts';
-import { declarationOf } from '../../../harness/model/claims/declarations.ts';
-import type { Plan, PlannedChannel, PlannedOperation } from '../../../harness/model/plan.ts';
-import { firstFaultMs } from '../../../harness/model/plan.ts';
-import { argumentsOf, hasCalls } from '../../../harness/model/systems/api.ts';
-import { isMutation } from '../../../harness/model/workload.ts';
+import { MAX_RETENTION_MS } from '../../../domain/model/claims/channel-claims.ts';
+import { declarationOf } from '../../../domain/model/claims/declarations.ts';
+import type { Plan, PlannedChannel, PlannedOperation } from '../../../domain/model/plan.ts';
+import { firstFaultMs } from '../../../domain/model/plan.ts';
+import { argumentsOf, hasCalls } from '../../../domain/model/systems/api.ts';
+import { isMutation } from '../../../domain/model/workload.ts';
 import { idleTimeoutMs, withLoadedBaseline } from '../../../harness/plan/idle-check.ts';
 import { deadlineOf } from '../../../harness/plan/make-plan.ts';
-import { split } from '../../../harness/util/rng.ts';
 import type { AnyDeclaration, Setting } from '../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 import { isByzantineBehaviour } from '../../../nemesis/registry.ts';
+import { split } from '../../../util/rng.ts';
 import { withFaults } from '../shrink/smaller-plan.ts';
 import type { TrialSpace } from './trial-space.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { startsForeignMember } from '../../../domain/model/plans/foreign-members.ts';
 import { createRegistry } from '../../../harness/app/registry.ts';
-import { startsForeignMember } from '../../../harness/model/plans/foreign-members.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { DEFAULT_SPACE, generateTrial } from './generate-trial.ts';
 import type { TrialSpace } from './trial-space.ts';

@@ -2,7 +2,7 @@
  * A merge with a foreign member is always a violation, so a search starts one only if the subject is protected from it.
  */
 
-import { isSystem } from '../../../harness/model/claims/declarations.ts';
+import { isSystem } from '../../../domain/model/claims/declarations.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
 import { type AnyDeclaration, type Conditions, settingsOf } from '../../../impl/protocol.ts';
 

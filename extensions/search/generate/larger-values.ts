@@ -1,6 +1,6 @@
 /** Grows and shrinks the values of operations: a bug that needs a lot of data can be shown with a few large values. */
 
-import type { PlannedOperation } from '../../../harness/model/plan.ts';
+import type { PlannedOperation } from '../../../domain/model/plan.ts';
 import type { Data } from '../../../impl/protocol.ts';
 
 /** A value size that maps, rumors and broadcasts all accept. */

@@ -3,10 +3,10 @@
  * which members it hears from, so losing, delaying or duplicating only one member's messages is a distinct case.
  */
 
-import { type LinkBlock, linksOf, withLinks } from '../../../harness/model/fault.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { split } from '../../../harness/util/rng.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { Random } from '../../../impl/protocol.ts';
+import { type LinkBlock, linksOf, withLinks } from '../../../nemesis/contract/fault.ts';
+import { split } from '../../../util/rng.ts';
 import { withFaults } from '../shrink/smaller-plan.ts';
 
 /** Probability that a fault on all links is narrowed to a subset. */

@@ -4,10 +4,9 @@
  */
 // @module-tag slow
 import { describe, expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { isolatedBy, nonCoreMembers } from '../../../domain/model/plans/liveness-core.ts';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { isolatedBy, nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
-import { userErrorMessage } from '../../../harness/model/user-error.testkit.ts';
 import { checkPlan } from '../../../harness/plan/check-plan.ts';
 import { deadlineOf } from '../../../harness/plan/make-plan.ts';
 import { neverHeals } from '../../../harness/test/e2e/broken-clusters.testkit.ts';
@@ -16,6 +15,7 @@ import { consensus } from '../../../impl/consensus/consensus.ts';
 import { protocols } from '../../../impl/registry.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
+import { userErrorMessage } from '../../../util/user-error.testkit.ts';
 import { runTrial, violatedProperties } from '../trial.ts';
 import { generateTrial } from './generate-trial.ts';
 import { withLivenessMode } from './liveness-mode.ts';

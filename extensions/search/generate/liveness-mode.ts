@@ -3,12 +3,12 @@
  * are permanently killed, paused or partitioned. The claims must then hold for the core alone.
  */
 
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { withDeadline } from '../../../harness/plan/make-plan.ts';
-import { split } from '../../../harness/util/rng.ts';
 import type { Random } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { split } from '../../../util/rng.ts';
 import { bothDirections } from './link-subsets.ts';
 
 /** Probability of isolating no more members than quorum protocols tolerate. */

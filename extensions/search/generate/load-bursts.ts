@@ -3,9 +3,9 @@
  * the base rate. Messages dominate a trial's run time, so this drops those that no fault would affect.
  */
 
-import type { Plan } from '../../../harness/model/plan.ts';
-import { split } from '../../../harness/util/rng.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { needsLoad, type PlannedFault } from '../../../nemesis/registry.ts';
+import { split } from '../../../util/rng.ts';
 import { isStormFault } from './restart-storm.ts';
 
 /** How long before and after a fault that needs load the full rate is kept. */

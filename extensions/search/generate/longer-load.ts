@@ -1,13 +1,13 @@
 /** Continues a plan's load after its faults. Up to the old heal, the run stays the same. */
 
-import type { Plan } from '../../../harness/model/plan.ts';
-import { outlastsHeal } from '../../../harness/model/plans/liveness-core.ts';
-import { PLAN_LIMITS } from '../../../harness/model/plans/plan-limits.ts';
-import { MAX_VALUES_PER_OPERATION } from '../../../harness/model/workload.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { outlastsHeal } from '../../../domain/model/plans/liveness-core.ts';
+import { MAX_VALUES_PER_OPERATION } from '../../../domain/model/workload.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { withDeadline, withRemovals } from '../../../harness/plan/make-plan.ts';
-import { split } from '../../../harness/util/rng.ts';
+import { PLAN_LIMITS } from '../../../nemesis/contract/plan-limits.ts';
 import { byzantineBehaviourOf, type PlannedFault } from '../../../nemesis/registry.ts';
+import { split } from '../../../util/rng.ts';
 import { roundToMicros } from '../../../workloads/open-loop.ts';
 
 export interface MoreLoad {

@@ -1,14 +1,14 @@
 /** Plans the deployments of a search of a real system. */
 
-import { UserError } from '../../../harness/model/errors.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { deploymentTimeMs } from '../../../harness/plan/deployment-time.ts';
 import type { RequestedFault } from '../../../harness/plan/plan-request.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { isFounding } from '../../../nemesis/discovery.ts';
 import { changesAddress, isPermanent, type PlannedFault, processEndOf } from '../../../nemesis/registry.ts';
 import { rollout } from '../../../nemesis/rollout.ts';
+import { UserError } from '../../../util/errors.ts';
 import { sampleDeployments } from './deployment.ts';
 import type { FaultChoice } from './weighted-faults.ts';
 

@@ -3,13 +3,13 @@
  * faults.
  */
 
-import { isGoService } from '../../../harness/model/claims/declarations.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import { isGoService } from '../../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { withDeadline } from '../../../harness/plan/make-plan.ts';
-import { split } from '../../../harness/util/rng.ts';
 import type { Random } from '../../../impl/protocol.ts';
 import { faultId } from '../../../nemesis/arguments.ts';
 import { hasPreemption, preempt, preemptionOf } from '../../../nemesis/preempt.ts';
+import { split } from '../../../util/rng.ts';
 import { withFaults } from '../shrink/smaller-plan.ts';
 import type { Target } from './target.ts';
 

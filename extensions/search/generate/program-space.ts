@@ -1,9 +1,9 @@
 /** The search space for a user's program. */
 
-import type { Nemesis } from '../../../harness/model/nemesis.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { Capability } from '../../../harness/model/support/capabilities.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { PlanRequest, SettingOverride } from '../../../harness/plan/plan-request.ts';
+import type { Capability } from '../../../nemesis/contract/capabilities.ts';
+import type { Nemesis } from '../../../nemesis/contract/nemesis.ts';
 
 export interface ProgramSpace {
   readonly workload: string;

@@ -3,12 +3,12 @@
  * have one.
  */
 
-import { isGoService } from '../../../harness/model/claims/declarations.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { split } from '../../../harness/util/rng.ts';
+import { isGoService } from '../../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { faultId } from '../../../nemesis/arguments.ts';
 import { endsProcesses, isPartitionFault, processEndOf } from '../../../nemesis/registry.ts';
 import { rejectRoutes } from '../../../nemesis/reject-routes.ts';
+import { split } from '../../../util/rng.ts';
 import { withFaults } from '../shrink/smaller-plan.ts';
 import type { Target } from './target.ts';
 

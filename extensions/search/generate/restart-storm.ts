@@ -5,12 +5,12 @@
  * incompletely, because all members that had it crash together.
  */
 
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { withDeadline } from '../../../harness/plan/make-plan.ts';
-import { split } from '../../../harness/util/rng.ts';
 import type { Random } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { split } from '../../../util/rng.ts';
 
 /** Time between two kills. Members are down for at most half of it. */
 const PERIODS_MS = [250, 500, 1000, 3000] as const;

@@ -1,10 +1,10 @@
 /** Changes some settings of a trial at random. */
 
-import { defencesOf } from '../../../harness/model/claims/tolerance.ts';
+import { defencesOf } from '../../../domain/model/claims/tolerance.ts';
 import { settingAccepts } from '../../../harness/plan/check-settings.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
-import { split } from '../../../harness/util/rng.ts';
 import { type AnyDeclaration, type Setting, settingsOf } from '../../../impl/protocol.ts';
+import { split } from '../../../util/rng.ts';
 
 /** Probability of varying a protocol's settings at all, and then of changing each single setting. */
 const VARY_SETTINGS_P = 0.5;

@@ -1,8 +1,8 @@
 /** How many members a plan leaves to compare. */
 
-import { targetsOf } from '../../../harness/model/fault.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { nonCoreMembers } from '../../../domain/model/plans/liveness-core.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { isPermanent, type PlannedFault } from '../../../nemesis/registry.ts';
 
 /**

@@ -1,9 +1,9 @@
 /** What a search generates plans for, and the contract of the strategies that generate them. */
-import { isSystem } from '../../../harness/model/claims/declarations.ts';
-import type { Nemesis } from '../../../harness/model/nemesis.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import { isSystem } from '../../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { Profile, SettingOverride } from '../../../harness/plan/plan-request.ts';
-import { split } from '../../../harness/util/rng.ts';
+import type { Nemesis } from '../../../nemesis/contract/nemesis.ts';
+import { split } from '../../../util/rng.ts';
 import { isDeploymentTrial } from './deployment.ts';
 import { type FinishContext, isService } from './finish-plan.ts';
 import type { FaultChoice } from './weighted-faults.ts';

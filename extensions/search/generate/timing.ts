@@ -1,9 +1,9 @@
 /** The time scales of a plan's subjects, from their bounds, timers and retention times. */
 
-import { retentionOf } from '../../../harness/model/claims/channel-claims.ts';
-import { conditionsOf } from '../../../harness/model/claims/conditions.ts';
-import { declarationOf } from '../../../harness/model/claims/declarations.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import { retentionOf } from '../../../domain/model/claims/channel-claims.ts';
+import { conditionsOf } from '../../../domain/model/claims/conditions.ts';
+import { declarationOf } from '../../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
 
 export interface Timing {

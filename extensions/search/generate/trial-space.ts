@@ -1,7 +1,7 @@
 /** What a search in the simulator samples, as explore.json stores it. */
 
-import type { ScopedExpectation } from '../../../harness/model/results/expectation.ts';
-import type { Api } from '../../../harness/model/systems/api.ts';
+import type { ScopedExpectation } from '../../../domain/model/results/expectation.ts';
+import type { Api } from '../../../domain/model/systems/api.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
 import type { ProgramSpace } from './program-space.ts';
 

@@ -3,14 +3,14 @@
  * protocol.
  */
 
-import { declarationOf, hasNewVersion } from '../../../harness/model/claims/declarations.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import { declarationOf, hasNewVersion } from '../../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { settingAccepts } from '../../../harness/plan/check-settings.ts';
 import { makePlan, withDeadline } from '../../../harness/plan/make-plan.ts';
 import type { PlanRequest } from '../../../harness/plan/plan-request.ts';
-import { split } from '../../../harness/util/rng.ts';
 import type { Setting } from '../../../impl/protocol.ts';
+import { split } from '../../../util/rng.ts';
 
 const UPGRADE_P = 0.4;
 const FACTORS = [0.5, 2] as const;

@@ -4,14 +4,12 @@
  */
 
 import { backendSupport } from '../../../harness/clusters/capabilities.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import type { FaultBase } from '../../../harness/model/fault.ts';
-import type { FaultWithoutId, Nemesis, RequestedNemesis } from '../../../harness/model/nemesis.ts';
 import type { PlannedWindow } from '../../../harness/plan/fault-windows.ts';
-import { split } from '../../../harness/util/rng.ts';
 import type { AnyDeclaration, Random } from '../../../impl/protocol.ts';
 import { churn } from '../../../nemesis/churn.ts';
 import { clockSkew } from '../../../nemesis/clock-skew.ts';
+import type { FaultBase } from '../../../nemesis/contract/fault.ts';
+import type { FaultWithoutId, Nemesis, RequestedNemesis } from '../../../nemesis/contract/nemesis.ts';
 import { hostFailure } from '../../../nemesis/host-failure.ts';
 import { type KillFault, kill } from '../../../nemesis/kill.ts';
 import { loss } from '../../../nemesis/loss.ts';
@@ -21,6 +19,8 @@ import { preempt } from '../../../nemesis/preempt.ts';
 import { DEPLOYMENT_KINDS, type PlannedFault, SEARCHED_NEMESES } from '../../../nemesis/registry.ts';
 import { replace } from '../../../nemesis/replace.ts';
 import { resolveTargets } from '../../../nemesis/targets.ts';
+import { UserError } from '../../../util/errors.ts';
+import { split } from '../../../util/rng.ts';
 import { DEPLOYMENT_FLAGS } from './deployment.ts';
 import { pickOne } from './pick.ts';
 

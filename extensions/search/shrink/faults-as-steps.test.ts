@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { singleSteps } from '../../../domain/model/plans/steps.ts';
 import { parseSteps } from '../../../harness/app/options/steps/parse-steps.ts';
-import { singleSteps } from '../../../harness/model/plans/steps.ts';
 import { planOfSteps } from '../../../harness/test/steps/steps.testkit.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { stepsText } from '../commands/shrink-real.ts';

@@ -2,7 +2,7 @@
 
 import { optionKeyOf } from '../../../harness/app/options/flag-names.ts';
 import type { Step } from '../../../harness/library/types.ts';
-import { type LinkBlock, linksOf, targetsOf } from '../../../harness/model/fault.ts';
+import { type LinkBlock, linksOf, targetsOf } from '../../../nemesis/contract/fault.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 
 type Fields = Record<string, unknown>;

@@ -1,5 +1,5 @@
 /** Test support: the oracle's answer as names. */
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import type { TrialDependencies } from '../../../harness/run/analyzer.ts';
 import { violationsBy } from './oracle.ts';

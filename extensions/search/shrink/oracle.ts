@@ -1,10 +1,10 @@
 /** The shrinker's test oracle: whether a plan violates a property in the simulator. */
 
-import { UserError } from '../../../harness/model/errors.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import { checkPlan, type PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { type AnyProtocol, type Data, settingsOf } from '../../../impl/protocol.ts';
+import { UserError } from '../../../util/errors.ts';
 import { type AnyTrialDependencies, runTrialOrUnknown, violatedProperties } from '../trial.ts';
 
 /**

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
+import { digestOf } from '../../../domain/model/canonical-json.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
-import { digestOf } from '../../../harness/model/canonical-json.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import { checkPlan } from '../../../harness/plan/check-plan.ts';
 import { planOf } from '../../../harness/test/e2e/scenario.testkit.ts';
-import { hash32 } from '../../../harness/util/rng.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { hash32 } from '../../../util/rng.ts';
 import { behaviourLookup, quickSettings } from './oracle.ts';
 import { isReadable, READABLE, regeneratedPlans } from './regenerate-plan.ts';
 import { shrink } from './shrink.ts';

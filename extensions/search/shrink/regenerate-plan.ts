@@ -4,11 +4,11 @@
  * fails. The failure itself needs little and small plans run fast, so this samples many of them.
  */
 
-import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
-import { needsKeys, withPublicKey } from '../../../harness/model/plans/keys.ts';
-import { split } from '../../../harness/util/rng.ts';
+import type { Plan, PlannedOperation } from '../../../domain/model/plan.ts';
+import { needsKeys, withPublicKey } from '../../../domain/model/plans/keys.ts';
 import type { Random } from '../../../impl/protocol.ts';
 import { byzantineBehaviourOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
+import { split } from '../../../util/rng.ts';
 import { stormCycleAt } from '../generate/restart-storm.ts';
 import { HEAL_STEP_MS, withFaults, withHealAt, withMembers } from './smaller-plan.ts';
 

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import { checkPlan } from '../../../harness/plan/check-plan.ts';
 import { planOf } from '../../../harness/test/e2e/scenario.testkit.ts';
+import { UserError } from '../../../util/errors.ts';
 import { behaviourLookup, quickSettings } from './oracle.ts';
 import { shrink } from './shrink.ts';
 

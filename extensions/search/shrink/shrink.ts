@@ -5,11 +5,11 @@
  * as many with one of them smaller.
  */
 
-import { digestOf } from '../../../harness/model/canonical-json.ts';
-import { type LinkBlock, linksOf, targetsOf, withLinks } from '../../../harness/model/fault.ts';
-import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
-import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
+import { digestOf } from '../../../domain/model/canonical-json.ts';
+import type { Plan, PlannedOperation } from '../../../domain/model/plan.ts';
+import { nonCoreMembers } from '../../../domain/model/plans/liveness-core.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { type LinkBlock, linksOf, targetsOf, withLinks } from '../../../nemesis/contract/fault.ts';
 import { byzantineBehaviourOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { smallerCalls } from '../api/smaller-calls.ts';
 import { withLargeValue, withSmallerValue } from '../generate/larger-values.ts';

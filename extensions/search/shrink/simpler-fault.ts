@@ -1,6 +1,6 @@
 /** Shrink candidates for one fault: shorter, weaker, or on fewer links or members. Best candidates first. */
 
-import { type LinkBlock, linksOf, targetsOf, withLinks } from '../../../harness/model/fault.ts';
+import { type LinkBlock, linksOf, targetsOf, withLinks } from '../../../nemesis/contract/fault.ts';
 import { kindOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { bothDirections } from '../generate/link-subsets.ts';
 import { hasLink, unchained } from './smaller-plan.ts';

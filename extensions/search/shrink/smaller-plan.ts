@@ -1,7 +1,7 @@
 /** Helpers that remove parts of a plan along with everything that refers to them, so that the plan stays valid. */
 
-import { type LinkBlock, linksOf, targetsOf, withLinks } from '../../../harness/model/fault.ts';
-import type { Plan, QuiescenceOptions } from '../../../harness/model/plan.ts';
+import type { Plan, QuiescenceOptions } from '../../../domain/model/plan.ts';
+import { type LinkBlock, linksOf, targetsOf, withLinks } from '../../../nemesis/contract/fault.ts';
 import { runsCopies } from '../../../nemesis/copies.ts';
 import { addedBy, byzantineBehaviourOf, type PlannedFault } from '../../../nemesis/registry.ts';
 

@@ -1,5 +1,5 @@
 /** Removes faults from a plan with steps. A fault's steps reach from the `check` before it to the one after it. */
-import { type PlannedStep, singleSteps, WARM_UP } from '../../../harness/model/plans/steps.ts';
+import { type PlannedStep, singleSteps, WARM_UP } from '../../../domain/model/plans/steps.ts';
 
 const faultsIn = (steps: readonly PlannedStep[]): string[] =>
   singleSteps(steps).flatMap((step) => (step.type === 'inject' ? step.faults : []));

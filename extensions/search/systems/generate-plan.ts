@@ -1,7 +1,7 @@
 /** The generator's entry for systems, and the adaptation of a finding's plan to other settings. */
 
-import { canonicalJson } from '../../../harness/model/canonical-json.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import { canonicalJson } from '../../../domain/model/canonical-json.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { addedBy, isCrash, type PlannedFault, SEARCHED_NEMESES } from '../../../nemesis/registry.ts';
 import { generatePlan } from '../generate/generator.ts';

@@ -1,10 +1,10 @@
 /** The part of a real system's run result that a search uses. */
 
-import { type FaultBase, originOf } from '../../../harness/model/fault.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { definitionOf, type PropertyName } from '../../../harness/model/properties/catalogue.ts';
-import type { ExpectationResult } from '../../../harness/model/results/expectation.ts';
-import { hasViolation, type PropertyResult, type RunVerdict } from '../../../harness/model/verdict.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { definitionOf, type PropertyName } from '../../../domain/model/properties/catalogue.ts';
+import type { ExpectationResult } from '../../../domain/model/results/expectation.ts';
+import { hasViolation, type PropertyResult, type RunVerdict } from '../../../domain/model/verdict.ts';
+import { type FaultBase, originOf } from '../../../nemesis/contract/fault.ts';
 import { DEPLOYMENT_FLAGS } from '../generate/deployment.ts';
 
 export type SystemRun = Pick<RunVerdict, 'properties' | 'isOverloaded'> & {

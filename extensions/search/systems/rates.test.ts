@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { split } from '../../../harness/util/rng.ts';
+import { split } from '../../../util/rng.ts';
 import { binomialTestFor, runsToExclude } from './rates.ts';
 
 /** Estimates by simulation how often at least `needed` of `runs` runs fail, at the given failure rate. */

@@ -2,7 +2,7 @@
  * What a search of a real system depends on: plans, clusters and a clock. Tests supply a fake that fails at known
  * rates.
  */
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { SystemRun } from './outcome.ts';
 import type { SearchRecord } from './search-record.ts';
 

@@ -1,8 +1,8 @@
 /** The progress and findings of a search of a real system. Stored as JSON, so that the search can be resumed. */
 
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
-import type { ExpectationResult } from '../../../harness/model/results/expectation.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { PropertyName } from '../../../domain/model/properties/catalogue.ts';
+import type { ExpectationResult } from '../../../domain/model/results/expectation.ts';
 import { type Coverage, emptyCoverage } from '../coverage.ts';
 import type { ViolationOccurrence } from './outcome.ts';
 import type { Rate } from './rates.ts';

@@ -1,9 +1,9 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { uncheckedName } from '../../../harness/model/properties/catalogue.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { split } from '../../../harness/util/rng.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { uncheckedName } from '../../../domain/model/properties/catalogue.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import { split } from '../../../util/rng.ts';
 import type { SystemRun } from './outcome.ts';
 import type { SystemSearchEnv } from './search-environment.ts';
 import { emptyRecord, type SearchRecord } from './search-record.ts';

@@ -4,8 +4,8 @@
  * system's defaults. The caller supplies the clock and the clusters.
  */
 
-import type { Plan } from '../../../harness/model/plan.ts';
-import { definitionOf } from '../../../harness/model/properties/catalogue.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { definitionOf } from '../../../domain/model/properties/catalogue.ts';
 import { AdaptiveLimiter } from '../../../harness/run/adaptive-limiter.ts';
 import { addCoverage, coverageOf } from '../coverage.ts';
 import { withKillsFor } from '../generate/host-failures.ts';

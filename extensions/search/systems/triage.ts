@@ -3,11 +3,11 @@
  * control plan.
  */
 
-import { targetsOf } from '../../../harness/model/fault.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { donorsOf, freesAddresses } from '../../../harness/model/plans/foreign-members.ts';
-import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { donorsOf, freesAddresses } from '../../../domain/model/plans/foreign-members.ts';
+import type { PropertyName } from '../../../domain/model/properties/catalogue.ts';
 import type { AdaptiveLimiter } from '../../../harness/run/adaptive-limiter.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { addedBy, type PlannedFault } from '../../../nemesis/registry.ts';
 import { searchLoop } from '../search-loop.ts';
 import { withFaults, withMembers } from '../shrink/smaller-plan.ts';

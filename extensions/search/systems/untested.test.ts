@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { type HistoryLine, MEMBER_DOWN } from '../../../harness/model/history.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import { type HistoryLine, MEMBER_DOWN } from '../../../domain/model/history.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import { UntestedProperties } from './untested.ts';
 
 const write = { atMs: 0, member: 'n1', workload: 'register', channel: 'c', f: 'write', value: null };

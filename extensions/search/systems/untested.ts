@@ -4,10 +4,10 @@
  * test. In a search, other trials make it, and the search is unknown if none does.
  */
 
-import { type HistoryLine, MEMBER_DOWN } from '../../../harness/model/history.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { definitionOf } from '../../../harness/model/properties/catalogue.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import { type HistoryLine, MEMBER_DOWN } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { definitionOf } from '../../../domain/model/properties/catalogue.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 
 export class UntestedProperties {
   readonly #writes: ReadonlySet<number>;

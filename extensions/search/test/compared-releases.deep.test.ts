@@ -5,13 +5,13 @@
  */
 // @module-tag slow
 import { expect, it } from 'vitest';
+import { DEFINITIONS } from '../../../domain/slo/definitions.ts';
+import { comparePairs, type SearchMetrics, TRIAL_METRIC_NAMES } from '../../../domain/slo/paired.ts';
+import { summarize } from '../../../domain/slo/summary.ts';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import { createOpenSim } from '../../../harness/clusters/sim/sim.ts';
 import { compareRuns } from '../../../harness/gates/multi-run/comparison.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';
-import { DEFINITIONS } from '../../../harness/slo/definitions.ts';
-import { comparePairs, type SearchMetrics, TRIAL_METRIC_NAMES } from '../../../harness/slo/paired.ts';
-import { summarize } from '../../../harness/slo/summary.ts';
 import { mutantProtocol } from '../../../harness/test/e2e/mutant-protocol.testkit.ts';
 import { IS_THOROUGH, planOf, seedCount } from '../../../harness/test/e2e/scenario.testkit.ts';
 import { SLOW_MUTANTS } from '../../../harness/test/e2e/slow-mutants.testkit.ts';

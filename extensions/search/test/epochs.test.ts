@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { planOf, runOnSim, type SimScenario } from '../../../harness/test/e2e/scenario.testkit.ts';
 import { aggregation } from '../../../impl/aggregation/aggregation.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';

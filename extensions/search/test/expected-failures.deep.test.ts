@@ -6,12 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
+import { violationsOf } from '../../../domain/slo/expectations.ts';
 import { callCli, callCliWithEnv } from '../../../harness/cli/call-cli.testkit.ts';
 import { readSuite } from '../../../harness/gates/suite/file/read-suite.ts';
 import { planScenario } from '../../../harness/gates/suite/plan-scenario.ts';
 import { runAlone } from '../../../harness/gates/suite/run-scenario.testkit.ts';
 import type { Scenario } from '../../../harness/gates/suite/suite.ts';
-import { violationsOf } from '../../../harness/slo/expectations.ts';
 import { mutantScript } from '../../../harness/test/e2e/mutant-protocol.testkit.ts';
 import type { ExploreFile } from '../explore-file.ts';
 

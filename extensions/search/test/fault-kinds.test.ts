@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { sampledKindOf } from '../../../domain/slo/fault-kinds.ts';
 import { PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import { supportedBy } from '../../../harness/app/support/sampled-faults.ts';
 import { withOrigins } from '../../../harness/migrations/plan.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { serf } from '../../systems/adapters/serf/serf.ts';
 import { generateTrial } from '../generate/generate-trial.ts';

@@ -1,7 +1,7 @@
 /** Test support: generates random plans until one makes a mutant violate a property. */
 
+import type { Plan } from '../../../domain/model/plan.ts';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import type { TrialDependencies } from '../../../harness/run/analyzer.ts';
 import { mutantProtocol } from '../../../harness/test/e2e/mutant-protocol.testkit.ts';
 import type { Mutant } from '../../../harness/test/e2e/mutants.testkit.ts';

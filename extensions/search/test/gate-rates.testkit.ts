@@ -3,28 +3,28 @@
  * regressions.
  */
 
+import { combineVerdicts } from '../../../domain/model/verdict.ts';
+import { exitCodeOfRuns } from '../../../domain/slo/outcome.ts';
+import { completedOnly, sampleOf } from '../../../domain/slo/run-values.ts';
+import { type SummarizedRun, summarize } from '../../../domain/slo/summary.ts';
 import { ANALYZER_DEPENDENCIES } from '../../../harness/app/registry.testkit.ts';
 import { createOpenSim } from '../../../harness/clusters/sim/sim.ts';
 import { compareRuns, exitCodeOf } from '../../../harness/gates/multi-run/comparison.ts';
 import type { ComparedRuns } from '../../../harness/gates/multi-run/comparison-result.ts';
 import { conclusion } from '../../../harness/gates/multi-run/comparison-text.ts';
 import { pairedGate, sidesOf } from '../../../harness/gates/multi-run/paired-gate.testkit.ts';
-import { combineVerdicts } from '../../../harness/model/verdict.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';
-import { exitCodeOfRuns } from '../../../harness/slo/outcome.ts';
-import { completedOnly, sampleOf } from '../../../harness/slo/run-values.ts';
-import { type SummarizedRun, summarize } from '../../../harness/slo/summary.ts';
 import { planOf } from '../../../harness/test/e2e/scenario.testkit.ts';
 import {
   withDoubledBandwidth,
   withDoubledTail,
   withLostDeliveries,
 } from '../../../harness/test/e2e/seeded-regressions.testkit.ts';
-import { EXIT } from '../../../harness/util/exit-codes.ts';
-import { median } from '../../../harness/util/statistics.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
+import { median } from '../../../util/statistics.ts';
 import { withSwaps } from '../swaps.testkit.ts';
 
 const RUNS = 10;

@@ -1,7 +1,7 @@
 /** Test support: runs go-leaks with one of its handlers, which has a seeded bug or resembles one. */
 import { fileURLToPath } from 'node:url';
-import type { HistoryLine } from '../../../harness/model/history.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { withLoadedBaseline } from '../../../harness/plan/idle-check.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { propertyOf, requestOf } from '../../../harness/test/e2e/scenario.testkit.ts';

@@ -3,8 +3,8 @@
  * bug.
  */
 import { describe, expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { createProtocolSet } from '../../../harness/app/protocol-registry.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { createAnalyzer } from '../../../harness/run/analyzer.ts';
 import { heartbeatRing, type RingBug } from '../../../harness/test/e2e/heartbeat-ring.testkit.ts';

@@ -4,8 +4,8 @@
  * each. HEARSAY_PREFIX selects other seeds, since the generator may be overfitted to the default ones.
  */
 import { expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import { MUTANTS, READABLE_SIZE, sizeAllowanceOf } from '../../../harness/test/e2e/mutants.testkit.ts';
 import { IS_THOROUGH, seedCount } from '../../../harness/test/e2e/scenario.testkit.ts';
 import { violatedBy } from '../shrink/oracle.testkit.ts';

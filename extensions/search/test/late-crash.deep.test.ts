@@ -6,14 +6,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { loadProtocols } from '../../../harness/app/load-custom-protocols.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { PROTOCOLS_VARIABLE } from '../../../harness/clusters/common/protocols-variable.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { RESTART_WATCH_MS } from '../../../harness/run/restart-watch.ts';
-import { EXIT } from '../../../harness/util/exit-codes.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { runTrial, violatedProperties } from '../trial.ts';
 
 const LIBRARIES = fileURLToPath(new URL('../../../examples/libraries', import.meta.url));

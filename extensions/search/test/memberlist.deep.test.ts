@@ -1,7 +1,7 @@
 // @module-tag slow
 import { describe, expect, it } from 'vitest';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { API_WORKLOAD, type Api, CALL_API } from '../../../harness/model/systems/api.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { API_WORKLOAD, type Api, CALL_API } from '../../../domain/model/systems/api.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { type FaultFlags, requestOf } from '../../../harness/test/e2e/scenario.testkit.ts';
 import type { Data } from '../../../impl/protocol.ts';

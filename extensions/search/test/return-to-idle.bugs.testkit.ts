@@ -1,7 +1,7 @@
 /** The leaks and the deadlock that are seeded in go-leaks. */
 import { expect } from 'vitest';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { SeededBug } from '../../../harness/test/seeded-bugs/seeded-bug.testkit.ts';
 import { barePlan, loadedPlan, quietPlan, run } from './go-leaks.testkit.ts';
 

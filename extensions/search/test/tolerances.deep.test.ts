@@ -9,10 +9,10 @@
 // @module-tag slow
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { TOLERANCE_EXCEEDED } from '../../../domain/model/results/verdict-display.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import { ANALYZER_DEPENDENCIES } from '../../../harness/app/registry.testkit.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { TOLERANCE_EXCEEDED } from '../../../harness/model/results/verdict-display.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
 import {
   type FaultFlags,

@@ -1,12 +1,12 @@
 // @module-tag slow
 import { readdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import type { DataFields } from '../../../domain/facts/data-fields.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { protocolSubject } from '../../../harness/app/subjects/protocols.ts';
 import { supportedBy } from '../../../harness/app/support/sampled-faults.ts';
 import { resolveSystem } from '../../../harness/app/systems/real-system.ts';
-import type { DataFields } from '../../../harness/facts/data-fields.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { planOf } from './cell-plan.ts';
 import { cellsOf, settingsOf } from './cells.ts';
 import { readContenders, readScenarios } from './corpus.ts';

@@ -3,18 +3,18 @@
  * fault times.
  */
 
+import type { DataFields } from '../../../domain/facts/data-fields.ts';
+import { declarationOf } from '../../../domain/model/claims/declarations.ts';
+import type { Plan, PlannedOperation } from '../../../domain/model/plan.ts';
 import { type PlanOptions, planFromOptions, sharedWindowMs } from '../../../harness/app/options/plan-from-options.ts';
 import type { Subject } from '../../../harness/app/subjects/subject.ts';
-import type { DataFields } from '../../../harness/facts/data-fields.ts';
-import { declarationOf } from '../../../harness/model/claims/declarations.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
 import { type Stratum, shiftOf } from '../../../harness/plan/fault-shift.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
 import { parsePlan } from '../../../harness/plan/read-plan.ts';
-import { split } from '../../../harness/util/rng.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { pickAmong } from '../../../nemesis/targets.ts';
+import { split } from '../../../util/rng.ts';
 import { type BenchmarkCell, type Column, columnsOf, settingsOf, systemRoleOf } from './cells.ts';
 import { ORDINARY } from './definitions.ts';
 import { isDissemination, measureOf } from './measures.ts';

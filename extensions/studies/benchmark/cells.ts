@@ -4,13 +4,13 @@
  */
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { SummarizedRun, Summary } from '../../../domain/slo/summary.ts';
 import type { ClusterName } from '../../../harness/app/cluster-registry.ts';
 import { readText } from '../../../harness/app/execution/files.ts';
 import type { Subject } from '../../../harness/app/subjects/subject.ts';
 import { storedSummary } from '../../../harness/gates/multi-run/stored-runs.ts';
 import { removeFile } from '../../../harness/host/directories.ts';
 import { MARKERS, writeAtomically } from '../../../harness/run/store/store.ts';
-import type { SummarizedRun, Summary } from '../../../harness/slo/summary.ts';
 import { type BenchmarkScenario, type Contender, type ContenderSettings, LEADER } from './definitions.ts';
 
 /** Which settings a system runs with. `curve-1` has the first of its `curve`. Also the name of a directory. */

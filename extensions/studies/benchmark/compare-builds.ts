@@ -1,11 +1,11 @@
 /** `--binary` and `--baseline-binary`: compares two builds or versions of one system. */
 import { basename } from 'node:path';
+import { DEFAULT_CHANGE, minRuns } from '../../../domain/slo/compare.ts';
+import { DEFINITIONS } from '../../../domain/slo/definitions.ts';
 import { wrapped } from '../../../harness/app/text/terminal-text.ts';
 import { compareRuns } from '../../../harness/gates/multi-run/comparison.ts';
 import { conclusion } from '../../../harness/gates/multi-run/comparison-text.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import { DEFAULT_CHANGE, minRuns } from '../../../harness/slo/compare.ts';
-import { DEFINITIONS } from '../../../harness/slo/definitions.ts';
+import { UserError } from '../../../util/errors.ts';
 import { columnsOf } from './cells.ts';
 import type { Contender } from './definitions.ts';
 import type { BenchmarkRow, ScenarioResult } from './results.ts';

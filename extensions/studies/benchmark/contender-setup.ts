@@ -1,14 +1,14 @@
 /** Determines which of the benchmark's systems can run on this machine, and why the others cannot. */
 
+import { declarationOf } from '../../../domain/model/claims/declarations.ts';
 import { clusterOf } from '../../../harness/app/cluster-registry.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { protocolSubject } from '../../../harness/app/subjects/protocols.ts';
 import { resolveSystem } from '../../../harness/app/systems/real-system.ts';
 import { findProgram, hasProgram, missingRequirements } from '../../../harness/clusters/requirements.ts';
-import { declarationOf } from '../../../harness/model/claims/declarations.ts';
-import { UserError, unknownName } from '../../../harness/model/errors.ts';
 import { parseSetting } from '../../../harness/plan/check-settings.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
+import { UserError, unknownName } from '../../../util/errors.ts';
 import type { ContenderSetup } from './cells.ts';
 import type { Contender } from './definitions.ts';
 

@@ -3,11 +3,11 @@
  */
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { maskSettings } from '../../../domain/model/plans/masked-settings.ts';
 import { readText } from '../../../harness/app/execution/files.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
-import { UserError, unknownName } from '../../../harness/model/errors.ts';
-import { maskSettings } from '../../../harness/model/plans/masked-settings.ts';
 import { writeAtomically } from '../../../harness/run/store/store.ts';
+import { UserError, unknownName } from '../../../util/errors.ts';
 import type { BenchmarkScenario, Contender, NamedDefinition } from './definitions.ts';
 import {
   FILE_NAME,

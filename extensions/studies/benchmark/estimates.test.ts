@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { split } from '../../../harness/util/rng.ts';
+import { split } from '../../../util/rng.ts';
 import type { BenchmarkRun } from './cells.ts';
 import { countInterval, estimateOf, formatEstimate } from './estimates.ts';
 import type { MeasureName } from './measures.ts';

@@ -2,12 +2,12 @@
  * One column over the runs of a cell: the median of a time or a bandwidth, or the mean of a count, with its 95%
  * confidence interval.
  */
-import { type Interval, medianInterval } from '../../../harness/slo/rank-tests.ts';
-import { type RunValues, rankOf } from '../../../harness/slo/run-values.ts';
-import { studentT } from '../../../harness/slo/student-t.ts';
-import { countedRuns, type SummarizedRun } from '../../../harness/slo/summary.ts';
-import { formatNumber, plural } from '../../../harness/util/format.ts';
-import { median, sumOf } from '../../../harness/util/statistics.ts';
+import { type Interval, medianInterval } from '../../../domain/slo/rank-tests.ts';
+import { type RunValues, rankOf } from '../../../domain/slo/run-values.ts';
+import { studentT } from '../../../domain/slo/student-t.ts';
+import { countedRuns, type SummarizedRun } from '../../../domain/slo/summary.ts';
+import { formatNumber, plural } from '../../../util/format.ts';
+import { median, sumOf } from '../../../util/statistics.ts';
 import { type MeasureName, measureOf, readMeasure } from './measures.ts';
 import { FIGURES } from './run-figures.ts';
 

@@ -3,7 +3,7 @@
  * slow to load.
  */
 import type * as Zod from 'zod';
-import { PLAN_LIMITS } from '../../../harness/model/plans/plan-limits.ts';
+import { PLAN_LIMITS } from '../../../nemesis/contract/plan-limits.ts';
 import { LEADER, ORDINARY } from './definitions.ts';
 import { measureNames } from './measures.ts';
 

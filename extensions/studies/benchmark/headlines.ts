@@ -2,7 +2,7 @@
  * The benchmark's three headline results, with default settings: failure detection time, idle bandwidth and false
  * positives.
  */
-import { listed } from '../../../harness/util/format.ts';
+import { listed } from '../../../util/format.ts';
 import { type Estimate, formatEstimate, valueText } from './estimates.ts';
 import { type MeasureName, measureOf } from './measures.ts';
 import { hasEnoughRuns, Ranking } from './ranking.ts';

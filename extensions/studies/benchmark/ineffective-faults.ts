@@ -1,5 +1,5 @@
 /** A benchmark run counts only if its faults had an observed effect. */
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 
 interface ObservedEffect {
   readonly kind: string;

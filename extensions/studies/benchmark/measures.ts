@@ -2,8 +2,8 @@
  * The benchmark's columns, each one value of a run. An event that never completed has no upper bound; it is not a
  * missing value.
  */
-import type { Reading } from '../../../harness/model/results/measurements.ts';
-import { type RunValues, readValue } from '../../../harness/slo/run-values.ts';
+import type { Reading } from '../../../domain/model/results/measurements.ts';
+import { type RunValues, readValue } from '../../../domain/slo/run-values.ts';
 import { FIGURES } from './run-figures.ts';
 
 interface Measure {

@@ -1,7 +1,7 @@
 /** Merges the runs of several benchmarks, for `hearsay merge`. */
 import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { SUMMARY_FILE } from '../../../harness/slo/summary.ts';
+import { SUMMARY_FILE } from '../../../domain/slo/summary.ts';
 import { readStoredDefinitions, storeDefinitions } from './corpus.ts';
 
 export const isBenchmark = (dir: string): boolean => existsSync(join(dir, 'scenarios'));

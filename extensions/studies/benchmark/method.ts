@@ -1,6 +1,6 @@
 /** How to read the benchmark's values, for the page and for benchmark.md. */
-import { MAX_CPU_WAIT, MAX_PROGRAM_CPU_WAIT } from '../../../harness/model/recorded/overload.ts';
-import { DEFAULT_CHANGE } from '../../../harness/slo/compare.ts';
+import { MAX_CPU_WAIT, MAX_PROGRAM_CPU_WAIT } from '../../../domain/model/recorded/overload.ts';
+import { DEFAULT_CHANGE } from '../../../domain/slo/compare.ts';
 import { MIN_RUNS_FOR_INTERVAL } from './estimates.ts';
 
 export const METHOD: readonly string[] = [

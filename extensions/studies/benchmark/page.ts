@@ -1,13 +1,13 @@
 /** The benchmark's HTML page: the trade-off chart, the headline results, then a section per scenario. */
 
 import { sep } from 'node:path';
-import { capitalize, plural } from '../../../harness/util/format.ts';
-import { shellQuote } from '../../../harness/util/shell-quote.ts';
 import type { ChartRenderer } from '../../../reports/chart.ts';
 import { ChartRegistry } from '../../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../../reports/document.ts';
 import { html, type Markup, SCROLL_ATTRS } from '../../../reports/html.ts';
 import { versionOf } from '../../../reports/system-version.ts';
+import { capitalize, plural } from '../../../util/format.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { LEGEND, pointsChart, pointsOf } from './chart.ts';
 import { headlinesOf } from './headlines.ts';
 import { measureOf } from './measures.ts';

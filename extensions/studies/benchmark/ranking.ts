@@ -1,6 +1,6 @@
 /** Orders systems by one column, only as far as their differences are significant. Lower is better. */
-import { DEFAULT_CHANGE } from '../../../harness/slo/compare.ts';
-import { holm, mannWhitneyP } from '../../../harness/slo/rank-tests.ts';
+import { DEFAULT_CHANGE } from '../../../domain/slo/compare.ts';
+import { holm, mannWhitneyP } from '../../../domain/slo/rank-tests.ts';
 import { type Estimate, MIN_RUNS_FOR_INTERVAL } from './estimates.ts';
 
 /** The probability that one ranking separates any two systems that do not differ. */

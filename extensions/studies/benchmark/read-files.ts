@@ -2,11 +2,11 @@
 import { basename } from 'node:path';
 import type { ZodObject } from 'zod';
 import { readText } from '../../../harness/app/execution/files.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import { SEED_PATTERN } from '../../../harness/model/plans/plan-limits.ts';
 import { checkFaultTargets } from '../../../harness/plan/check-plan.ts';
 import { locate, parseFaults, parseJson } from '../../../harness/plan/read-plan.ts';
-import { didYouMean } from '../../../harness/util/did-you-mean.ts';
+import { SEED_PATTERN } from '../../../nemesis/contract/plan-limits.ts';
+import { didYouMean } from '../../../util/did-you-mean.ts';
+import { UserError } from '../../../util/errors.ts';
 import type { BenchmarkScenario, Contender, NamedDefinition } from './definitions.ts';
 import { scenarioSchema, systemSchema } from './file-schemas.ts';
 

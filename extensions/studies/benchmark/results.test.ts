@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { DEFINITIONS } from '../../../harness/slo/definitions.ts';
+import { DEFINITIONS } from '../../../domain/slo/definitions.ts';
 import type { BenchmarkCell } from './cells.ts';
 import { withOneRevision } from './results.ts';
 

@@ -1,9 +1,9 @@
 /** Reads the results in a benchmark's directory: for each scenario, a row per system and settings. */
 import { join } from 'node:path';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { areCurrent, DEFINITIONS } from '../../../domain/slo/definitions.ts';
 import { recheckStoredRun } from '../../../harness/app/execution/stored-run.ts';
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import { areCurrent, DEFINITIONS } from '../../../harness/slo/definitions.ts';
+import { UserError } from '../../../util/errors.ts';
 import { type BenchmarkCell, type BenchmarkRun, discardReasonOf, storedRuns } from './cells.ts';
 import type { BenchmarkScenario } from './definitions.ts';
 import { type Estimate, estimateOf } from './estimates.ts';

@@ -4,6 +4,8 @@
  */
 
 import { join } from 'node:path';
+import type { Build } from '../../../domain/model/recorded/build.ts';
+import type { Summary } from '../../../domain/slo/summary.ts';
 import { storeSummary, summaryOf } from '../../../harness/app/execution/run-summary.ts';
 import { checkPlacement } from '../../../harness/app/options/plan-from-options.ts';
 import { identifyBuild } from '../../../harness/app/subjects/build-identity.ts';
@@ -14,11 +16,9 @@ import type { RunObserver, RunRecords } from '../../../harness/gates/runner/capa
 import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
 import { isOfBuild, otherBuildError } from '../../../harness/gates/runner/finished-runs.ts';
 import type { StopReason } from '../../../harness/gates/runner/schedule.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import type { Build } from '../../../harness/model/recorded/build.ts';
 import { machineText } from '../../../harness/run/run-and-store.ts';
 import { MARKERS, writeAtomically } from '../../../harness/run/store/store.ts';
-import type { Summary } from '../../../harness/slo/summary.ts';
+import { UserError } from '../../../util/errors.ts';
 import { planOf } from './cell-plan.ts';
 import {
   type BenchmarkCell,

@@ -1,13 +1,13 @@
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { finalViewsOf } from '../../../harness/facts/membership/final-views.ts';
-import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import { readMetric } from '../../../harness/model/results/measurements.ts';
-import { lostWithReplicas } from '../../../harness/model/results/verdict-display.ts';
-import type { Outage, RunVerdict } from '../../../harness/model/verdict.ts';
-import { type SummarizedRun, summarize } from '../../../harness/slo/summary.ts';
-import { NS_PER_MS, NS_PER_SECOND } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { finalViewsOf } from '../../../domain/facts/membership/final-views.ts';
+import { upAtEnd } from '../../../domain/facts/timeline/uptimes.ts';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
+import { lostWithReplicas } from '../../../domain/model/results/verdict-display.ts';
+import type { Outage, RunVerdict } from '../../../domain/model/verdict.ts';
+import { type SummarizedRun, summarize } from '../../../domain/slo/summary.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { isMaintenance } from '../../../nemesis/registry.ts';
+import { NS_PER_MS, NS_PER_SECOND } from '../../../util/time-units.ts';
 
 export const FIGURES = {
   falsePositives: 'false_positives',

@@ -1,5 +1,5 @@
 /** Stored runs with given values, for tests of the statistics. */
-import { DEFINITIONS } from '../../../harness/slo/definitions.ts';
+import { DEFINITIONS } from '../../../domain/slo/definitions.ts';
 import type { BenchmarkRun } from './cells.ts';
 import { FIGURES } from './run-figures.ts';
 

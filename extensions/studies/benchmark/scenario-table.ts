@@ -1,10 +1,10 @@
 /** A scenario's results as a table with notes, which the terminal, Markdown and the page lay out. */
 
-import { maskSettings } from '../../../harness/model/plans/masked-settings.ts';
-import { isSameBuild } from '../../../harness/model/recorded/build.ts';
-import { areCurrent } from '../../../harness/slo/definitions.ts';
-import { rankOf } from '../../../harness/slo/run-values.ts';
-import { listed, plural } from '../../../harness/util/format.ts';
+import { maskSettings } from '../../../domain/model/plans/masked-settings.ts';
+import { isSameBuild } from '../../../domain/model/recorded/build.ts';
+import { areCurrent } from '../../../domain/slo/definitions.ts';
+import { rankOf } from '../../../domain/slo/run-values.ts';
+import { listed, plural } from '../../../util/format.ts';
 import { type BenchmarkCell, type BenchmarkRun, settingsOf, systemRoleOf } from './cells.ts';
 import { type Estimate, formatEstimate } from './estimates.ts';
 import { isDissemination, type MeasureName, measureOf, readMeasure } from './measures.ts';

@@ -1,10 +1,10 @@
 /** Formats benchmark results as Markdown tables, and as CSV with a row per run. */
 
-import { rankOf } from '../../../harness/slo/run-values.ts';
-import { csvLine } from '../../../harness/util/csv.ts';
-import { markdownText } from '../../../harness/util/markdown.ts';
+import { rankOf } from '../../../domain/slo/run-values.ts';
 import { sanitize } from '../../../reports/html.ts';
 import * as markdown from '../../../reports/markdown/layout.ts';
+import { csvLine } from '../../../util/csv.ts';
+import { markdownText } from '../../../util/markdown.ts';
 import { headlinesOf } from './headlines.ts';
 import { measureNames, measureOf, readMeasure } from './measures.ts';
 import { METHOD } from './method.ts';

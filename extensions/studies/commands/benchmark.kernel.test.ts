@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
+import { OVERLOADED } from '../../../domain/model/recorded/overload.ts';
 import { ROOT } from '../../../harness/clusters/common/context.testkit.ts';
 import { netnsSkipReason } from '../../../harness/clusters/netns/requirements.testkit.ts';
 import { hasProgram } from '../../../harness/clusters/requirements.ts';
-import { OVERLOADED } from '../../../harness/model/recorded/overload.ts';
 import { watchHostLoad } from '../../../harness/test/e2e/host-load.testkit.ts';
 
 const skipReason = !hasProgram(process.env, 'serf')

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import type { Command } from '@commander-js/extra-typings';
+import { exitCodeFor } from '../../../domain/model/results/exit-code.ts';
 import { writeOutputFiles } from '../../../harness/app/execution/files.ts';
 import { texts, toggle } from '../../../harness/app/options/option-kinds.ts';
 import { reworded, shared } from '../../../harness/app/options/run-options.ts';
@@ -10,12 +11,11 @@ import { createOutDirectory } from '../../../harness/cli/common/flags.ts';
 import { addCommand, type CommandHelp, EXIT_HELP } from '../../../harness/cli/common/help.ts';
 import { type CliIo, type Finish, terminalOf } from '../../../harness/cli/common/io.ts';
 import { jsonLine } from '../../../harness/cli/common/json-output.ts';
-import { unknownName } from '../../../harness/model/errors.ts';
-import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
-import { formatChange, formatNumber } from '../../../harness/util/format.ts';
 import { loadCharts } from '../../../reports/chart.ts';
 import type { TableRow } from '../../../reports/table.ts';
 import { joinSections, type Terminal, table, wrap } from '../../../reports/terminal/layout.ts';
+import { unknownName } from '../../../util/errors.ts';
+import { formatChange, formatNumber } from '../../../util/format.ts';
 import {
   type CellVerdict,
   differenceOf,

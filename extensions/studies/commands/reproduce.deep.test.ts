@@ -2,12 +2,12 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { Distribution } from '../../../domain/facts/metrics/distribution.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { BatchRunResult } from '../../../harness/app/execution/run-once.ts';
 import { parseProperty } from '../../../harness/app/options/parse-property.ts';
 import { callCli } from '../../../harness/cli/call-cli.testkit.ts';
 import { errorLine } from '../../../harness/cli/wording.testkit.ts';
-import { Distribution } from '../../../harness/facts/metrics/distribution.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import {
   knownFailureNames,
   readKnownFailure,

@@ -2,6 +2,9 @@
 
 import { join } from 'node:path';
 import type { Command } from '@commander-js/extra-typings';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { worstExit } from '../../../domain/model/results/exit-code.ts';
+import { hasViolation } from '../../../domain/model/verdict.ts';
 import { type ClusterName, clustersFor, SYSTEMS_CLUSTER } from '../../../harness/app/cluster-registry.ts';
 import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import { choice, integer } from '../../../harness/app/options/option-kinds.ts';
@@ -16,11 +19,8 @@ import { jsonOutput } from '../../../harness/cli/common/json-output.ts';
 import { createStepLogger } from '../../../harness/cli/common/progress.ts';
 import { concurrencyOf } from '../../../harness/gates/runner/arm.ts';
 import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { worstExit } from '../../../harness/model/results/exit-code.ts';
-import { hasViolation } from '../../../harness/model/verdict.ts';
-import { listed } from '../../../harness/util/format.ts';
+import { UserError } from '../../../util/errors.ts';
+import { listed } from '../../../util/format.ts';
 import {
   type KnownFailure,
   knownFailureNames,

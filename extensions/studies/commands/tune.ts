@@ -2,6 +2,12 @@
 
 import { join } from 'node:path';
 import type { Command } from '@commander-js/extra-typings';
+import { digestOf } from '../../../domain/model/canonical-json.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { withMaskedSettings } from '../../../domain/model/plans/masked-settings.ts';
+import { exitCodeFor } from '../../../domain/model/results/exit-code.ts';
+import { HEARSAY_VERSION } from '../../../domain/model/version.ts';
+import { countedRuns, describeConditions, uncountedLines } from '../../../domain/slo/summary.ts';
 import { writeSummary } from '../../../harness/app/execution/run-summary.ts';
 import { FAULT_OPTIONS, faultsOf } from '../../../harness/app/options/fault-options.ts';
 import { duration, repeated, under } from '../../../harness/app/options/option-kinds.ts';
@@ -21,21 +27,15 @@ import { createOutDirectory, KEEP_RUNS_OPTION } from '../../../harness/cli/commo
 import { addCommand, type CommandHelp, EXIT_HELP, FAULT_NOTES } from '../../../harness/cli/common/help.ts';
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
 import { concurrencyOf } from '../../../harness/gates/runner/arm.ts';
-import { digestOf } from '../../../harness/model/canonical-json.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { withMaskedSettings } from '../../../harness/model/plans/masked-settings.ts';
-import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
-import { HEARSAY_VERSION } from '../../../harness/model/version.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
 import { withProbes } from '../../../harness/plan/probes.ts';
 import { writeAtomically } from '../../../harness/run/store/store.ts';
-import { countedRuns, describeConditions, uncountedLines } from '../../../harness/slo/summary.ts';
-import { EXIT } from '../../../harness/util/exit-codes.ts';
-import { plural } from '../../../harness/util/format.ts';
-import { maskSetting } from '../../../harness/util/mask.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
+import { UserError } from '../../../util/errors.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
+import { plural } from '../../../util/format.ts';
+import { maskSetting } from '../../../util/mask.ts';
 import { forecast, formatMinutes, moreRunsHint } from '../tune/forecast.ts';
 import {
   CONDITIONS,

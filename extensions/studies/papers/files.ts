@@ -1,12 +1,12 @@
 /** Formats the reproduced tables as CSV, and as an HTML page with a chart per table. */
 
-import { csvLine } from '../../../harness/util/csv.ts';
-import { plural } from '../../../harness/util/format.ts';
 import type { Chart, ChartRenderer, Layers } from '../../../reports/chart.ts';
 import { ChartRegistry } from '../../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../../reports/document.ts';
 import { html } from '../../../reports/html.ts';
 import { PALETTE } from '../../../reports/palette.ts';
+import { csvLine } from '../../../util/csv.ts';
+import { plural } from '../../../util/format.ts';
 import { differenceOf, type PaperCell, type PaperTable, verdictOf } from './cell.ts';
 
 const CSV_HEADER = ['table', 'row', 'figure', 'published', 'simulated', 'measured', 'difference', 'verdict'];

@@ -2,8 +2,8 @@
 
 import { FastRandom } from '../../../harness/capacity/lockstep/fast-random.ts';
 import { pickPartners } from '../../../harness/capacity/lockstep/partners.ts';
-import { split } from '../../../harness/util/rng.ts';
 import { Rotation } from '../../../impl/primitives/rotation.ts';
+import { split } from '../../../util/rng.ts';
 
 export interface FirstProbe {
   /** Mean number of periods from a crash, at the end of any period, to the first probe of the crashed member. */

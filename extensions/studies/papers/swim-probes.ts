@@ -5,10 +5,10 @@
  */
 
 import { FastRandom } from '../../../harness/capacity/lockstep/fast-random.ts';
-import { split } from '../../../harness/util/rng.ts';
 import type { Context, Data } from '../../../impl/protocol.ts';
 import { settingsOf } from '../../../impl/protocol.ts';
 import { swim } from '../../../impl/swim/swim.ts';
+import { split } from '../../../util/rng.ts';
 
 export interface ProbeRequest {
   readonly n: number;

@@ -3,19 +3,19 @@
  * exit code.
  */
 
+import { formatMetric } from '../../../domain/facts/metrics/format-metric.ts';
+import type { PropertyName } from '../../../domain/model/properties/catalogue.ts';
+import { exitCodeFor } from '../../../domain/model/results/exit-code.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import { prepareSlos } from '../../../domain/slo/evaluate.ts';
+import { parseSloFile } from '../../../domain/slo/slo-file.ts';
 import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import type { BatchRunResult } from '../../../harness/app/execution/run-once.ts';
 import { PLAIN_TERMINAL, wrapped } from '../../../harness/app/text/terminal-text.ts';
-import { formatMetric } from '../../../harness/facts/metrics/format-metric.ts';
-import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
-import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { prepareSlos } from '../../../harness/slo/evaluate.ts';
-import { parseSloFile } from '../../../harness/slo/slo-file.ts';
-import { EXIT } from '../../../harness/util/exit-codes.ts';
-import { plural } from '../../../harness/util/format.ts';
 import { outOfModelOf } from '../../../reports/summary/out-of-scope.ts';
 import { joinSections, table } from '../../../reports/terminal/layout.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
+import { plural } from '../../../util/format.ts';
 import type { KnownFailure } from '../../systems/known-failures/known-failures.ts';
 
 type ReproductionOutcome = 'broken' | 'held' | 'unknown';

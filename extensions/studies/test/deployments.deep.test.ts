@@ -1,9 +1,9 @@
 /** Rollouts and scaling in the simulator: the order of events, preconditions, seeded bugs, searching and shrinking. */
 import { describe, expect, test } from 'vitest';
+import type { HistoryLine, MemberLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { executedPlan } from '../../../domain/model/plans/executed-plan.ts';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
-import type { HistoryLine, MemberLine } from '../../../harness/model/history.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { executedPlan } from '../../../harness/model/plans/executed-plan.ts';
 import { createAnalyzer } from '../../../harness/run/analyzer.ts';
 import {
   type FaultFlags,

@@ -1,9 +1,10 @@
 /** Estimates how many runs per setting fit the budget, and how many are needed for a significant result. */
-import { UserError } from '../../../harness/model/errors.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { minRuns } from '../../../harness/slo/compare.ts';
-import { countedRuns } from '../../../harness/slo/summary.ts';
-import { plural } from '../../../harness/util/format.ts';
+
+import type { Plan } from '../../../domain/model/plan.ts';
+import { minRuns } from '../../../domain/slo/compare.ts';
+import { countedRuns } from '../../../domain/slo/summary.ts';
+import { UserError } from '../../../util/errors.ts';
+import { plural } from '../../../util/format.ts';
 import { CONDITIONS, type TuneBudget, type TuneRounds } from './rounds.ts';
 import { runsToDecide, type TuneResult } from './summary.ts';
 

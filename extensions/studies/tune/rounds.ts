@@ -3,14 +3,14 @@
  * requested faults alternate with rounds that have only packet loss.
  */
 import { join } from 'node:path';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
+import { combineVerdicts } from '../../../domain/model/verdict.ts';
+import { type SummarizedRun, summarize, uncountedLines } from '../../../domain/slo/summary.ts';
 import type { OutputDirectory } from '../../../harness/app/execution/files.ts';
 import type { BatchRunResult, RunTarget } from '../../../harness/app/execution/run-once.ts';
 import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
 import type { StopReason } from '../../../harness/gates/runner/schedule.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { readMetric } from '../../../harness/model/results/measurements.ts';
-import { combineVerdicts } from '../../../harness/model/verdict.ts';
-import { type SummarizedRun, summarize, uncountedLines } from '../../../harness/slo/summary.ts';
 
 export const CONDITIONS = ['faults', 'loss'] as const;
 export type Condition = (typeof CONDITIONS)[number];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { parseSetting } from '../../../harness/plan/check-settings.ts';
 import { type AnyDeclaration, type Setting, settingsOf } from '../../../impl/protocol.ts';
 import { systems } from '../../systems/registry.ts';

@@ -1,14 +1,14 @@
 /** Chooses the settings that `hearsay tune` tries: one change at a time, relative to the current configuration. */
 
-import { declarationOf } from '../../../harness/model/claims/declarations.ts';
-import { UserError } from '../../../harness/model/errors.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { addSecretSetting } from '../../../harness/model/plans/secret-settings.ts';
+import { declarationOf } from '../../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { addSecretSetting } from '../../../domain/model/plans/secret-settings.ts';
 import { parseSetting, settingAccepts } from '../../../harness/plan/check-settings.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
-import { formatDuration, formatNumber } from '../../../harness/util/format.ts';
-import { maskSetting } from '../../../harness/util/mask.ts';
 import type { AnyDeclaration, Setting } from '../../../impl/protocol.ts';
+import { UserError } from '../../../util/errors.ts';
+import { formatDuration, formatNumber } from '../../../util/format.ts';
+import { maskSetting } from '../../../util/mask.ts';
 
 /** A change to one setting. */
 export interface Candidate {

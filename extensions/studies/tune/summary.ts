@@ -2,17 +2,17 @@
  * The results of `hearsay tune`: the benefit and cost of each changed setting, as far as the runs support a conclusion.
  */
 
+import { formatReading } from '../../../domain/facts/metrics/format-metric.ts';
+import { COMPARED_METRICS, type ComparedRow, DEFAULT_CHANGE, type MetricChange } from '../../../domain/slo/compare.ts';
+import { sampleOf } from '../../../domain/slo/run-values.ts';
+import { countedRuns, type SummarizedRun } from '../../../domain/slo/summary.ts';
 import { PLAIN_TERMINAL, wrapped } from '../../../harness/app/text/terminal-text.ts';
-import { formatReading } from '../../../harness/facts/metrics/format-metric.ts';
 import { metricRows } from '../../../harness/gates/multi-run/compare-metrics.ts';
 import { amountText, medianText, runsNeededText } from '../../../harness/gates/multi-run/comparison-text.ts';
-import { COMPARED_METRICS, type ComparedRow, DEFAULT_CHANGE, type MetricChange } from '../../../harness/slo/compare.ts';
-import { sampleOf } from '../../../harness/slo/run-values.ts';
-import { countedRuns, type SummarizedRun } from '../../../harness/slo/summary.ts';
-import { plural } from '../../../harness/util/format.ts';
-import { maskSetting } from '../../../harness/util/mask.ts';
 import type { TableRow } from '../../../reports/table.ts';
 import { joinSections, table } from '../../../reports/terminal/layout.ts';
+import { plural } from '../../../util/format.ts';
+import { maskSetting } from '../../../util/mask.ts';
 import { CONDITIONS, type Condition, type ConfigurationRuns } from './rounds.ts';
 import type { Candidate } from './settings.ts';
 

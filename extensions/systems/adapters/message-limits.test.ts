@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { messageSizeProblem } from '../../../harness/plan/message-size.ts';
 import { requestOf } from '../../../harness/test/e2e/scenario.testkit.ts';

@@ -2,13 +2,13 @@
 
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { PropertyName } from '../../../domain/model/properties/catalogue.ts';
 import { readText } from '../../../harness/app/execution/files.ts';
 import { createRegistry } from '../../../harness/app/registry.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
-import { unknownName } from '../../../harness/model/errors.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
 import { parsePlan } from '../../../harness/plan/read-plan.ts';
+import { unknownName } from '../../../util/errors.ts';
 
 /** How a user of the system can avoid a failure. */
 export interface Workaround {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { uncheckedName } from '../../../domain/model/properties/catalogue.ts';
 import { callCli } from '../../../harness/cli/call-cli.testkit.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { uncheckedName } from '../../../harness/model/properties/catalogue.ts';
 import { knownFailuresOf, similarKnownFailure } from './match-known-failure.ts';
 
 const SYSTEMS = ['alertmanager', 'redis', 'serf'];

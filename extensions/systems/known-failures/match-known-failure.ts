@@ -1,10 +1,10 @@
 /** Matches the findings of a run or search against known failures. */
 
+import type { Plan } from '../../../domain/model/plan.ts';
+import { startsForeignMember } from '../../../domain/model/plans/foreign-members.ts';
+import type { PropertyName } from '../../../domain/model/properties/catalogue.ts';
 import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { startsForeignMember } from '../../../harness/model/plans/foreign-members.ts';
-import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { isFounding } from '../../../nemesis/discovery.ts';
 import { isCrash, type PlannedFault, processEndOf } from '../../../nemesis/registry.ts';
 import { type KnownFailure, knownFailureNames, readKnownFailure } from './known-failures.ts';

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { netnsSkipReason } from '../../../harness/clusters/netns/requirements.testkit.ts';
 import { hasProgram } from '../../../harness/clusters/requirements.ts';
 import { useNemesis } from '../../../harness/test/adoption/adoption.testkit.ts';
-import { EXIT } from '../../../harness/util/exit-codes.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 
 const skipReason = (await netnsSkipReason('root')) && (await netnsSkipReason('rootless'));
 const nemesis = useNemesis();

@@ -1,17 +1,17 @@
 /** The plans of `--byzantine` for a real system. */
 import { expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { nonMemberNamesOf, withRunningCopies } from '../../../domain/model/plans/non-members.ts';
 import { PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import { callCli } from '../../../harness/cli/call-cli.testkit.ts';
-import { containsLink, linksOf } from '../../../harness/model/fault.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { nonMemberNamesOf, withRunningCopies } from '../../../harness/model/plans/non-members.ts';
-import { userErrorMessage } from '../../../harness/model/user-error.testkit.ts';
 import { checkPlan } from '../../../harness/plan/check-plan.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import type { PlanRequest } from '../../../harness/plan/plan-request.ts';
 import { type FaultFlags, requestOf } from '../../../harness/test/e2e/scenario.testkit.ts';
-import { EXIT } from '../../../harness/util/exit-codes.ts';
+import { containsLink, linksOf } from '../../../nemesis/contract/fault.ts';
 import { runsCopies } from '../../../nemesis/copies.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
+import { userErrorMessage } from '../../../util/user-error.testkit.ts';
 import { serf } from '../adapters/serf/serf.ts';
 
 const catalog = { ...PLAN_CATALOG, protocols: [serf] };

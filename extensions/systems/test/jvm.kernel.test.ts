@@ -4,9 +4,9 @@
  */
 // @module-tag slow
 import { describe, expect, it } from 'vitest';
+import type { AnySystem } from '../../../domain/model/system.ts';
 import { SystemTestRunner } from '../../../harness/adapters/driver/system-runs.testkit.ts';
 import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
-import type { AnySystem } from '../../../harness/model/system.ts';
 import { cassandra } from '../adapters/cassandra/cassandra.ts';
 import { pekko } from '../adapters/pekko/pekko.ts';
 

@@ -6,11 +6,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { OVERLOADED } from '../../../domain/model/recorded/overload.ts';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { SystemTestRunner } from '../../../harness/adapters/driver/system-runs.testkit.ts';
 import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
-import { OVERLOADED } from '../../../harness/model/recorded/overload.ts';
-import { readMetric } from '../../../harness/model/results/measurements.ts';
-import type { RunVerdict } from '../../../harness/model/verdict.ts';
 import { readKnownFailure } from '../known-failures/known-failures.ts';
 
 const isX64 = process.arch === 'x64';

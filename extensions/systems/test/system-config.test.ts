@@ -3,12 +3,12 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { describeSubject, SUMMARY_FORMAT, SUMMARY_VERSION } from '../../../domain/slo/summary.ts';
 import { createOpenSystem } from '../../../harness/app/systems/open-system.ts';
 import { callCli } from '../../../harness/cli/call-cli.testkit.ts';
 import { errorLine, maskPaths } from '../../../harness/cli/wording.testkit.ts';
 import { setupChanges } from '../../../harness/gates/multi-run/comparison-text.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { describeSubject, SUMMARY_FORMAT, SUMMARY_VERSION } from '../../../harness/slo/summary.ts';
 import { serf } from '../adapters/serf/serf.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-config-'));

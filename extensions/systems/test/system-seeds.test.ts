@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { subjectSupport } from '../../../domain/model/support/subject-support.ts';
+import type { AnySystem } from '../../../domain/model/system.ts';
 import { SystemSeeds } from '../../../harness/adapters/driver/system-seeds.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import { subjectSupport } from '../../../harness/model/support/subject-support.ts';
-import type { AnySystem } from '../../../harness/model/system.ts';
 import type { DiscoveryFault, DiscoveryMode } from '../../../nemesis/discovery.ts';
 import { needsOf } from '../../../nemesis/registry.ts';
 import { sharedSeedsOf } from '../adapters/shared/seed-hosts.ts';

@@ -1,8 +1,8 @@
 /** Calls the adapter's `diagnostics`, in the driver. */
 import { inspect } from 'node:util';
+import type { Sections } from '../../../domain/model/recorded/diagnostics.ts';
+import type { AnySystem, Member } from '../../../domain/model/system.ts';
 import { withTimeout } from '../../clusters/common/timeout.ts';
-import type { Sections } from '../../model/recorded/diagnostics.ts';
-import type { AnySystem, Member } from '../../model/system.ts';
 
 export const DIAGNOSTICS_TIMEOUT_MS = 5000;
 const [MAX_TEXTS, MAX_LENGTH] = [10, 1 << 20];

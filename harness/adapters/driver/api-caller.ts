@@ -1,10 +1,10 @@
 /** Runs the actions of an adapter's `api` for one process. */
 
+import type { Member } from '../../../domain/model/system.ts';
+import { type Api, type CallArguments, DESCRIBE_API } from '../../../domain/model/systems/api.ts';
+import type { SystemApi } from '../../../domain/model/systems/system-api.ts';
 import type { Data, Observation } from '../../../impl/protocol.ts';
-import type { Member } from '../../model/system.ts';
-import { type Api, type CallArguments, DESCRIBE_API } from '../../model/systems/api.ts';
-import type { SystemApi } from '../../model/systems/system-api.ts';
-import { split } from '../../util/rng.ts';
+import { split } from '../../../util/rng.ts';
 import { describeMemberError } from './describe-error.ts';
 
 const DEFAULT_TIMEOUT_MS = 30_000;

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Dependency, DependencyHost } from '../../model/system.ts';
+import type { Dependency, DependencyHost } from '../../../domain/model/system.ts';
 import { adapterProblemOf } from '../adapter-errors.ts';
 
 type Host = DependencyHost & { readonly isBack?: boolean };

@@ -5,10 +5,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
 import { TestController } from '../../clusters/common/controller.testkit.ts';
 import { TestMachine, whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 
 const skipReason = await whySystemCannotRun('serf', 'apt-get install serf');
 

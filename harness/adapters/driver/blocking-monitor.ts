@@ -4,8 +4,8 @@
  */
 import childProcess from 'node:child_process';
 import { syncBuiltinESMExports } from 'node:module';
+import type { Blocking } from '../../../domain/model/history.ts';
 import { runQueueMs, StallMonitor } from '../../clusters/common/stall-monitor.ts';
-import type { Blocking } from '../../model/history.ts';
 
 /** An asynchronous call returns sooner. */
 const MIN_CALL_MS = 5;

@@ -4,13 +4,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { OVERLOADED } from '../../../domain/model/recorded/overload.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import { ROOT } from '../../clusters/common/context.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { OVERLOADED } from '../../model/recorded/overload.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-blocking-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { advanceUntilSettled } from '../../util/fake-timers.testkit.ts';
+import { advanceUntilSettled } from '../../../util/fake-timers.testkit.ts';
 import { awaitCatchUp } from './catch-up.ts';
 import { preloadValueOf } from './preload.ts';
 

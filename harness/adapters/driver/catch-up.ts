@@ -1,7 +1,7 @@
 /** Finds when a member that has lost its state returns the preloaded keys again. Times are in ns. */
 
+import { preloadKey } from '../../../domain/model/plans/stored-keys.ts';
 import type { Data, Observation } from '../../../impl/protocol.ts';
-import { preloadKey } from '../../model/plans/stored-keys.ts';
 import { preloadValueOf } from './preload.ts';
 
 /** Reading many keys takes time of its own. So a few give the time, and many only postpone it if one is missing. */

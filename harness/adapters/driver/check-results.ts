@@ -1,7 +1,8 @@
 /** Finds what is malformed in the results of an adapter's `view` and `operate`. */
+
+import type { MemberObservation } from '../../../domain/model/system.ts';
 import type { Data, MemberStatus } from '../../../impl/protocol.ts';
-import { excerpt } from '../../model/errors.ts';
-import type { MemberObservation } from '../../model/system.ts';
+import { excerpt } from '../../../util/errors.ts';
 import type { AdapterProblem } from '../adapter-errors.ts';
 import { OBSERVATION_DETAILS } from '../observation.ts';
 import { areEntries } from './entry-reporter.ts';

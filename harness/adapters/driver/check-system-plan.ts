@@ -3,14 +3,14 @@
  * its runs.
  */
 
+import type { Plan, PlannedConfig } from '../../../domain/model/plan.ts';
+import { nonMemberNamesOf } from '../../../domain/model/plans/non-members.ts';
+import type { Upgradable } from '../../../domain/model/plans/upgrade.ts';
+import type { AnySystem } from '../../../domain/model/system.ts';
+import type { SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
+import { type StartError, SystemStartError, UnavailableError, UserError } from '../../../util/errors.ts';
 import { findProgram } from '../../clusters/requirements.ts';
-import { type StartError, SystemStartError, UnavailableError, UserError } from '../../model/errors.ts';
-import type { Plan, PlannedConfig } from '../../model/plan.ts';
-import { nonMemberNamesOf } from '../../model/plans/non-members.ts';
-import type { Upgradable } from '../../model/plans/upgrade.ts';
-import type { AnySystem } from '../../model/system.ts';
-import type { SystemWith } from '../../model/systems/system-capabilities.ts';
 
 /** Throws a UserError. */
 export function checkSystemPlan(plan: Plan, system: Upgradable<SystemWith<'core' | 'configImport'>>): void {

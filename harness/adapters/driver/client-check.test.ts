@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
+import type { MemberClient } from '../../../domain/model/system.ts';
 import type { Outcome } from '../../../impl/protocol.ts';
-import type { MemberClient } from '../../model/system.ts';
 import { type ClientCheck, checkClients } from './client-check.ts';
 import { ProbeKeys } from './probe-keys.ts';
 

@@ -4,9 +4,9 @@
  * to the checkers.
  */
 
+import type { AnyClient, ViewResult } from '../../../domain/model/system.ts';
 import { probeArgument } from '../../../impl/member/dry-run.ts';
 import type { Outcome } from '../../../impl/protocol.ts';
-import type { AnyClient, ViewResult } from '../../model/system.ts';
 import { observationOf } from '../observation.ts';
 import { accessHintOf, errorMessageOf } from './describe-error.ts';
 import type { ProbeKeys } from './probe-keys.ts';

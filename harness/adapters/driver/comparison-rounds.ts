@@ -2,8 +2,9 @@
  * Chooses the keys of the comparisons that steps make, and compares them as of a given time, so that writes after it
  * neither delay nor fake agreement. Times are in ns.
  */
+
+import type { ComparedKeys } from '../../../domain/model/history.ts';
 import type { Data } from '../../../impl/protocol.ts';
-import type { ComparedKeys } from '../../model/history.ts';
 import { DataRound, KEPT_ROUNDS, MAX_RECHECKED } from './data-rounds.ts';
 import { SET, type Write } from './write-tracker.ts';
 

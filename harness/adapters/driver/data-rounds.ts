@@ -4,8 +4,8 @@
  * returned for each key in that round.
  */
 
+import { canonicalJson } from '../../../domain/model/canonical-json.ts';
 import type { Data } from '../../../impl/protocol.ts';
-import { canonicalJson } from '../../model/canonical-json.ts';
 
 const SWEEP_EVERY_NS = 2e9;
 /**

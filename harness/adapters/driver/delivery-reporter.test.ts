@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import type { MemberClient } from '../../../domain/model/system.ts';
 import type { Data, Observation } from '../../../impl/protocol.ts';
-import type { MemberClient } from '../../model/system.ts';
-import { advanceUntilSettled } from '../../util/fake-timers.testkit.ts';
+import { advanceUntilSettled } from '../../../util/fake-timers.testkit.ts';
 import { DeliveryReporter } from './delivery-reporter.ts';
 import { PublishedValues } from './published-values.ts';
 import { warmUp } from './warm-up.ts';

@@ -3,9 +3,9 @@
  * polled list.
  */
 
+import { canonicalJson } from '../../../domain/model/canonical-json.ts';
+import type { AnyClient } from '../../../domain/model/system.ts';
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
-import { canonicalJson } from '../../model/canonical-json.ts';
-import type { AnyClient } from '../../model/system.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { toData } from '../adapter-rpc-client.ts';
 import { ListedOrder } from './listed-order.ts';

@@ -1,15 +1,15 @@
 /** Starts the servers of an adapter's `dependsOn`. They have no client, and report only that they are ready or up. */
 
 import { join } from 'node:path';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { Dependency, Member } from '../../../domain/model/system.ts';
+import { installationOf, type SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
+import { DependencyError } from '../../../util/errors.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { Backend, DependencyPackage } from '../../clusters/common/backend.ts';
 import type { Launch, MemberEvents, MemberHandle } from '../../clusters/common/deployment.ts';
 import { errorLineOfLog } from '../../clusters/common/member-process.ts';
-import { DependencyError } from '../../model/errors.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { Dependency, Member } from '../../model/system.ts';
-import { installationOf, type SystemWith } from '../../model/systems/system-capabilities.ts';
-import { NS_PER_MS } from '../../util/time-units.ts';
 import { commandOf } from '../member-command.ts';
 import type { DependencyCommand, DependencyReport } from './await-dependency.ts';
 import { formTimeoutMs } from './timeouts.ts';

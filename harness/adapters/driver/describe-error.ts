@@ -1,7 +1,7 @@
 /** Explains to the user why a member does not respond. The hint comes first, because long messages are truncated. */
-import { rewordClientError } from '../../model/recorded/client-error.ts';
-import type { Member } from '../../model/system.ts';
-import { quoteOutput } from '../../util/mask.ts';
+import { rewordClientError } from '../../../domain/model/recorded/client-error.ts';
+import type { Member } from '../../../domain/model/system.ts';
+import { quoteOutput } from '../../../util/mask.ts';
 
 /**
  * The systems' errors for missing or wrong credentials, each with what to do. Consul and Serf have tokens, but no

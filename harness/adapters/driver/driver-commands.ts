@@ -1,6 +1,7 @@
 /** The driver's commands and responses that no other module of it defines. */
+
+import type { Member } from '../../../domain/model/system.ts';
 import type { SettingsReport } from '../../clusters/common/backend.ts';
-import type { Member } from '../../model/system.ts';
 
 /** Requests read-only polling of these members' views. */
 export interface WatchCommand {

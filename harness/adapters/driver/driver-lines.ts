@@ -1,7 +1,7 @@
 /** The driver's output: each line is a JSON array of reports, or what a custom adapter printed. */
 
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
-import { quoteOutput } from '../../util/mask.ts';
+import { quoteOutput } from '../../../util/mask.ts';
 
 /** Console output of an adapter. */
 export interface AdapterOutput {

@@ -2,10 +2,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execaNode } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
 import { Scratch } from '../../host/scratch.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 
 const ADAPTER = `export { default } from '${new URL('../../../examples/my-system.mjs', import.meta.url).pathname}';
 if (process.argv[1].endsWith('driver.js')) {

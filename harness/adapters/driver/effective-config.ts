@@ -1,8 +1,8 @@
 /** Compares the configuration that a member reports with the one that it was given. */
 
+import type { AnySystem, Member } from '../../../domain/model/system.ts';
 import type { Observation } from '../../../impl/protocol.ts';
-import { excerpt } from '../../model/errors.ts';
-import type { AnySystem, Member } from '../../model/system.ts';
+import { excerpt } from '../../../util/errors.ts';
 import { describeMemberError } from './describe-error.ts';
 
 export type ConfigObservation = Extract<Observation, { kind: 'config' }>;

@@ -3,9 +3,9 @@
  * removed.
  */
 
+import { LISTS_ALL, type Listing } from '../../../domain/model/plans/groups.ts';
+import type { ListedEntry, Member, MemberView } from '../../../domain/model/system.ts';
 import type { Observation } from '../../../impl/protocol.ts';
-import { LISTS_ALL, type Listing } from '../../model/plans/groups.ts';
-import type { ListedEntry, Member, MemberView } from '../../model/system.ts';
 
 type EntryObservation = Extract<Observation, { kind: 'entry' }>;
 

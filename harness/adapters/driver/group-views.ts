@@ -1,7 +1,7 @@
 /** Reduces each member's view to the groups that it must list, and completes it so that all views can be compared. */
-import type { PlannedGroup } from '../../model/plan.ts';
-import type { Listing } from '../../model/plans/groups.ts';
-import type { Member, MemberView } from '../../model/system.ts';
+import type { PlannedGroup } from '../../../domain/model/plan.ts';
+import type { Listing } from '../../../domain/model/plans/groups.ts';
+import type { Member, MemberView } from '../../../domain/model/system.ts';
 
 export class GroupViews {
   #groups: readonly PlannedGroup[] = [];

@@ -1,12 +1,12 @@
 /** Writes and reads the keys and the set of one process, for clients, polls and read-back. Times are in ns. */
 
+import type { PollScope } from '../../../domain/model/cluster.ts';
+import type { ComparedKeys } from '../../../domain/model/history.ts';
+import type { PlannedSystemData } from '../../../domain/model/plan.ts';
+import { isPreloadKey } from '../../../domain/model/plans/stored-keys.ts';
+import type { ComparedData } from '../../../domain/model/recorded/comparison-digest.ts';
+import type { AnyClient } from '../../../domain/model/system.ts';
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
-import type { PollScope } from '../../model/cluster.ts';
-import type { ComparedKeys } from '../../model/history.ts';
-import type { PlannedSystemData } from '../../model/plan.ts';
-import { isPreloadKey } from '../../model/plans/stored-keys.ts';
-import type { ComparedData } from '../../model/recorded/comparison-digest.ts';
-import type { AnyClient } from '../../model/system.ts';
 import { awaitCatchUp } from './catch-up.ts';
 import { ComparisonRounds } from './comparison-rounds.ts';
 import { DataRounds } from './data-rounds.ts';

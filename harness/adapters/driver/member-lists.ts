@@ -1,5 +1,5 @@
 /** Keeps the `others` of the driver's members current as members move, are added and are removed. */
-import type { Member } from '../../model/system.ts';
+import type { Member } from '../../../domain/model/system.ts';
 import { registerAlias, updateAddress } from '../names-by-address.ts';
 
 export class MemberLists {

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import type { MemberClient, MemberView } from '../../../domain/model/system.ts';
 import type { MemberReport } from '../../clusters/common/control.ts';
-import type { MemberClient, MemberView } from '../../model/system.ts';
 import { MemberProxy } from './member-proxy.ts';
 import { ProbeKeys } from './probe-keys.ts';
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import type { MemberClient, MemberView } from '../../../domain/model/system.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { until } from '../../clusters/common/context.testkit.ts';
 import type { MemberReport } from '../../clusters/common/control.ts';
 import { parseCounters } from '../../clusters/common/counter-table.ts';
 import { type MemberTraffic, TrafficCounter } from '../../clusters/common/member-traffic.ts';
-import type { MemberClient, MemberView } from '../../model/system.ts';
 import { keyPrefixOf, MemberProxy } from './member-proxy.ts';
 import { changesBetween, comparableView, nameProblem } from './member-views.ts';
 import { ProbeKeys } from './probe-keys.ts';

@@ -3,18 +3,18 @@
  * changes.
  */
 
+import { digestOf } from '../../../domain/model/canonical-json.ts';
+import type { TrafficLine } from '../../../domain/model/history.ts';
+import { VIEW_EVERY_MS } from '../../../domain/model/plan.ts';
+import type { StepResult } from '../../../domain/model/plans/operator-steps.ts';
+import { HAS_BROADCAST, HAS_NUMBER } from '../../../domain/model/recorded/checkpoint.ts';
+import { comparisonDigest } from '../../../domain/model/recorded/comparison-digest.ts';
+import type { AnyClient, MemberObservation, MemberView, ViewResult } from '../../../domain/model/system.ts';
+import { CALL_API, DESCRIBE_API } from '../../../domain/model/systems/api.ts';
 import { probeArgument } from '../../../impl/member/dry-run.ts';
 import type { Data, Observation, Outcome, Probe } from '../../../impl/protocol.ts';
 import type { ControllerCommand, MemberReport } from '../../clusters/common/control.ts';
 import { type MemberTraffic, toHistoryCounts } from '../../clusters/common/member-traffic.ts';
-import { digestOf } from '../../model/canonical-json.ts';
-import type { TrafficLine } from '../../model/history.ts';
-import { VIEW_EVERY_MS } from '../../model/plan.ts';
-import type { StepResult } from '../../model/plans/operator-steps.ts';
-import { HAS_BROADCAST, HAS_NUMBER } from '../../model/recorded/checkpoint.ts';
-import { comparisonDigest } from '../../model/recorded/comparison-digest.ts';
-import type { AnyClient, MemberObservation, MemberView, ViewResult } from '../../model/system.ts';
-import { CALL_API, DESCRIBE_API } from '../../model/systems/api.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { observationOf } from '../observation.ts';
 import type { ApiCaller } from './api-caller.ts';

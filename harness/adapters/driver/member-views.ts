@@ -1,7 +1,8 @@
 /** What the driver derives from the views that an adapter returns. */
+
+import type { MemberView } from '../../../domain/model/system.ts';
 import type { Data, MemberStatus } from '../../../impl/protocol.ts';
-import type { MemberView } from '../../model/system.ts';
-import { names } from '../../util/format.ts';
+import { names } from '../../../util/format.ts';
 
 export interface StatusChange {
   readonly subject: string;

@@ -2,9 +2,10 @@
  * Sends client operations at their planned times. The controller hands them over in advance, so that neither its own
  * work nor the way to the driver delays a request or counts as latency.
  */
+
+import type { TimedOperation } from '../../../domain/model/cluster.ts';
 import type { ControllerCommand } from '../../clusters/common/control.ts';
 import { TimerQueue } from '../../clusters/common/timer-queue.ts';
-import type { TimedOperation } from '../../model/cluster.ts';
 import type { RunDriver, RunDriverOptions } from './run-driver.ts';
 
 interface BootSchedule {

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
+import type { StepResult } from '../../../domain/model/plans/operator-steps.ts';
+import type { Member, SystemStep } from '../../../domain/model/system.ts';
 import type { OperatorFault } from '../../../nemesis/operator.ts';
-import type { StepResult } from '../../model/plans/operator-steps.ts';
-import type { Member, SystemStep } from '../../model/system.ts';
 import { createStepRunner } from './operators.ts';
 import { StartSteps } from './system-members.ts';
 

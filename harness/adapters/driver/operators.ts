@@ -1,8 +1,8 @@
 /** Runs a plan's operator steps (administrative actions, such as force-leave) through the system's adapter. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { type StepOutcome, type StepResult, StepScheduler } from '../../../domain/model/plans/operator-steps.ts';
+import type { AnySystem, Member } from '../../../domain/model/system.ts';
 import type { OperatorFault } from '../../../nemesis/operator.ts';
-import { type StepOutcome, type StepResult, StepScheduler } from '../../model/plans/operator-steps.ts';
-import type { AnySystem, Member } from '../../model/system.ts';
 import { attemptStep } from '../step-attempt.ts';
 
 const POLL_EVERY_MS = 50;

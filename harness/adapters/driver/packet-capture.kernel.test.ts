@@ -4,10 +4,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'vitest';
+import type { TrafficLine } from '../../../domain/model/history.ts';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
 import { netnsSkipReason, whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
 import { addressOf, DEVICE, HUB } from '../../clusters/netns/star-topology.ts';
-import type { TrafficLine } from '../../model/history.ts';
-import { readMetric } from '../../model/results/measurements.ts';
 import { fixture } from '../../test/adoption/adoption.testkit.ts';
 import { SystemTestRunner } from './system-runs.testkit.ts';
 

@@ -4,12 +4,12 @@
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
+import { fieldsOf } from '../../../domain/facts/data-fields.ts';
+import { preloadKey, type StoredKeyCounts, writeOnceKey } from '../../../domain/model/plans/stored-keys.ts';
+import type { AnyClient } from '../../../domain/model/system.ts';
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
-import { fieldsOf } from '../../facts/data-fields.ts';
-import { PRELOAD_VALUE_BYTES } from '../../model/plans/plan-limits.ts';
-import { preloadKey, type StoredKeyCounts, writeOnceKey } from '../../model/plans/stored-keys.ts';
-import type { AnyClient } from '../../model/system.ts';
+import { PRELOAD_VALUE_BYTES } from '../../../nemesis/contract/plan-limits.ts';
 import { setStallAwareTimeout } from './timeouts.ts';
 
 /** Requests these keys. The response follows when they have been written, or when that has failed. */

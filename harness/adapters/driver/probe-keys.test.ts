@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import type { MemberClient } from '../../../domain/model/system.ts';
 import type { Data, Outcome } from '../../../impl/protocol.ts';
-import type { MemberClient } from '../../model/system.ts';
 import { ProbeKeys } from './probe-keys.ts';
 
 /** Three members. `source` says whose table a member's reads and writes use, or that it refuses them. */

@@ -1,7 +1,7 @@
 /** Names the keys that availability probes use in a real system. They write no key that a workload uses. */
 
-import { fieldsOf } from '../../facts/data-fields.ts';
-import type { AnyClient, MemberObservation } from '../../model/system.ts';
+import { fieldsOf } from '../../../domain/facts/data-fields.ts';
+import type { AnyClient, MemberObservation } from '../../../domain/model/system.ts';
 import { operate } from './preload.ts';
 
 /** Enough to hit a shard that has a thousandth of the keys. */

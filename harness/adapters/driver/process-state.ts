@@ -3,9 +3,9 @@
  */
 import { readFileSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
-import type { ProcessState } from '../../model/history.ts';
-import { attempt } from '../../util/attempt.ts';
-import { quoteOutput } from '../../util/mask.ts';
+import type { ProcessState } from '../../../domain/model/history.ts';
+import { attempt } from '../../../util/attempt.ts';
+import { quoteOutput } from '../../../util/mask.ts';
 
 const [LOG_LINES, MAX_LINE_LENGTH, MAX_TAIL_LENGTH] = [5, 200, 1 << 16];
 /** The states TCP_LISTEN and TCP_CLOSE in /proc/net. */

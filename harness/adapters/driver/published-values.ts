@@ -3,9 +3,9 @@
  * broadcasts.
  */
 
+import { canonicalJson } from '../../../domain/model/canonical-json.ts';
+import { UNKNOWN_ORIGIN } from '../../../domain/model/claims/broadcast-claims.ts';
 import type { Data, Observation } from '../../../impl/protocol.ts';
-import { canonicalJson } from '../../model/canonical-json.ts';
-import { UNKNOWN_ORIGIN } from '../../model/claims/broadcast-claims.ts';
 
 export type Broadcast = Omit<Extract<Observation, { kind: 'deliver' }>, 'kind' | 'withinMs'>;
 

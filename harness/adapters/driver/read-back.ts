@@ -4,7 +4,7 @@
  */
 
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { NS_PER_MS } from '../../util/time-units.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { ReadPacing } from './read-pacing.ts';
 import { type Replica, type Write, WriteTracker } from './write-tracker.ts';
 

@@ -1,8 +1,8 @@
 /** Thins out the read-back of a run with steps, and skips reads that are almost certain to miss. Times are in ns. */
 
+import type { LinkBlock } from '../../../nemesis/contract/fault.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { LinkBlock } from '../../model/fault.ts';
-import { median } from '../../util/statistics.ts';
+import { median } from '../../../util/statistics.ts';
 import type { Replica } from './write-tracker.ts';
 
 /** Across a partition, reads only keep the lower bound of the arrival close to the heal. */

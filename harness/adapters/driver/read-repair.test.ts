@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { split } from '../../util/rng.ts';
+import { split } from '../../../util/rng.ts';
 import { ReadRepairTest } from './read-repair.ts';
 
 const PAUSE: PlannedFault = { id: 'p', type: 'pause', targets: ['n2'], atMs: 0, untilMs: 1 };

@@ -3,12 +3,13 @@
  * convergence that they measure. A few keys are written under each fault that separates members, and nothing reads them
  * until the workload's keys agree. Then they are read one after the other.
  */
+
+import { isBlocking } from '../../../domain/facts/recovery/schedule.ts';
+import { canonicalJson } from '../../../domain/model/canonical-json.ts';
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { isPermanent, type PlannedFault } from '../../../nemesis/registry.ts';
-import { isBlocking } from '../../facts/recovery/schedule.ts';
-import { canonicalJson } from '../../model/canonical-json.ts';
-import { NS_PER_MS } from '../../util/time-units.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 
 export const UNREAD_KEYS = ['unread0', 'unread1', 'unread2'] as const;
 const RETRY_MS = 20;

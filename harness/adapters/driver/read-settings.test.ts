@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { Member } from '../../model/system.ts';
+import type { Member } from '../../../domain/model/system.ts';
 import { readAllSettings } from './read-settings.ts';
 
 it('retries, waits for a slow member, and says why the others report nothing', async () => {

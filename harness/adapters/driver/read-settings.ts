@@ -1,8 +1,8 @@
 /** Reads the settings of members that are already running. */
 
+import type { AnySystem, Member } from '../../../domain/model/system.ts';
+import { excerpt } from '../../../util/errors.ts';
 import type { SettingsReport } from '../../clusters/common/backend.ts';
-import { excerpt } from '../../model/errors.ts';
-import type { AnySystem, Member } from '../../model/system.ts';
 import { describeMemberError } from './describe-error.ts';
 import { withStallAwareTimeout } from './timeouts.ts';
 

@@ -1,6 +1,6 @@
 /** Reconnects members that were replaced and may therefore have lost each other's addresses. */
-import type { Member } from '../../model/system.ts';
-import type { SystemWith } from '../../model/systems/system-capabilities.ts';
+import type { Member } from '../../../domain/model/system.ts';
+import type { SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
 
 /** Asks the driver to reconnect these members, at their current addresses. It responds when done. */
 export interface RejoinCommand {

@@ -1,8 +1,8 @@
 /** The driver's part in a start that the controller paces. */
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import type { MemberView } from '../../../domain/model/system.ts';
 import { serf } from '../../app/subjects/builtin-systems.testkit.ts';
-import type { MemberView } from '../../model/system.ts';
 import { toAdapterMember } from '../adapter-member.ts';
 import { RunDriver } from './run-driver.ts';
 

@@ -4,12 +4,12 @@
  * in the simulator.
  */
 
+import type { PlannedGroup } from '../../../domain/model/plan.ts';
+import type { StepScheduler } from '../../../domain/model/plans/operator-steps.ts';
+import { type StoredKeyCounts, writeOnceKey } from '../../../domain/model/plans/stored-keys.ts';
+import type { AnyClient, AnySystem, Member } from '../../../domain/model/system.ts';
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import type { ControllerCommand, MemberReport } from '../../clusters/common/control.ts';
-import type { PlannedGroup } from '../../model/plan.ts';
-import type { StepScheduler } from '../../model/plans/operator-steps.ts';
-import { type StoredKeyCounts, writeOnceKey } from '../../model/plans/stored-keys.ts';
-import type { AnyClient, AnySystem, Member } from '../../model/system.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { memberByAlias } from '../names-by-address.ts';
 import { ApiCaller } from './api-caller.ts';

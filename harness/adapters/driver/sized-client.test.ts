@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import type { AnyClient, MemberView } from '../../../domain/model/system.ts';
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import type { Data, Outcome } from '../../../impl/protocol.ts';
-import type { AnyClient, MemberView } from '../../model/system.ts';
 import { preloadValueOf } from './preload.ts';
 import { withSizedValues } from './sized-client.ts';
 

@@ -3,11 +3,11 @@
  * short ones. Probes and the keys that were stored before the run keep their own values.
  */
 
+import { carriedValue } from '../../../domain/model/plans/message-size.ts';
+import { SizedValues, shortenError } from '../../../domain/model/plans/sized-values.ts';
+import type { AnyClient } from '../../../domain/model/system.ts';
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import type { Data, Outcome } from '../../../impl/protocol.ts';
-import { carriedValue } from '../../model/plans/message-size.ts';
-import { SizedValues, shortenError } from '../../model/plans/sized-values.ts';
-import type { AnyClient } from '../../model/system.ts';
 import { toData } from '../adapter-rpc-client.ts';
 import { isWarmUpValue, MAX_WARM_UP_BYTES } from './warm-up.ts';
 

@@ -1,6 +1,6 @@
 /** Adds to the report of a cluster that has not formed what its processes log, and the likely cause. */
-import { describePorts } from '../../model/results/harm.ts';
-import { listed } from '../../util/format.ts';
+import { describePorts } from '../../../domain/model/results/harm.ts';
+import { listed } from '../../../util/format.ts';
 import { hasTriedIpv6, listeningPorts, logTail, type OpenPort, openPorts } from './process-state.ts';
 import type { FailedReport } from './unformed-cluster.ts';
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { readBudgetMs } from '../../../domain/model/plans/stored-keys.ts';
 import type { Data, Outcome } from '../../../impl/protocol.ts';
-import { readBudgetMs } from '../../model/plans/stored-keys.ts';
 import { preloadKeys, writeOnce } from './preload.ts';
 import { StoredKeyReads } from './stored-key-reads.ts';
 

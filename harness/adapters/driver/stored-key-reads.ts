@@ -3,15 +3,15 @@
  * disagree, polls read some of those keys until they agree, and the final reads are repeated.
  */
 
-import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
-import type { Data } from '../../../impl/protocol.ts';
 import {
   isPreloadKey,
   readBudgetMs,
   type StoredKeyCounts,
   type StoredKeysReport,
   storedKeyNames,
-} from '../../model/plans/stored-keys.ts';
+} from '../../../domain/model/plans/stored-keys.ts';
+import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
+import type { Data } from '../../../impl/protocol.ts';
 import { DataRound, MAX_RECHECKED } from './data-rounds.ts';
 import { preloadValueOf } from './preload.ts';
 import { setStallAwareTimeout } from './timeouts.ts';

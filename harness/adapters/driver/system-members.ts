@@ -3,27 +3,27 @@
  * and commands.
  */
 
+import { BROADCAST_WORKLOADS, claimsTotalOrder } from '../../../domain/model/claims/broadcast-claims.ts';
+import { SEEDS } from '../../../domain/model/claims/conditions.ts';
+import type { Plan, PlannedChannel } from '../../../domain/model/plan.ts';
+import { addedMembers } from '../../../domain/model/plans/added-members.ts';
+import { groupByMember } from '../../../domain/model/plans/groups.ts';
+import { isShaped, regionByMember } from '../../../domain/model/plans/network.ts';
+import { type NonMember, nonMembersOf } from '../../../domain/model/plans/non-members.ts';
+import { isOperatorFault } from '../../../domain/model/plans/operator-steps.ts';
+import { repeatsFault } from '../../../domain/model/plans/steps.ts';
+import { channelAt, declarationAt, ownSettings, type Upgradable } from '../../../domain/model/plans/upgrade.ts';
+import { formatExitReason } from '../../../domain/model/recorded/exit-reason.ts';
+import type { Access, AnySystem, Member, MemberCommand } from '../../../domain/model/system.ts';
+import { dependencyNamesOf, type SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
 import type { AddedMember } from '../../../impl/protocol.ts';
+import type { Version } from '../../../nemesis/contract/nemesis.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { mask } from '../../../util/mask.ts';
 import type { Backend } from '../../clusters/common/backend.ts';
 import type { Launch } from '../../clusters/common/deployment.ts';
 import { errorLineOf } from '../../clusters/common/member-process.ts';
-import { BROADCAST_WORKLOADS, claimsTotalOrder } from '../../model/claims/broadcast-claims.ts';
-import { SEEDS } from '../../model/claims/conditions.ts';
-import type { Version } from '../../model/nemesis.ts';
-import type { Plan, PlannedChannel } from '../../model/plan.ts';
-import { addedMembers } from '../../model/plans/added-members.ts';
-import { groupByMember } from '../../model/plans/groups.ts';
-import { isShaped, regionByMember } from '../../model/plans/network.ts';
-import { type NonMember, nonMembersOf } from '../../model/plans/non-members.ts';
-import { isOperatorFault } from '../../model/plans/operator-steps.ts';
-import { repeatsFault } from '../../model/plans/steps.ts';
-import { channelAt, declarationAt, ownSettings, type Upgradable } from '../../model/plans/upgrade.ts';
-import { formatExitReason } from '../../model/recorded/exit-reason.ts';
-import type { Access, AnySystem, Member, MemberCommand } from '../../model/system.ts';
-import { dependencyNamesOf, type SystemWith } from '../../model/systems/system-capabilities.ts';
-import { mask } from '../../util/mask.ts';
 import { toAdapterMember, withEach } from '../adapter-member.ts';
 import { commandOf } from '../member-command.ts';
 import { type Prepared, preparedFor } from '../prepare-cluster.ts';

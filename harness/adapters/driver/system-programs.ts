@@ -2,7 +2,19 @@
 
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Termination } from '../../../domain/model/cluster.ts';
+import type { ProcessState } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { Discovery } from '../../../domain/model/plans/seeds.ts';
+import { hasStoredKeys, plannedStoredKeys } from '../../../domain/model/plans/stored-keys.ts';
+import { declarationAt, type Upgradable } from '../../../domain/model/plans/upgrade.ts';
+import type { Sections } from '../../../domain/model/recorded/diagnostics.ts';
+import { formatExitReason } from '../../../domain/model/recorded/exit-reason.ts';
+import type { Access, AnySystem } from '../../../domain/model/system.ts';
+import { type GracefulStop, gracefulStopOf } from '../../../domain/model/systems/system-capabilities.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
+import { excerpt, UnavailableError, type UserError } from '../../../util/errors.ts';
+import { names } from '../../../util/format.ts';
 import type { Backend, Launcher, NewBuild } from '../../clusters/common/backend.ts';
 import type { ControllerCommand, MemberReport } from '../../clusters/common/control.ts';
 import type { Launch, MemberEvents, MemberHandle, Signal } from '../../clusters/common/deployment.ts';
@@ -10,18 +22,6 @@ import { diskErrorsIn, exitedOnDiskError } from '../../clusters/common/disk-erro
 import { RunQueueMonitor } from '../../clusters/common/run-queue-monitor.ts';
 import { withTimeout } from '../../clusters/common/timeout.ts';
 import { readLogEnd } from '../../host/log-end.ts';
-import type { Termination } from '../../model/cluster.ts';
-import { excerpt, UnavailableError, type UserError } from '../../model/errors.ts';
-import type { ProcessState } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { Discovery } from '../../model/plans/seeds.ts';
-import { hasStoredKeys, plannedStoredKeys } from '../../model/plans/stored-keys.ts';
-import { declarationAt, type Upgradable } from '../../model/plans/upgrade.ts';
-import type { Sections } from '../../model/recorded/diagnostics.ts';
-import { formatExitReason } from '../../model/recorded/exit-reason.ts';
-import type { Access, AnySystem } from '../../model/system.ts';
-import { type GracefulStop, gracefulStopOf } from '../../model/systems/system-capabilities.ts';
-import { names } from '../../util/format.ts';
 import { toUserError } from '../adapter-errors.ts';
 import type { Prepared } from '../prepare-cluster.ts';
 import {

@@ -4,6 +4,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, it } from 'vitest';
+import { parseExitReason } from '../../../domain/model/recorded/exit-reason.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { findCpuControl, groupOf } from '../../../nemesis/linux/cpu.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
@@ -11,8 +13,6 @@ import { until } from '../../clusters/common/context.testkit.ts';
 import { TestController } from '../../clusters/common/controller.testkit.ts';
 import { leftoversOf, skipLoudly, startTestEngine, type TestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { parseExitReason } from '../../model/recorded/exit-reason.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 
 const TITLE = 'resource faults of a real system';
 const control = findCpuControl();

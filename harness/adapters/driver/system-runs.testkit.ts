@@ -3,11 +3,11 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { RunVerdict, Verdict } from '../../../domain/model/verdict.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import { TestController } from '../../clusters/common/controller.testkit.ts';
 import { TestMachine } from '../../clusters/netns/requirements.testkit.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import type { RunVerdict, Verdict } from '../../model/verdict.ts';
 
 export interface SystemTestOutcome {
   readonly verdict: RunVerdict;

@@ -1,10 +1,10 @@
 /** Works out the seeds of a real system's members: the addresses at a start, and the DNS records for later lookups. */
 
+import { SEEDS } from '../../../domain/model/claims/conditions.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { type Discovery, discoveryFaultOn, HEALTHY_DISCOVERY, seedsOf } from '../../../domain/model/plans/seeds.ts';
+import type { AnySystem, Member } from '../../../domain/model/system.ts';
 import { isDiscovery } from '../../../nemesis/discovery.ts';
-import { SEEDS } from '../../model/claims/conditions.ts';
-import type { Plan } from '../../model/plan.ts';
-import { type Discovery, discoveryFaultOn, HEALTHY_DISCOVERY, seedsOf } from '../../model/plans/seeds.ts';
-import type { AnySystem, Member } from '../../model/system.ts';
 import type { DnsRecord } from '../../subjects/dns-response.ts';
 import type { SeedRecords } from './name-server.ts';
 

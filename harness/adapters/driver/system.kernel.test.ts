@@ -6,12 +6,12 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import { until } from '../../clusters/common/context.testkit.ts';
 import { TestController } from '../../clusters/common/controller.testkit.ts';
 import { netnsSkipReason, TestMachine } from '../../clusters/netns/requirements.testkit.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 
 const hasSerf = hasProgram(process.env, 'serf');
 if (!hasSerf) console.error('SKIPPED: real Serf agents: apt-get install serf');

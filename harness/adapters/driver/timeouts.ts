@@ -1,5 +1,5 @@
 /** Timeouts that do not advance while this process is starved of CPU, since it cannot read responses then. */
-import { type SystemWith, startupOf } from '../../model/systems/system-capabilities.ts';
+import { type SystemWith, startupOf } from '../../../domain/model/systems/system-capabilities.ts';
 
 /** Gossip may miss a member until a full state sync, which is at most two intervals away. This is Serf's. */
 const SYNC_INTERVAL_MS = 30_000;

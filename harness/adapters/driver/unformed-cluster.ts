@@ -1,8 +1,9 @@
 /** Describes a cluster that has not formed: who lacks whom, and whose view cannot be read. */
+
+import type { Listing } from '../../../domain/model/plans/groups.ts';
+import type { MemberView } from '../../../domain/model/system.ts';
+import { names, plural } from '../../../util/format.ts';
 import type { MemberReport } from '../../clusters/common/control.ts';
-import type { Listing } from '../../model/plans/groups.ts';
-import type { MemberView } from '../../model/system.ts';
-import { names, plural } from '../../util/format.ts';
 import { nameProblem } from './member-views.ts';
 
 export type FailedReport = Extract<MemberReport, { type: 'failed' }>;

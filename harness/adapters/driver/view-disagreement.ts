@@ -1,6 +1,6 @@
 /** Finds members that are alive in some views but not in others. */
-import type { MemberView } from '../../model/system.ts';
-import { names } from '../../util/format.ts';
+import type { MemberView } from '../../../domain/model/system.ts';
+import { names } from '../../../util/format.ts';
 
 export interface ReportedView {
   readonly member: string;

@@ -1,5 +1,5 @@
-import type { Member, MemberReader, MemberView, ViewResult } from '../../model/system.ts';
-import type { SystemWith } from '../../model/systems/system-capabilities.ts';
+import type { Member, MemberReader, MemberView, ViewResult } from '../../../domain/model/system.ts';
+import type { SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
 import { observationOf } from '../observation.ts';
 import { describeMemberError } from './describe-error.ts';
 import { setStallAwareTimeout } from './timeouts.ts';

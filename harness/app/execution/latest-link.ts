@@ -1,9 +1,9 @@
 /** `runs/latest`, a symbolic link to the newest output under `runs/`. */
 import { lstatSync, readlinkSync, realpathSync, renameSync, symlinkSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { attempt } from '../../../util/attempt.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { removeFile } from '../../host/directories.ts';
-import { attempt } from '../../util/attempt.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 
 const LATEST = 'latest';
 

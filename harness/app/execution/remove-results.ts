@@ -4,9 +4,9 @@
  */
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { SUMMARY_FILE } from '../../../domain/slo/summary.ts';
 import { adoptDirectory, removeDirectory, removeEmptyDirectories, removeFile } from '../../host/directories.ts';
 import { FILES, MARKERS } from '../../run/store/store.ts';
-import { SUMMARY_FILE } from '../../slo/summary.ts';
 
 const RESULT_FILES: readonly string[] = [...Object.values(MARKERS), ...Object.values(FILES), SUMMARY_FILE];
 /** What an interrupted write or probe leaves. */

@@ -1,7 +1,7 @@
 /** Chooses and creates a run's output directory. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { UserError } from '../../model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import { createOutputDirectory, type OutputDirectory } from './files.ts';
 
 /** Returns a path such as `runs/2026-11-22-16-05-59-SEED`, with a numeric suffix if that exists. */

@@ -1,7 +1,7 @@
 /** Recognizes the output of `hearsay test`, for commands that take the runs of one scenario. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { UserError } from '../../model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 
 export const SUITE_RESULT_FILE = 'suite.json';
 

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
+import { TestHistory } from '../../../domain/facts/history.testkit.ts';
+import type { AnySystem } from '../../../domain/model/system.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { completeAdapter } from '../../adapters/custom-adapter.ts';
 import { BASE_REQUEST } from '../../cli/common/plan-request.ts';
-import { TestHistory } from '../../facts/history.testkit.ts';
-import type { AnySystem } from '../../model/system.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
 import { createRegistry } from '../registry.ts';

@@ -1,14 +1,14 @@
 /** Decides the settings of a plan for members that are already running, from what they report and from `--set`. */
 
+import type { AttachedSettings, Plan, PlannedChannel } from '../../../domain/model/plan.ts';
+import type { SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
 import type { AnyDeclaration, Data } from '../../../impl/protocol.ts';
+import { attempt } from '../../../util/attempt.ts';
+import { UserError } from '../../../util/errors.ts';
 import type { SettingsReport } from '../../clusters/common/backend.ts';
-import { UserError } from '../../model/errors.ts';
-import type { AttachedSettings, Plan, PlannedChannel } from '../../model/plan.ts';
-import type { SystemWith } from '../../model/systems/system-capabilities.ts';
 import { parseSetting } from '../../plan/check-settings.ts';
 import { withDeadline } from '../../plan/make-plan.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
-import { attempt } from '../../util/attempt.ts';
 
 export class ReportedSettings {
   readonly #system: AnyDeclaration & SystemWith<'attachment'>;

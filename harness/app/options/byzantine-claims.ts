@@ -1,13 +1,14 @@
 /** Finds out before a run whether its Byzantine members leave no claim to check, and which flags would leave one. */
+
+import { type CheckedChannel, checkedChannels } from '../../../domain/model/claims/channel-claims.ts';
+import { conditionsOf } from '../../../domain/model/claims/conditions.ts';
+import { declarationOf, MAELSTROM_PROTOCOL } from '../../../domain/model/claims/declarations.ts';
+import { configuredOf, defencesOf } from '../../../domain/model/claims/tolerance.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { Claim } from '../../../impl/protocol.ts';
 import { byzantine } from '../../../nemesis/byzantine.ts';
+import { UserError } from '../../../util/errors.ts';
 import { type ToleranceContext, whyToleranceExceeded } from '../../../workloads/checkers/common/tolerance.ts';
-import { type CheckedChannel, checkedChannels } from '../../model/claims/channel-claims.ts';
-import { conditionsOf } from '../../model/claims/conditions.ts';
-import { declarationOf, MAELSTROM_PROTOCOL } from '../../model/claims/declarations.ts';
-import { configuredOf, defencesOf } from '../../model/claims/tolerance.ts';
-import { UserError } from '../../model/errors.ts';
-import type { Plan } from '../../model/plan.ts';
 import { changePlan } from '../../plan/make-plan.ts';
 import { isOwnProtocol } from '../protocol-registry.ts';
 import type { Subject } from '../subjects/subject.ts';

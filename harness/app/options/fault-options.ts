@@ -1,6 +1,7 @@
 /** One option per kind of fault, for the commands that build plans. */
+
+import type { RequestedNemesis } from '../../../nemesis/contract/nemesis.ts';
 import { CLI_NEMESES } from '../../../nemesis/registry.ts';
-import type { RequestedNemesis } from '../../model/nemesis.ts';
 import type { RequestedFault } from '../../plan/plan-request.ts';
 import { optionKeyOf } from './flag-names.ts';
 import { fault, type OptionTable } from './option-kinds.ts';

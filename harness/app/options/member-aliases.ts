@@ -1,4 +1,4 @@
-import { checkMemberCount } from '../../model/plans/plan-size.ts';
+import { checkMemberCount } from '../../../nemesis/contract/plan-size.ts';
 import { membersIn, type Region } from '../../plan/regions.ts';
 
 /** By lower-case name. A service with several containers stands for all of them. */

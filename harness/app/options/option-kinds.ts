@@ -3,8 +3,8 @@
  * its options in the library and the types of its parsed values all follow from its table of these.
  */
 
-import { unknownName } from '../../model/errors.ts';
-import { parseDuration, parseInteger } from '../../model/units.ts';
+import { unknownName } from '../../../util/errors.ts';
+import { parseDuration, parseInteger } from '../../../util/units.ts';
 
 /**
  * What an option takes in hearsay.yaml. A `list` is one text or several; a `fault` is a text, or `true` for its

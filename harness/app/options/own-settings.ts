@@ -1,10 +1,10 @@
 /** The settings of a new version that has its own declaration, defaults, `--set` and `--config`. */
 
 import { isDeepStrictEqual } from 'node:util';
+import type { PlannedChannel, PlannedConfig, PlannedUpgrade } from '../../../domain/model/plan.ts';
+import type { Upgradable } from '../../../domain/model/plans/upgrade.ts';
 import { type AnyDeclaration, type Data, type Setting, settingsOf } from '../../../impl/protocol.ts';
-import { unknownName } from '../../model/errors.ts';
-import type { PlannedChannel, PlannedConfig, PlannedUpgrade } from '../../model/plan.ts';
-import type { Upgradable } from '../../model/plans/upgrade.ts';
+import { unknownName } from '../../../util/errors.ts';
 import { parseSetting } from '../../plan/check-settings.ts';
 import type { Profile, SettingOverride } from '../../plan/plan-request.ts';
 import type { Subject } from '../subjects/subject.ts';

@@ -2,9 +2,9 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import { resolve } from 'node:path';
+import type { PlannedConfig } from '../../../domain/model/plan.ts';
+import { UserError } from '../../../util/errors.ts';
 import { findProgram } from '../../clusters/requirements.ts';
-import { UserError } from '../../model/errors.ts';
-import type { PlannedConfig } from '../../model/plan.ts';
 import type { Profile, SettingOverride } from '../../plan/plan-request.ts';
 import { isDirectory } from '../execution/files.ts';
 

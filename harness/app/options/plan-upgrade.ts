@@ -4,18 +4,18 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import { declarationOf } from '../../../domain/model/claims/declarations.ts';
+import type { Plan, PlannedChannel, PlannedUpgrade } from '../../../domain/model/plan.ts';
+import { initialSize } from '../../../domain/model/plans/added-members.ts';
+import { startsNewVersion, type Upgradable } from '../../../domain/model/plans/upgrade.ts';
+import { configCaveats } from '../../../domain/model/systems/omitted-keys.ts';
 import { type AnyDeclaration, type Data, type Setting, settingsOf } from '../../../impl/protocol.ts';
-import { declarationOf } from '../../model/claims/declarations.ts';
-import { UserError, unknownName } from '../../model/errors.ts';
-import type { Plan, PlannedChannel, PlannedUpgrade } from '../../model/plan.ts';
-import { initialSize } from '../../model/plans/added-members.ts';
-import { startsNewVersion, type Upgradable } from '../../model/plans/upgrade.ts';
-import { configCaveats } from '../../model/systems/omitted-keys.ts';
+import { UserError, unknownName } from '../../../util/errors.ts';
+import { findName } from '../../../util/find-name.ts';
 import { parseSetting } from '../../plan/check-settings.ts';
 import { checkUpgrade } from '../../plan/check-upgrade.ts';
 import { withDeadline } from '../../plan/make-plan.ts';
 import type { Profile } from '../../plan/plan-request.ts';
-import { findName } from '../../util/find-name.ts';
 import type { Subject } from '../subjects/subject.ts';
 import { ownUpgradeOf } from './own-settings.ts';
 import type { UpgradeRequest } from './parse-upgrade.ts';

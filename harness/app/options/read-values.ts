@@ -1,6 +1,6 @@
 /** Parses options as the library and hearsay.yaml give them, with the parsers of their flags. */
 
-import { UserError } from '../../model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import { flagOf } from './flag-names.ts';
 import type { OptionSpec, OptionTable, Values } from './option-kinds.ts';
 import { parseOverride } from './parse-options.ts';

@@ -3,15 +3,15 @@
  * they share from this one. After changing it, run `npm test -- -u`.
  */
 
-import { parseMessageSize } from '../../model/plans/message-size.ts';
-import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
-import { parsePreload } from '../../model/plans/preload.ts';
-import { parseRate } from '../../model/units.ts';
+import { parseMessageSize } from '../../../domain/model/plans/message-size.ts';
+import { parsePreload } from '../../../domain/model/plans/preload.ts';
+import { GATE_DEFAULTS, MAX_RUNS } from '../../../domain/slo/run-counts.ts';
+import { PLAN_LIMITS } from '../../../nemesis/contract/plan-limits.ts';
+import { parseRate } from '../../../util/units.ts';
 import { parseGroupSizes } from '../../plan/plan-groups.ts';
 import { parseCongestionControl } from '../../plan/plan-network.ts';
 import { parseBetween, parseRegions } from '../../plan/regions.ts';
 import { collectUplink } from '../../plan/uplinks.ts';
-import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
 import { parseCluster } from '../cluster-registry.ts';
 import { builtinSystems, canonicalSystemName } from '../subjects/builtin-systems.ts';
 import { FAULT_OPTIONS, PROCESS_FAULTS } from './fault-options.ts';

@@ -1,4 +1,4 @@
-import { findName } from '../../util/find-name.ts';
+import { findName } from '../../../util/find-name.ts';
 import { createRegistry } from '../registry.ts';
 
 /**

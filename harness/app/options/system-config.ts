@@ -3,12 +3,12 @@
  * plan.
  */
 
+import type { Plan, PlannedConfig } from '../../../domain/model/plan.ts';
+import type { ConfigTaken } from '../../../domain/model/system.ts';
+import { keysByReason } from '../../../domain/model/systems/omitted-keys.ts';
 import type { Data, Setting } from '../../../impl/protocol.ts';
-import { UserError } from '../../model/errors.ts';
-import type { Plan, PlannedConfig } from '../../model/plan.ts';
-import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
-import type { ConfigTaken } from '../../model/system.ts';
-import { keysByReason } from '../../model/systems/omitted-keys.ts';
+import { PLAN_LIMITS } from '../../../nemesis/contract/plan-limits.ts';
+import { UserError } from '../../../util/errors.ts';
 import type { PlanCatalog } from '../../plan/check-plan.ts';
 import { parseSetting } from '../../plan/check-settings.ts';
 import { withDeadline } from '../../plan/make-plan.ts';

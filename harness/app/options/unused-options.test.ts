@@ -1,13 +1,13 @@
 /** An option changes what runs or is refused, alike on the command line, in hearsay.yaml and in the library. */
 import { expect, it } from 'vitest';
-import { runCli } from '../../cli/program.ts';
+import { runCli } from '../../../programs/commands.ts';
+import { UserError } from '../../../util/errors.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { parseSuite } from '../../gates/suite/file/read-suite.ts';
 import { planScenario } from '../../gates/suite/plan-scenario.ts';
 import { readCapacityOptions } from '../../library/capacity.ts';
 import { resolveCall } from '../../library/resolve-options.ts';
 import { prepareRun } from '../../library/run.ts';
-import { UserError } from '../../model/errors.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { flagOf } from './flag-names.ts';
 import { hasTag, type OptionName } from './run-options.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import type { Setting } from '../../../impl/protocol.ts';
-import { UserError } from '../../model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import type { Subject } from '../subjects/subject.ts';
 import { flagOf } from './flag-names.ts';
 import { namesWith, type OptionName } from './run-options.ts';

@@ -1,11 +1,11 @@
 /** Says before a run which properties its faults are too short for, and what would be long enough. */
-import type { Plan } from '../../model/plan.ts';
-import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
-import { stepsByFault } from '../../model/plans/steps.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { stepsByFault } from '../../../domain/model/plans/steps.ts';
+import { PLAN_LIMITS } from '../../../nemesis/contract/plan-limits.ts';
+import { formatDuration, listed } from '../../../util/format.ts';
 import { type ShortWindow, shortWindows, withExtendedCrashes } from '../../plan/check-windows.ts';
 import type { PlanRequest } from '../../plan/plan-request.ts';
 import { sufficientTimeMs } from '../../plan/run-length.ts';
-import { formatDuration, listed } from '../../util/format.ts';
 import type { Subject } from '../subjects/subject.ts';
 
 /** No default window is so small a part of the load that it needs more than this multiple of its own length. */

@@ -1,7 +1,7 @@
 /** Finds the keys of well-known providers with secretlint's rules. Its own engine is asynchronous, and masking is not. */
 import { rules } from '@secretlint/secretlint-rule-preset-recommend';
 import type { SecretLintRuleContext, SecretLintSourceCode } from '@secretlint/types';
-import type { Found, KeyScanner } from '../../util/secret-shapes.ts';
+import type { Found, KeyScanner } from '../../../util/secret-shapes.ts';
 
 let [content, found] = ['', [] as Found[]];
 

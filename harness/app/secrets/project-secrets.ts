@@ -1,8 +1,8 @@
 /** Learns the secrets of the project whose code is about to run. A service reads its `.env` without telling hearsay. */
 import { readdirSync, realpathSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { attempt } from '../../util/attempt.ts';
-import { useKeyScanner } from '../../util/mask.ts';
+import { attempt } from '../../../util/attempt.ts';
+import { useKeyScanner } from '../../../util/mask.ts';
 
 /** These are read even if they are committed, or outside a repository. */
 const CONVENTIONAL_NAME =

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { UserError } from '../../model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import { loadProtocols } from '../load-custom-protocols.ts';
 import { planRuns } from '../options/plan-from-options.ts';
 import { type ParsedOptions, toRunRequest } from '../options/run-request.ts';

@@ -1,6 +1,6 @@
 /** `--against`: resolves the old side of a comparison. */
 
-import { UserError } from '../../model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import type { RunRequest } from '../options/run-request.ts';
 import type { ProtocolSet } from '../protocol-registry.ts';
 import { currentSide, otherSide } from './other-side.ts';

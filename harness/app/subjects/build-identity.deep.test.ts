@@ -1,7 +1,7 @@
 import { appendFileSync, copyFileSync, readFileSync } from 'node:fs';
 import { execa } from 'execa';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { isSameBuild } from '../../model/recorded/build.ts';
+import { isSameBuild } from '../../../domain/model/recorded/build.ts';
 import { loadProtocols } from '../load-custom-protocols.ts';
 import { planRuns } from '../options/plan-from-options.ts';
 import { type ParsedOptions, toRunRequest } from '../options/run-request.ts';

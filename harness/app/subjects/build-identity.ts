@@ -2,15 +2,15 @@
 
 import { randomBytes } from 'node:crypto';
 import { basename } from 'node:path';
+import { canonicalJson } from '../../../domain/model/canonical-json.ts';
+import type { Plan, PlannedChannel } from '../../../domain/model/plan.ts';
+import { type Build, type BuildPart, isIdentified } from '../../../domain/model/recorded/build.ts';
+import { HEARSAY_VERSION } from '../../../domain/model/version.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { attempt } from '../../../util/attempt.ts';
 import { dropFromPageCache } from '../../host/page-cache.ts';
 import { programPath } from '../../host/program-path.ts';
-import { canonicalJson } from '../../model/canonical-json.ts';
-import type { Plan, PlannedChannel } from '../../model/plan.ts';
-import { type Build, type BuildPart, isIdentified } from '../../model/recorded/build.ts';
-import { HEARSAY_VERSION } from '../../model/version.ts';
 import { inOldTree, treesAround } from '../../revisions/trees.ts';
-import { attempt } from '../../util/attempt.ts';
 import { PROGRAM_SOURCES } from '../declaration-points.ts';
 import { GO_SERVICES } from '../extension-points.ts';
 import { subjectOf } from './choose-subject.ts';

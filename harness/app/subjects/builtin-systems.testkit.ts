@@ -1,6 +1,6 @@
 /** Built-in adapters as fixtures for tests of the core, which imports no extension. */
 
-import type { AnySystem } from '../../model/system.ts';
+import type { AnySystem } from '../../../domain/model/system.ts';
 import { builtinSystems } from './builtin-systems.ts';
 
 export const systems = builtinSystems();

@@ -1,7 +1,7 @@
 /** The systems that hearsay has adapters for. */
 
+import type { AnySystem } from '../../../domain/model/system.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
-import type { AnySystem } from '../../model/system.ts';
 import { DECLARATIONS } from '../declaration-points.ts';
 
 export const isAdapter = (declaration: AnyDeclaration | undefined): declaration is AnySystem =>

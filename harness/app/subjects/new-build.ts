@@ -2,12 +2,12 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import type { Upgradable } from '../../../domain/model/plans/upgrade.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
+import { UserError } from '../../../util/errors.ts';
 import type { NewBuild } from '../../clusters/common/backend.ts';
 import { findProgram } from '../../clusters/requirements.ts';
 import { isProgramProtocol } from '../../clusters/sim/program-environment.ts';
-import { UserError } from '../../model/errors.ts';
-import type { Upgradable } from '../../model/plans/upgrade.ts';
 import { withProtocolFiles } from '../load-custom-protocols.ts';
 import { isModule } from '../options/parse-options.ts';
 import { splitParts } from '../options/parse-upgrade.ts';

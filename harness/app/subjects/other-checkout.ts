@@ -2,8 +2,8 @@
 
 import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
-import { UserError } from '../../model/errors.ts';
-import { shellQuote } from '../../util/shell-quote.ts';
+import { UserError } from '../../../util/errors.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { PROGRAM_SOURCES } from '../declaration-points.ts';
 import { isDirectory } from '../execution/files.ts';
 import { splitParts } from '../options/parse-upgrade.ts';

@@ -2,12 +2,12 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
+import { isSystem } from '../../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { GoSource } from '../../../domain/model/systems/go-source.ts';
+import { UserError } from '../../../util/errors.ts';
 import { findProgram } from '../../clusters/requirements.ts';
 import { goProtocolsAmong } from '../../clusters/sim/program-environment.ts';
-import { isSystem } from '../../model/claims/declarations.ts';
-import { UserError } from '../../model/errors.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { GoSource } from '../../model/systems/go-source.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 import { isProgramSource } from '../declaration-points.ts';
 import { isDirectory } from '../execution/files.ts';

@@ -1,8 +1,8 @@
 /** The subject of an upgrade between two sets of protocols. */
 
 import { resolve } from 'node:path';
+import { UserError } from '../../../util/errors.ts';
 import { isGoProtocol } from '../../clusters/sim/program-environment.ts';
-import { UserError } from '../../model/errors.ts';
 import { createProtocolSet, customProtocolsIn, type ProtocolSet } from '../protocol-registry.ts';
 import { withNewVersion } from './new-build.ts';
 import { protocolSubject } from './protocols.ts';

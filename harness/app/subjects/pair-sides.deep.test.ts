@@ -1,11 +1,11 @@
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { checkedChannels } from '../../../domain/model/claims/channel-claims.ts';
+import { conditionsOf } from '../../../domain/model/claims/conditions.ts';
+import { planText } from '../../../domain/model/plan.ts';
+import { UserError } from '../../../util/errors.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
 import type { RunOptions } from '../../library/types.ts';
-import { checkedChannels } from '../../model/claims/channel-claims.ts';
-import { conditionsOf } from '../../model/claims/conditions.ts';
-import { UserError } from '../../model/errors.ts';
-import { planText } from '../../model/plan.ts';
 import { runOnce } from '../execution/run-once.ts';
 import { resolvePlacement } from '../options/plan-from-options.ts';
 import { planSupportedRuns } from '../support/plan-supported-runs.ts';

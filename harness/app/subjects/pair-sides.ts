@@ -1,6 +1,6 @@
 /** Joins two sides into one subject, whose members start as the old side and can restart as the new one. */
 
-import { UserError } from '../../model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import { ownSettingsOf } from '../options/own-settings.ts';
 import type { RunRequest } from '../options/run-request.ts';
 import type { ProtocolSet } from '../protocol-registry.ts';

@@ -1,5 +1,5 @@
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
-import { UserError } from '../../model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 
 type Workloads = Pick<AnyDeclaration, 'workloads' | 'usualWorkloads'>;
 

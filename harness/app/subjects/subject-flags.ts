@@ -1,6 +1,7 @@
 /** The flags that select what is under test. */
-import type { Environment } from '../../host/environment.ts';
-import type { AnySystem } from '../../model/system.ts';
+
+import type { AnySystem } from '../../../domain/model/system.ts';
+import type { Environment } from '../../../util/environment.ts';
 import type { UpgradeRequest } from '../options/parse-upgrade.ts';
 import type { OptionsWith } from '../options/run-options.ts';
 

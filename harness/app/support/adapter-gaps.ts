@@ -1,10 +1,10 @@
 /** Checks a user's adapter against a plan, before the run. */
 
+import { conditionsOf } from '../../../domain/model/claims/conditions.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import { checkDeclarations } from '../../adapters/check-declarations.ts';
 import { clientMethodsOf } from '../../adapters/client-methods.ts';
-import { conditionsOf } from '../../model/claims/conditions.ts';
-import type { Plan } from '../../model/plan.ts';
 import { isAdapter, isBuiltIn } from '../subjects/builtin-systems.ts';
 
 /** Throws a UserError for a declaration that nothing would check. Returns a warning for a client without `close`. */

@@ -2,10 +2,11 @@
  * Refuses a plan that its subject or backend does not support. The refusal names every obstacle, and only fixes that
  * remove them all.
  */
+
+import type { Plan } from '../../../domain/model/plan.ts';
+import { originOf } from '../../../nemesis/contract/fault.ts';
+import { type Obstacle, omittedFor, Refusal, stepsAround } from '../../../nemesis/contract/refusal.ts';
 import { fillsDisk } from '../../../nemesis/registry.ts';
-import { originOf } from '../../model/fault.ts';
-import type { Plan } from '../../model/plan.ts';
-import { type Obstacle, omittedFor, Refusal, stepsAround } from '../../model/support/refusal.ts';
 import { type ClusterName, maxMembersOn } from '../cluster-registry.ts';
 import type { BackendOptions } from '../options/run-options.ts';
 import type { Subject } from '../subjects/subject.ts';

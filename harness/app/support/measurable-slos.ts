@@ -1,15 +1,15 @@
 /** Finds the SLOs that no run of a request can measure, whatever its seed. */
 
-import { CONVERGENCE_METRICS } from '../../facts/metrics/declarations/convergence.ts';
-import { checkedChannels } from '../../model/claims/channel-claims.ts';
-import { conditionsOf } from '../../model/claims/conditions.ts';
-import { UserError } from '../../model/errors.ts';
-import type { Plan } from '../../model/plan.ts';
+import { CONVERGENCE_METRICS } from '../../../domain/facts/metrics/declarations/convergence.ts';
+import { checkedChannels } from '../../../domain/model/claims/channel-claims.ts';
+import { conditionsOf } from '../../../domain/model/claims/conditions.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { whyUnmeasurable } from '../../../domain/slo/measurable.ts';
+import type { Gap } from '../../../domain/slo/planned.ts';
+import { type Slo, UNKNOWN_RUNS } from '../../../domain/slo/slo-file.ts';
+import { UserError } from '../../../util/errors.ts';
 import { isChoice, type RequestedStep } from '../../plan/steps/requested-steps.ts';
 import { VARIANT_COUNT } from '../../plan/variants.ts';
-import { whyUnmeasurable } from '../../slo/measurable.ts';
-import type { Gap } from '../../slo/planned.ts';
-import { type Slo, UNKNOWN_RUNS } from '../../slo/slo-file.ts';
 import { type PlanSourceOptions, samplePlan } from '../options/plan-from-options.ts';
 import type { Subject } from '../subjects/subject.ts';
 import { adapterGap } from './unsupported-slos.ts';

@@ -1,4 +1,4 @@
-import { type Obstacle, omittedFor, Refusal } from '../../model/support/refusal.ts';
+import { type Obstacle, omittedFor, Refusal } from '../../../nemesis/contract/refusal.ts';
 import { hasVariants, VARIANT_COUNT } from '../../plan/variants.ts';
 import { type PlannedRuns, type PlanSourceOptions, planRuns } from '../options/plan-from-options.ts';
 import { subjectOf } from '../subjects/choose-subject.ts';

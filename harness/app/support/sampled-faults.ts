@@ -1,12 +1,12 @@
 /** The faults that a search may sample for a real system. */
 
+import type { SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
+import type { FaultWithoutId } from '../../../nemesis/contract/nemesis.ts';
 import { unsupportedFaults, withoutQdiscs } from '../../../nemesis/linux/unsupported.ts';
 import { needsOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { hasLeave } from '../../adapters/client-methods.ts';
 import type { SubjectKind } from '../../clusters/capabilities.ts';
-import type { FaultWithoutId } from '../../model/nemesis.ts';
-import type { SystemWith } from '../../model/systems/system-capabilities.ts';
 import type { ClusterName } from '../cluster-registry.ts';
 import type { SystemSubject } from '../subjects/subject.ts';
 import { supportOn } from './support.ts';

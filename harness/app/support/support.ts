@@ -1,13 +1,14 @@
 /** What a subject supports on a backend: the capabilities that both have. */
+
+import { declarationOf } from '../../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { obstaclesOf } from '../../../domain/model/support/obstacles.ts';
+import { subjectName, subjectSupport } from '../../../domain/model/support/subject-support.ts';
+import { dependencyNamesOf, type SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
+import type { Support, Unsupported } from '../../../nemesis/contract/capabilities.ts';
+import type { Obstacle } from '../../../nemesis/contract/refusal.ts';
 import { backendSupport, type SubjectKind } from '../../clusters/capabilities.ts';
-import { declarationOf } from '../../model/claims/declarations.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { Support, Unsupported } from '../../model/support/capabilities.ts';
-import { obstaclesOf } from '../../model/support/obstacles.ts';
-import type { Obstacle } from '../../model/support/refusal.ts';
-import { subjectName, subjectSupport } from '../../model/support/subject-support.ts';
-import { dependencyNamesOf, type SystemWith } from '../../model/systems/system-capabilities.ts';
 import { type ClusterName, clustersFor } from '../cluster-registry.ts';
 import { customProtocolsIn } from '../protocol-registry.ts';
 import type { Subject } from '../subjects/subject.ts';

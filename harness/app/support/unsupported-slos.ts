@@ -1,8 +1,8 @@
+import type { Plan } from '../../../domain/model/plan.ts';
+import { parseScope } from '../../../domain/slo/scope.ts';
+import { type Slo, UNKNOWN_RUNS } from '../../../domain/slo/slo-file.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import { AdapterSupport, whyUnsupported } from '../../adapters/adapter-support.ts';
-import type { Plan } from '../../model/plan.ts';
-import { parseScope } from '../../slo/scope.ts';
-import { type Slo, UNKNOWN_RUNS } from '../../slo/slo-file.ts';
 import { isAdapter, isBuiltIn } from '../subjects/builtin-systems.ts';
 
 /** Returns why the adapter cannot report the metric. An SLO on another protocol or workload is for other plans. */

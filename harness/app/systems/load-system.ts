@@ -1,6 +1,7 @@
 /** What the value of `--system` refers to: a built-in system, or a user's adapter. */
-import { unknownName } from '../../model/errors.ts';
-import type { AnySystem } from '../../model/system.ts';
+
+import type { AnySystem } from '../../../domain/model/system.ts';
+import { unknownName } from '../../../util/errors.ts';
 import { builtinSystems, isAdapterPath } from '../subjects/builtin-systems.ts';
 
 /** Throws a UserError unless this is a built-in system or has the form of a path. */

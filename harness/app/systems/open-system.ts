@@ -3,9 +3,18 @@
  * alive.
  */
 
+import { groupsOf } from '../../../domain/model/claims/declarations.ts';
+import type { OpenCluster } from '../../../domain/model/cluster.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { declarationAt, newVersionPlan, type Upgradable } from '../../../domain/model/plans/upgrade.ts';
+import type { Access, AnySystem, Member } from '../../../domain/model/system.ts';
+import { sampleMember, samplePreparation } from '../../../domain/model/systems/sample-member.ts';
+import { installationOf } from '../../../domain/model/systems/system-capabilities.ts';
+import type { Version } from '../../../nemesis/contract/nemesis.ts';
 import { isDiscovery } from '../../../nemesis/discovery.ts';
 import { localShell, type RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { asInjected, operatorStepOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
+import { StartError, UnavailableError } from '../../../util/errors.ts';
 import {
   checkDependencies,
   checkSystemPlan,
@@ -21,15 +30,6 @@ import { createOpenReal, type RealOptions } from '../../clusters/common/open-rea
 import { netnsBackend } from '../../clusters/netns/netns.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
 import { programPath } from '../../host/program-path.ts';
-import { groupsOf } from '../../model/claims/declarations.ts';
-import type { OpenCluster } from '../../model/cluster.ts';
-import { StartError, UnavailableError } from '../../model/errors.ts';
-import type { Version } from '../../model/nemesis.ts';
-import type { Plan } from '../../model/plan.ts';
-import { declarationAt, newVersionPlan, type Upgradable } from '../../model/plans/upgrade.ts';
-import type { Access, AnySystem, Member } from '../../model/system.ts';
-import { sampleMember, samplePreparation } from '../../model/systems/sample-member.ts';
-import { installationOf } from '../../model/systems/system-capabilities.ts';
 import type { ClusterFlags } from '../cluster-registry.ts';
 import { builtinSystems } from '../subjects/builtin-systems.ts';
 import { openAtPace } from './start-pace.ts';

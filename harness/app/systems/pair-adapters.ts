@@ -1,10 +1,10 @@
 /** The declaration by which a cluster of two versions is planned and checked. */
 
+import { ownSettings, type Upgradable } from '../../../domain/model/plans/upgrade.ts';
+import type { AnySystem } from '../../../domain/model/system.ts';
+import { dataModelOf } from '../../../domain/model/systems/system-capabilities.ts';
+import { UserError } from '../../../util/errors.ts';
 import { withOverrides } from '../../adapters/flat-adapter.ts';
-import { UserError } from '../../model/errors.ts';
-import { ownSettings, type Upgradable } from '../../model/plans/upgrade.ts';
-import type { AnySystem } from '../../model/system.ts';
-import { dataModelOf } from '../../model/systems/system-capabilities.ts';
 import { plannedGroups } from '../../plan/plan-groups.ts';
 import { sharedWorkloads } from '../subjects/shared-workloads.ts';
 

@@ -1,9 +1,9 @@
 /** The subject of an upgrade in which each version of a real system has its own adapter. */
 
+import { newVersionPlan } from '../../../domain/model/plans/upgrade.ts';
+import { UserError } from '../../../util/errors.ts';
 import type { NewBuild } from '../../clusters/common/backend.ts';
 import type { Image } from '../../clusters/docker/image/image-ids.ts';
-import { UserError } from '../../model/errors.ts';
-import { newVersionPlan } from '../../model/plans/upgrade.ts';
 import { GO_SERVICES } from '../extension-points.ts';
 import { builtinSystems } from '../subjects/builtin-systems.ts';
 import { settingsText } from '../subjects/settings-text.ts';

@@ -2,22 +2,26 @@
 
 import { spawnSync } from 'node:child_process';
 import { delimiter, dirname, resolve } from 'node:path';
+import { type FallbackClaim, MAX_RETENTION_MS, retentionOf } from '../../../domain/model/claims/channel-claims.ts';
+import { groupsOf } from '../../../domain/model/claims/declarations.ts';
+import { outOfScope } from '../../../domain/model/support/out-of-scope.ts';
+import type { AnySystem } from '../../../domain/model/system.ts';
+import {
+  type Installation,
+  installationOf,
+  needsPreparation,
+} from '../../../domain/model/systems/system-capabilities.ts';
 import type { Claim } from '../../../impl/protocol.ts';
 import { UPGRADE_ARROW, versionOf, withImage } from '../../../reports/system-version.ts';
+import { type Environment, environmentFor } from '../../../util/environment.ts';
+import { UserError } from '../../../util/errors.ts';
+import { mask } from '../../../util/mask.ts';
 import { withOverrides } from '../../adapters/flat-adapter.ts';
 import { runsKind } from '../../clusters/capabilities.ts';
 import type { NewBuild } from '../../clusters/common/backend.ts';
 import { pinnedImages } from '../../clusters/docker/image/image-ids.ts';
 import { findProgram } from '../../clusters/requirements.ts';
-import { type Environment, environmentFor } from '../../host/environment.ts';
-import { type FallbackClaim, MAX_RETENTION_MS, retentionOf } from '../../model/claims/channel-claims.ts';
-import { groupsOf } from '../../model/claims/declarations.ts';
-import { UserError } from '../../model/errors.ts';
-import { outOfScope } from '../../model/support/out-of-scope.ts';
-import type { AnySystem } from '../../model/system.ts';
-import { type Installation, installationOf, needsPreparation } from '../../model/systems/system-capabilities.ts';
 import { sizeOfGroups } from '../../plan/plan-groups.ts';
-import { mask } from '../../util/mask.ts';
 import { clusterOf, clustersFor, SYSTEMS_CLUSTER } from '../cluster-registry.ts';
 import { DEPLOYMENTS, GO_SERVICES } from '../extension-points.ts';
 import { builtinProtocols } from '../protocol-registry.ts';

@@ -1,19 +1,19 @@
 /** Chooses how a real system's first members start: one by one, together, or in waves. */
 
 import { join } from 'node:path';
+import { checkedChannels } from '../../../domain/model/claims/channel-claims.ts';
+import { conditionsOf } from '../../../domain/model/claims/conditions.ts';
+import type { Cluster, ClusterOptions, EndedMemberFiles, OpenCluster } from '../../../domain/model/cluster.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { initialSize } from '../../../domain/model/plans/added-members.ts';
+import type { AnySystem } from '../../../domain/model/system.ts';
+import { startupOf } from '../../../domain/model/systems/system-capabilities.ts';
 import { pushPullScale } from '../../../impl/primitives/push-pull-scale.ts';
+import { StartError } from '../../../util/errors.ts';
+import { warnOnce } from '../../../util/warn-once.ts';
 import { formTimeoutMs } from '../../adapters/driver/timeouts.ts';
 import type { RealOptions } from '../../clusters/common/open-real.ts';
 import { removeDirectory } from '../../host/directories.ts';
-import { checkedChannels } from '../../model/claims/channel-claims.ts';
-import { conditionsOf } from '../../model/claims/conditions.ts';
-import type { Cluster, ClusterOptions, EndedMemberFiles, OpenCluster } from '../../model/cluster.ts';
-import { StartError } from '../../model/errors.ts';
-import type { Plan } from '../../model/plan.ts';
-import { initialSize } from '../../model/plans/added-members.ts';
-import type { AnySystem } from '../../model/system.ts';
-import { startupOf } from '../../model/systems/system-capabilities.ts';
-import { warnOnce } from '../../util/warn-once.ts';
 
 /** Waves save little time in a cluster of up to this size. */
 const MAX_SMALL_SIZE = 9;

@@ -1,7 +1,7 @@
 /** The caveats of protocols and configurations, for commands whose output has no run summary. */
 
-import type { Plan } from '../../model/plan.ts';
-import { configCaveats } from '../../model/systems/omitted-keys.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { configCaveats } from '../../../domain/model/systems/omitted-keys.ts';
 import type { ProtocolSet } from '../protocol-registry.ts';
 import { wrapped } from './terminal-text.ts';
 

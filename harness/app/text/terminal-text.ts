@@ -1,9 +1,9 @@
 /** Layout shared by the terminal output of searches and experiments. */
 
+import { describeExpectation, type ExpectationResult } from '../../../domain/model/results/expectation.ts';
 import { MAX_COLUMNS, wordOf } from '../../../reports/summary/result.ts';
 import { type Terminal, wrap } from '../../../reports/terminal/layout.ts';
-import { describeExpectation, type ExpectationResult } from '../../model/results/expectation.ts';
-import { EXIT } from '../../util/exit-codes.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 
 /** Full width and no colour, for text that may go to either stream or into a log. */
 export const PLAIN_TERMINAL: Terminal = { paint: (_, text) => text, columns: MAX_COLUMNS };

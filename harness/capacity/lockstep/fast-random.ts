@@ -3,7 +3,7 @@
  * operations per sample. The models take hundreds of millions of samples, for which the harness's regular PRNG is too
  * slow. It is seeded the same way, by splitting the seed by name.
  */
-import { hash32 } from '../../util/rng.ts';
+import { hash32 } from '../../../util/rng.ts';
 
 const INVERSE_2_POW_32 = 1 / 4294967296;
 /** After this many rounds every word of the seed has affected every word of the state. */

@@ -1,5 +1,5 @@
 /** Monte Carlo statistics over many runs of the lock-step model. */
-import { meanOf } from '../../util/statistics.ts';
+import { meanOf } from '../../../util/statistics.ts';
 import { FastRandom } from './fast-random.ts';
 import { LockStep, type LockStepSpec } from './lock-step.ts';
 import { type Moments, moments } from './statistics.ts';

@@ -1,6 +1,6 @@
 /** Resolves the input `baseline` to a commit. */
 import { readFileSync } from 'node:fs';
-import { UserError } from '../../model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import { commitOf, type Repository, repositoryOf, tryGit } from '../../revisions/git.ts';
 import { previousRelease, tagOfJob } from '../../revisions/previous-release.ts';
 import type { Environment } from './inputs.ts';

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { commit, enterProject, git } from '../../app/subjects/project.testkit.ts';
 import { ROOT } from '../../clusters/common/context.testkit.ts';
 import { engineAt } from '../../clusters/docker/engine/engine.ts';
@@ -17,7 +18,6 @@ import {
 } from '../../clusters/docker/engine.testkit.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
 import { readSummary } from '../../gates/multi-run/read-summary.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 
 const STEPS: readonly { readonly name: string; readonly run: string }[] = parse(
   readFileSync(join(ROOT, 'action.yml'), 'utf8'),

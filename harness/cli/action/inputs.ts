@@ -1,6 +1,7 @@
 /** The inputs of action.yml, which its steps pass in the environment. */
+
+import { UserError } from '../../../util/errors.ts';
 import { sha256 } from '../../app/subjects/identity/digest.ts';
-import { UserError } from '../../model/errors.ts';
 import type { CliIo } from '../common/io.ts';
 
 export type Environment = CliIo['environment'];

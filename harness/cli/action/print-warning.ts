@@ -1,4 +1,4 @@
-import { mask } from '../../util/mask.ts';
+import { mask } from '../../../util/mask.ts';
 import { writeUnescaped } from '../common/guard-output.ts';
 
 /** Annotates the job. The runner decodes the escapes, so `text` cannot end the command and begin another. */

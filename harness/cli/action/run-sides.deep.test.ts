@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { commit, enterProject, git, writeFiles } from '../../app/subjects/project.testkit.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { Job } from './job.ts';
 import { runCommit, runWithBaseline } from './run-sides.ts';
 

@@ -4,9 +4,11 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { isSameBuild } from '../../../domain/model/recorded/build.ts';
+import { exitCodeFor } from '../../../domain/model/results/exit-code.ts';
+import { SUMMARY_FILE } from '../../../domain/slo/summary.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { createOutputDirectory } from '../../app/execution/files.ts';
-import { isSameBuild } from '../../model/recorded/build.ts';
-import { exitCodeFor } from '../../model/results/exit-code.ts';
 import {
   type BuiltRevision,
   fileClockMs,
@@ -15,8 +17,6 @@ import {
   whyNotDistinct,
   whyNotKept,
 } from '../../revisions/keep-build.ts';
-import { SUMMARY_FILE } from '../../slo/summary.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import type { Job } from './job.ts';
 
 export interface Sides {

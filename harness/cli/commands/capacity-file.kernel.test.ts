@@ -8,11 +8,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
+import { OVERLOADED } from '../../../domain/model/recorded/overload.ts';
 import type { CapacityEstimate } from '../../capacity/estimates.ts';
 import { ROOT } from '../../clusters/common/context.testkit.ts';
 import { skipLoudly, startPrivateEngine, whyNoPrivateEngine } from '../../clusters/docker/engine.testkit.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
-import { OVERLOADED } from '../../model/recorded/overload.ts';
 import { watchHostLoad } from '../../test/e2e/host-load.testkit.ts';
 
 const missing = ['docker', 'go'].find((program) => !hasProgram(process.env, program));

@@ -1,5 +1,8 @@
 /** The scenarios in which `capacity --validate` compares a model with its real system. */
 
+import type { OpenCluster } from '../../../domain/model/cluster.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { type Measurements, readMetric } from '../../../domain/model/results/measurements.ts';
 import { akka } from '../../../impl/akka/akka.ts';
 import { pushPullScale } from '../../../impl/primitives/push-pull-scale.ts';
 import type { AnyProtocol, Observation } from '../../../impl/protocol.ts';
@@ -9,9 +12,6 @@ import { builtinProtocols } from '../../app/protocol-registry.ts';
 import { createRegistry, type Registry } from '../../app/registry.ts';
 import { PhaseTraffic, withTraffic } from '../../capacity/phase-traffic.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
-import type { OpenCluster } from '../../model/cluster.ts';
-import type { Plan } from '../../model/plan.ts';
-import { type Measurements, readMetric } from '../../model/results/measurements.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 import { runPlan } from '../../run/run-plan.ts';

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
+import { OVERLOADED } from '../../../domain/model/recorded/overload.ts';
 import type { CapacityRow } from '../../capacity/rows.ts';
 import { ROOT } from '../../clusters/common/context.testkit.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
-import { OVERLOADED } from '../../model/recorded/overload.ts';
 import { watchHostLoad } from '../../test/e2e/host-load.testkit.ts';
 
 const skipReason = !hasProgram(process.env, 'redis-server')

@@ -7,15 +7,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, assert, expect, test } from 'vitest';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
+import { median } from '../../../util/statistics.ts';
 import { builtinProtocols } from '../../app/protocol-registry.ts';
 import { type CapacityEstimate, DETECTION, Estimates, MEAN, PEAK } from '../../capacity/estimates.ts';
 import { TOLERANCES } from '../../capacity/metric-kinds.ts';
 import { requestOf } from '../../capacity/options.ts';
 import { simulateCapacity } from '../../capacity/simulated-runs.ts';
 import { type Aspect, type Comparison, MODELS } from '../../capacity/validation-data.ts';
-import { readMetric } from '../../model/results/measurements.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
-import { median } from '../../util/statistics.ts';
 import { callCli } from '../call-cli.testkit.ts';
 import {
   CRASH,

@@ -1,8 +1,8 @@
 /** `hearsay --help` and `hearsay help`: the commands in groups. */
 
 import type { Command, CommandUnknownOpts } from '@commander-js/extra-typings';
-import { unknownName } from '../../model/errors.ts';
-import { HEARSAY_VERSION } from '../../model/version.ts';
+import { HEARSAY_VERSION } from '../../../domain/model/version.ts';
+import { unknownName } from '../../../util/errors.ts';
 import { EXIT_CODES, introOf, notesOf } from '../common/help.ts';
 
 /** The group of the commands that only `hearsay help --all` lists. */

@@ -1,12 +1,12 @@
 /** `hearsay init`: sets a project up for `hearsay test`. */
 
 import type { Command } from '@commander-js/extra-typings';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { formatCommand } from '../../app/execution/artifacts.ts';
 import { choice, integer, negated, text, under } from '../../app/options/option-kinds.ts';
 import { reworded, shared } from '../../app/options/run-options.ts';
 import { MEASURED_RUNS } from '../../gates/suite/proposal/measure.ts';
 import { MIN_RUNS } from '../../gates/suite/proposal/propose-slos.ts';
-import { shellQuote } from '../../util/shell-quote.ts';
 import { addCommand, type CommandHelp } from '../common/help.ts';
 import type { CliIo, Finish } from '../common/io.ts';
 import { initProject } from '../scaffold/init-project.ts';

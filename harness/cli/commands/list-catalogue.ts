@@ -1,17 +1,17 @@
+import { METRICS } from '../../../domain/facts/metrics/catalogue.ts';
+import { maskSettings } from '../../../domain/model/plans/masked-settings.ts';
+import { definitionOf } from '../../../domain/model/properties/catalogue.ts';
+import { systemAmong } from '../../../domain/model/support/subject-support.ts';
 import { FLOOD_PER_SECOND, flood } from '../../../impl/primitives/byzantine.ts';
 import { type AnyDeclaration, settingsOf } from '../../../impl/protocol.ts';
 import { SUITE } from '../../../impl/suite.ts';
 import { COPY_BEHAVIOURS } from '../../../nemesis/copies.ts';
 import { CLI_NEMESES } from '../../../nemesis/registry.ts';
+import { unknownName } from '../../../util/errors.ts';
 import { checkedProperties } from '../../../workloads/registry.ts';
 import { scenarios } from '../../../workloads/scenarios/registry.ts';
 import { DECLARATIONS } from '../../app/declaration-points.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
-import { METRICS } from '../../facts/metrics/catalogue.ts';
-import { unknownName } from '../../model/errors.ts';
-import { maskSettings } from '../../model/plans/masked-settings.ts';
-import { definitionOf } from '../../model/properties/catalogue.ts';
-import { systemAmong } from '../../model/support/subject-support.ts';
 import { describeSetting } from '../../plan/check-settings.ts';
 import { defaultWindowOf } from '../../plan/fault-windows.ts';
 

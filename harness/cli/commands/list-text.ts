@@ -1,10 +1,10 @@
 /** The terminal output of `hearsay list`: an index of all names, an overview of one kind, and full entries. */
 
+import type { MetricSpec } from '../../../domain/facts/metrics/declaration.ts';
+import { metricFields } from '../../../domain/facts/metrics/describe-metric.ts';
+import { DEFAULT_CLAIM_SOURCE } from '../../../domain/model/claims/channel-claims.ts';
+import { STATISTICS } from '../../../domain/model/results/measurements.ts';
 import { type Terminal, widthOf, wrap } from '../../../reports/terminal/layout.ts';
-import type { MetricSpec } from '../../facts/metrics/declaration.ts';
-import { metricFields } from '../../facts/metrics/describe-metric.ts';
-import { DEFAULT_CLAIM_SOURCE } from '../../model/claims/channel-claims.ts';
-import { STATISTICS } from '../../model/results/measurements.ts';
 import { type Catalogue, KINDS, type Kind, type ProtocolEntry } from './list-catalogue.ts';
 
 // The metrics in `hearsay list`.

@@ -1,8 +1,8 @@
+import { UserError } from '../../../util/errors.ts';
 import { flagOf } from '../../app/options/flag-names.ts';
 import type { ParsedOptions } from '../../app/options/run-request.ts';
 import { asFlag, refuseUnusedOptions } from '../../app/options/unused-options.ts';
 import type { Sweep } from '../../gates/sweep/parse-sweep.ts';
-import { UserError } from '../../model/errors.ts';
 import { type CommandHelp, EXIT_CODES, FAULT_NOTES } from '../common/help.ts';
 import { checkBreak } from '../common/hold-cluster.ts';
 

@@ -1,5 +1,9 @@
 /** `nemesis --against`: runs two builds side by side, and prints their comparison. */
 
+import { DEFAULT_PRIMARY } from '../../../domain/slo/decision/primary.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
+import { plural } from '../../../util/format.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { publishDirectory } from '../../app/execution/latest-link.ts';
 import { readSloForRuns } from '../../app/options/read-slo-for-runs.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
@@ -12,10 +16,6 @@ import { writeSeriesFiles } from '../../gates/multi-run/result-files.ts';
 import { inResumableDirectory } from '../../gates/runner/resumable-directory.ts';
 import { makeDirectories } from '../../host/directories.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
-import { DEFAULT_PRIMARY } from '../../slo/decision/primary.ts';
-import { EXIT } from '../../util/exit-codes.ts';
-import { plural } from '../../util/format.ts';
-import { shellQuote } from '../../util/shell-quote.ts';
 import type { CliIo } from '../common/io.ts';
 import { describeRun } from '../common/run-and-show.ts';
 import { showProgress } from '../common/run-many.ts';

@@ -1,5 +1,9 @@
 /** The path of `hearsay nemesis` for one build: plan, choose a backend, run, and restore an attached cluster. */
 import { join } from 'node:path';
+import { declarationOf } from '../../../domain/model/claims/declarations.ts';
+import { type Plan, planText } from '../../../domain/model/plan.ts';
+import { exitCodeFor } from '../../../domain/model/results/exit-code.ts';
+import { loadTimeOf } from '../../../domain/slo/conditions.ts';
 import type { Setting } from '../../../impl/protocol.ts';
 import { createOutputDirectory, writeOutputFiles } from '../../app/execution/files.ts';
 import { checkByzantineClaims } from '../../app/options/byzantine-claims.ts';
@@ -10,11 +14,7 @@ import { subjectOf } from '../../app/subjects/choose-subject.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import { requestedBackend } from '../../app/support/check-support.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
-import { declarationOf } from '../../model/claims/declarations.ts';
-import { type Plan, planText } from '../../model/plan.ts';
-import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { FILES } from '../../run/store/store.ts';
-import { loadTimeOf } from '../../slo/conditions.ts';
 import { baselineShiftNote, faultShiftOf } from '../common/fault-shift.ts';
 import type { CliIo } from '../common/io.ts';
 import { runAndShow } from '../common/run-and-show.ts';

@@ -1,7 +1,7 @@
 /** `hearsay test --previous-release`: prints what a CI job gives to `--against` for a tag. */
 import { dirname } from 'node:path';
+import { UserError } from '../../../util/errors.ts';
 import type { Suite } from '../../gates/suite/suite.ts';
-import { UserError } from '../../model/errors.ts';
 import { repositoryOf } from '../../revisions/git.ts';
 import { previousRelease } from '../../revisions/previous-release.ts';
 import type { CliIo } from '../common/io.ts';

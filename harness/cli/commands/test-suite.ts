@@ -1,6 +1,11 @@
 /** `hearsay test`: runs the scenarios of a project's hearsay.yaml. */
 
 import type { Command } from '@commander-js/extra-typings';
+import { GATE_DEFAULTS } from '../../../domain/slo/run-counts.ts';
+import { UserError, unknownName } from '../../../util/errors.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
+import { findName } from '../../../util/find-name.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { publishDirectory } from '../../app/execution/latest-link.ts';
 import { negated, parsed, text, toggle } from '../../app/options/option-kinds.ts';
 import { parseTimeLimit } from '../../app/options/parse-options.ts';
@@ -13,14 +18,9 @@ import { writeSuiteFiles } from '../../gates/suite/output/suite-files.ts';
 import { DEFAULT_RUNS } from '../../gates/suite/plan-scenario.ts';
 import { runSuite } from '../../gates/suite/run-suite.ts';
 import { SUITE_FILE, type Suite } from '../../gates/suite/suite.ts';
-import { UserError, unknownName } from '../../model/errors.ts';
 import { uncomparedRelease } from '../../revisions/previous-release.ts';
 import { withBuilds } from '../../revisions/suite/builds.ts';
 import { withOtherSubjects } from '../../revisions/suite/old-suite.ts';
-import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
-import { EXIT } from '../../util/exit-codes.ts';
-import { findName } from '../../util/find-name.ts';
-import { shellQuote } from '../../util/shell-quote.ts';
 import { gateProgress } from '../common/gate-progress.ts';
 import { addCommand, type CommandHelp, EXIT_CODES } from '../common/help.ts';
 import { type CliIo, checkOneFormat, type Finish } from '../common/io.ts';

@@ -1,9 +1,9 @@
 /** Turns a table of options into the flags of a command. Invalid input throws a UserError. */
 
 import { type Command, Option } from '@commander-js/extra-typings';
+import { UserError } from '../../../util/errors.ts';
 import { flagOf } from '../../app/options/flag-names.ts';
 import { helpOf, type OptionSpec, type OptionTable, type Values } from '../../app/options/option-kinds.ts';
-import { UserError } from '../../model/errors.ts';
 
 export function addFlags<Table extends OptionTable>(command: Command, table: Table) {
   for (const [name, spec] of Object.entries(table)) {

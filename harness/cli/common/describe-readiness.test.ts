@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { redis, systems } from '../../app/subjects/builtin-systems.testkit.ts';
 import type { AttachedCluster } from '../../app/subjects/subject.ts';
-import type { Plan } from '../../model/plan.ts';
 import { callCli } from '../call-cli.testkit.ts';
 import { describeReadiness } from './describe-readiness.ts';
 

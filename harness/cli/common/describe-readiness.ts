@@ -1,10 +1,10 @@
 /** Says what the steps of a deployment wait for, because a real deployment with a weaker probe is harsher. */
 
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
 import { isDeploymentStep } from '../../../nemesis/registry.ts';
 import { builtinSystems } from '../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { SystemWith } from '../../model/systems/system-capabilities.ts';
 
 const LISTS_A_PEER = 'it lists a peer as alive';
 const BY_ADAPTER = `its adapter sets isReady, or else when ${LISTS_A_PEER} and serves clients`;

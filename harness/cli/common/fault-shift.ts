@@ -1,7 +1,8 @@
 /** How runs with `--baseline` get the baseline's fault times. */
+
+import type { Summary } from '../../../domain/slo/summary.ts';
+import { formatDuration } from '../../../util/format.ts';
 import type { PlannedRuns, PlanSourceOptions } from '../../app/options/plan-from-options.ts';
-import type { Summary } from '../../slo/summary.ts';
-import { formatDuration } from '../../util/format.ts';
 
 /** Returns the window over which the runs shift their faults, or undefined if the subject's timers decide. */
 export function faultShiftOf(

@@ -1,6 +1,7 @@
 /** `--file` for commands other than `test`: hearsay.yaml supplies the flags that the command line leaves out. */
 
 import { existsSync } from 'node:fs';
+import { UserError } from '../../../util/errors.ts';
 import { loadProtocols } from '../../app/load-custom-protocols.ts';
 import { flagOf } from '../../app/options/flag-names.ts';
 import { negated, type OptionTable, text, under } from '../../app/options/option-kinds.ts';
@@ -8,7 +9,6 @@ import { readValues } from '../../app/options/read-values.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { readSection, type Section, type SectionName } from '../../gates/suite/file/read-suite.ts';
 import { SUITE_FILE } from '../../gates/suite/suite.ts';
-import { UserError } from '../../model/errors.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 import { withBuilds } from '../../revisions/suite/builds.ts';
 import type { CliIo } from './io.ts';

@@ -1,12 +1,13 @@
 /** The progress of `test` on stderr: the time left, what is being decided, and each finding at once. */
+
+import { explainingViolation, titleOf } from '../../../domain/model/results/harm.ts';
 import { shorten } from '../../../reports/html.ts';
 import { MAX_COLUMNS } from '../../../reports/summary/result.ts';
+import { names, plural, roughDuration } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { GateStatus } from '../../gates/budget/gate-status.ts';
 import { waitProgress } from '../../gates/runner/wait-progress.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
-import { explainingViolation, titleOf } from '../../model/results/harm.ts';
-import { names, plural, roughDuration } from '../../util/format.ts';
-import { NS_PER_MS } from '../../util/time-units.ts';
 import { type CliIo, isInteractive, widthOf } from './io.ts';
 import { ERASE_LINE, LOG_INTERVAL_MS } from './progress.ts';
 import { suiteProgress } from './suite-progress.ts';

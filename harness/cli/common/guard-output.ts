@@ -3,9 +3,9 @@ import { closeSync, fstatSync, writeFileSync } from 'node:fs';
 import { StringDecoder } from 'node:string_decoder';
 import { isatty } from 'node:tty';
 import { inspect } from 'node:util';
-import { asDiskFull } from '../../model/disk-full.ts';
-import { EXIT } from '../../util/exit-codes.ts';
-import { mask } from '../../util/mask.ts';
+import { asDiskFull } from '../../../domain/model/disk-full.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
+import { mask } from '../../../util/mask.ts';
 import { createCiCommandEscaper } from './escape-ci-commands.ts';
 import type { CliIo } from './io.ts';
 

@@ -1,15 +1,15 @@
 /** `--break`: says where the members of a finished run are, and waits while the user looks at them. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { KeptCluster } from '../../../domain/model/cluster.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { singleSteps, WARM_UP } from '../../../domain/model/plans/steps.ts';
 import { printable } from '../../../reports/terminal/layout.ts';
+import { UserError } from '../../../util/errors.ts';
+import { formatDuration, names } from '../../../util/format.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import type { RunTarget } from '../../app/execution/run-once.ts';
 import type { OutputOptions } from '../../app/options/run-request.ts';
 import { isAdapter } from '../../app/subjects/builtin-systems.ts';
-import type { KeptCluster } from '../../model/cluster.ts';
-import { UserError } from '../../model/errors.ts';
-import type { Plan } from '../../model/plan.ts';
-import { singleSteps, WARM_UP } from '../../model/plans/steps.ts';
-import { formatDuration, names } from '../../util/format.ts';
-import { shellQuote } from '../../util/shell-quote.ts';
 
 const DEFAULT_HOLD_MS = 1_800_000;
 

@@ -2,7 +2,7 @@
 
 import { styleText } from 'node:util';
 import type { Terminal } from '../../../reports/terminal/layout.ts';
-import { UserError } from '../../model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 
 export interface TextStream {
   readonly isTTY?: boolean;

@@ -1,7 +1,7 @@
 /** `--json` for a command whose steps print as they go. */
 
-import { withMaskedSettings } from '../../model/plans/masked-settings.ts';
-import { HEARSAY_VERSION } from '../../model/version.ts';
+import { withMaskedSettings } from '../../../domain/model/plans/masked-settings.ts';
+import { HEARSAY_VERSION } from '../../../domain/model/version.ts';
 import type { CliIo } from './io.ts';
 
 export interface JsonOutput {

@@ -2,6 +2,8 @@
 
 import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
+import { areCurrent } from '../../../domain/slo/definitions.ts';
+import { caveatsOf, SUMMARY_FILE, type Summary } from '../../../domain/slo/summary.ts';
 import { isDirectory } from '../../app/execution/files.ts';
 import { storeSummary } from '../../app/execution/run-summary.ts';
 import { recheckStoredRun, type StoredRunOptions } from '../../app/execution/stored-run.ts';
@@ -12,8 +14,6 @@ import type { SeriesSummary } from '../../gates/multi-run/series-summary.ts';
 import { hasAllHistories, recheckStoredRuns } from '../../gates/multi-run/stored-runs.ts';
 import { removeFile } from '../../host/directories.ts';
 import { FILES, MARKERS } from '../../run/store/store.ts';
-import { areCurrent } from '../../slo/definitions.ts';
-import { caveatsOf, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
 
 type RecheckOptions = Omit<StoredRunOptions, 'write' | 'slo'>;
 

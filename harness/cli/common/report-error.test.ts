@@ -1,7 +1,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, test } from 'vitest';
-import { InterruptedError, InvariantError, UnavailableError, UserError } from '../../model/errors.ts';
+import { InterruptedError, InvariantError, UnavailableError, UserError } from '../../../util/errors.ts';
 import { reportError } from './report-error.ts';
 
 function report(error: unknown, environment: Record<string, string> = {}): { code: number; text: string } {

@@ -3,11 +3,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command, type CommandUnknownOpts } from '@commander-js/extra-typings';
+import { HEARSAY_VERSION } from '../../../domain/model/version.ts';
 import { MAX_COLUMNS } from '../../../reports/summary/result.ts';
+import { UserError } from '../../../util/errors.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
-import { UserError } from '../../model/errors.ts';
-import { HEARSAY_VERSION } from '../../model/version.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { type CliIo, type Finish, widthOf } from './io.ts';
 import { reportError } from './report-error.ts';
 

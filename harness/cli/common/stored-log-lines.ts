@@ -3,10 +3,10 @@ import { dirname, join } from 'node:path';
 import type { Finding } from '../../../reports/summary/model.ts';
 import type { Terminal } from '../../../reports/terminal/layout.ts';
 import { newLogLines } from '../../../reports/terminal/log-lines.ts';
+import { attempt } from '../../../util/attempt.ts';
 import { readTimedLogs } from '../../host/log-times.ts';
 import { readText } from '../../host/process-stat.ts';
 import { FILES } from '../../run/store/store.ts';
-import { attempt } from '../../util/attempt.ts';
 
 /** Takes the first run of the first violation. One whose files are missing or damaged has no lines. */
 export function storedLogLines(findings: readonly Finding[], terminal: Terminal, scenario?: string): string[] {

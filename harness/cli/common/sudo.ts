@@ -3,8 +3,8 @@
  * sudo writes the values of `--preserve-env=NAMES` to the system log.
  */
 
-import type { Environment } from '../../host/environment.ts';
-import { shellQuote } from '../../util/shell-quote.ts';
+import type { Environment } from '../../../util/environment.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 
 /** The command follows these words. */
 export const SUDO_WITH_VARIABLES: readonly string[] = [

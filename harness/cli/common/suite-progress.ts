@@ -1,7 +1,8 @@
 /** A suite's progress on stderr: a line for each scenario, and then one for each finished run. */
+
+import { SIDES } from '../../../domain/slo/decision/signal.ts';
+import { plural } from '../../../util/format.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
-import { SIDES } from '../../slo/decision/signal.ts';
-import { plural } from '../../util/format.ts';
 import type { CliIo } from './io.ts';
 import { describeRun } from './run-and-show.ts';
 

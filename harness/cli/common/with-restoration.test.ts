@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { UnavailableError } from '../../model/errors.ts';
+import { UnavailableError } from '../../../util/errors.ts';
 import type { CliIo } from './io.ts';
 import { withRestoration } from './with-restoration.ts';
 

@@ -1,6 +1,6 @@
+import { EXIT } from '../../../util/exit-codes.ts';
+import { mask } from '../../../util/mask.ts';
 import type { AttachedCluster } from '../../app/subjects/subject.ts';
-import { EXIT } from '../../util/exit-codes.ts';
-import { mask } from '../../util/mask.ts';
 import { type CliIo, type FormatFlags, textStreamOf } from './io.ts';
 import { reportError } from './report-error.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { conditionsOf } from '../../../domain/model/claims/conditions.ts';
 import { completeAdapter } from '../../adapters/custom-adapter.ts';
 import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
-import { conditionsOf } from '../../model/claims/conditions.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { requestOf } from '../../test/e2e/scenario.testkit.ts';
 import { adapterText, type Launch } from './adapter-template.ts';

@@ -1,8 +1,8 @@
 /** Reads from a shell command which programs it runs, and in which directories. It runs nothing. */
 import { statSync } from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
+import { attempt } from '../../../util/attempt.ts';
 import { readText } from '../../app/execution/files.ts';
-import { attempt } from '../../util/attempt.ts';
 import { manifestIn, repositoryRoot } from './project.ts';
 
 export interface CommandNeeds {

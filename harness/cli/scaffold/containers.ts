@@ -5,12 +5,12 @@
 
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
+import { UnavailableError } from '../../../util/errors.ts';
 import { systemsClusterOn } from '../../app/cluster-registry.ts';
 import { isAdapter } from '../../app/subjects/builtin-systems.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
-import { UnavailableError } from '../../model/errors.ts';
 import { nodeBuild } from './find-build.ts';
 import { packageManager } from './package-manager.ts';
 import { manifestIn, nodeEntry } from './project.ts';

@@ -1,10 +1,10 @@
 /** A service's build must include the modules of its repository that it depends on, or it gets another revision's. */
 
 import { dirname, join, relative, resolve } from 'node:path';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { tryGit } from '../../revisions/git.ts';
 import { jsonOf, lineageOf, textOf } from '../../revisions/paths.ts';
 import { isInside } from '../../revisions/trees.ts';
-import { shellQuote } from '../../util/shell-quote.ts';
 import { packageManager } from './package-manager.ts';
 import { repositoryRoot } from './project.ts';
 

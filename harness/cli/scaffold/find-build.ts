@@ -2,8 +2,8 @@
 
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { readText } from '../../app/execution/files.ts';
-import { shellQuote } from '../../util/shell-quote.ts';
 import { reactorFlags, siblingBuilds } from './find-build-siblings.ts';
 import { packageManager } from './package-manager.ts';
 import { directoryWith, explicitPath, manifestIn } from './project.ts';

@@ -1,10 +1,10 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { runCli } from '../../../programs/commands.ts';
 import { chartLoader, loadVega } from '../../../reports/chart.ts';
 import { stubRenderer } from '../../../reports/stub-renderer.testkit.ts';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
-import { runCli } from '../program.ts';
 import { chooseInitSubject } from './init-subject.ts';
 
 /** Without a subject at its top, the file is offered no further scenarios. */

@@ -1,6 +1,9 @@
 /** The steps of `init`: scaffold, build, choose scenarios, measure, and write. */
 
 import { existsSync } from 'node:fs';
+import { exitCodeFor } from '../../../domain/model/results/exit-code.ts';
+import { UserError } from '../../../util/errors.ts';
+import { mask } from '../../../util/mask.ts';
 import { formatCommand } from '../../app/execution/artifacts.ts';
 import { paragraphs } from '../../app/text/terminal-text.ts';
 import { suiteFileIn } from '../../gates/suite/file/find-file.ts';
@@ -16,10 +19,7 @@ import { upgradeScenario } from '../../gates/suite/proposal/upgrade-scenario.ts'
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
 import { SUITE_FILE } from '../../gates/suite/suite.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
-import { UserError } from '../../model/errors.ts';
-import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { withBuilds } from '../../revisions/suite/builds.ts';
-import { mask } from '../../util/mask.ts';
 import type { CliIo } from '../common/io.ts';
 import { suiteProgress } from '../common/suite-progress.ts';
 import { chooseInitSubject } from './init-subject.ts';

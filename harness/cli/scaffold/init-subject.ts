@@ -2,12 +2,12 @@
 
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
+import { UserError } from '../../../util/errors.ts';
 import { readText } from '../../app/execution/files.ts';
 import { builtinProtocols } from '../../app/protocol-registry.ts';
 import { builtinSystems } from '../../app/subjects/builtin-systems.ts';
 import { isProgram } from '../../clusters/requirements.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
-import { UserError } from '../../model/errors.ts';
 import { type ChosenSubject, GO_SCAFFOLD } from '../extension-points.ts';
 import { adapterText, type Launch } from './adapter-template.ts';
 import { type Containers, chooseContainers } from './containers.ts';

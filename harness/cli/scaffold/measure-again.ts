@@ -1,6 +1,8 @@
 /** `init` with an existing hearsay.yaml: measures it, and offers the standard scenarios that it lacks. */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { listed } from '../../../util/format.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { readSuiteText } from '../../gates/suite/file/find-file.ts';
 import { parseFile, parseSuite } from '../../gates/suite/file/read-suite.ts';
 import { scenariosIn, withScenarios } from '../../gates/suite/proposal/add-scenarios.ts';
@@ -10,8 +12,6 @@ import type { Proposal } from '../../gates/suite/proposal/propose.ts';
 import { withoutUnmetSlos, withProposals } from '../../gates/suite/proposal/suite-text.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
 import { withBuilds } from '../../revisions/suite/builds.ts';
-import { listed } from '../../util/format.ts';
-import { shellQuote } from '../../util/shell-quote.ts';
 import type { CliIo } from '../common/io.ts';
 import { suiteProgress } from '../common/suite-progress.ts';
 import { measureDraft } from './measure-scenarios.ts';

@@ -1,5 +1,11 @@
 /** The step of `init` that runs the scenarios, and prints what it proposes. */
 import { join } from 'node:path';
+import { digestOf } from '../../../domain/model/canonical-json.ts';
+import { exitCodeFor } from '../../../domain/model/results/exit-code.ts';
+import { expectationLabel } from '../../../domain/model/results/expectation.ts';
+import { UserError } from '../../../util/errors.ts';
+import { plural } from '../../../util/format.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { formatCommand } from '../../app/execution/artifacts.ts';
 import { paragraphs } from '../../app/text/terminal-text.ts';
 import { unfinishedDirectory } from '../../gates/runner/resumable-directory.ts';
@@ -20,13 +26,7 @@ import {
 } from '../../gates/suite/proposal/suite-text.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
 import type { SuiteResult } from '../../gates/suite/suite.ts';
-import { digestOf } from '../../model/canonical-json.ts';
-import { UserError } from '../../model/errors.ts';
-import { exitCodeFor } from '../../model/results/exit-code.ts';
-import { expectationLabel } from '../../model/results/expectation.ts';
 import { FILES } from '../../run/store/store.ts';
-import { plural } from '../../util/format.ts';
-import { shellQuote } from '../../util/shell-quote.ts';
 import type { CliIo } from '../common/io.ts';
 import { suiteProgress } from '../common/suite-progress.ts';
 import { writeNewFiles } from './write-files.ts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { environmentFor } from '../../host/environment.ts';
+import { environmentFor } from '../../../util/environment.ts';
 import { directoryWith, manifestIn } from './project.ts';
 
 export interface PackageManager {

@@ -3,12 +3,12 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { execa } from 'execa';
+import { environmentFor } from '../../../util/environment.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { readText } from '../../app/execution/files.ts';
 import { packagePath } from '../../app/execution/self-command.ts';
-import { environmentFor } from '../../host/environment.ts';
 import { findUp } from '../../host/find-up.ts';
 import { tryGit } from '../../revisions/git.ts';
-import { shellQuote } from '../../util/shell-quote.ts';
 import type { NewFile } from './write-files.ts';
 
 interface Manifest {

@@ -1,7 +1,7 @@
 /** The versions of a project's tools: those that its files pin, or else those of this machine. */
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { environmentFor } from '../../host/environment.ts';
+import { environmentFor } from '../../../util/environment.ts';
 import { textIn } from './command-needs.ts';
 
 /** By file name. Group 1 is the version. */

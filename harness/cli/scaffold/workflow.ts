@@ -3,13 +3,13 @@
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { stringify } from 'yaml';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { installedPrefix, portablePath } from '../../app/execution/self-command.ts';
 import { isAdapter } from '../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import { DEFAULT_LIMIT_MS } from '../../gates/suite/proposal/fit.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { DISPOSABLE_VARIABLE } from '../../revisions/containers/refusal.ts';
-import { shellQuote } from '../../util/shell-quote.ts';
 import { SUDO_WITH_VARIABLES } from '../common/sudo.ts';
 import { commandNeeds } from './command-needs.ts';
 import { packageManager } from './package-manager.ts';

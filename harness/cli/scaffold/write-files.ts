@@ -1,10 +1,10 @@
 /** Writes the files of `hearsay new` and `hearsay init`. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { asDiskFull } from '../../../domain/model/disk-full.ts';
+import { UserError } from '../../../util/errors.ts';
 import { fileError } from '../../app/execution/files.ts';
 import { makeDirectories, removeEmptyDirectories, removeFile } from '../../host/directories.ts';
-import { asDiskFull } from '../../model/disk-full.ts';
-import { UserError } from '../../model/errors.ts';
 import type { CliIo } from '../common/io.ts';
 
 export interface NewFile<Text = string> {

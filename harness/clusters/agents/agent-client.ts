@@ -2,9 +2,9 @@
 
 import { readFileSync } from 'node:fs';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
+import { attempt } from '../../../util/attempt.ts';
+import { PendingCalls } from '../../../util/pending-calls.ts';
 import { programPath } from '../../host/program-path.ts';
-import { attempt } from '../../util/attempt.ts';
-import { PendingCalls } from '../../util/pending-calls.ts';
 import { compareClocks, type MeasuredClockOffset } from './clock-comparison.ts';
 import LAUNCHER from './launch-agent.cjs?raw' with { type: 'text' };
 import type { BuiltinMethods, Methods, ProgramEvent, RpcRequest, RpcResponse } from './rpc.ts';

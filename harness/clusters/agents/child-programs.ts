@@ -1,7 +1,7 @@
 /** Long-running child processes of an agent. Their output and exit status are sent to the controller as events. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { signalGroup } from '../../../util/signal-group.ts';
 import { readProcessStat } from '../../host/process-stat.ts';
-import { signalGroup } from '../../host/signal-group.ts';
 import { send } from './rpc.ts';
 
 interface Child {

@@ -2,7 +2,7 @@
 import { type KernelCapabilities, probeKernel } from '../../../nemesis/linux/capabilities.ts';
 import type { NamespaceCommandResult } from '../../../nemesis/linux/fault-removal.ts';
 import { CommandError, type NamespaceShell, type RunningProgram } from '../../../nemesis/linux/shell.ts';
-import { LineSplitter } from '../../util/line-splitter.ts';
+import { LineSplitter } from '../../../util/line-splitter.ts';
 import { NODE_PATH, PROGRAM_DIRECTORY } from '../common/image-layout.ts';
 import { type AgentClient, agentArguments } from './agent-client.ts';
 import { type Scope, scopeKey } from './container-processes.ts';

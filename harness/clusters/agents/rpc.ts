@@ -4,7 +4,7 @@
  * Node's modules and ours.
  */
 import { createInterface } from 'node:readline';
-import { attempt } from '../../util/attempt.ts';
+import { attempt } from '../../../util/attempt.ts';
 
 export type Methods = { readonly [name: string]: (params: never) => unknown };
 

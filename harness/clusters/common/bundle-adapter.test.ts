@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { UserError } from '../../model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import { bundleAdapter } from './bundle-adapter.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-bundle-'));

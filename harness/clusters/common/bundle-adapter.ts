@@ -1,6 +1,6 @@
 /** Bundles a custom adapter and its imports into one module, for backends that cannot read the local files. */
 import type { BuildFailure } from 'esbuild';
-import { UserError } from '../../model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 
 /** Returns the bundle's source. Rejects with a UserError that names what cannot be bundled. */
 export async function bundleAdapter(path: string): Promise<string> {

@@ -3,7 +3,7 @@
  * would not do: it takes only the algorithms on the host's allowed list, and older kernels add to that list instead.
  */
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
-import { UnavailableError } from '../../model/errors.ts';
+import { UnavailableError } from '../../../util/errors.ts';
 import SCRIPT from './congestion-control.sh?raw' with { type: 'text' };
 
 /** The default of Linux. */

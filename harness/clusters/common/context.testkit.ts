@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { execa } from 'execa';
+import { PLAN_FORMAT, PLAN_VERSION, type Plan } from '../../../domain/model/plan.ts';
 import { type AnyProtocol, settingsOf } from '../../../impl/protocol.ts';
-import { PLAN_FORMAT, PLAN_VERSION, type Plan } from '../../model/plan.ts';
 
 export const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 

@@ -4,13 +4,13 @@
  * controller sends.
  */
 import { createHmac } from 'node:crypto';
+import type { PollScope, ProcessReport, TimedOperation } from '../../../domain/model/cluster.ts';
+import type { TrafficLine } from '../../../domain/model/history.ts';
+import type { BaseLink, PlannedChannel } from '../../../domain/model/plan.ts';
+import type { Discovery } from '../../../domain/model/plans/seeds.ts';
 import type { Data, Observation, Outcome, Probe } from '../../../impl/protocol.ts';
+import type { EffectCounts } from '../../../nemesis/contract/effects.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { PollScope, ProcessReport, TimedOperation } from '../../model/cluster.ts';
-import type { TrafficLine } from '../../model/history.ts';
-import type { BaseLink, PlannedChannel } from '../../model/plan.ts';
-import type { Discovery } from '../../model/plans/seeds.ts';
-import type { EffectCounts } from '../../model/recorded/effects.ts';
 
 /** The first command: the member's identity and initial configuration. The member responds with `ready`. */
 export interface InitCommand {

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { LatenessLine } from '../../model/history.ts';
+import type { LatenessLine } from '../../../domain/model/history.ts';
 import { fakeClock, MS } from '../../run/fakes.testkit.ts';
 import { ControllerLateness } from './controller-lateness.ts';
 

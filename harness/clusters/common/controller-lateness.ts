@@ -2,7 +2,7 @@
  * Measures how long the controller could not run, by how late its timers fire, and steps of the host's wall clock.
  * Members report their own delay.
  */
-import type { HostCpu, LatenessLine } from '../../model/history.ts';
+import type { HostCpu, LatenessLine } from '../../../domain/model/history.ts';
 import type { RunClock } from './run-clock.ts';
 import { StallMonitor } from './stall-monitor.ts';
 

@@ -1,6 +1,7 @@
 /** Keeps the rules for the running twins and clones in every namespace, and counts the packets exchanged with them. */
+
+import { type EffectCounts, Effects } from '../../../nemesis/contract/effects.ts';
 import { packetsOf, type RunningCopy, twinBatch } from '../../../nemesis/linux/twin-rules.ts';
-import { type EffectCounts, Effects } from '../../model/recorded/effects.ts';
 import { dropConnections } from './host-failures.ts';
 import type { Namespace } from './kernel-faults.ts';
 

@@ -1,6 +1,7 @@
 /** An nft table whose sets count packets, and the program that reads it. */
+
+import { HEADER_BYTES } from '../../../domain/model/recorded/packet-headers.ts';
 import type { NamespaceShell, RunningProgram } from '../../../nemesis/linux/shell.ts';
-import { HEADER_BYTES } from '../../model/recorded/packet-headers.ts';
 
 /** One element of a set whose key is addresses and a protocol. */
 export interface SetCounter {

@@ -5,8 +5,8 @@ import type { Stats } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { environmentFor } from '../../../util/environment.ts';
 import { createDirectory, emptyDirectory, removeFile } from '../../host/directories.ts';
-import { environmentFor } from '../../host/environment.ts';
 
 export interface DirectorySize {
   /** The space that the files take, without their holes. */

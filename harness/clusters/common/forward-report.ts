@@ -1,7 +1,7 @@
 /** Turns a member's reports into cluster events. */
-import type { ClusterEvents } from '../../model/cluster.ts';
-import { UnavailableError } from '../../model/errors.ts';
-import { formatTimestamp } from '../../util/format.ts';
+import type { ClusterEvents } from '../../../domain/model/cluster.ts';
+import { UnavailableError } from '../../../util/errors.ts';
+import { formatTimestamp } from '../../../util/format.ts';
 import type { MemberReport } from './control.ts';
 
 /** Far more than the error of a measured offset, and the drift of two clocks during a run. */

@@ -4,8 +4,8 @@
  */
 import { statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { asDiskFull } from '../../../domain/model/disk-full.ts';
 import { removeFile } from '../../host/directories.ts';
-import { asDiskFull } from '../../model/disk-full.ts';
 
 /** A disk with less free space counts as full. */
 const MIN_FREE_BYTES = 64 * 1024;

@@ -1,7 +1,7 @@
 /** Measures how busy the CPUs of this host are (proc_stat(5)). Linux only. */
 import { availableParallelism } from 'node:os';
+import type { HostCpu } from '../../../domain/model/history.ts';
 import { readText, TICK_MS } from '../../host/process-stat.ts';
-import type { HostCpu } from '../../model/history.ts';
 
 /** Returns a function that gives the use since its previous call. `proc` is the procfs mount point. */
 export function hostCpuReader(proc = '/proc'): () => HostCpu | undefined {

@@ -1,9 +1,9 @@
 /** Passes changes of the active faults to one injector, one at a time, and reports when each took effect. */
 import { isDeepStrictEqual } from 'node:util';
+import type { AppliedLine } from '../../../domain/model/history.ts';
+import { FAULT_MARGIN_MS } from '../../../domain/model/recorded/applied-faults.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { AppliedLine } from '../../model/history.ts';
-import { FAULT_MARGIN_MS } from '../../model/recorded/applied-faults.ts';
-import { NS_PER_MS } from '../../util/time-units.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { FaultInjector } from './deployment.ts';
 
 type Faults = readonly PlannedFault[];

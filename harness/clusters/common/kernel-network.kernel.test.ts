@@ -1,8 +1,8 @@
 /** The plan's network and HTB's rate limits, as seen by plain sockets, in a user namespace if possible. */
 import { describe, expect, it } from 'vitest';
+import { uplinkKeyOf } from '../../../nemesis/contract/uplinks.ts';
 import { HUB_CLEANUP } from '../../../nemesis/linux/namespace-faults.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { uplinkKeyOf } from '../../model/uplinks.ts';
 import { netnsSkipReason } from '../netns/requirements.testkit.ts';
 import { until } from './context.testkit.ts';
 import { delaysOf, openStar } from './kernel-network.testkit.ts';

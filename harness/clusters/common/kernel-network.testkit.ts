@@ -1,11 +1,11 @@
 /** Three members and a client around a hub, with faults and a network as on `netns`. It ends with its test. */
 import { expect, onTestFinished } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { type KernelFeature, probeKernel } from '../../../nemesis/linux/capabilities.ts';
 import { unsupportedFaults } from '../../../nemesis/linux/unsupported.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { GuardianClient } from '../../host/guardian-client.ts';
 import { programPath } from '../../host/program-path.ts';
-import type { Plan } from '../../model/plan.ts';
 import { NamespaceHolder } from '../netns/namespace-holder.ts';
 import { type DatagramArrival, SocketPeer } from '../netns/requirements.testkit.ts';
 import { addressOf, DEVICE, HUB } from '../netns/star-topology.ts';

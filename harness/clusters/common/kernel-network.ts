@@ -1,8 +1,9 @@
 /** Translates a plan's network for the kernel. */
+
+import type { Plan } from '../../../domain/model/plan.ts';
+import { isShaped, uplinkByMember } from '../../../domain/model/plans/network.ts';
+import { nonMembersOf } from '../../../domain/model/plans/non-members.ts';
 import type { KernelNetwork } from '../../../nemesis/linux/network.ts';
-import type { Plan } from '../../model/plan.ts';
-import { isShaped, uplinkByMember } from '../../model/plans/network.ts';
-import { nonMembersOf } from '../../model/plans/non-members.ts';
 
 /** Returns undefined if there is nothing to apply. A twin or a clone has the delays and the rate of its original. */
 export function kernelNetworkOf(plan: Pick<Plan, 'network' | 'faults'>, hasSystem: boolean): KernelNetwork | undefined {

@@ -1,4 +1,6 @@
 /** The kernel's features as requirements of a backend. */
+
+import type { FaultKind } from '../../../nemesis/contract/nemesis.ts';
 import {
   FEATURE_HINTS,
   KERNEL_FEATURES,
@@ -6,7 +8,6 @@ import {
   type KernelFeature,
 } from '../../../nemesis/linux/capabilities.ts';
 import { FAULT_KINDS } from '../../../nemesis/registry.ts';
-import type { FaultKind } from '../../model/nemesis.ts';
 import type { Requirement } from '../requirements.ts';
 
 export const FEATURE_NAMES: { readonly [feature in KernelFeature]: string } = {

@@ -1,8 +1,8 @@
 /** One boot of a member, in its own process: stops and pauses the process, and handles the reports that it sends. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { LEAVE_MS, type Termination } from '../../model/cluster.ts';
-import type { UserError } from '../../model/errors.ts';
-import { quoteOutput } from '../../util/mask.ts';
+import { LEAVE_MS, type Termination } from '../../../domain/model/cluster.ts';
+import type { UserError } from '../../../util/errors.ts';
+import { quoteOutput } from '../../../util/mask.ts';
 import type { MemberReport, PeerAddress } from './control.ts';
 import type { MemberHandle } from './deployment.ts';
 import { forwardReport, impossibleTime } from './forward-report.ts';

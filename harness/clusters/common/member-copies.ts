@@ -2,13 +2,14 @@
  * What a backend does for twins, clones and stale restarts: copies a member's directory while it is stopped, and
  * connects a copy to its peers for as long as its process runs.
  */
+
+import type { Plan } from '../../../domain/model/plan.ts';
+import { type NonMember, nonMembersOf } from '../../../domain/model/plans/non-members.ts';
+import { type EffectCounts, Effects } from '../../../nemesis/contract/effects.ts';
 import { copyNameOf, isCopyFault, runsCopies } from '../../../nemesis/copies.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { InvariantError, UnavailableError, UserError } from '../../model/errors.ts';
-import type { Plan } from '../../model/plan.ts';
-import { type NonMember, nonMembersOf } from '../../model/plans/non-members.ts';
-import { type EffectCounts, Effects } from '../../model/recorded/effects.ts';
-import { formatNumber } from '../../util/format.ts';
+import { InvariantError, UnavailableError, UserError } from '../../../util/errors.ts';
+import { formatNumber } from '../../../util/format.ts';
 import type { MemberTask } from './backend.ts';
 import { CopyNetwork } from './copy-network.ts';
 import type { FaultInjector, MemberEvents, MemberHandle } from './deployment.ts';

@@ -2,6 +2,9 @@
  * Sets up the members' network namespaces for a plan, on every backend whose kernel injects the faults: packet rules,
  * delays and uplinks, TCP's congestion control, and the counters of traffic and multicast.
  */
+
+import type { HostsReport, TrafficLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { KernelCapabilities } from '../../../nemesis/linux/capabilities.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
 import {
@@ -12,8 +15,6 @@ import {
   unsupportedFaultsError,
 } from '../../../nemesis/linux/unsupported.ts';
 import { asInjected, type PlannedFault } from '../../../nemesis/registry.ts';
-import type { HostsReport, TrafficLine } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
 import { CongestionControl } from './congestion-control.ts';
 import { KernelFaults, type KernelFaultsOptions, type Namespace } from './kernel-faults.ts';
 import { kernelNetworkOf } from './kernel-network.ts';

@@ -2,15 +2,15 @@
  * Starts the members' processes and handles their exits. A process is first spawned and configured, and is sent the
  * `start` command later. Nothing is restarted unless the director asks for it.
  */
-import type { StartOptions } from '../../model/cluster.ts';
-import { InvariantError, UnavailableError } from '../../model/errors.ts';
-import { directoryOf, needsKeys, privateKeyOf } from '../../model/plans/keys.ts';
-import { uplinkByMember } from '../../model/plans/network.ts';
-import { nonMemberNamesOf } from '../../model/plans/non-members.ts';
-import { neighboursOf } from '../../model/plans/overlay.ts';
-import { type Discovery, seedsOf } from '../../model/plans/seeds.ts';
-import { channelAt, firstVersionOf } from '../../model/plans/upgrade.ts';
-import { quoteOutput } from '../../util/mask.ts';
+import type { StartOptions } from '../../../domain/model/cluster.ts';
+import { directoryOf, needsKeys, privateKeyOf } from '../../../domain/model/plans/keys.ts';
+import { uplinkByMember } from '../../../domain/model/plans/network.ts';
+import { nonMemberNamesOf } from '../../../domain/model/plans/non-members.ts';
+import { neighboursOf } from '../../../domain/model/plans/overlay.ts';
+import { type Discovery, seedsOf } from '../../../domain/model/plans/seeds.ts';
+import { channelAt, firstVersionOf } from '../../../domain/model/plans/upgrade.ts';
+import { InvariantError, UnavailableError } from '../../../util/errors.ts';
+import { quoteOutput } from '../../../util/mask.ts';
 import type { ReadUsage } from '../usage/usage-reader.ts';
 import { type ControllerCommand, type InitCommand, type PeerAddress, pairKey } from './control.ts';
 import type { Address, EndDetails } from './deployment.ts';

@@ -3,10 +3,11 @@
  * or in each member's network namespace. The driver's own traffic is excluded. Without nft, a run has no traffic
  * metrics.
  */
+
+import type { MessageCount, TrafficLine } from '../../../domain/model/history.ts';
 import { DETOUR } from '../../../nemesis/linux/detour.ts';
 import { COPY_RECEIVER, IS_MULTICAST } from '../../../nemesis/linux/multicast.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
-import type { MessageCount, TrafficLine } from '../../model/history.ts';
 import { CounterGains, CounterTable, type SetCounter } from './counter-table.ts';
 import { PAIR_SET, pairRules } from './pair-counts.ts';
 

@@ -2,9 +2,10 @@
  * Counts the UDP datagrams that members send to multicast groups or to the broadcast address, with nft. Whether a
  * container's network carries them depends on the engine, so arrivals are counted too.
  */
+
+import type { DroppedMulticast } from '../../../domain/model/recorded/multicast.ts';
 import { MULTICAST_TABLE as TABLE } from '../../../nemesis/linux/multicast.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
-import type { DroppedMulticast } from '../../model/recorded/multicast.ts';
 import { withTimeout } from './timeout.ts';
 
 const SET = 'type ipv4_addr . inet_service; size 256; flags dynamic;';

@@ -1,7 +1,7 @@
 /** Finds processes in the members' network namespaces, such as a daemon that a member left behind. Linux only. */
 
 import { readdirSync, readlinkSync, statSync } from 'node:fs';
-import { attempt } from '../../util/attempt.ts';
+import { attempt } from '../../../util/attempt.ts';
 
 /**
  * Maps the /proc name of each member's network namespace to its file. `pid` is the process that keeps the namespaces

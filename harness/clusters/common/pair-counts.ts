@@ -1,9 +1,10 @@
 /** Counts a system's packets by sender and receiver with nft. */
+
+import type { SentTo } from '../../../domain/model/history.ts';
 import { DETOUR } from '../../../nemesis/linux/detour.ts';
 import { COPY_RECEIVER, IS_MULTICAST } from '../../../nemesis/linux/multicast.ts';
 import { COPIED } from '../../../nemesis/linux/packet-filter.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
-import type { SentTo } from '../../model/history.ts';
 import { ReceiverCounts } from '../../shaping/receiver-counts.ts';
 import { CounterGains, CounterTable, type Reading, type SetCounter } from './counter-table.ts';
 

@@ -1,5 +1,5 @@
 /** Divides the readings of a member's counters among its traffic lines. Times are in ns, by `process.hrtime`. */
-import type { MessageCount } from '../../model/history.ts';
+import type { MessageCount } from '../../../domain/model/history.ts';
 import { addTraffic, type MemberTraffic, NO_TRAFFIC } from './member-traffic.ts';
 
 /** A reading that is this close to the end of a line counts as made then, so that its counts stay undivided. */

@@ -3,7 +3,7 @@
  * the longest wait counts. On other platforms, only the controller's own timer lag reveals an overloaded machine.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { attempt } from '../../util/attempt.ts';
+import { attempt } from '../../../util/attempt.ts';
 
 export class RunQueueMonitor {
   readonly #pid: number | undefined;

@@ -1,12 +1,12 @@
 /** The state that all parts of a real cluster share during one run, and the ways in which the run ends. */
 
+import type { ClusterEvents, ClusterOptions } from '../../../domain/model/cluster.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { Dependencies } from '../../../domain/model/plans/non-members.ts';
+import { Effects } from '../../../nemesis/contract/effects.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { GuardianClient } from '../../host/guardian-client.ts';
 import type { LogCopier } from '../../host/log-copier.ts';
-import type { ClusterEvents, ClusterOptions } from '../../model/cluster.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { Dependencies } from '../../model/plans/non-members.ts';
-import { Effects } from '../../model/recorded/effects.ts';
 import { SeenBatches } from './batch-dedup.ts';
 import type { Deployment } from './deployment.ts';
 import { RunClock } from './run-clock.ts';

@@ -3,7 +3,7 @@
  * CPU time that it used meanwhile. Delays caused by a fault are included.
  */
 import { readFileSync } from 'node:fs';
-import { attempt } from '../../util/attempt.ts';
+import { attempt } from '../../../util/attempt.ts';
 
 const TICK_MS = 100;
 /** Timers are 1 to 2 ms late even on an idle machine, so delays below this threshold are ignored. */

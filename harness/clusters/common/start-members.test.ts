@@ -1,6 +1,6 @@
 /** Starts members on a modelled host, which shares its cores equally, in virtual time. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { InterruptedError } from '../../model/errors.ts';
+import { InterruptedError } from '../../../util/errors.ts';
 import type { StartFailure } from './member-boot.ts';
 import { startMembers } from './start-members.ts';
 

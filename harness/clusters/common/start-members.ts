@@ -1,8 +1,8 @@
 /** Launches the initial members at the pace that their hosts carry, and waits until all are ready. */
 import { availableParallelism } from 'node:os';
-import { SEEDS } from '../../model/claims/conditions.ts';
-import { InterruptedError, StartError, UnavailableError } from '../../model/errors.ts';
-import { describeExitReason, foregroundHint } from '../../model/recorded/exit-reason.ts';
+import { SEEDS } from '../../../domain/model/claims/conditions.ts';
+import { describeExitReason, foregroundHint } from '../../../domain/model/recorded/exit-reason.ts';
+import { InterruptedError, StartError, UnavailableError } from '../../../util/errors.ts';
 import { CpuDemand } from '../usage/cpu-demand.ts';
 import type { ReadUsage } from '../usage/usage-reader.ts';
 import type { StartFailure } from './member-boot.ts';

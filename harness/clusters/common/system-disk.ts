@@ -4,9 +4,9 @@
  */
 import { createReadStream, statSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
+import { Effects } from '../../../nemesis/contract/effects.ts';
 import type { DiskUsage } from '../../../nemesis/linux/disk-usage.ts';
-import { UnavailableError } from '../../model/errors.ts';
-import { Effects } from '../../model/recorded/effects.ts';
+import { UnavailableError } from '../../../util/errors.ts';
 import { diskErrorsIn } from './disk-errors.ts';
 import type { Disk } from './member-limits.ts';
 

@@ -2,7 +2,7 @@ import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { UnavailableError } from '../../model/errors.ts';
+import { UnavailableError } from '../../../util/errors.ts';
 import { exitedOnDiskError } from './disk-errors.ts';
 import { SystemDisk } from './system-disk.ts';
 import { ThrottleMeter } from './throttle-meter.ts';

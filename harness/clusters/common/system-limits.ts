@@ -2,9 +2,10 @@
  * CPU quotas and full disks for a real system. Unlike hearsay's own members it does not count their effects, so they
  * are sampled here.
  */
+
+import { type EffectCounts, Effects } from '../../../nemesis/contract/effects.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { cpuQuotaOf, fillsDisk, fullDisksOf, type PlannedFault } from '../../../nemesis/registry.ts';
-import { targetsOf } from '../../model/fault.ts';
-import { type EffectCounts, Effects } from '../../model/recorded/effects.ts';
 import type { FaultInjector } from './deployment.ts';
 import { type LimitedMember, MemberLimits } from './member-limits.ts';
 import { type InspectedDisk, SystemDisk } from './system-disk.ts';

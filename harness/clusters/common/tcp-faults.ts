@@ -2,6 +2,11 @@
  * Injects faults of single TCP connections. It acts only inside members' network namespaces, and only on connections
  * whose other end has a member's address, so clients and dependencies are never affected.
  */
+
+import type { Plan } from '../../../domain/model/plan.ts';
+import { type FaultedConnection, wasAffected } from '../../../domain/model/recorded/connections.ts';
+import { type EffectCounts, Effects } from '../../../nemesis/contract/effects.ts';
+import { linkMatcher } from '../../../nemesis/contract/fault.ts';
 import {
   type Connection,
   chooseConnection,
@@ -13,11 +18,7 @@ import { CANNOT_RESET, noTcpFaultsError } from '../../../nemesis/linux/tcp-probe
 import { FLAP_SEGMENTS } from '../../../nemesis/linux/tcp-rules.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { isTcpFault, type TcpFault } from '../../../nemesis/tcp-fault.ts';
-import { linkMatcher } from '../../model/fault.ts';
-import type { Plan } from '../../model/plan.ts';
-import { type FaultedConnection, wasAffected } from '../../model/recorded/connections.ts';
-import { type EffectCounts, Effects } from '../../model/recorded/effects.ts';
-import { split } from '../../util/rng.ts';
+import { split } from '../../../util/rng.ts';
 import type { FaultInjector } from './deployment.ts';
 import { type FilterTarget, type MemberNamespace, TcpFilters } from './tcp-filters.ts';
 import { TcpOutages } from './tcp-outages.ts';

@@ -1,8 +1,9 @@
 /** Follows the connections that faults have taken, so that claims are exempt only while members were affected. */
+
+import type { FaultedConnection } from '../../../domain/model/recorded/connections.ts';
 import { type Connection, serverPortOf } from '../../../nemesis/linux/tcp-connections.ts';
 import type { TcpFault } from '../../../nemesis/tcp-fault.ts';
-import type { FaultedConnection } from '../../model/recorded/connections.ts';
-import { NS_PER_MS } from '../../util/time-units.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { TcpFilter, TcpFilters } from './tcp-filters.ts';
 import { TcpSnapshot } from './tcp-snapshot.ts';
 

@@ -1,9 +1,10 @@
 /**
  * Counts, from outside, the periods in which a CPU quota throttled a member, and the CPU that the member used under it.
  */
+
+import { Effects } from '../../../nemesis/contract/effects.ts';
 import type { CpuUsage } from '../../../nemesis/linux/cpu.ts';
 import type { cpuQuotaOf } from '../../../nemesis/registry.ts';
-import { Effects } from '../../model/recorded/effects.ts';
 
 type Quota = ReturnType<typeof cpuQuotaOf>;
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { split } from '../../util/rng.ts';
+import { split } from '../../../util/rng.ts';
 import { TimerQueue } from './timer-queue.ts';
 
 const origin = process.hrtime.bigint();

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import type { TrafficLine } from '../../../domain/model/history.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
-import type { TrafficLine } from '../../model/history.ts';
 import { SystemTrafficMeter } from './traffic-meter.ts';
 
 const ADDRESSES = new Map([

@@ -1,6 +1,7 @@
 /** Counts a system's traffic in each member's network namespace, and adds the counts to the driver's traffic lines. */
+
+import type { TrafficLine } from '../../../domain/model/history.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
-import type { TrafficLine } from '../../model/history.ts';
 import { addTraffic, TrafficCounter, toHistoryCounts } from './member-traffic.ts';
 import { PendingPairs } from './pair-counts.ts';
 import { ON_TIME_NS, PendingTraffic } from './pending-traffic.ts';

@@ -1,5 +1,5 @@
 /** Samples what each running member uses, from time zero on. */
-import { secondsBetweenLines } from '../../model/history.ts';
+import { secondsBetweenLines } from '../../../domain/model/history.ts';
 import type { MemberSupervisor } from './member-supervisor.ts';
 import type { RunState } from './run-state.ts';
 

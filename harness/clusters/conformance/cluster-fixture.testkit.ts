@@ -1,9 +1,10 @@
 /** Runs a scenario on a cluster and records everything that the cluster reports. */
+
+import type { Cluster, ClusterEvents, OpenCluster } from '../../../domain/model/cluster.ts';
+import type { TrafficLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
-import type { Cluster, ClusterEvents, OpenCluster } from '../../model/cluster.ts';
-import type { TrafficLine } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { EffectCounts } from '../../model/recorded/effects.ts';
+import type { EffectCounts } from '../../../nemesis/contract/effects.ts';
 
 const MS = 1e6;
 /** How often the fixture checks a condition that it waits for, such as all members being down. */

@@ -3,6 +3,8 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { withRunningCopies } from '../../../domain/model/plans/non-members.ts';
+import { sampleMember } from '../../../domain/model/systems/sample-member.ts';
 import { swim } from '../../../impl/swim/swim.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { linksBetween } from '../../../nemesis/targets.ts';
@@ -11,8 +13,6 @@ import { GuardianClient } from '../../host/guardian-client.ts';
 import { MemberFiles } from '../../host/member-files.ts';
 import { readText } from '../../host/process-stat.ts';
 import { Scratch } from '../../host/scratch.ts';
-import { withRunningCopies } from '../../model/plans/non-members.ts';
-import { sampleMember } from '../../model/systems/sample-member.ts';
 import type { OpenBackend } from '../common/backend.ts';
 import { bundleProgram, planOf, ROOT, until } from '../common/context.testkit.ts';
 import { TestController } from '../common/controller.testkit.ts';

@@ -1,9 +1,9 @@
 /** Conformance scenarios for CPU quotas and full disks. */
 import { it, type TestContext } from 'vitest';
+import type { Cluster } from '../../../domain/model/cluster.ts';
+import type { TrafficLine } from '../../../domain/model/history.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { Cluster } from '../../model/cluster.ts';
-import { UnavailableError } from '../../model/errors.ts';
-import type { TrafficLine } from '../../model/history.ts';
+import { UnavailableError } from '../../../util/errors.ts';
 import type { ClusterFixture } from './cluster-fixture.testkit.ts';
 import { MS, PAIR, planOf, type RunScenario } from './plans.testkit.ts';
 

@@ -3,9 +3,9 @@
  * fault. The effects are measured from what arrives and when, and must match the cluster's own effect counts.
  */
 import { type ExpectStatic, it } from 'vitest';
+import type { Cluster } from '../../../domain/model/cluster.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { Cluster } from '../../model/cluster.ts';
-import type { Plan } from '../../model/plan.ts';
 import type { ClusterFixture } from './cluster-fixture.testkit.ts';
 import { MS, PAIR, type Precision, PUSH_ONCE, planOf, type RunScenario } from './plans.testkit.ts';
 

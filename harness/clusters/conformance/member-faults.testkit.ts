@@ -4,8 +4,8 @@
  */
 
 import { type ExpectStatic, it } from 'vitest';
+import type { TrafficLine } from '../../../domain/model/history.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { TrafficLine } from '../../model/history.ts';
 import { watchHostLoad } from '../../test/e2e/host-load.testkit.ts';
 import type { ClusterFixture } from './cluster-fixture.testkit.ts';
 import { MS, PAIR, type Precision, planOf, type RunScenario } from './plans.testkit.ts';

@@ -2,10 +2,11 @@
  * Plans for the conformance suite: members, channels, and the faults that a deployment may need to prepare for. Each
  * scenario schedules its own events.
  */
+
+import { PLAN_FORMAT, PLAN_VERSION, type Plan } from '../../../domain/model/plan.ts';
 import { type Data, settingsOf } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { PLAN_FORMAT, PLAN_VERSION, type Plan } from '../../model/plan.ts';
 import type { ClusterFixture, ConformanceScenario } from './cluster-fixture.testkit.ts';
 
 /** Nanoseconds per millisecond. */

@@ -4,7 +4,7 @@
  * effects are measured from outside and must match the cluster's own counts.
  */
 import { describe } from 'vitest';
-import type { OpenCluster } from '../../model/cluster.ts';
+import type { OpenCluster } from '../../../domain/model/cluster.ts';
 import { ClusterFixture } from './cluster-fixture.testkit.ts';
 import { resourceConformance } from './limits.testkit.ts';
 import { linkConformance } from './links.testkit.ts';

@@ -1,6 +1,6 @@
 /** Follows a log file by its name, as `tail -F` does, and passes on whole lines. */
 import { closeSync, constants, type FSWatcher, fstatSync, lstatSync, openSync, readSync, watch } from 'node:fs';
-import { attempt } from '../../util/attempt.ts';
+import { attempt } from '../../../util/attempt.ts';
 
 /** How soon a file is noticed that is new or was rotated. */
 const POLL_EVERY_MS = 20;

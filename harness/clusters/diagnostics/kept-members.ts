@@ -2,9 +2,9 @@
  * Keeps members running when their run ends. To the run, each exits as if it had been killed, so the history is
  * complete and the verdict final before anything here touches them.
  */
-import type { KeptCluster } from '../../model/cluster.ts';
-import { formatDiagnostics, type Sections } from '../../model/recorded/diagnostics.ts';
-import { quoteOutput } from '../../util/mask.ts';
+import type { KeptCluster } from '../../../domain/model/cluster.ts';
+import { formatDiagnostics, type Sections } from '../../../domain/model/recorded/diagnostics.ts';
+import { quoteOutput } from '../../../util/mask.ts';
 import type { Backend, MemberTask } from '../common/backend.ts';
 import type { MemberEvents, MemberHandle } from '../common/deployment.ts';
 import { takeStacks } from './take-stacks.ts';

@@ -2,7 +2,7 @@
 import { appendFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
-import { attempt } from '../../util/attempt.ts';
+import { attempt } from '../../../util/attempt.ts';
 import type { MemberTask } from '../common/backend.ts';
 
 /** An inspector in the mode `follow`, and the log of each path that it follows. */

@@ -2,8 +2,8 @@
 import { closeSync, openSync, readdirSync, readlinkSync, readSync, statSync } from 'node:fs';
 import { constants } from 'node:os';
 import { basename } from 'node:path';
+import { attempt } from '../../../util/attempt.ts';
 import { readProcessStat, readStatFields, readText } from '../../host/process-stat.ts';
-import { attempt } from '../../util/attempt.ts';
 
 export interface MemberProcess {
   readonly pid: number;

@@ -3,11 +3,11 @@ import { randomUUID } from 'node:crypto';
 import { appendFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NamespaceShell, RunningProgram } from '../../../nemesis/linux/shell.ts';
+import { attempt } from '../../../util/attempt.ts';
+import { excerpt, UnavailableError } from '../../../util/errors.ts';
+import { formatInOneUnit, names, plural } from '../../../util/format.ts';
 import { createNewDirectory, removeEmptyDirectories } from '../../host/directories.ts';
 import { diskTemporaryDirectory } from '../../host/member-files.ts';
-import { excerpt, UnavailableError } from '../../model/errors.ts';
-import { attempt } from '../../util/attempt.ts';
-import { formatInOneUnit, names, plural } from '../../util/format.ts';
 import SCRIPT from './capture.pl?raw' with { type: 'text' };
 
 /** For all members together. */

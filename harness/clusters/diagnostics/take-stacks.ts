@@ -1,8 +1,8 @@
 /** Has the inspector describe members, and collects the stacks that their runtimes print to their logs. */
 import { statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Sections } from '../../../domain/model/recorded/diagnostics.ts';
 import { readLogEnd } from '../../host/log-end.ts';
-import type { Sections } from '../../model/recorded/diagnostics.ts';
 import type { MemberAccess } from '../common/backend.ts';
 import { withTimeout } from '../common/timeout.ts';
 import { groupGoroutines } from './goroutines.ts';

@@ -1,11 +1,12 @@
 /** The members' network namespaces on `docker`: sets each one up for ARP, faults and counting. */
+
+import type { HostsReport } from '../../../domain/model/history.ts';
+import { isShaped } from '../../../domain/model/plans/network.ts';
 import { runsCopies } from '../../../nemesis/copies.ts';
 import { shellOfPid } from '../../../nemesis/linux/shell.ts';
 import { arpBatch } from '../../../nemesis/linux/twin-rules.ts';
 import { asInjected } from '../../../nemesis/registry.ts';
 import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
-import type { HostsReport } from '../../model/history.ts';
-import { isShaped } from '../../model/plans/network.ts';
 import type { MemberTask } from '../common/backend.ts';
 import type { MemberCopies } from '../common/member-copies.ts';
 import type { MemberNetworks } from '../common/member-networks.ts';

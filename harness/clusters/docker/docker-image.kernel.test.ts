@@ -1,6 +1,6 @@
 // @module-tag slow
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { HEARSAY_VERSION } from '../../model/version.ts';
+import { HEARSAY_VERSION } from '../../../domain/model/version.ts';
 import { addNodeImages } from '../../test/machines/engines.testkit.ts';
 import { missingRequirements } from '../requirements.ts';
 import { engineAt } from './engine/engine.ts';

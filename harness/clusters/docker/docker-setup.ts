@@ -1,9 +1,9 @@
 /** What a `docker` cluster is given for a run, and what it keeps about each member. */
 
 import type Docker from 'dockerode';
+import type { Dependencies } from '../../../domain/model/plans/non-members.ts';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
-import { InvariantError } from '../../model/errors.ts';
-import type { Dependencies } from '../../model/plans/non-members.ts';
+import { InvariantError } from '../../../util/errors.ts';
 import type { BackendContext } from '../common/backend.ts';
 import type { DirectoryMethods } from '../common/directory-copy.ts';
 import type { DeviceMeter } from './device-counts.ts';

@@ -1,5 +1,5 @@
 import type Docker from 'dockerode';
-import { ExtensionPoint } from '../../model/extension-point.ts';
+import { ExtensionPoint } from '../../../domain/model/extension-point.ts';
 
 /** The label of the volume that has the record of a run on the user's own containers. */
 export const RECORD_LABEL = 'hearsay.attached';

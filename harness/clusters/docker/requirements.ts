@@ -2,10 +2,10 @@
 
 import { randomBytes } from 'node:crypto';
 import type Docker from 'dockerode';
+import type { FaultKind } from '../../../nemesis/contract/nemesis.ts';
 import { findFaketime } from '../../../nemesis/linux/clock.ts';
 import { FAULT_KINDS } from '../../../nemesis/registry.ts';
-import { UserError } from '../../model/errors.ts';
-import type { FaultKind } from '../../model/nemesis.ts';
+import { UserError } from '../../../util/errors.ts';
 import type { SubjectKind } from '../capabilities.ts';
 import { kernelRequirements } from '../common/kernel-requirements.ts';
 import { type EnvironmentVariables, hasProgram, missingRequirements, type Requirement } from '../requirements.ts';

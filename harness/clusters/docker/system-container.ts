@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
-import type { MemberCommand } from '../../model/system.ts';
+import type { MemberCommand } from '../../../domain/model/system.ts';
 import { directoriesOf } from '../common/backend.ts';
 import { FOR_STACKS } from '../diagnostics/take-stacks.ts';
 import { throwStartFailure } from './engine/engine.ts';

@@ -1,9 +1,9 @@
 /** Prepares a real system's image on each of a run's engines. */
 
-import { UserError } from '../../model/errors.ts';
-import type { Version } from '../../model/nemesis.ts';
-import type { Plan } from '../../model/plan.ts';
-import { nonMembersOf } from '../../model/plans/non-members.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { nonMembersOf } from '../../../domain/model/plans/non-members.ts';
+import type { Version } from '../../../nemesis/contract/nemesis.ts';
+import { UserError } from '../../../util/errors.ts';
 import type { RunHost } from './hosts/run-hosts.ts';
 import type { ImageResolver } from './image/image-ids.ts';
 import { ensureSystemImage, type SystemImage, type SystemImageRequest } from './image/system-image.ts';

@@ -1,8 +1,9 @@
 /** A helper container for each member whose directory is copied. It mounts the volumes of the member and its copies. */
+
+import type { Plan } from '../../../domain/model/plan.ts';
+import { nonMembersOf } from '../../../domain/model/plans/non-members.ts';
 import { runsCopies } from '../../../nemesis/copies.ts';
 import { probeTwinRules } from '../../../nemesis/linux/twin-rules.ts';
-import type { Plan } from '../../model/plan.ts';
-import { nonMembersOf } from '../../model/plans/non-members.ts';
 import type { DirectoryMethods } from '../common/directory-copy.ts';
 import { copiedMembersOf } from '../common/member-copies.ts';
 import { ExecShell } from './engine/exec-shell.ts';

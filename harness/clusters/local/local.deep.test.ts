@@ -7,13 +7,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { antiEntropy } from '../../../impl/anti-entropy/anti-entropy.ts';
+import { UnavailableError } from '../../../util/errors.ts';
+import { split } from '../../../util/rng.ts';
 import { rejectionOf } from '../../cli/wording.testkit.ts';
-import { UnavailableError } from '../../model/errors.ts';
-import type { Plan } from '../../model/plan.ts';
 import { openLocal } from '../../subjects/protocols/open-local.testkit.ts';
 import { createOpenLocal } from '../../subjects/protocols/open-protocols.ts';
-import { split } from '../../util/rng.ts';
 import {
   bundleProgram,
   childrenOf,

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { antiEntropy } from '../../../impl/anti-entropy/anti-entropy.ts';
+import { StartError } from '../../../util/errors.ts';
 import { rejectionOf } from '../../cli/wording.testkit.ts';
-import { StartError } from '../../model/errors.ts';
 import { createOpenLocal } from '../../subjects/protocols/open-protocols.ts';
 import { childrenOf, deafEvents, planOf } from '../common/context.testkit.ts';
 

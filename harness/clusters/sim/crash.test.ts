@@ -3,12 +3,12 @@
  * An error in the harness aborts the run.
  */
 import { describe, expect, it } from 'vitest';
+import type { ClusterEvents } from '../../../domain/model/cluster.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { settingsOf } from '../../../impl/protocol.ts';
 import { rumor } from '../../../impl/rumor/rumor.ts';
-import type { ClusterEvents } from '../../model/cluster.ts';
-import { InvariantError } from '../../model/errors.ts';
-import type { Plan } from '../../model/plan.ts';
+import { InvariantError } from '../../../util/errors.ts';
 import { createOpenSim } from './sim.ts';
 
 const MS = 1e6;

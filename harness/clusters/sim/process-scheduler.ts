@@ -1,9 +1,10 @@
 /**
  * Decides when a simulated member's process runs. While it is paused or out of CPU quota, its actions wait, in order.
  */
+
+import type { Cluster } from '../../../domain/model/cluster.ts';
+import type { Effects } from '../../../nemesis/contract/effects.ts';
 import type { cpuQuotaOf } from '../../../nemesis/registry.ts';
-import type { Cluster } from '../../model/cluster.ts';
-import type { Effects } from '../../model/recorded/effects.ts';
 import { CpuBudget } from '../../shaping/cpu-budget.ts';
 
 /** Datagrams buffered for a stopped process: about what a default 208 KiB socket buffer holds. */

@@ -3,15 +3,15 @@
  * clients and services that are not members.
  */
 
+import type { Cluster, Termination } from '../../../domain/model/cluster.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { Inspection } from '../../../domain/model/plans/idle.ts';
+import type { Discovery } from '../../../domain/model/plans/seeds.ts';
+import type { Upgradable } from '../../../domain/model/plans/upgrade.ts';
+import type { GoSource } from '../../../domain/model/system.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
+import type { Effects } from '../../../nemesis/contract/effects.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { Cluster, Termination } from '../../model/cluster.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { Inspection } from '../../model/plans/idle.ts';
-import type { Discovery } from '../../model/plans/seeds.ts';
-import type { Upgradable } from '../../model/plans/upgrade.ts';
-import type { Effects } from '../../model/recorded/effects.ts';
-import type { GoSource } from '../../model/system.ts';
 import type { KernelPacket } from './opaque-message.ts';
 import type { SimAddresses } from './sim-addresses.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Effects } from '../../model/recorded/effects.ts';
+import { Effects } from '../../../nemesis/contract/effects.ts';
 import { HostCounts } from './host-counts.ts';
 import { MessageKinds } from './message-kinds.ts';
 import { SimDisk } from './sim-disk.ts';

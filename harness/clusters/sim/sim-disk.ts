@@ -6,7 +6,7 @@
 
 import type { RecordsByChannel } from '../../../impl/member/member.ts';
 import type { Data } from '../../../impl/protocol.ts';
-import type { Effects } from '../../model/recorded/effects.ts';
+import type { Effects } from '../../../nemesis/contract/effects.ts';
 import { durableCopy } from './durable.ts';
 import type { HostCounts } from './host-counts.ts';
 

@@ -3,6 +3,7 @@
  * optionally the codec.
  */
 
+import { regionsOf } from '../../../domain/model/plans/network.ts';
 import type { MemberChannel } from '../../../impl/member/member.ts';
 import {
   decodeFrame,
@@ -12,14 +13,13 @@ import {
   MAX_DATAGRAM_BYTES,
   MAX_STREAM_BYTES,
 } from '../../../impl/wire/frame.ts';
-import { InvariantError, UserError } from '../../model/errors.ts';
-import type { MessageTransit, Version } from '../../model/nemesis.ts';
-import { regionsOf } from '../../model/plans/network.ts';
+import type { MessageTransit, Version } from '../../../nemesis/contract/nemesis.ts';
+import { type Link, LinkShaper, newLink } from '../../../nemesis/shaping/shaper.ts';
+import { InvariantError, UserError } from '../../../util/errors.ts';
+import { hash32, randomAt, streamKeyOf } from '../../../util/rng.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { BaseLatency } from '../../shaping/base-latency.ts';
-import { type Link, LinkShaper, newLink } from '../../shaping/shaper.ts';
 import { createUplinks, type Uplink } from '../../shaping/uplink.ts';
-import { hash32, randomAt, streamKeyOf } from '../../util/rng.ts';
-import { NS_PER_MS } from '../../util/time-units.ts';
 import { MessageSizes } from './message-sizes.ts';
 import { isConnectionSegment, KernelPacket, OpaqueMessage } from './opaque-message.ts';
 import { NO_HOLDER } from './program-environment.ts';

@@ -1,7 +1,7 @@
 /** Reads the kernel's counters of what one process holds (proc_pid_status(5)). */
 import { readdirSync, statSync } from 'node:fs';
+import { attempt } from '../../../util/attempt.ts';
 import { readStatFields, readText } from '../../host/process-stat.ts';
-import { attempt } from '../../util/attempt.ts';
 
 /** PF_FORKNOEXEC. */
 const FORK_FLAG = 0x40;

@@ -3,7 +3,7 @@
  * proportional set sizes (PSS) would fall with every other member that maps the same file.
  */
 import { readFile } from 'node:fs/promises';
-import { sumOf } from '../../util/statistics.ts';
+import { sumOf } from '../../../util/statistics.ts';
 import { bytesIn, type Holder, readHolder } from './holder.ts';
 import type { Resource, Scan } from './shared-total.ts';
 

@@ -2,7 +2,7 @@
 import { lstatSync, readlinkSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { sumOf } from '../../util/statistics.ts';
+import { sumOf } from '../../../util/statistics.ts';
 import { type Holder, readHolder } from './holder.ts';
 import type { Resource, Scan } from './shared-total.ts';
 

@@ -1,8 +1,8 @@
 /** Finds a member's processes in /proc, and adds up what they use (proc_pid_stat(5)). */
 import { readdirSync, readlinkSync } from 'node:fs';
+import type { Usage } from '../../../domain/model/history.ts';
+import { attempt } from '../../../util/attempt.ts';
 import { readStatFields } from '../../host/process-stat.ts';
-import type { Usage } from '../../model/history.ts';
-import { attempt } from '../../util/attempt.ts';
 import { type Holder, readHolder } from './holder.ts';
 import { MEMORY } from './memory.ts';
 import { OPEN_FILES } from './open-files.ts';

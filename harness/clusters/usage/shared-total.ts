@@ -2,7 +2,7 @@
  * Totals a resource that processes can share. Their counters are cheap, but count what is shared in each of them. A
  * scan counts it once, but its cost grows with the processes, so between scans the total follows the counters.
  */
-import { sumOf } from '../../util/statistics.ts';
+import { sumOf } from '../../../util/statistics.ts';
 import type { Holder } from './holder.ts';
 
 export interface Scan {

@@ -1,6 +1,7 @@
 /** Reads what one boot of a member uses, on the member's host: in the controller, or in an agent. Linux only. */
+
+import type { Usage } from '../../../domain/model/history.ts';
 import { readProcessStat, readText } from '../../host/process-stat.ts';
-import type { Usage } from '../../model/history.ts';
 import { cgroupReader } from './container-cgroup.ts';
 import { diskReader, writableDirectories } from './disk-space.ts';
 import { readHolder } from './holder.ts';

@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, readFileSync, readlinkSync, realpathSync, rmS
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
+import type { UsageLine } from '../../../domain/model/history.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
-import type { UsageLine } from '../../model/history.ts';
 
 import { ROOT } from '../common/context.testkit.ts';
 import { type ControllerSpawnOptions, TestController } from '../common/controller.testkit.ts';

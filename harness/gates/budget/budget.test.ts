@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Priority } from '../../slo/decision/levels.ts';
+import type { Priority } from '../../../domain/slo/decision/levels.ts';
 import { spend } from './budget.ts';
 import type { Track } from './track.ts';
 

@@ -1,6 +1,6 @@
 /** Spends the time of a gate on the runs that its tracks want, the most valuable first. It knows no plans or files. */
-import { PRIORITIES, type Priority } from '../../slo/decision/levels.ts';
-import { sumOf } from '../../util/statistics.ts';
+import { PRIORITIES, type Priority } from '../../../domain/slo/decision/levels.ts';
+import { sumOf } from '../../../util/statistics.ts';
 import type { Job, Track, Want } from './track.ts';
 
 export interface Clock {

@@ -1,13 +1,14 @@
 /** Which runs a scenario gets whatever their results, and which primary metrics it is about. */
+
+import type { Plan } from '../../../domain/model/plan.ts';
+import { checksIn, repeatsFault } from '../../../domain/model/plans/steps.ts';
+import { isConvergenceTime } from '../../../domain/model/results/recoveries.ts';
+import { RUNS } from '../../../domain/slo/decision/levels.ts';
+import { borderlineModel, furtherClusters, observedDesign } from '../../../domain/slo/recoveries/confidence.ts';
+import type { Slo } from '../../../domain/slo/slo-file.ts';
 import { endsProcesses, isPartitionFault } from '../../../nemesis/registry.ts';
-import type { Plan } from '../../model/plan.ts';
-import { checksIn, repeatsFault } from '../../model/plans/steps.ts';
-import { isConvergenceTime } from '../../model/results/recoveries.ts';
 import { VARIANT_COUNT } from '../../plan/variants.ts';
 import { victimsOf } from '../../plan/victims.ts';
-import { RUNS } from '../../slo/decision/levels.ts';
-import { borderlineModel, furtherClusters, observedDesign } from '../../slo/recoveries/confidence.ts';
-import type { Slo } from '../../slo/slo-file.ts';
 import type { Want } from './track.ts';
 
 const SINGLE_FAULT_PAIRS = 6;

@@ -1,10 +1,10 @@
 /** Test support: the services and changes on which the error rates of whole gates are measured. */
 import { readFileSync } from 'node:fs';
-import { randomWord } from '../../facts/logs/logs.testkit.ts';
-import { RECOVERY_METRICS, type Recovery } from '../../model/results/recoveries.ts';
-import { COMPARED_METRICS } from '../../slo/compare.ts';
-import { split } from '../../util/rng.ts';
-import { sumOf } from '../../util/statistics.ts';
+import { randomWord } from '../../../domain/facts/logs/logs.testkit.ts';
+import { RECOVERY_METRICS, type Recovery } from '../../../domain/model/results/recoveries.ts';
+import { COMPARED_METRICS } from '../../../domain/slo/compare.ts';
+import { split } from '../../../util/rng.ts';
+import { sumOf } from '../../../util/statistics.ts';
 import { type MadeUpRun, planFile, type Service, simulateGate } from './simulated-gate.testkit.ts';
 
 /** A recovery is its shape and the times of `RECOVERY_METRICS`. A negative time had not ended by then. */

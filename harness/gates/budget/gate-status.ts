@@ -1,7 +1,7 @@
 /** Where a running gate stands. It only reads what the scheduler has already decided. */
-import { PRIORITIES } from '../../slo/decision/levels.ts';
-import { SIDES } from '../../slo/decision/signal.ts';
-import { sumOf } from '../../util/statistics.ts';
+import { PRIORITIES } from '../../../domain/slo/decision/levels.ts';
+import { SIDES } from '../../../domain/slo/decision/signal.ts';
+import { sumOf } from '../../../util/statistics.ts';
 import type { Track, Want } from './track.ts';
 
 export interface GateStatus {

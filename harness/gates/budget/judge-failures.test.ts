@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { RunVerdict } from '../../model/verdict.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { judgeViolations, unexpectedIn } from './judge-failures.ts';
 
 type Run = Pick<RunVerdict, 'properties' | 'verdict'>;

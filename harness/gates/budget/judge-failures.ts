@@ -1,10 +1,10 @@
 /** Applies the rule for recurrence to the violations of a scenario, and to its runs that are unknown. */
-import { type Expectation, expectationLabel } from '../../model/results/expectation.ts';
-import { explainingViolation, harmOfViolation, isMemberFailure, titleOf } from '../../model/results/harm.ts';
-import { hasViolation, type RunVerdict } from '../../model/verdict.ts';
-import { judgeRecurrence } from '../../slo/decision/recurrence.ts';
-import { applyExpectations, violationsOf } from '../../slo/expectations.ts';
-import type { JudgedFailure, SummarizedRun } from '../../slo/summary.ts';
+import { type Expectation, expectationLabel } from '../../../domain/model/results/expectation.ts';
+import { explainingViolation, harmOfViolation, isMemberFailure, titleOf } from '../../../domain/model/results/harm.ts';
+import { hasViolation, type RunVerdict } from '../../../domain/model/verdict.ts';
+import { judgeRecurrence } from '../../../domain/slo/decision/recurrence.ts';
+import { applyExpectations, violationsOf } from '../../../domain/slo/expectations.ts';
+import type { JudgedFailure, SummarizedRun } from '../../../domain/slo/summary.ts';
 import type { OpenFailure } from '../multi-run/comparison-result.ts';
 
 type Run = Pick<RunVerdict, 'properties' | 'verdict' | 'isInterrupted'> & { readonly seed?: string };

@@ -4,13 +4,13 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { attempt } from '../../../util/attempt.ts';
+import { UserError } from '../../../util/errors.ts';
 import { readText } from '../../app/execution/files.ts';
-import { UserError } from '../../model/errors.ts';
-import type { Plan } from '../../model/plan.ts';
 import { VARIANT_COUNT } from '../../plan/variants.ts';
 import { victimsOf } from '../../plan/victims.ts';
 import { MARKERS, writeAtomically } from '../../run/store/store.ts';
-import { attempt } from '../../util/attempt.ts';
 import type { Model } from './track.ts';
 
 export interface Plans {

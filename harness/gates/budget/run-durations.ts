@@ -1,5 +1,5 @@
 /** How long the runs of a track take. */
-import { quantile } from '../../util/statistics.ts';
+import { quantile } from '../../../util/statistics.ts';
 
 /** A run is expected to take as long as this fraction of the earlier ones did not exceed. */
 const EXPECTED_QUANTILE = 0.8;

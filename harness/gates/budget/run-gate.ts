@@ -1,14 +1,14 @@
 /** Runs one scenario within a budget: the new build alone, or beside the old one. */
 import { randomUUID } from 'node:crypto';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import { RUNS } from '../../../domain/slo/decision/levels.ts';
+import { primaryTitle } from '../../../domain/slo/decision/primary.ts';
+import { verdictExpecting } from '../../../domain/slo/expectations.ts';
+import type { Pairing } from '../../../domain/slo/summary.ts';
 import { planForSlos } from '../../app/execution/execute.ts';
 import { removeResults } from '../../app/execution/remove-results.ts';
 import type { RunTarget } from '../../app/execution/run-once.ts';
 import { storeSummary } from '../../app/execution/run-summary.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
-import { RUNS } from '../../slo/decision/levels.ts';
-import { primaryTitle } from '../../slo/decision/primary.ts';
-import { verdictExpecting } from '../../slo/expectations.ts';
-import type { Pairing } from '../../slo/summary.ts';
 import { gateDirectories } from '../multi-run/output-files.ts';
 import {
   addRun,

@@ -1,11 +1,11 @@
 /** Decides one scenario from the runs that have finished, and says which further runs would be worth having. */
-import { type Expectation, expectationLabel } from '../../model/results/expectation.ts';
+import { type Expectation, expectationLabel } from '../../../domain/model/results/expectation.ts';
+import { PRIORITIES, RUNS } from '../../../domain/slo/decision/levels.ts';
+import { completedRuns, hasOverdueRecovery } from '../../../domain/slo/interrupted-runs.ts';
+import { toleratesUnknownRuns } from '../../../domain/slo/outcome.ts';
+import type { SloOverRuns } from '../../../domain/slo/over-runs.ts';
+import type { JudgedFailure, Summary } from '../../../domain/slo/summary.ts';
 import { VARIANT_COUNT } from '../../plan/variants.ts';
-import { PRIORITIES, RUNS } from '../../slo/decision/levels.ts';
-import { completedRuns, hasOverdueRecovery } from '../../slo/interrupted-runs.ts';
-import { toleratesUnknownRuns } from '../../slo/outcome.ts';
-import type { SloOverRuns } from '../../slo/over-runs.ts';
-import type { JudgedFailure, Summary } from '../../slo/summary.ts';
 import { compareRuns, hasRegression } from '../multi-run/comparison.ts';
 import type { ComparedRuns, OpenFailure } from '../multi-run/comparison-result.ts';
 import { describeChange } from '../multi-run/comparison-text.ts';

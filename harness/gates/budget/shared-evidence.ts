@@ -1,7 +1,7 @@
 /** What the builds have shown in any scenario. One scenario alone may have only a single run of each. */
-import { kindKey } from '../../model/recorded/run-logs.ts';
-import type { Side } from '../../slo/decision/signal.ts';
-import type { SummarizedRun } from '../../slo/summary.ts';
+import { kindKey } from '../../../domain/model/recorded/run-logs.ts';
+import type { Side } from '../../../domain/slo/decision/signal.ts';
+import type { SummarizedRun } from '../../../domain/slo/summary.ts';
 
 export class SharedEvidence {
   /** The labels of the old build's violations. */

@@ -1,13 +1,13 @@
 /** Test support: whole gates in virtual time. Only the clusters and the host are made up. */
-import { logsOf } from '../../facts/logs/logs.testkit.ts';
-import type { LogMessage } from '../../model/recorded/run-logs.ts';
-import { exitCodeOfSuite, worstExit } from '../../model/results/exit-code.ts';
-import type { Recovery } from '../../model/results/recoveries.ts';
-import { formsOf } from '../../model/results/violation-forms.ts';
-import type { PropertyResult, RunVerdict } from '../../model/verdict.ts';
-import { SIDES, type Side } from '../../slo/decision/signal.ts';
-import { prepareSlos } from '../../slo/evaluate.ts';
-import { exitCodeOfRuns } from '../../slo/outcome.ts';
+import { logsOf } from '../../../domain/facts/logs/logs.testkit.ts';
+import type { LogMessage } from '../../../domain/model/recorded/run-logs.ts';
+import { exitCodeOfSuite, worstExit } from '../../../domain/model/results/exit-code.ts';
+import type { Recovery } from '../../../domain/model/results/recoveries.ts';
+import { formsOf } from '../../../domain/model/results/violation-forms.ts';
+import type { PropertyResult, RunVerdict } from '../../../domain/model/verdict.ts';
+import { SIDES, type Side } from '../../../domain/slo/decision/signal.ts';
+import { prepareSlos } from '../../../domain/slo/evaluate.ts';
+import { exitCodeOfRuns } from '../../../domain/slo/outcome.ts';
 import { compareRuns, exitCodeOf } from '../multi-run/comparison.ts';
 import { RunSeries } from '../multi-run/run-series.ts';
 import { parseSuite } from '../suite/file/read-suite.ts';

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
+import { UnavailableError } from '../../../util/errors.ts';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
-import { UnavailableError } from '../../model/errors.ts';
 import type { Arm } from '../runner/arm.ts';
 import { Runner } from '../runner/experiment.ts';
 import { SharedBudget } from './shared-budget.ts';

@@ -1,8 +1,8 @@
 /** Executes the jobs of one track with the runner, and reports each build's runs in the order of their numbers. */
 import { existsSync } from 'node:fs';
+import { SIDES, type Side } from '../../../domain/slo/decision/signal.ts';
+import { isMemberStartFailure, isStartFailure } from '../../../util/errors.ts';
 import { removeResults } from '../../app/execution/remove-results.ts';
-import { isMemberStartFailure, isStartFailure } from '../../model/errors.ts';
-import { SIDES, type Side } from '../../slo/decision/signal.ts';
 import { type Arm, concurrencyOf } from '../runner/arm.ts';
 import { type Experiment, Runner } from '../runner/experiment.ts';
 import { planNumberIn } from '../runner/finished-runs.ts';

@@ -1,6 +1,6 @@
 /** What a budget needs to know about one scenario, or one path of an upgrade. */
-import type { Priority } from '../../slo/decision/levels.ts';
-import type { Side } from '../../slo/decision/signal.ts';
+import type { Priority } from '../../../domain/slo/decision/levels.ts';
+import type { Side } from '../../../domain/slo/decision/signal.ts';
 
 export type Counts = Readonly<Record<Side, number>>;
 

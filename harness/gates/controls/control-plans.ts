@@ -3,15 +3,15 @@
  * a delay.
  */
 
+import { conditionsOf } from '../../../domain/model/claims/conditions.ts';
+import type { Plan, PlannedOperation } from '../../../domain/model/plan.ts';
+import { dataModelOf, type SystemWith } from '../../../domain/model/systems/system-capabilities.ts';
+import { isDataWorkload } from '../../../domain/model/systems/system-data.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { linksBetween } from '../../../nemesis/targets.ts';
 import { AdapterSupport } from '../../adapters/adapter-support.ts';
 import { planFromOptions } from '../../app/options/plan-from-options.ts';
 import type { SystemSubject } from '../../app/subjects/subject.ts';
-import { conditionsOf } from '../../model/claims/conditions.ts';
-import type { Plan, PlannedOperation } from '../../model/plan.ts';
-import { dataModelOf, type SystemWith } from '../../model/systems/system-capabilities.ts';
-import { isDataWorkload } from '../../model/systems/system-data.ts';
 import type { Profile } from '../../plan/plan-request.ts';
 import { withReadBack } from '../../plan/read-back.ts';
 import {

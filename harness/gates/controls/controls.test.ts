@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { HistoryLine } from '../../model/history.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
 import { type Control, delayControl, isolationControl, viewControl } from './controls.ts';
 import { ControlEvidence } from './evidence.ts';
 

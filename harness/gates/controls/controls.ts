@@ -2,8 +2,8 @@
  * Negative controls: faults whose effect an adapter must report, whatever it claims or exempts. A client may send a
  * value to any member, such as a leader, so only its way from one member to another counts.
  */
-import type { PropertyResult } from '../../model/verdict.ts';
-import { formatDuration, plural } from '../../util/format.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import { formatDuration, plural } from '../../../util/format.ts';
 import type { ControlEvidence, SentValue } from './evidence.ts';
 
 export const MEMBERS = 4;

@@ -3,8 +3,8 @@
  * Times are in ms.
  */
 
+import type { HistoryLine, InvokeLine, ObserveLine } from '../../../domain/model/history.ts';
 import type { Data } from '../../../impl/protocol.ts';
-import type { HistoryLine, InvokeLine, ObserveLine } from '../../model/history.ts';
 
 /** A write or a broadcast. */
 export interface SentValue {

@@ -1,15 +1,15 @@
 /** Runs the negative controls of an adapter. A run ends as soon as all its controls have passed. */
 
 import { join } from 'node:path';
+import type { HistorySink } from '../../../domain/model/history.ts';
+import { MULTICAST_HINT } from '../../../domain/model/recorded/multicast.ts';
+import { InterruptedError, UnavailableError } from '../../../util/errors.ts';
+import { formatDuration } from '../../../util/format.ts';
 import { executePlan } from '../../app/execution/execute.ts';
 import { createRunDirectory } from '../../app/execution/run-directory.ts';
 import type { BatchRunOptions } from '../../app/execution/run-once.ts';
 import type { SystemSubject } from '../../app/subjects/subject.ts';
-import { InterruptedError, UnavailableError } from '../../model/errors.ts';
-import type { HistorySink } from '../../model/history.ts';
-import { MULTICAST_HINT } from '../../model/recorded/multicast.ts';
 import { FILES } from '../../run/store/store.ts';
-import { formatDuration } from '../../util/format.ts';
 import { runExperiment } from '../runner/experiment.ts';
 import { type ControlRun, controlRuns } from './control-plans.ts';
 import type { Decision } from './controls.ts';

@@ -1,10 +1,10 @@
 /** Only the new build is held to SLOs. If the old one misses them too, the change is probably not the cause. */
-import { specOfName } from '../../facts/metrics/format-metric.ts';
-import { isRecoveryMetric } from '../../model/results/recoveries.ts';
-import { sloKey } from '../../slo/run-totals.ts';
-import { readValue } from '../../slo/run-values.ts';
-import type { Summary } from '../../slo/summary.ts';
-import { meetsThreshold, parseSloThreshold } from '../../slo/threshold.ts';
+import { specOfName } from '../../../domain/facts/metrics/format-metric.ts';
+import { isRecoveryMetric } from '../../../domain/model/results/recoveries.ts';
+import { sloKey } from '../../../domain/slo/run-totals.ts';
+import { readValue } from '../../../domain/slo/run-values.ts';
+import type { Summary } from '../../../domain/slo/summary.ts';
+import { meetsThreshold, parseSloThreshold } from '../../../domain/slo/threshold.ts';
 
 /** Returns a remark for each missed SLO whose threshold the old build missed too, by its `sloKey`. */
 export function missedByBaseline(

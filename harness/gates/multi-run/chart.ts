@@ -1,8 +1,9 @@
 /** A histogram of one metric over runs, or two stacked histograms for a comparison. */
+
+import { specOfName } from '../../../domain/facts/metrics/format-metric.ts';
 import type { Chart, Layers } from '../../../reports/chart.ts';
-import { specOfName } from '../../facts/metrics/format-metric.ts';
-import { displayUnit, formatNumber, plural } from '../../util/format.ts';
-import { median } from '../../util/statistics.ts';
+import { displayUnit, formatNumber, plural } from '../../../util/format.ts';
+import { median } from '../../../util/statistics.ts';
 
 type HistogramLayer = Layers[number];
 

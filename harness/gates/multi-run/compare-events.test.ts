@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { logsOf, randomWord } from '../../../domain/facts/logs/logs.testkit.ts';
+import type { Summary } from '../../../domain/slo/summary.ts';
 import { outcomeJunit } from '../../../reports/junit.ts';
-import { logsOf, randomWord } from '../../facts/logs/logs.testkit.ts';
-import type { Summary } from '../../slo/summary.ts';
 import { parseSuite } from '../suite/file/read-suite.ts';
 import { suiteJson } from '../suite/output/suite-files.ts';
 import { suitePage } from '../suite/output/suite-page.ts';

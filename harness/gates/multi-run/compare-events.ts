@@ -1,13 +1,13 @@
 /** The part of a comparison that looks at events: what members logged, changes of leader, and outliers. */
-import { areCurrentLogs } from '../../model/recorded/run-logs.ts';
-import type { ComparedMetric, ComparedRow, SkippedMetric } from '../../slo/compare.ts';
-import type { SelectedRuns } from '../../slo/compared-runs.ts';
-import { type Judged, judgeSignals, type Scope, shownOf } from '../../slo/decision/judge-signals.ts';
-import { leaderSignals } from '../../slo/decision/recovery-signals.ts';
-import type { Side } from '../../slo/decision/signal.ts';
-import { compareLogs, type LogChange, type RateRise, riseOf } from '../../slo/logs/compare-logs.ts';
-import type { Summary } from '../../slo/summary.ts';
-import { sumOf } from '../../util/statistics.ts';
+import { areCurrentLogs } from '../../../domain/model/recorded/run-logs.ts';
+import type { ComparedMetric, ComparedRow, SkippedMetric } from '../../../domain/slo/compare.ts';
+import type { SelectedRuns } from '../../../domain/slo/compared-runs.ts';
+import { type Judged, judgeSignals, type Scope, shownOf } from '../../../domain/slo/decision/judge-signals.ts';
+import { leaderSignals } from '../../../domain/slo/decision/recovery-signals.ts';
+import type { Side } from '../../../domain/slo/decision/signal.ts';
+import { compareLogs, type LogChange, type RateRise, riseOf } from '../../../domain/slo/logs/compare-logs.ts';
+import type { Summary } from '../../../domain/slo/summary.ts';
+import { sumOf } from '../../../util/statistics.ts';
 
 export interface LeaderRise {
   readonly role: string;

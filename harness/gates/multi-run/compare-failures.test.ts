@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { PropertyName } from '../../model/properties/catalogue.ts';
-import type { Amounts } from '../../model/results/measurements.ts';
-import { DEFINITIONS } from '../../slo/definitions.ts';
-import type { SummarizedRun } from '../../slo/summary.ts';
+import type { PropertyName } from '../../../domain/model/properties/catalogue.ts';
+import type { Amounts } from '../../../domain/model/results/measurements.ts';
+import { DEFINITIONS } from '../../../domain/slo/definitions.ts';
+import type { SummarizedRun } from '../../../domain/slo/summary.ts';
 import { newViolations } from './compare-failures.ts';
 import { compareRuns, exitCodeOf } from './comparison.ts';
 import { conclusion } from './comparison-text.ts';

@@ -1,12 +1,12 @@
 /** The signals of the failures of two sets of runs, and what differences in their sampling leave out. */
-import { specOfName } from '../../facts/metrics/format-metric.ts';
-import type { ComparedRow } from '../../slo/compare.ts';
-import type { SelectedRuns } from '../../slo/compared-runs.ts';
-import { amountSignals, anomalySignals, frequencySignal } from '../../slo/decision/failure-signals.ts';
-import { judgeSignals } from '../../slo/decision/judge-signals.ts';
-import { withShapes } from '../../slo/decision/signal.ts';
-import { areCurrent } from '../../slo/definitions.ts';
-import type { Summary } from '../../slo/summary.ts';
+import { specOfName } from '../../../domain/facts/metrics/format-metric.ts';
+import type { ComparedRow } from '../../../domain/slo/compare.ts';
+import type { SelectedRuns } from '../../../domain/slo/compared-runs.ts';
+import { amountSignals, anomalySignals, frequencySignal } from '../../../domain/slo/decision/failure-signals.ts';
+import { judgeSignals } from '../../../domain/slo/decision/judge-signals.ts';
+import { withShapes } from '../../../domain/slo/decision/signal.ts';
+import { areCurrent } from '../../../domain/slo/definitions.ts';
+import type { Summary } from '../../../domain/slo/summary.ts';
 
 type Side = Pick<Summary, 'definitions' | 'sampling'> & Partial<Pick<Summary, 'subject'>>;
 

@@ -1,15 +1,20 @@
 /** The part of a comparison that looks at times and costs. */
-import { metricSpec } from '../../facts/metrics/catalogue.ts';
-import { isRecoveryMetric, RECOVERY_METRICS } from '../../model/results/recoveries.ts';
-import { COMPARED_METRICS, type ComparedMetric, type ComparedRow, type SkippedMetric } from '../../slo/compare.ts';
-import type { SelectedRuns } from '../../slo/compared-runs.ts';
-import { judgeSignals, type Scope } from '../../slo/decision/judge-signals.ts';
-import { type MetricScope, metricSignals, outlierSignal } from '../../slo/decision/metric-signals.ts';
-import { isRepeated, meanSignal, slowSignals, typicalSignal } from '../../slo/decision/recovery-signals.ts';
-import { type Signal, withShapes } from '../../slo/decision/signal.ts';
-import { areCurrent, mixesParts, mixesUsage } from '../../slo/definitions.ts';
-import type { Summary } from '../../slo/summary.ts';
-import { isTime, waitFloorMs } from '../../slo/wait-floor.ts';
+import { metricSpec } from '../../../domain/facts/metrics/catalogue.ts';
+import { isRecoveryMetric, RECOVERY_METRICS } from '../../../domain/model/results/recoveries.ts';
+import {
+  COMPARED_METRICS,
+  type ComparedMetric,
+  type ComparedRow,
+  type SkippedMetric,
+} from '../../../domain/slo/compare.ts';
+import type { SelectedRuns } from '../../../domain/slo/compared-runs.ts';
+import { judgeSignals, type Scope } from '../../../domain/slo/decision/judge-signals.ts';
+import { type MetricScope, metricSignals, outlierSignal } from '../../../domain/slo/decision/metric-signals.ts';
+import { isRepeated, meanSignal, slowSignals, typicalSignal } from '../../../domain/slo/decision/recovery-signals.ts';
+import { type Signal, withShapes } from '../../../domain/slo/decision/signal.ts';
+import { areCurrent, mixesParts, mixesUsage } from '../../../domain/slo/definitions.ts';
+import type { Summary } from '../../../domain/slo/summary.ts';
+import { isTime, waitFloorMs } from '../../../domain/slo/wait-floor.ts';
 import { OUTDATED, whySampledApart } from './compare-failures.ts';
 
 type Side = Pick<Summary, 'runs' | 'definitions' | 'sampling'>;

@@ -1,10 +1,10 @@
 /** The options of `compare`, for the command line and the library. */
 
+import { DEFAULT_CHANGE } from '../../../domain/slo/compare.ts';
+import { DEFAULT_SEARCH_CHANGE } from '../../../domain/slo/paired.ts';
+import { parseFraction } from '../../../util/units.ts';
 import { parsed, toggle } from '../../app/options/option-kinds.ts';
 import { reworded, shared } from '../../app/options/run-options.ts';
-import { parseFraction } from '../../model/units.ts';
-import { DEFAULT_CHANGE } from '../../slo/compare.ts';
-import { DEFAULT_SEARCH_CHANGE } from '../../slo/paired.ts';
 
 export const COMPARE_OPTIONS = {
   minChange: parsed(

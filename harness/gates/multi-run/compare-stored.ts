@@ -1,10 +1,10 @@
 /** Compares two sets of stored runs, for the command and the library. */
 import { join } from 'node:path';
+import { checkSameConditions } from '../../../domain/slo/conditions.ts';
+import { UserError } from '../../../util/errors.ts';
 import { createOutputDirectory, type OutputDirectory } from '../../app/execution/files.ts';
 import { storeSummary } from '../../app/execution/run-summary.ts';
-import { UserError } from '../../model/errors.ts';
 import { FILES } from '../../run/store/store.ts';
-import { checkSameConditions } from '../../slo/conditions.ts';
 import { storeBaseline } from './output-files.ts';
 import { readCurrentSummary } from './read-summary.ts';
 import { writeSeriesFiles } from './result-files.ts';

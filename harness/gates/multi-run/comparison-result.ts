@@ -1,9 +1,9 @@
 /** What a comparison of two builds has found. */
-import type { RunComparison } from '../../slo/compare.ts';
-import type { Priority } from '../../slo/decision/levels.ts';
-import type { PrimaryResult } from '../../slo/decision/primary.ts';
-import type { OneSidedDiscards } from '../../slo/discarded-runs.ts';
-import type { JudgedFailure } from '../../slo/summary.ts';
+import type { RunComparison } from '../../../domain/slo/compare.ts';
+import type { Priority } from '../../../domain/slo/decision/levels.ts';
+import type { PrimaryResult } from '../../../domain/slo/decision/primary.ts';
+import type { OneSidedDiscards } from '../../../domain/slo/discarded-runs.ts';
+import type { JudgedFailure } from '../../../domain/slo/summary.ts';
 import type { ComparedEvents } from './compare-events.ts';
 
 /** The finding for which further pairs of runs are worth most. */

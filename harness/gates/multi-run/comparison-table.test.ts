@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Summary } from '../../slo/summary.ts';
+import type { Summary } from '../../../domain/slo/summary.ts';
 import { compareRuns } from './comparison.ts';
 import { comparisonSection, markdownChanges, markdownTable, terminalTable } from './comparison-table.ts';
 import { sidesOf } from './paired-gate.testkit.ts';

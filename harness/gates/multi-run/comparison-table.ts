@@ -1,5 +1,13 @@
 /** The table of a comparison: its cells, and their layout for the terminal, Markdown and HTML. */
 
+import { formatMetric } from '../../../domain/facts/metrics/format-metric.ts';
+import { isSameBuild } from '../../../domain/model/recorded/build.ts';
+import { type ComparedRow, DEFAULT_CHANGE, type MetricChange, marginOf } from '../../../domain/slo/compare.ts';
+import { selectRuns } from '../../../domain/slo/compared-runs.ts';
+import { conditionsHeading } from '../../../domain/slo/conditions.ts';
+import { paceOf } from '../../../domain/slo/pace.ts';
+import { difference } from '../../../domain/slo/rank-tests.ts';
+import type { Summary } from '../../../domain/slo/summary.ts';
 import { html, type Markup, tableCells, tableFrame } from '../../../reports/html.ts';
 import * as markdown from '../../../reports/markdown/layout.ts';
 import { findingList } from '../../../reports/markdown/summary.ts';
@@ -7,17 +15,9 @@ import { findingsAndNotes } from '../../../reports/sections/overview.ts';
 import { comparedBuildLines } from '../../../reports/summary/build.ts';
 import { alignRows, type Terminal, wrap } from '../../../reports/terminal/layout.ts';
 import { findingSections } from '../../../reports/terminal/sections.ts';
+import { formatDuration, percent, plural } from '../../../util/format.ts';
+import { markdownText } from '../../../util/markdown.ts';
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
-import { formatMetric } from '../../facts/metrics/format-metric.ts';
-import { isSameBuild } from '../../model/recorded/build.ts';
-import { type ComparedRow, DEFAULT_CHANGE, type MetricChange, marginOf } from '../../slo/compare.ts';
-import { selectRuns } from '../../slo/compared-runs.ts';
-import { conditionsHeading } from '../../slo/conditions.ts';
-import { paceOf } from '../../slo/pace.ts';
-import { difference } from '../../slo/rank-tests.ts';
-import type { Summary } from '../../slo/summary.ts';
-import { formatDuration, percent, plural } from '../../util/format.ts';
-import { markdownText } from '../../util/markdown.ts';
 import type { ComparedRuns } from './comparison-result.ts';
 import {
   amountText,

@@ -1,13 +1,13 @@
 /** The words for the result of a comparison, and for its changes. */
-import { formatMetric, formatReading, specOfName } from '../../facts/metrics/format-metric.ts';
-import type { ComparedMetric, ComparedRow, RunComparison } from '../../slo/compare.ts';
-import { selectRuns } from '../../slo/compared-runs.ts';
-import { isDataRow } from '../../slo/decision/failure-signals.ts';
-import type { PrimaryResult } from '../../slo/decision/primary.ts';
-import { discardedLines } from '../../slo/discarded-runs.ts';
-import { difference } from '../../slo/rank-tests.ts';
-import { type Summary, uncountedLines } from '../../slo/summary.ts';
-import { formatChange, formatNumber, names, plural } from '../../util/format.ts';
+import { formatMetric, formatReading, specOfName } from '../../../domain/facts/metrics/format-metric.ts';
+import type { ComparedMetric, ComparedRow, RunComparison } from '../../../domain/slo/compare.ts';
+import { selectRuns } from '../../../domain/slo/compared-runs.ts';
+import { isDataRow } from '../../../domain/slo/decision/failure-signals.ts';
+import type { PrimaryResult } from '../../../domain/slo/decision/primary.ts';
+import { discardedLines } from '../../../domain/slo/discarded-runs.ts';
+import { difference } from '../../../domain/slo/rank-tests.ts';
+import { type Summary, uncountedLines } from '../../../domain/slo/summary.ts';
+import { formatChange, formatNumber, names, plural } from '../../../util/format.ts';
 import { LOGS } from './compare-events.ts';
 import { OUTDATED } from './compare-failures.ts';
 import type { ComparedRuns } from './comparison-result.ts';

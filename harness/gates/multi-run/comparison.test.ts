@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { PropertyName } from '../../model/properties/catalogue.ts';
-import { DEFINITIONS } from '../../slo/definitions.ts';
+import type { PropertyName } from '../../../domain/model/properties/catalogue.ts';
+import { DEFINITIONS } from '../../../domain/slo/definitions.ts';
 import { compareRuns, exitCodeOf, hasRegression } from './comparison.ts';
 import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { sampledRun } from '../../facts/metrics/resources.testkit.ts';
-import { DEFINITIONS } from '../../slo/definitions.ts';
-import { runValuesOf } from '../../slo/run-values.ts';
+import { sampledRun } from '../../../domain/facts/metrics/resources.testkit.ts';
+import { DEFINITIONS } from '../../../domain/slo/definitions.ts';
+import { runValuesOf } from '../../../domain/slo/run-values.ts';
 import { compareRuns, exitCodeOf } from './comparison.ts';
 
 /** Older histories do not count processes. */

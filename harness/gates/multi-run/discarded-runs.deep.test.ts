@@ -2,17 +2,17 @@
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { lackedCpu } from '../../../domain/model/recorded/overload.ts';
+import type { RunVerdict, SloStatus } from '../../../domain/model/verdict.ts';
+import { exitCodeOfRuns } from '../../../domain/slo/outcome.ts';
+import type { Summary } from '../../../domain/slo/summary.ts';
+import { StartError } from '../../../util/errors.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { runOnce } from '../../app/execution/run-once.ts';
 import { planRuns } from '../../app/options/plan-from-options.ts';
 import { readSlo } from '../../app/options/read-slo.ts';
 import { chooseSubject } from '../../app/subjects/choose-subject.ts';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
-import { StartError } from '../../model/errors.ts';
-import { lackedCpu } from '../../model/recorded/overload.ts';
-import type { RunVerdict, SloStatus } from '../../model/verdict.ts';
-import { exitCodeOfRuns } from '../../slo/outcome.ts';
-import type { Summary } from '../../slo/summary.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import type { Executor } from '../runner/capabilities.ts';
 import { runSeries, type SeriesRun, seriesArm } from './repeat-series.ts';
 import { writeSeriesFiles } from './result-files.ts';

@@ -1,11 +1,12 @@
 /** What every format says about log messages, changes of leader and outliers. */
+
+import { formatMetric } from '../../../domain/facts/metrics/format-metric.ts';
+import { describeKind } from '../../../domain/model/recorded/run-logs.ts';
+import { OUTLIER_FACTOR } from '../../../domain/slo/decision/metric-signals.ts';
+import type { RateRise } from '../../../domain/slo/logs/compare-logs.ts';
 import type { Change, Finding } from '../../../reports/summary/model.ts';
-import { formatMetric } from '../../facts/metrics/format-metric.ts';
+import { formatNumber, plural } from '../../../util/format.ts';
 import type { ComparedLeader, ComparedMessage, ComparedOutlier, ComparedRate } from '../../library/types.ts';
-import { describeKind } from '../../model/recorded/run-logs.ts';
-import { OUTLIER_FACTOR } from '../../slo/decision/metric-signals.ts';
-import type { RateRise } from '../../slo/logs/compare-logs.ts';
-import { formatNumber, plural } from '../../util/format.ts';
 import {
   type ComparedEvents,
   type LeaderRise,

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { randomWord } from '../../facts/logs/logs.testkit.ts';
-import { split } from '../../util/rng.ts';
+import { randomWord } from '../../../domain/facts/logs/logs.testkit.ts';
+import { split } from '../../../util/rng.ts';
 import { conclusion } from './comparison-text.ts';
 import { eventsJson } from './event-findings.ts';
 import { type Event, repeatedGate } from './event-rates.testkit.ts';

@@ -1,10 +1,10 @@
 /** Test support: the error rates of the comparison of logs and leaders, in gates of repeated scenarios. */
-import { logsOf, randomWord } from '../../facts/logs/logs.testkit.ts';
-import type { LogLevel } from '../../model/recorded/run-logs.ts';
-import { RUNS } from '../../slo/decision/levels.ts';
-import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
-import type { SummarizedRun } from '../../slo/summary.ts';
-import { split } from '../../util/rng.ts';
+import { logsOf, randomWord } from '../../../domain/facts/logs/logs.testkit.ts';
+import type { LogLevel } from '../../../domain/model/recorded/run-logs.ts';
+import { RUNS } from '../../../domain/slo/decision/levels.ts';
+import { GATE_DEFAULTS } from '../../../domain/slo/run-counts.ts';
+import type { SummarizedRun } from '../../../domain/slo/summary.ts';
+import { split } from '../../../util/rng.ts';
 import { pairedGate } from './paired-gate.testkit.ts';
 
 type Random = ReturnType<typeof split>;

@@ -1,8 +1,8 @@
 /** Test support: the error rates of whole gates whose runs have metrics and logs. */
-import { logsOf, randomWord } from '../../facts/logs/logs.testkit.ts';
-import type { LogMessage } from '../../model/recorded/run-logs.ts';
-import { COMPARED_METRICS } from '../../slo/compare.ts';
-import { split } from '../../util/rng.ts';
+import { logsOf, randomWord } from '../../../domain/facts/logs/logs.testkit.ts';
+import type { LogMessage } from '../../../domain/model/recorded/run-logs.ts';
+import { COMPARED_METRICS } from '../../../domain/slo/compare.ts';
+import { split } from '../../../util/rng.ts';
 import { isEventRow } from './compare-events.ts';
 import { type Pair, pairedGate } from './paired-gate.testkit.ts';
 

@@ -1,7 +1,7 @@
 /** Only the new build logs the lines of a sample that begin with `+`, and it logs those with `+5*` five times. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { logsOf } from '../../facts/logs/logs.testkit.ts';
+import { logsOf } from '../../../domain/facts/logs/logs.testkit.ts';
 import { conclusion } from './comparison-text.ts';
 import { eventFindings } from './event-findings.ts';
 import { pairedGate } from './paired-gate.testkit.ts';

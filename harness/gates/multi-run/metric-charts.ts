@@ -1,15 +1,16 @@
 /** The charts and tables of each metric's values over the runs, beside those of the baseline. */
+
+import { formatReading, specOfName } from '../../../domain/facts/metrics/format-metric.ts';
+import { splitStatistic } from '../../../domain/model/results/measurements.ts';
+import type { ComparedMetric, ComparedRow, MetricChange } from '../../../domain/slo/compare.ts';
+import { selectRuns } from '../../../domain/slo/compared-runs.ts';
+import { type RunSample, sampleOf } from '../../../domain/slo/run-values.ts';
+import { countedRuns, type Summary } from '../../../domain/slo/summary.ts';
 import type { ChartRegistry } from '../../../reports/chart-registry.ts';
 import { PERCENTILE_LEGEND, percentileChart } from '../../../reports/charts/percentile-chart.ts';
 import { breakable, html, htmlTable, type Markup } from '../../../reports/html.ts';
 import { storedPercentiles } from '../../../reports/summary/percentiles.ts';
-import { formatReading, specOfName } from '../../facts/metrics/format-metric.ts';
-import { splitStatistic } from '../../model/results/measurements.ts';
-import type { ComparedMetric, ComparedRow, MetricChange } from '../../slo/compare.ts';
-import { selectRuns } from '../../slo/compared-runs.ts';
-import { type RunSample, sampleOf } from '../../slo/run-values.ts';
-import { countedRuns, type Summary } from '../../slo/summary.ts';
-import { capitalize, formatChange, plural } from '../../util/format.ts';
+import { capitalize, formatChange, plural } from '../../../util/format.ts';
 import { barChart, distributionChart, type HistogramSeries } from './chart.ts';
 import type { ComparedRuns } from './comparison-result.ts';
 import { describeChange, isMetric, isRelative, medianText } from './comparison-text.ts';

@@ -1,6 +1,6 @@
 /** Selects the metrics worth showing for a set of runs. Runs on an overloaded host are excluded. */
-import { COMPARED_METRICS, type ComparedMetric } from '../../slo/compare.ts';
-import { countedRuns, type SummarizedRun } from '../../slo/summary.ts';
+import { COMPARED_METRICS, type ComparedMetric } from '../../../domain/slo/compare.ts';
+import { countedRuns, type SummarizedRun } from '../../../domain/slo/summary.ts';
 
 export interface MetricOfRuns {
   readonly metric: ComparedMetric;

@@ -2,14 +2,14 @@
 
 import { appendFileSync, existsSync, readdirSync, readFileSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { eventsOf } from '../../../domain/facts/events.ts';
+import { asDiskFull } from '../../../domain/model/disk-full.ts';
+import { SUMMARY_FILE, type Summary } from '../../../domain/slo/summary.ts';
 import { loadCharts } from '../../../reports/chart.ts';
-import type { CheckContext } from '../../facts/checker.ts';
-import { eventsOf } from '../../facts/events.ts';
-import { asDiskFull } from '../../model/disk-full.ts';
+import { csvLine } from '../../../util/csv.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { FILES, MARKERS, writeAtomically } from '../../run/store/store.ts';
-import { SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
-import { csvLine } from '../../util/csv.ts';
-import { NS_PER_MS } from '../../util/time-units.ts';
 import { type RunsPage, runsPage } from './page.ts';
 
 export const gateDirectories = (out: string) => ({

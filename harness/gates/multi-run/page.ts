@@ -1,5 +1,6 @@
 /** The HTML report of several runs, or of their comparison with a baseline. It opens with what failed. */
 
+import type { Summary } from '../../../domain/slo/summary.ts';
 import type { ChartRenderer } from '../../../reports/chart.ts';
 import { ChartRegistry } from '../../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../../reports/document.ts';
@@ -19,8 +20,7 @@ import type { RunsSummary } from '../../../reports/summary/model.ts';
 import { storedPercentiles } from '../../../reports/summary/percentiles.ts';
 import { type RunsContext, summarizeRuns } from '../../../reports/summary/runs.ts';
 import { setupFacts } from '../../../reports/summary/setup.ts';
-import type { Summary } from '../../slo/summary.ts';
-import { listed, plural } from '../../util/format.ts';
+import { listed, plural } from '../../../util/format.ts';
 import { hasRegression } from './comparison.ts';
 import type { ComparedRuns } from './comparison-result.ts';
 import { comparisonSection } from './comparison-table.ts';

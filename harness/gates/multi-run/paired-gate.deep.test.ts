@@ -1,10 +1,10 @@
 /** The error rates of the paired gate, on seeded random values. `HEARSAY_SEEDS` sets the number of gates. */
 // @module-tag slow
 import { expect, it } from 'vitest';
-import { COMPARED_METRICS } from '../../slo/compare.ts';
-import { selectRuns } from '../../slo/compared-runs.ts';
+import { COMPARED_METRICS } from '../../../domain/slo/compare.ts';
+import { selectRuns } from '../../../domain/slo/compared-runs.ts';
+import { randomAt, streamKeyOf } from '../../../util/rng.ts';
 import { seedCount } from '../../test/e2e/scenario.testkit.ts';
-import { randomAt, streamKeyOf } from '../../util/rng.ts';
 import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
 
 const GATES = seedCount(100);

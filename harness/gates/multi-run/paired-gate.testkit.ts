@@ -1,8 +1,8 @@
 /** Test support: one scenario's gate without a time limit, on runs that are already summarized. */
-import { DEFAULT_PRIMARY } from '../../slo/decision/primary.ts';
-import { DEFINITIONS } from '../../slo/definitions.ts';
-import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
-import type { SummarizedRun } from '../../slo/summary.ts';
+import { DEFAULT_PRIMARY } from '../../../domain/slo/decision/primary.ts';
+import { DEFINITIONS } from '../../../domain/slo/definitions.ts';
+import { GATE_DEFAULTS } from '../../../domain/slo/run-counts.ts';
+import type { SummarizedRun } from '../../../domain/slo/summary.ts';
 import { ScenarioTrack } from '../budget/scenario-track.ts';
 import { SharedEvidence } from '../budget/shared-evidence.ts';
 import type { TrackRuns } from '../budget/track.ts';

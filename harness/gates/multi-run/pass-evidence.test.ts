@@ -1,6 +1,6 @@
 /** What a comparison claims when it finds no regression, and what its pages show first. */
 import { describe, expect, it } from 'vitest';
-import type { Summary } from '../../slo/summary.ts';
+import type { Summary } from '../../../domain/slo/summary.ts';
 import { suitePage } from '../suite/output/suite-page.ts';
 import { summarizeSuite } from '../suite/output/suite-summary.ts';
 import { screenOf } from '../suite/screen/screen.ts';

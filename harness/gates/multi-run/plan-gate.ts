@@ -1,4 +1,10 @@
 /** Resolves, plans and places both sides of a paired gate. */
+
+import { nominalTimes } from '../../../domain/model/plan.ts';
+import { checkSameConditions, runConditionsOf } from '../../../domain/slo/conditions.ts';
+import { RUNS } from '../../../domain/slo/decision/levels.ts';
+import { GATE_DEFAULTS, MAX_RUNS } from '../../../domain/slo/run-counts.ts';
+import { UserError } from '../../../util/errors.ts';
 import { checkByzantineClaims } from '../../app/options/byzantine-claims.ts';
 import { generateSeed } from '../../app/options/parse-options.ts';
 import { type PlannedRuns, resolvePlacement } from '../../app/options/plan-from-options.ts';
@@ -8,11 +14,6 @@ import { resolveBaseline } from '../../app/subjects/baseline.ts';
 import { subjectOf } from '../../app/subjects/choose-subject.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
-import { UserError } from '../../model/errors.ts';
-import { nominalTimes } from '../../model/plan.ts';
-import { checkSameConditions, runConditionsOf } from '../../slo/conditions.ts';
-import { RUNS } from '../../slo/decision/levels.ts';
-import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
 import type { GateArm } from '../budget/run-gate.ts';
 
 export interface GateSide {

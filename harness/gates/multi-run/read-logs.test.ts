@@ -1,12 +1,12 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { addSecrets } from '../../../util/mask.ts';
 import { ANALYZER_DEPENDENCIES } from '../../app/registry.testkit.ts';
 import { MemberFiles } from '../../host/member-files.ts';
 import { Scratch } from '../../host/scratch.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
 import { planOfSteps } from '../../test/steps/steps.testkit.ts';
-import { addSecrets } from '../../util/mask.ts';
 import type { CheckedRun } from '../runner/arm.ts';
 import { type SeriesArm, seriesRules } from './repeat-series.ts';
 

@@ -1,13 +1,13 @@
 /** Reads the members' logs of a stored run. */
 import { createReadStream, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { MemberLogs } from '../../facts/logs/member-logs.ts';
+import { MemberLogs } from '../../../domain/facts/logs/member-logs.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { nonMemberNamesOf } from '../../../domain/model/plans/non-members.ts';
+import type { RunLogs } from '../../../domain/model/recorded/run-logs.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import { attempt } from '../../../util/attempt.ts';
 import { readTimedLogs } from '../../host/log-times.ts';
-import type { Plan } from '../../model/plan.ts';
-import { nonMemberNamesOf } from '../../model/plans/non-members.ts';
-import type { RunLogs } from '../../model/recorded/run-logs.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
-import { attempt } from '../../util/attempt.ts';
 
 /** Concurrent runs share the event loop, and get it back after each chunk. */
 const CHUNK_BYTES = 16_384;

@@ -2,15 +2,15 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { areCurrent } from '../../../domain/slo/definitions.ts';
+import { MAX_RUNS } from '../../../domain/slo/run-counts.ts';
+import { SUMMARY_FILE, type Summary } from '../../../domain/slo/summary.ts';
+import { UserError } from '../../../util/errors.ts';
 import { isDirectory, readText } from '../../app/execution/files.ts';
 import { rejectSuiteDirectory } from '../../app/execution/suite-directory.ts';
-import { UserError } from '../../model/errors.ts';
 import { MARKERS } from '../../run/store/store.ts';
-import { areCurrent } from '../../slo/definitions.ts';
-import { parseSummary } from '../../slo/parse-summary.ts';
-import { MAX_RUNS } from '../../slo/run-counts.ts';
-import { SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
 import { storedChangeThreshold } from './output-files.ts';
+import { parseSummary } from './parse-summary.ts';
 import { storedContext } from './result-files.ts';
 import type { FinishedRuns } from './series-summary.ts';
 import { storedDecision } from './stored-decision.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { Recovery } from '../../model/results/recoveries.ts';
-import type { SloOverRuns } from '../../slo/over-runs.ts';
-import { split } from '../../util/rng.ts';
+import type { Recovery } from '../../../domain/model/results/recoveries.ts';
+import type { SloOverRuns } from '../../../domain/slo/over-runs.ts';
+import { split } from '../../../util/rng.ts';
 import { missedByBaseline } from './baseline-slos.ts';
 import { compareRuns, exitCodeOf } from './comparison.ts';
 import { amountText, conclusion } from './comparison-text.ts';

@@ -1,12 +1,13 @@
 /** Shows every recovery of one build or two as a dot, with the threshold of its SLO, and a table by shape. */
+
+import { formatReading, specOfName } from '../../../domain/facts/metrics/format-metric.ts';
+import { RECOVERY_METRICS, type RecoveryMetric, shapeLabel } from '../../../domain/model/results/recoveries.ts';
+import type { Summary } from '../../../domain/slo/summary.ts';
+import { parseSloThreshold } from '../../../domain/slo/threshold.ts';
 import type { Chart, Layers } from '../../../reports/chart.ts';
 import { html, htmlTable, type Markup, sanitize } from '../../../reports/html.ts';
-import { formatReading, specOfName } from '../../facts/metrics/format-metric.ts';
-import { RECOVERY_METRICS, type RecoveryMetric, shapeLabel } from '../../model/results/recoveries.ts';
-import type { Summary } from '../../slo/summary.ts';
-import { parseSloThreshold } from '../../slo/threshold.ts';
-import { capitalize, displayUnit, formatDuration, plural } from '../../util/format.ts';
-import { median } from '../../util/statistics.ts';
+import { capitalize, displayUnit, formatDuration, plural } from '../../../util/format.ts';
+import { median } from '../../../util/statistics.ts';
 import { AFTER_COLOUR, BEFORE_COLOUR, type ChartedRuns } from './metric-charts.ts';
 
 const THRESHOLD_COLOUR = '#d55e00';

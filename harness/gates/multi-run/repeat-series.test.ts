@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { PropertyResult, RunVerdict } from '../../model/verdict.ts';
+import type { PropertyResult, RunVerdict } from '../../../domain/model/verdict.ts';
 import { type SeriesArm, seriesRules } from './repeat-series.ts';
 
 const witness = { summary: 'n1 delivered it twice', lines: [] };

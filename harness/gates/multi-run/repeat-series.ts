@@ -1,20 +1,20 @@
 /** Runs one or several `--runs` directories as one experiment, and keeps their summaries and events up to date. */
 
 import { join } from 'node:path';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { runLabel, scenarioLabel } from '../../../domain/model/recorded/run-label.ts';
+import type { RunLogs } from '../../../domain/model/recorded/run-logs.ts';
+import type { Expectation } from '../../../domain/model/results/expectation.ts';
+import type { RunVerdict, SloResult, SloStatus } from '../../../domain/model/verdict.ts';
+import { verdictExpecting } from '../../../domain/slo/expectations.ts';
+import { evidenceIn, hasOverdueRecovery } from '../../../domain/slo/interrupted-runs.ts';
+import { SUMMARY_FILE, type Summary } from '../../../domain/slo/summary.ts';
 import { removeResults } from '../../app/execution/remove-results.ts';
 import type { RunTarget } from '../../app/execution/run-once.ts';
 import { recordedOn, storeSummary } from '../../app/execution/run-summary.ts';
 import { identifyBuild } from '../../app/subjects/build-identity.ts';
 import { makeDirectories, removeFile } from '../../host/directories.ts';
-import type { Plan } from '../../model/plan.ts';
-import { runLabel, scenarioLabel } from '../../model/recorded/run-label.ts';
-import type { RunLogs } from '../../model/recorded/run-logs.ts';
-import type { Expectation } from '../../model/results/expectation.ts';
-import type { RunVerdict, SloResult, SloStatus } from '../../model/verdict.ts';
 import { FILES, MARKERS } from '../../run/store/store.ts';
-import { verdictExpecting } from '../../slo/expectations.ts';
-import { evidenceIn, hasOverdueRecovery } from '../../slo/interrupted-runs.ts';
-import { SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
 import { unexpectedIn } from '../budget/judge-failures.ts';
 import type { Arm } from '../runner/arm.ts';
 import { type Experiment, runExperiment } from '../runner/experiment.ts';

@@ -1,11 +1,11 @@
 /** The error rates of gates on resources, over seeded series. `HEARSAY_SEEDS` sets the number of gates. */
 import { describe, expect, it } from 'vitest';
-import { SAMPLED_MEMBERS, SAMPLED_PLAN, sampledRun } from '../../facts/metrics/resources.testkit.ts';
-import type { Usage } from '../../model/history.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
-import { runValuesOf } from '../../slo/run-values.ts';
+import { SAMPLED_MEMBERS, SAMPLED_PLAN, sampledRun } from '../../../domain/facts/metrics/resources.testkit.ts';
+import type { Usage } from '../../../domain/model/history.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import { runValuesOf } from '../../../domain/slo/run-values.ts';
+import { split } from '../../../util/rng.ts';
 import { seedCount } from '../../test/e2e/scenario.testkit.ts';
-import { split } from '../../util/rng.ts';
 import { evaluateProposed, propose } from '../suite/proposal/propose.ts';
 import { compareRuns, exitCodeOf } from './comparison.ts';
 import { conclusion } from './comparison-text.ts';

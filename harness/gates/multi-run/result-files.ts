@@ -1,14 +1,14 @@
 /** The files that tell the result of a series or a comparison. All of them agree with its exit code. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Measurements } from '../../../domain/model/results/measurements.ts';
 import { outcomeJunit } from '../../../reports/junit.ts';
 import { outcomeMetrics } from '../../../reports/open-metrics.ts';
 import type { Outcome } from '../../../reports/summary/model.ts';
 import { withHighestPeaks } from '../../../reports/summary/runs.ts';
+import { UserError } from '../../../util/errors.ts';
 import { readText } from '../../app/execution/files.ts';
 import { removeFile } from '../../host/directories.ts';
-import { UserError } from '../../model/errors.ts';
-import type { Measurements } from '../../model/results/measurements.ts';
 import { FILES, MARKERS, writeAllAtomically } from '../../run/store/store.ts';
 import { writeRunsPage } from './output-files.ts';
 import {

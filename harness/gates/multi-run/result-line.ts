@@ -1,14 +1,14 @@
 /** The result line of `compare`: whether it passed, and if not, why. */
 
+import { TOO_LARGE, TOO_LARGE_HINT } from '../../../domain/model/recorded/overload.ts';
+import { exitCodeFor } from '../../../domain/model/results/exit-code.ts';
 import { harmOfMetric } from '../../../reports/summary/findings.ts';
 import { hostFinding } from '../../../reports/summary/host.ts';
 import type { Finding, Result } from '../../../reports/summary/model.ts';
 import { type Detail, fitResult, inBrackets, wordOf } from '../../../reports/summary/result.ts';
 import type { RunsContext } from '../../../reports/summary/runs.ts';
-import { TOO_LARGE, TOO_LARGE_HINT } from '../../model/recorded/overload.ts';
-import { exitCodeFor } from '../../model/results/exit-code.ts';
-import { EXIT } from '../../util/exit-codes.ts';
-import { plural } from '../../util/format.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
+import { plural } from '../../../util/format.ts';
 import { isEventRow } from './compare-events.ts';
 import { exitCodeOf } from './comparison.ts';
 import type { ComparedRuns } from './comparison-result.ts';

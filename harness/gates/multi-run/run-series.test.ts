@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
+import { testPlan } from '../../../domain/facts/metrics/metrics.testkit.ts';
+import type { PropertyResult, RunVerdict } from '../../../domain/model/verdict.ts';
+import { prepareSlos } from '../../../domain/slo/evaluate.ts';
+import { sampled } from '../../../domain/slo/measured.testkit.ts';
+import { sloKey } from '../../../domain/slo/run-totals.ts';
+import { parseSloFile } from '../../../domain/slo/slo-file.ts';
 import { sloRowOverRuns } from '../../../reports/summary/slos.ts';
-import { testPlan } from '../../facts/metrics/metrics.testkit.ts';
-import type { PropertyResult, RunVerdict } from '../../model/verdict.ts';
-import { prepareSlos } from '../../slo/evaluate.ts';
-import { sampled } from '../../slo/measured.testkit.ts';
-import { sloKey } from '../../slo/run-totals.ts';
-import { parseSloFile } from '../../slo/slo-file.ts';
 import { RunSeries } from './run-series.ts';
 
 it('shows the further runs of a variant only in the SLOs for which they count', () => {

@@ -1,18 +1,22 @@
 /** Judges several runs as one. Live runs and stored runs both pass through here, so that they get the same result. */
 
+import type { Plan } from '../../../domain/model/plan.ts';
+import {
+  type Expectation,
+  expectationLabel,
+  sumExpectationResults,
+} from '../../../domain/model/results/expectation.ts';
+import type { Measurements } from '../../../domain/model/results/measurements.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import type { DiscardedRun } from '../../../domain/slo/discarded-runs.ts';
+import { expectationResults, verdictExpecting, withoutExpectedStop } from '../../../domain/slo/expectations.ts';
+import { evidenceIn } from '../../../domain/slo/interrupted-runs.ts';
+import { MultiRunEvaluator } from '../../../domain/slo/over-runs.ts';
+import { PooledMetrics } from '../../../domain/slo/pooled.ts';
+import { RunTotalsRecorder } from '../../../domain/slo/run-totals.ts';
+import type { Slo } from '../../../domain/slo/slo-file.ts';
+import { type SummarizedRun, type Summary, summarize } from '../../../domain/slo/summary.ts';
 import { type SummaryInput, summaryOf } from '../../app/execution/run-summary.ts';
-import type { Plan } from '../../model/plan.ts';
-import { type Expectation, expectationLabel, sumExpectationResults } from '../../model/results/expectation.ts';
-import type { Measurements } from '../../model/results/measurements.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
-import type { DiscardedRun } from '../../slo/discarded-runs.ts';
-import { expectationResults, verdictExpecting, withoutExpectedStop } from '../../slo/expectations.ts';
-import { evidenceIn } from '../../slo/interrupted-runs.ts';
-import { MultiRunEvaluator } from '../../slo/over-runs.ts';
-import { PooledMetrics } from '../../slo/pooled.ts';
-import { RunTotalsRecorder } from '../../slo/run-totals.ts';
-import type { Slo } from '../../slo/slo-file.ts';
-import { type SummarizedRun, type Summary, summarize } from '../../slo/summary.ts';
 
 export interface SeriesSetup extends Pick<SummaryInput, 'cluster' | 'version' | 'build' | 'pairing' | 'recorded'> {
   /** The plan of the first run. */

@@ -1,13 +1,13 @@
 /** The summary of a directory of runs, compared with its baseline if it has one. */
 
 import { dirname, join } from 'node:path';
+import type { Summary } from '../../../domain/slo/summary.ts';
 import { FOOTER, joinBlocks, text as markdownText } from '../../../reports/markdown/layout.ts';
 import { findingList, runsMarkdown } from '../../../reports/markdown/summary.ts';
 import { testedOf } from '../../../reports/summary/build.ts';
 import type { Change, NextStep, Outcome, RunsSummary } from '../../../reports/summary/model.ts';
 import { type RunsContext, summarizeRuns } from '../../../reports/summary/runs.ts';
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
-import type { Summary } from '../../slo/summary.ts';
 import { isEventRow, LOGS } from './compare-events.ts';
 import { compareRuns } from './comparison.ts';
 import type { ComparedRuns } from './comparison-result.ts';

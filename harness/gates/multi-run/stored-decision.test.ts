@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { Summary } from '../../../domain/slo/summary.ts';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
-import type { Summary } from '../../slo/summary.ts';
 import type { ComparedRuns } from './comparison-result.ts';
 import { storeDecision, storedDecision } from './stored-decision.ts';
 

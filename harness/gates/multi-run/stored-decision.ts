@@ -1,13 +1,13 @@
 /** decision.json: the comparison that decided a gate. Reports, the exit code and `--combine` read it. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { digestOf } from '../../../domain/model/canonical-json.ts';
+import type { Summary } from '../../../domain/slo/summary.ts';
+import { attempt } from '../../../util/attempt.ts';
+import { UserError } from '../../../util/errors.ts';
 import { readText } from '../../app/execution/files.ts';
 import { withMet } from '../../migrations/slo-result.ts';
-import { digestOf } from '../../model/canonical-json.ts';
-import { UserError } from '../../model/errors.ts';
 import { MARKERS, writeAtomically } from '../../run/store/store.ts';
-import type { Summary } from '../../slo/summary.ts';
-import { attempt } from '../../util/attempt.ts';
 import type { ComparedRuns } from './comparison-result.ts';
 
 const [FORMAT, VERSION] = ['hearsay-decision', 1];

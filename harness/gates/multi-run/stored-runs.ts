@@ -3,21 +3,21 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { areCurrentLogs } from '../../../domain/model/recorded/run-logs.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import { SUMMARY_FILE, type Summary } from '../../../domain/slo/summary.ts';
+import { attempt } from '../../../util/attempt.ts';
+import { UserError } from '../../../util/errors.ts';
+import { plural } from '../../../util/format.ts';
 import { isDirectory, readText } from '../../app/execution/files.ts';
 import { recordedOn } from '../../app/execution/run-summary.ts';
 import { recheckStoredRun, type StoredRunOptions } from '../../app/execution/stored-run.ts';
 import { readSlo } from '../../app/options/read-slo.ts';
-import { UserError } from '../../model/errors.ts';
-import type { Plan } from '../../model/plan.ts';
-import { areCurrentLogs } from '../../model/recorded/run-logs.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 import { readHistory } from '../../run/store/history-file.ts';
 import { FILES } from '../../run/store/store.ts';
-import { parseSummary } from '../../slo/parse-summary.ts';
-import { SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
-import { attempt } from '../../util/attempt.ts';
-import { plural } from '../../util/format.ts';
 import { runDirectoriesIn } from './output-files.ts';
+import { parseSummary } from './parse-summary.ts';
 import { readLogs } from './read-logs.ts';
 import { RunSeries } from './run-series.ts';
 

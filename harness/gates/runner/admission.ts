@@ -1,7 +1,7 @@
 /** Admission control: decides whether the host carries another real cluster. */
 import { availableParallelism, cpus, totalmem } from 'node:os';
-import type { HistoryLine } from '../../model/history.ts';
-import { MAX_CPU_WAIT, MAX_PROGRAM_CPU_WAIT } from '../../model/recorded/overload.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { MAX_CPU_WAIT, MAX_PROGRAM_CPU_WAIT } from '../../../domain/model/recorded/overload.ts';
 
 /** The host is measured over this time after each admission. */
 const WINDOW_MS = 1000;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { parseSloFile } from '../../../domain/slo/slo-file.ts';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
-import { parseSloFile } from '../../slo/slo-file.ts';
 import { concurrencyOf } from './arm.ts';
 
 it.each([

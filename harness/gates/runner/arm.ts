@@ -1,12 +1,12 @@
 /** One of the variants that an experiment runs. */
 import { availableParallelism } from 'node:os';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import type { Slo } from '../../../domain/slo/slo-file.ts';
+import { meetsThreshold } from '../../../domain/slo/threshold.ts';
 import type { RunTarget } from '../../app/execution/run-once.ts';
 import { maxConcurrentClusters } from '../../app/subjects/subject.ts';
-import type { CheckContext } from '../../facts/checker.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
-import type { Slo } from '../../slo/slo-file.ts';
-import { meetsThreshold } from '../../slo/threshold.ts';
 
 export interface Arm {
   readonly target: RunTarget;

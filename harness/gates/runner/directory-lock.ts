@@ -8,9 +8,9 @@ import { realpathSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { UserError } from '../../../util/errors.ts';
 import { errorCode } from '../../app/execution/files.ts';
 import { removeFile } from '../../host/directories.ts';
-import { UserError } from '../../model/errors.ts';
 
 /** Resolves to the function that releases the lock. Rejects with a UserError if another command holds it. */
 export async function lockDirectory(directory: string): Promise<() => void> {

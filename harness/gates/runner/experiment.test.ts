@@ -1,11 +1,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { UnavailableError } from '../../../util/errors.ts';
 import { createOutputDirectory } from '../../app/execution/files.ts';
 import { recheckStoredRun } from '../../app/execution/stored-run.ts';
 import { planRuns } from '../../app/options/plan-from-options.ts';
 import { chooseSubject } from '../../app/subjects/choose-subject.ts';
 import { enterProject, writeFiles } from '../../app/subjects/project.testkit.ts';
-import { UnavailableError } from '../../model/errors.ts';
 import { runExperiment } from './experiment.ts';
 
 it.for([true, false])('keeps the logs of a failed start and of its retry: %s', async (keepsLogs) => {

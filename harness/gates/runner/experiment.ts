@@ -5,24 +5,24 @@
 
 import { renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { asDiskFull } from '../../../domain/model/disk-full.ts';
+import type { HistorySink } from '../../../domain/model/history.ts';
+import { singleSteps } from '../../../domain/model/plans/steps.ts';
+import { lackedCpu, OVERLOADED } from '../../../domain/model/recorded/overload.ts';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
+import type { DiscardedRun } from '../../../domain/slo/discarded-runs.ts';
+import { describeInjectorLimit } from '../../../nemesis/contract/injector.ts';
+import { InvariantError, isStartFailure, StartError } from '../../../util/errors.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
+import { names, plural } from '../../../util/format.ts';
+import { mask } from '../../../util/mask.ts';
 import type { OutputDirectory } from '../../app/execution/files.ts';
 import { removeResults } from '../../app/execution/remove-results.ts';
 import { type BatchRunOptions, type RunTarget, runOnce } from '../../app/execution/run-once.ts';
-import type { CheckContext } from '../../facts/checker.ts';
 import { removeFile } from '../../host/directories.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
-import { asDiskFull } from '../../model/disk-full.ts';
-import { InvariantError, isStartFailure, StartError } from '../../model/errors.ts';
-import type { HistorySink } from '../../model/history.ts';
-import { singleSteps } from '../../model/plans/steps.ts';
-import { describeInjectorLimit } from '../../model/recorded/injector.ts';
-import { lackedCpu, OVERLOADED } from '../../model/recorded/overload.ts';
-import { readMetric } from '../../model/results/measurements.ts';
 import { FILES } from '../../run/store/store.ts';
-import type { DiscardedRun } from '../../slo/discarded-runs.ts';
-import { EXIT } from '../../util/exit-codes.ts';
-import { names, plural } from '../../util/format.ts';
-import { mask } from '../../util/mask.ts';
 import { type Arm, type CheckedRun, concurrencyOf } from './arm.ts';
 import type { ExecutedRun, Executor, RunObserver, RunRecords } from './capabilities.ts';
 import {

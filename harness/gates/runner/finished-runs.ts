@@ -2,17 +2,17 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { type Plan, planText } from '../../../domain/model/plan.ts';
+import { InvariantError, UserError } from '../../../util/errors.ts';
+import { mask } from '../../../util/mask.ts';
 import { planForSlos } from '../../app/execution/execute.ts';
 import { readText } from '../../app/execution/files.ts';
 import type { RunTarget } from '../../app/execution/run-once.ts';
 import { recheckStoredRun } from '../../app/execution/stored-run.ts';
 import { withFaultCaveats } from '../../app/subjects/subject.ts';
-import type { CheckContext } from '../../facts/checker.ts';
 import { removeFile } from '../../host/directories.ts';
-import { InvariantError, UserError } from '../../model/errors.ts';
-import { type Plan, planText } from '../../model/plan.ts';
 import { FILES, MARKERS, writeAtomically } from '../../run/store/store.ts';
-import { mask } from '../../util/mask.ts';
 import type { Arm, CheckedRun } from './arm.ts';
 import { RESUME_HINT } from './resumable-directory.ts';
 

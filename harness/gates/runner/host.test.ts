@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { advanceUntilSettled } from '../../util/fake-timers.testkit.ts';
+import { advanceUntilSettled } from '../../../util/fake-timers.testkit.ts';
 import { Host } from './host.ts';
 import { runSchedule } from './schedule.ts';
 

@@ -1,7 +1,7 @@
 /** What concurrent experiments share, so that together they load the host no more than one would. */
 
-import { plural } from '../../util/format.ts';
-import { sumOf } from '../../util/statistics.ts';
+import { plural } from '../../../util/format.ts';
+import { sumOf } from '../../../util/statistics.ts';
 import { Admission } from './admission.ts';
 
 export class Host {

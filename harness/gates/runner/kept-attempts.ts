@@ -1,12 +1,12 @@
 /** Keeps the attempts that were discarded, in `discarded/` beside the runs that replaced them. */
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { type DiscardedRun, discardedRunSchema } from '../../../domain/slo/summary-schema.ts';
+import { UserError } from '../../../util/errors.ts';
 import { readText } from '../../app/execution/files.ts';
 import { removeResults } from '../../app/execution/remove-results.ts';
 import { makeDirectories, removeEmptyDirectories, removeFile } from '../../host/directories.ts';
-import { UserError } from '../../model/errors.ts';
 import { FILES, MARKERS, writeAtomically } from '../../run/store/store.ts';
-import { type DiscardedRun, discardedRunSchema } from '../../slo/summary-schema.ts';
 import type { Arm } from './arm.ts';
 
 const DISCARDED = 'discarded';

@@ -4,15 +4,15 @@
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { runConditionsOf } from '../../../domain/slo/conditions.ts';
+import { attempt } from '../../../util/attempt.ts';
+import { UserError } from '../../../util/errors.ts';
+import { mask } from '../../../util/mask.ts';
 import { type OutputDirectory, readText, writeOutputFiles } from '../../app/execution/files.ts';
 import { createRunDirectory } from '../../app/execution/run-directory.ts';
 import type { RunRequest } from '../../app/options/run-request.ts';
 import { removeFile } from '../../host/directories.ts';
-import { UserError } from '../../model/errors.ts';
-import type { Plan } from '../../model/plan.ts';
-import { runConditionsOf } from '../../slo/conditions.ts';
-import { attempt } from '../../util/attempt.ts';
-import { mask } from '../../util/mask.ts';
 import { lockDirectory } from './directory-lock.ts';
 
 const FILE = 'experiment.json';

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { StartError } from '../../model/errors.ts';
-import { advanceUntilSettled } from '../../util/fake-timers.testkit.ts';
+import { StartError } from '../../../util/errors.ts';
+import { advanceUntilSettled } from '../../../util/fake-timers.testkit.ts';
 import { Host } from './host.ts';
 import { type Attempt, runSchedule, type Schedule } from './schedule.ts';
 

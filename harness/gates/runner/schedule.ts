@@ -1,7 +1,7 @@
 /** Decides when each run of an experiment starts, and which runs are repeated. It knows no plans, clusters or files. */
-import { asDiskFull } from '../../model/disk-full.ts';
-import { isStartFailure } from '../../model/errors.ts';
-import { OVERLOADED } from '../../model/recorded/overload.ts';
+import { asDiskFull } from '../../../domain/model/disk-full.ts';
+import { OVERLOADED } from '../../../domain/model/recorded/overload.ts';
+import { isStartFailure } from '../../../util/errors.ts';
 import type { Host } from './host.ts';
 import { Wakeup } from './wakeup.ts';
 

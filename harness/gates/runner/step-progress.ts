@@ -1,7 +1,7 @@
-import { StepLog } from '../../facts/steps.ts';
-import type { HistorySink } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
-import { describeStep } from '../../model/plans/steps.ts';
+import { StepLog } from '../../../domain/facts/steps.ts';
+import type { HistorySink } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { describeStep } from '../../../domain/model/plans/steps.ts';
 
 const EVERY_NS = 60e9;
 

@@ -1,9 +1,9 @@
 /** Worker threads for simulations. */
 import { pathToFileURL } from 'node:url';
 import { Tinypool } from 'tinypool';
+import type { Upgradable } from '../../../domain/model/plans/upgrade.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { isProgramProtocol } from '../../clusters/sim/program-environment.ts';
-import type { Upgradable } from '../../model/plans/upgrade.ts';
 
 /** Size of V8's young generation. V8 uses a third of it at a time. */
 export const YOUNG_GENERATION_MB = 96;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { UserError } from '../../model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import { checkSlos } from './check-slos.ts';
 import { parseSuite } from './file/read-suite.ts';
 

@@ -1,5 +1,9 @@
 /** Refuses the SLOs of hearsay.yaml that no scenario can measure. Nothing is built, started or contacted. */
 
+import { type Gap, unnamedStep } from '../../../domain/slo/planned.ts';
+import { stepOf } from '../../../domain/slo/scope.ts';
+import type { Slo } from '../../../domain/slo/slo-file.ts';
+import { UserError } from '../../../util/errors.ts';
 import { planRuns } from '../../app/options/plan-from-options.ts';
 import { slosForPlan } from '../../app/options/read-slo.ts';
 import { namesWith } from '../../app/options/run-options.ts';
@@ -7,12 +11,8 @@ import { parseSteps } from '../../app/options/steps/parse-steps.ts';
 import { subjectOf } from '../../app/subjects/choose-subject.ts';
 import { type PlannedRequest, unmeasurableError, unmeasurableSlos } from '../../app/support/measurable-slos.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
-import { UserError } from '../../model/errors.ts';
 import { leavesOf } from '../../plan/steps/requested-steps.ts';
 import { VARIANT_COUNT } from '../../plan/variants.ts';
-import { type Gap, unnamedStep } from '../../slo/planned.ts';
-import { stepOf } from '../../slo/scope.ts';
-import type { Slo } from '../../slo/slo-file.ts';
 import type { Scenario, Suite } from './suite.ts';
 
 /** Without these, a scenario can measure at least as much, and needs nothing outside this process to be planned. */

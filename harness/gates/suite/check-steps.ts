@@ -1,10 +1,10 @@
 /** Finds the steps that cannot work, for a command that neither builds nor runs anything. */
 
+import { type Obstacle, Refusal } from '../../../nemesis/contract/refusal.ts';
+import { UserError } from '../../../util/errors.ts';
 import { parseSteps } from '../../app/options/steps/parse-steps.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
-import { UserError } from '../../model/errors.ts';
-import { type Obstacle, Refusal } from '../../model/support/refusal.ts';
 import { StepError } from '../../plan/steps/requested-steps.ts';
 import type { Scenario, Suite } from './suite.ts';
 

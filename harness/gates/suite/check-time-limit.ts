@@ -1,7 +1,7 @@
 /** Refuses a time limit that cannot hold one run of each scenario. */
-import { UserError } from '../../model/errors.ts';
-import { formatDuration } from '../../util/format.ts';
-import { sumOf } from '../../util/statistics.ts';
+import { UserError } from '../../../util/errors.ts';
+import { formatDuration } from '../../../util/format.ts';
+import { sumOf } from '../../../util/statistics.ts';
 import { timeLimitText } from '../budget/shared-budget.ts';
 import { concurrencyOf } from '../runner/arm.ts';
 import type { PlannedScenario } from './plan-scenario.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { SummarizedRun } from '../../../domain/slo/summary.ts';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
-import type { Plan } from '../../model/plan.ts';
 import { victimsOf } from '../../plan/victims.ts';
-import type { SummarizedRun } from '../../slo/summary.ts';
 import { RepeatedPlans } from '../budget/repeated-plans.ts';
 import { compareRuns } from '../multi-run/comparison.ts';
 import { type Pair, pairedGate, sidesOf } from '../multi-run/paired-gate.testkit.ts';

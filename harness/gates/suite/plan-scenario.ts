@@ -1,16 +1,16 @@
 /** Turns a scenario into what the runner executes. No member is started. */
 import { stringify } from 'yaml';
+import { DEFAULT_PRIMARY } from '../../../domain/slo/decision/primary.ts';
+import { GATE_DEFAULTS, MAX_RUNS } from '../../../domain/slo/run-counts.ts';
+import { thresholdsByName } from '../../../domain/slo/slo-file.ts';
+import { UserError } from '../../../util/errors.ts';
 import { checkByzantineClaims } from '../../app/options/byzantine-claims.ts';
 import { resolvePlacement } from '../../app/options/plan-from-options.ts';
 import { type LoadedSlos, slosForPlan } from '../../app/options/read-slo.ts';
 import { subjectOf } from '../../app/subjects/choose-subject.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
-import { UserError } from '../../model/errors.ts';
 import { hasVariants, VARIANT_COUNT } from '../../plan/variants.ts';
-import { DEFAULT_PRIMARY } from '../../slo/decision/primary.ts';
-import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
-import { thresholdsByName } from '../../slo/slo-file.ts';
 import { metricsAbout, plannedRuns } from '../budget/design.ts';
 import type { Gate } from '../budget/run-gate.ts';
 import { type GateFlags, type GateSide, type PlannedGate, planGate } from '../multi-run/plan-gate.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { linksOf, targetsOf } from '../../../nemesis/contract/fault.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
-import { linksOf, targetsOf } from '../../model/fault.ts';
-import type { Plan } from '../../model/plan.ts';
 import { seedCount } from '../../test/e2e/scenario.testkit.ts';
 import type { PlannedGate } from '../multi-run/plan-gate.ts';
 import { parseSuite } from './file/read-suite.ts';

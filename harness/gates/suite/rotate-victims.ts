@@ -3,9 +3,10 @@
  * first member, which is the seed of the others, and other members, whatever the scenario's seed. `doctor`, `init` and
  * `test` so meet the same kinds of victim.
  */
+
+import { split } from '../../../util/rng.ts';
 import { VARIANT_COUNT } from '../../plan/variants.ts';
 import { victimsOf } from '../../plan/victims.ts';
-import { split } from '../../util/rng.ts';
 import { MAX_MEMBERS } from '../budget/repeated-plans.ts';
 import type { PlannedGate } from '../multi-run/plan-gate.ts';
 

@@ -1,16 +1,16 @@
 /** Runs one scenario into its directory, and writes its result. */
 import { join } from 'node:path';
+import { exitCodeFor } from '../../../domain/model/results/exit-code.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import { UNKNOWN_RUNS } from '../../../domain/slo/slo-file.ts';
+import { InterruptedError, UserError } from '../../../util/errors.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { repeatCommand } from '../../app/execution/artifacts.ts';
 import type { RunTarget } from '../../app/execution/run-once.ts';
 import { storeSummary } from '../../app/execution/run-summary.ts';
 import { makeDirectories, removeFile } from '../../host/directories.ts';
 import { restoredAfter } from '../../library/restored.ts';
-import { InterruptedError, UserError } from '../../model/errors.ts';
-import { exitCodeFor } from '../../model/results/exit-code.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 import { FILES, writeAtomically } from '../../run/store/store.ts';
-import { UNKNOWN_RUNS } from '../../slo/slo-file.ts';
-import { shellQuote } from '../../util/shell-quote.ts';
 import { type Gate, runGate } from '../budget/run-gate.ts';
 import { gateDirectories, storeBaseline, writeRunsPage } from '../multi-run/output-files.ts';
 import { hasFailed, type SeriesArm } from '../multi-run/repeat-series.ts';

@@ -1,17 +1,17 @@
 /** Plans all scenarios, so that a mistake in one shows at once, and then runs them concurrently. */
 
 import { join } from 'node:path';
+import { asDiskFull } from '../../../domain/model/disk-full.ts';
+import { exitCodeFor, exitCodeOfSuite } from '../../../domain/model/results/exit-code.ts';
+import { UNKNOWN_RUNS } from '../../../domain/slo/slo-file.ts';
+import type { Summary } from '../../../domain/slo/summary.ts';
+import { InterruptedError, StartError, UserError } from '../../../util/errors.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
+import { mask } from '../../../util/mask.ts';
 import { generateSeed } from '../../app/options/parse-options.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
-import { asDiskFull } from '../../model/disk-full.ts';
-import { InterruptedError, StartError, UserError } from '../../model/errors.ts';
-import { exitCodeFor, exitCodeOfSuite } from '../../model/results/exit-code.ts';
 import { StepError } from '../../plan/steps/requested-steps.ts';
 import type { Builds } from '../../revisions/suite/builds.ts';
-import { UNKNOWN_RUNS } from '../../slo/slo-file.ts';
-import type { Summary } from '../../slo/summary.ts';
-import { EXIT } from '../../util/exit-codes.ts';
-import { mask } from '../../util/mask.ts';
 import type { GateStatus } from '../budget/gate-status.ts';
 import { SharedBudget, type TimeLimit } from '../budget/shared-budget.ts';
 import { inDirectoryOf, resumedSeed } from '../runner/resumable-directory.ts';

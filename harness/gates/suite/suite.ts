@@ -1,9 +1,9 @@
 /** A project's scenarios, as hearsay.yaml describes them, and their results. */
 
+import type { AcceptedLogs } from '../../../domain/model/recorded/run-logs.ts';
+import type { Expectation } from '../../../domain/model/results/expectation.ts';
+import type { Slo } from '../../../domain/slo/slo-file.ts';
 import type { RunOptions, Step } from '../../library/types.ts';
-import type { AcceptedLogs } from '../../model/recorded/run-logs.ts';
-import type { Expectation } from '../../model/results/expectation.ts';
-import type { Slo } from '../../slo/slo-file.ts';
 import type { SeriesSummary } from '../multi-run/series-summary.ts';
 import type { UpgradePolicy } from './upgrade/policy.ts';
 import type { UpgradeResult } from './upgrade/result.ts';

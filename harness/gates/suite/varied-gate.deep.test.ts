@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
-import type { Plan } from '../../model/plan.ts';
 import { parseSuite } from './file/read-suite.ts';
 import { type PlannedScenario, planScenario } from './plan-scenario.ts';
 import { runAlone } from './run-scenario.testkit.ts';

@@ -1,10 +1,10 @@
 /** Formats a sweep as CSV, with a row per run: the setting's value, the seed, the verdict and all metrics. */
 
+import { isConfigCaveat } from '../../../domain/model/systems/omitted-keys.ts';
+import { readValue } from '../../../domain/slo/run-values.ts';
+import type { SummarizedRun } from '../../../domain/slo/summary.ts';
+import { csvLine } from '../../../util/csv.ts';
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
-import { isConfigCaveat } from '../../model/systems/omitted-keys.ts';
-import { readValue } from '../../slo/run-values.ts';
-import type { SummarizedRun } from '../../slo/summary.ts';
-import { csvLine } from '../../util/csv.ts';
 
 /** The runs for one value of the swept setting. */
 export interface ValueRuns {

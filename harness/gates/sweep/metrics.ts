@@ -1,8 +1,8 @@
 /** Selects the metrics that a sweep shows, and their values for each value of the setting. */
-import { formatReading } from '../../facts/metrics/format-metric.ts';
-import { COMPARED_METRICS, type ComparedMetric } from '../../slo/compare.ts';
-import { type RunSample, sampleOf } from '../../slo/run-values.ts';
-import { countedRuns } from '../../slo/summary.ts';
+import { formatReading } from '../../../domain/facts/metrics/format-metric.ts';
+import { COMPARED_METRICS, type ComparedMetric } from '../../../domain/slo/compare.ts';
+import { type RunSample, sampleOf } from '../../../domain/slo/run-values.ts';
+import { countedRuns } from '../../../domain/slo/summary.ts';
 import type { ValueRuns } from './csv.ts';
 
 export interface SweptMetric {

@@ -1,15 +1,15 @@
 /** The HTML page of a parameter sweep, with a chart for each metric that varies. */
 
+import { specOfName } from '../../../domain/facts/metrics/format-metric.ts';
+import { worstExit } from '../../../domain/model/results/exit-code.ts';
 import type { Chart, ChartRenderer, Layers } from '../../../reports/chart.ts';
 import { ChartRegistry } from '../../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../../reports/document.ts';
 import { html, type Markup } from '../../../reports/html.ts';
 import { seriesColour } from '../../../reports/palette.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
+import { listed, plural } from '../../../util/format.ts';
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
-import { specOfName } from '../../facts/metrics/format-metric.ts';
-import { worstExit } from '../../model/results/exit-code.ts';
-import { EXIT } from '../../util/exit-codes.ts';
-import { listed, plural } from '../../util/format.ts';
 import { numberOrText, type ValueRuns } from './csv.ts';
 import { type SweptMetric, sweptMetricsOf } from './metrics.ts';
 import type { ValueResult } from './run-sweep.ts';

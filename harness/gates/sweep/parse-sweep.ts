@@ -1,5 +1,5 @@
 /** Parses a sweep over one setting: `--set swim.probeIntervalMs=200..1000` or `=200,500,1000`. */
-import { UserError } from '../../model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 
 export interface Sweep {

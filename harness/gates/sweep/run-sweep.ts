@@ -2,13 +2,13 @@
 
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { exitCodeOfRuns } from '../../../domain/slo/outcome.ts';
+import type { SloOverRuns } from '../../../domain/slo/over-runs.ts';
+import { maskSetting } from '../../../util/mask.ts';
 import type { OutputDirectory } from '../../app/execution/files.ts';
 import type { RunTarget } from '../../app/execution/run-once.ts';
-import type { Plan } from '../../model/plan.ts';
 import { FILES } from '../../run/store/store.ts';
-import { exitCodeOfRuns } from '../../slo/outcome.ts';
-import type { SloOverRuns } from '../../slo/over-runs.ts';
-import { maskSetting } from '../../util/mask.ts';
 import { runSeries, type SeriesArm, seriesArm } from '../multi-run/repeat-series.ts';
 import { writeSeriesFiles } from '../multi-run/result-files.ts';
 import type { ValueRuns } from './csv.ts';

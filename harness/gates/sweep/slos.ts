@@ -1,5 +1,5 @@
 /** Describes how each value of a sweep did against the SLOs. */
-import { sloKey } from '../../slo/run-totals.ts';
+import { sloKey } from '../../../domain/slo/run-totals.ts';
 import type { ValueResult } from './run-sweep.ts';
 
 const dueIn = ({ slos = [] }: ValueResult) => slos.filter(({ runs }) => runs > 0);

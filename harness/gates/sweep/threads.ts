@@ -1,10 +1,10 @@
 /** Executes the simulations of a sweep in worker threads. */
 
+import { Distribution, type MetricSamples } from '../../../domain/facts/metrics/distribution.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { rethrowFromWorker } from '../../../util/errors.ts';
 import type { RunTarget } from '../../app/execution/run-once.ts';
-import { Distribution, type MetricSamples } from '../../facts/metrics/distribution.ts';
 import { programPath } from '../../host/program-path.ts';
-import { rethrowFromWorker } from '../../model/errors.ts';
-import type { Plan } from '../../model/plan.ts';
 import type { ProtocolSources } from '../../subjects/protocol-sources.ts';
 import type { SeriesRun } from '../multi-run/repeat-series.ts';
 import type { Executor } from '../runner/capabilities.ts';

@@ -1,9 +1,10 @@
 /** Refuses targets that no member can match when their step starts. */
+
+import type { Selection, Selector } from '../../../domain/model/plans/steps.ts';
 import { type PartitionShape, supportsShape } from '../../../nemesis/partition.ts';
 import { victimCountOf } from '../../../nemesis/targets.ts';
-import { UserError } from '../../model/errors.ts';
-import type { Selection, Selector } from '../../model/plans/steps.ts';
-import { plural } from '../../util/format.ts';
+import { UserError } from '../../../util/errors.ts';
+import { plural } from '../../../util/format.ts';
 import { type ClusterState, groupOf, hasId, type OpenFault } from './cluster-state.ts';
 import type { RequestedSelection, RequestedTargets } from './requested-steps.ts';
 

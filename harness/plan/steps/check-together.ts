@@ -1,5 +1,5 @@
 /** Refuses steps that cannot run beside each other. */
-import { UserError } from '../../model/errors.ts';
+import { UserError } from '../../../util/errors.ts';
 import { atStep, changesVersions, isFault, leavesOf, type RequestedStep } from './requested-steps.ts';
 
 export function checkTogether(branches: readonly RequestedStep[]): void {

@@ -1,8 +1,8 @@
 /** What is known of the cluster between two steps, before the run. Plain data, so that equal states can be merged. */
 
+import type { Selector } from '../../../domain/model/plans/steps.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { victimCountOf } from '../../../nemesis/targets.ts';
-import type { Selector } from '../../model/plans/steps.ts';
 
 /** The members that a target stands for. */
 export interface Group {

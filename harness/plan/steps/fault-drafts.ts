@@ -1,15 +1,16 @@
 /** Has the nemeses plan the faults of a step, among the members of that moment. */
+
+import { promisesConvergence } from '../../../domain/facts/recovery/guarantees.ts';
+import type { PlannedChannel, PlannedMember } from '../../../domain/model/plan.ts';
+import { nemesisFor, systemAmong } from '../../../domain/model/support/subject-support.ts';
 import type { AnyDeclaration, Random } from '../../../impl/protocol.ts';
 import { faultId, originField } from '../../../nemesis/arguments.ts';
+import type { TimeWindow } from '../../../nemesis/contract/nemesis.ts';
+import { PLAN_LIMITS } from '../../../nemesis/contract/plan-limits.ts';
+import { refuseIfAny } from '../../../nemesis/contract/refusal.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { promisesConvergence } from '../../facts/recovery/guarantees.ts';
-import { UserError } from '../../model/errors.ts';
-import type { TimeWindow } from '../../model/nemesis.ts';
-import type { PlannedChannel, PlannedMember } from '../../model/plan.ts';
-import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
-import { refuseIfAny } from '../../model/support/refusal.ts';
-import { nemesisFor, systemAmong } from '../../model/support/subject-support.ts';
-import { split } from '../../util/rng.ts';
+import { UserError } from '../../../util/errors.ts';
+import { split } from '../../../util/rng.ts';
 import { lacksLeave, sharedContext, unplannable } from '../nemesis-context.ts';
 import { groupsAfter } from '../plan-groups.ts';
 import { regionsFor } from '../plan-network.ts';

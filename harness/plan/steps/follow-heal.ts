@@ -1,6 +1,6 @@
 /** Which open faults a `heal` ends, or a step that brings members back. */
-import { UserError, unknownName } from '../../model/errors.ts';
-import { nameList } from '../../util/member-names.ts';
+import { UserError, unknownName } from '../../../util/errors.ts';
+import { nameList } from '../../../util/member-names.ts';
 import { type ClusterState, type Group, hasId, isDrawn, mayOverlap, named, type OpenFault } from './cluster-state.ts';
 import { isFault, leavesOf, type StepOf } from './requested-steps.ts';
 import type { Outcome, StepContext } from './step-context.ts';

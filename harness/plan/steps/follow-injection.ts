@@ -1,13 +1,13 @@
 /** What a step that injects a fault, or names members, does to the cluster. */
 
+import { isOperatorFault } from '../../../domain/model/plans/operator-steps.ts';
+import { versionOfAdded } from '../../../domain/model/plans/step-rules.ts';
+import type { Selection } from '../../../domain/model/plans/steps.ts';
+import { linksOf, targetsOf } from '../../../nemesis/contract/fault.ts';
+import { PLAN_LIMITS } from '../../../nemesis/contract/plan-limits.ts';
 import { addedBy, endsProcesses, isPermanent, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
-import { UserError } from '../../model/errors.ts';
-import { linksOf, targetsOf } from '../../model/fault.ts';
-import { isOperatorFault } from '../../model/plans/operator-steps.ts';
-import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
-import { versionOfAdded } from '../../model/plans/step-rules.ts';
-import type { Selection } from '../../model/plans/steps.ts';
-import { nextNames } from '../../util/member-names.ts';
+import { UserError } from '../../../util/errors.ts';
+import { nextNames } from '../../../util/member-names.ts';
 import { checkSelection, heldError } from './check-targets.ts';
 import {
   beforeDraw,

@@ -2,8 +2,8 @@
  * The model of steps: follows them from the first to the last, as the run will. It refuses a step that cannot work
  * after any of the seed's possible choices, and decides what the plan says for the choices that this seed makes.
  */
-import { stepKey } from '../../model/plans/steps.ts';
-import { split } from '../../util/rng.ts';
+import { stepKey } from '../../../domain/model/plans/steps.ts';
+import { split } from '../../../util/rng.ts';
 import { activeError, checkTogether } from './check-together.ts';
 import { type ClusterState, distinct, initialState, type OpenFault } from './cluster-state.ts';
 import type { FaultDrafts } from './fault-drafts.ts';

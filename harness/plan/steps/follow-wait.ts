@@ -1,6 +1,7 @@
 /** Decides which fault a wait is about, and refuses a wait that would have nothing to observe. */
-import { UserError } from '../../model/errors.ts';
-import type { WaitStep } from '../../model/plans/steps.ts';
+
+import type { WaitStep } from '../../../domain/model/plans/steps.ts';
+import { UserError } from '../../../util/errors.ts';
 import { checkPresent, heldError } from './check-targets.ts';
 import { beforeDraw, type ClusterState, drawnBy, groupOf, hasId, holderOf, presentIn } from './cluster-state.ts';
 import { isFault, type RequestedStep, type StepOf } from './requested-steps.ts';

@@ -1,10 +1,11 @@
 /** Plans the operations that a run with steps needs beyond those of its plan. */
+
+import type { Declarations } from '../../../domain/model/claims/channel-claims.ts';
+import { declarationOf } from '../../../domain/model/claims/declarations.ts';
+import type { Plan, PlannedOperation } from '../../../domain/model/plan.ts';
+import type { WorkloadContext } from '../../../domain/model/workload.ts';
 import { withKeyPerMember } from '../../../workloads/register.ts';
 import { workloads } from '../../../workloads/registry.ts';
-import type { Declarations } from '../../model/claims/channel-claims.ts';
-import { declarationOf } from '../../model/claims/declarations.ts';
-import type { Plan, PlannedOperation } from '../../model/plan.ts';
-import type { WorkloadContext } from '../../model/workload.ts';
 
 export function moreOperations(
   { channels }: Plan,

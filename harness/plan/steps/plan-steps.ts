@@ -1,13 +1,19 @@
 /** Unrolls the steps of a request as `followSteps` has decided, and plans their faults at the earliest times. */
 
+import {
+  type PlannedStep,
+  STEP_LIMITS,
+  type StepLabel,
+  WARM_UP,
+  type WaitStep,
+} from '../../../domain/model/plans/steps.ts';
 import type { Random } from '../../../impl/protocol.ts';
+import { PLAN_LIMITS } from '../../../nemesis/contract/plan-limits.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { lasting, repeat, type Schedule, sequence, together } from '../../../nemesis/schedule.ts';
-import { UserError } from '../../model/errors.ts';
-import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
-import { type PlannedStep, STEP_LIMITS, type StepLabel, WARM_UP, type WaitStep } from '../../model/plans/steps.ts';
-import { nextNames } from '../../util/member-names.ts';
-import { split } from '../../util/rng.ts';
+import { UserError } from '../../../util/errors.ts';
+import { nextNames } from '../../../util/member-names.ts';
+import { split } from '../../../util/rng.ts';
 import type { PlanRequest } from '../plan-request.ts';
 import { presentIn } from './cluster-state.ts';
 import { FaultDrafts, type StepSubject } from './fault-drafts.ts';

@@ -1,9 +1,9 @@
 /** Steps as a user wrote them, parsed, but not yet checked against the members. */
 
+import type { WaitStep } from '../../../domain/model/plans/steps.ts';
+import type { Version } from '../../../nemesis/contract/nemesis.ts';
 import type { TargetSpec } from '../../../nemesis/targets.ts';
-import { UserError } from '../../model/errors.ts';
-import type { Version } from '../../model/nemesis.ts';
-import type { WaitStep } from '../../model/plans/steps.ts';
+import { UserError } from '../../../util/errors.ts';
 import type { RequestedFault } from '../requested-fault.ts';
 
 export type Range = readonly [minMs: number, maxMs: number];

@@ -1,10 +1,11 @@
 /** Decides what the words in a step's targets stand for: members, regions, roles or the victims of earlier steps. */
+
+import type { Selection, Selector, WaitStep } from '../../../domain/model/plans/steps.ts';
+import type { NemesisContext } from '../../../nemesis/contract/nemesis.ts';
 import { chooseVictims, describeTargets, expandRegions, type TargetSpec } from '../../../nemesis/targets.ts';
 import { tcpFault } from '../../../nemesis/tcp-fault.ts';
-import { UserError, unknownName } from '../../model/errors.ts';
-import type { NemesisContext } from '../../model/nemesis.ts';
-import type { Selection, Selector, WaitStep } from '../../model/plans/steps.ts';
-import { split } from '../../util/rng.ts';
+import { UserError, unknownName } from '../../../util/errors.ts';
+import { split } from '../../../util/rng.ts';
 import type { RequestedInjection, RequestedSelection, RequestedTargets, RequestedWait } from './requested-steps.ts';
 
 export interface KnownNames extends Pick<NemesisContext, 'members' | 'regions' | 'groups' | 'roles'> {

@@ -1,11 +1,12 @@
 /** Fits the partitions of steps to the twins and clones that run meanwhile, as for flags. */
+
+import { type InjectStep, type PlannedStep, stepsByFault } from '../../../domain/model/plans/steps.ts';
 import type { Random } from '../../../impl/protocol.ts';
+import { overlap } from '../../../nemesis/contract/fault.ts';
 import { runsCopies } from '../../../nemesis/copies.ts';
 import { blockedLinksOf, PARTITION_SHAPES, type PartitionFault } from '../../../nemesis/partition.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { UserError } from '../../model/errors.ts';
-import { overlap } from '../../model/fault.ts';
-import { type InjectStep, type PlannedStep, stepsByFault } from '../../model/plans/steps.ts';
+import { UserError } from '../../../util/errors.ts';
 import { separateCopies } from '../separate-copies.ts';
 import { atStep } from './requested-steps.ts';
 import { fixedMembers } from './step-faults.ts';

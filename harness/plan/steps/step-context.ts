@@ -1,6 +1,6 @@
 /** What the rules of a single step get, and what they decide for the plan. */
-import type { Selection, WaitStep } from '../../model/plans/steps.ts';
-import type { Phase } from '../../model/plans/upgrade-phases.ts';
+import type { Selection, WaitStep } from '../../../domain/model/plans/steps.ts';
+import type { Phase } from '../../../domain/model/plans/upgrade-phases.ts';
 import type { ClusterState } from './cluster-state.ts';
 import type { FaultDrafts } from './fault-drafts.ts';
 import { isFault, leavesOf, type RequestedStep } from './requested-steps.ts';

@@ -1,14 +1,14 @@
 /** Collects the faults of the steps, with the members and links that each can hit, and its earliest end. */
 
+import type { Selection, Selector } from '../../../domain/model/plans/steps.ts';
 import type { Random } from '../../../impl/protocol.ts';
 import { faultId } from '../../../nemesis/arguments.ts';
+import { linksOf, targetsOf, withLinks } from '../../../nemesis/contract/fault.ts';
+import type { TimeWindow } from '../../../nemesis/contract/nemesis.ts';
+import { checkFaultCount, checkFaultNameCount, faultNameCount } from '../../../nemesis/contract/plan-size.ts';
 import { isDependencyFault } from '../../../nemesis/dependency.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { linksOfSelection } from '../../../nemesis/targets.ts';
-import { linksOf, targetsOf, withLinks } from '../../model/fault.ts';
-import type { TimeWindow } from '../../model/nemesis.ts';
-import { checkFaultCount, checkFaultNameCount, faultNameCount } from '../../model/plans/plan-size.ts';
-import type { Selection, Selector } from '../../model/plans/steps.ts';
 import { type ClusterState, presentIn } from './cluster-state.ts';
 import type { FaultDrafts } from './fault-drafts.ts';
 import type { StepOf } from './requested-steps.ts';

@@ -1,8 +1,8 @@
 /** Validates what the schema of a plan's steps cannot. */
 
-import type { FaultProblem } from '../../model/nemesis.ts';
-import type { Plan } from '../../model/plan.ts';
-import { STEP_LIMITS, singleSteps, stepKey } from '../../model/plans/steps.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { STEP_LIMITS, singleSteps, stepKey } from '../../../domain/model/plans/steps.ts';
+import type { FaultProblem } from '../../../nemesis/contract/nemesis.ts';
 
 /** The schema is recursive, so this comes before it. */
 export function isTooDeep(steps: unknown, depth = 1): boolean {

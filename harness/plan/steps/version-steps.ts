@@ -1,9 +1,10 @@
 /** Follows how many members the steps have upgraded, which gives each `upgrade` and `rollback` its phase. */
+
+import type { Selection, Selector } from '../../../domain/model/plans/steps.ts';
+import type { Phase } from '../../../domain/model/plans/upgrade-phases.ts';
+import type { Version } from '../../../nemesis/contract/nemesis.ts';
 import { victimCountOf } from '../../../nemesis/targets.ts';
-import { UserError } from '../../model/errors.ts';
-import type { Version } from '../../model/nemesis.ts';
-import type { Selection, Selector } from '../../model/plans/steps.ts';
-import type { Phase } from '../../model/plans/upgrade-phases.ts';
+import { UserError } from '../../../util/errors.ts';
 import { type ClusterState, type Group, hasId, isDrawn, type Versions } from './cluster-state.ts';
 import type { VersionChange } from './requested-steps.ts';
 

@@ -6,10 +6,10 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import type { Environment } from '../../../util/environment.ts';
 import { configDirectoryOf } from '../../clusters/docker/engine/contexts.ts';
 import type { Image } from '../../clusters/docker/image/image-ids.ts';
 import { createNewDirectory, removeFile } from '../../host/directories.ts';
-import type { Environment } from '../../host/environment.ts';
 import { UNDO_FILE } from '../../host/scratch.ts';
 import { writeAtomically } from '../../run/store/store.ts';
 import { Cleanup } from '../cleanup.ts';

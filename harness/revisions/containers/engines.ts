@@ -1,9 +1,9 @@
 /** The container engines that a client on this machine can find without being told an address. */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { attempt } from '../../../util/attempt.ts';
 import { contextNames, findContext } from '../../clusters/docker/engine/contexts.ts';
 import { engineHost } from '../../clusters/docker/engine/engine.ts';
-import { attempt } from '../../util/attempt.ts';
 import { realPathOf, statsOf } from '../paths.ts';
 
 export interface KnownEngine {

@@ -1,5 +1,5 @@
 /** What a build in a clone may not ask of a container engine. */
-import { excerptOf, UserError } from '../../model/errors.ts';
+import { excerptOf, UserError } from '../../../util/errors.ts';
 
 /** With the value 1, the machine has nothing to lose, and what would be refused is passed on. */
 export const DISPOSABLE_VARIABLE = 'HEARSAY_DISPOSABLE';

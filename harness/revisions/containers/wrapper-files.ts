@@ -1,9 +1,9 @@
 /** Writes the scripts that stand in for container clients on a build's PATH, and that call wrapper.ts. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { singleQuote } from '../../../util/shell-quote.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
 import { programPath } from '../../host/program-path.ts';
-import { singleQuote } from '../../util/shell-quote.ts';
 
 export const DOCKER_CLIENTS = ['docker', 'docker-compose'];
 export const PODMAN_CLIENTS = ['podman', 'podman-compose'];

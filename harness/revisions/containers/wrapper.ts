@@ -4,8 +4,8 @@
  */
 import { appendFileSync } from 'node:fs';
 import { basename, delimiter, join } from 'node:path';
+import { singleQuote } from '../../../util/shell-quote.ts';
 import { currentContextName, DEFAULT_CONTEXT } from '../../clusters/docker/engine/contexts.ts';
-import { singleQuote } from '../../util/shell-quote.ts';
 import { jsonOf } from '../paths.ts';
 import { knownEngine } from './engines.ts';
 import { isDisposable } from './refusal.ts';

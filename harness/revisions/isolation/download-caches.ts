@@ -4,8 +4,8 @@
  */
 import { homedir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
+import { attempt } from '../../../util/attempt.ts';
 import { makeDirectories } from '../../host/directories.ts';
-import { attempt } from '../../util/attempt.ts';
 import { realPathOf } from '../paths.ts';
 import { isInside, type Trees } from '../trees.ts';
 

@@ -2,8 +2,8 @@
 import { cpSync, existsSync, symlinkSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
+import type { Environment } from '../../../util/environment.ts';
 import { removeFile } from '../../host/directories.ts';
-import type { Environment } from '../../host/environment.ts';
 import type { Scratch } from '../../host/scratch.ts';
 import { editInCheckout } from '../checkout.ts';
 import { isSmallText, type LocalSetting } from '../local-settings.ts';

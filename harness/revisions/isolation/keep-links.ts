@@ -1,7 +1,7 @@
 import { cpSync, existsSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
+import { UserError } from '../../../util/errors.ts';
 import { removeFile } from '../../host/directories.ts';
-import { UserError } from '../../model/errors.ts';
 import { entriesBelow, realPathOf, statsOf, targetOf } from '../paths.ts';
 import { isInside } from '../trees.ts';
 import type { OutsideFiles } from './outside-files.ts';

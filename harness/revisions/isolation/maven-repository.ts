@@ -5,8 +5,8 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import type { Environment } from '../../host/environment.ts';
-import { attempt } from '../../util/attempt.ts';
+import { attempt } from '../../../util/attempt.ts';
+import type { Environment } from '../../../util/environment.ts';
 import { entriesBelow, realPathOf, textOf } from '../paths.ts';
 import type { Sources } from '../sources.ts';
 import { inOldTree, isInside } from '../trees.ts';

@@ -1,7 +1,7 @@
 /** Finds the absolute paths in the lines of a build, also those that begin with `~` or a variable. */
 import { homedir } from 'node:os';
 import { isAbsolute, resolve } from 'node:path';
-import type { Environment } from '../../host/environment.ts';
+import type { Environment } from '../../../util/environment.ts';
 import { realPathOf } from '../paths.ts';
 import type { BuildLine } from './build-lines.ts';
 

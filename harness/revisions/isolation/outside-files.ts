@@ -1,7 +1,7 @@
 /** Finds what a build has written outside its checkout: in its overlay, or else by the files' times. */
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { attempt } from '../../util/attempt.ts';
+import { attempt } from '../../../util/attempt.ts';
 import { lineageOf, statsOf } from '../paths.ts';
 import { isInside } from '../trees.ts';
 import type { Overlay } from './overlay.ts';

@@ -15,9 +15,9 @@ import {
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
-import { environmentFor } from '../../host/environment.ts';
+import { attempt } from '../../../util/attempt.ts';
+import { environmentFor } from '../../../util/environment.ts';
 import type { Scratch } from '../../host/scratch.ts';
-import { attempt } from '../../util/attempt.ts';
 import { entriesBelow, lineageOf, realPathOf, statsOf } from '../paths.ts';
 import { isInside } from '../trees.ts';
 

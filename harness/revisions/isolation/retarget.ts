@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { readFileSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { attempt } from '../../../util/attempt.ts';
 import { removeFile } from '../../host/directories.ts';
-import { attempt } from '../../util/attempt.ts';
 import { statsOf, targetOf } from '../paths.ts';
 import { isInside, type Trees } from '../trees.ts';
 

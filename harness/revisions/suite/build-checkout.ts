@@ -1,11 +1,11 @@
 /** Installs the packages of a temporary checkout, runs its build, and removes what that has started. */
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { UserError } from '../../../util/errors.ts';
+import { names } from '../../../util/format.ts';
 import type { Image } from '../../clusters/docker/image/image-ids.ts';
 import { isProgram } from '../../clusters/requirements.ts';
 import type { Scratch } from '../../host/scratch.ts';
-import { UserError } from '../../model/errors.ts';
-import { names } from '../../util/format.ts';
 import { Cleanup } from '../cleanup.ts';
 import { BuildContainers } from '../containers/build-containers.ts';
 import { preserveTag, tagImage } from '../image-tags.ts';

@@ -4,11 +4,11 @@
  * overwrites that output wherever it lies, without hearsay knowing where.
  */
 import { dirname } from 'node:path';
+import { exitCodeFor } from '../../../domain/model/results/exit-code.ts';
+import { InterruptedError, UserError } from '../../../util/errors.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { commandPrefix } from '../../app/execution/self-command.ts';
 import { SUITE_FILE, type Suite } from '../../gates/suite/suite.ts';
-import { InterruptedError, UserError } from '../../model/errors.ts';
-import { exitCodeFor } from '../../model/results/exit-code.ts';
-import { shellQuote } from '../../util/shell-quote.ts';
 import { commitOf, type Repository } from '../git.ts';
 import { PendingRebuild } from '../pending-rebuild.ts';
 import { runBuild } from '../run-build.ts';

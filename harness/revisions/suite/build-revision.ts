@@ -1,11 +1,11 @@
 /** Builds another revision, or a copy of the working tree, and loads its side of each scenario. */
 
+import { UserError } from '../../../util/errors.ts';
 import { isModule } from '../../app/options/parse-options.ts';
 import { parseUpgrade, splitParts } from '../../app/options/parse-upgrade.ts';
 import { isDir } from '../../app/subjects/other-side.ts';
 import type { Image } from '../../clusters/docker/image/image-ids.ts';
 import type { Scenario, Suite } from '../../gates/suite/suite.ts';
-import { UserError } from '../../model/errors.ts';
 import { RefusalError } from '../containers/refusal.ts';
 import { tagImage } from '../image-tags.ts';
 import { separateCacheMounts } from '../isolation/cache-mounts.ts';

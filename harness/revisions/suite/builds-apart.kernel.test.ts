@@ -5,13 +5,13 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { adapterOf, commit, writeFiles } from '../../app/subjects/project.testkit.ts';
 import { readSuite } from '../../gates/suite/file/read-suite.ts';
 import type { Scenario } from '../../gates/suite/suite.ts';
 import { programPath } from '../../host/program-path.ts';
 import { PIP_INSTALL, PYPROJECT, VENV } from '../../test/repository/build-systems.testkit.ts';
 import { POMS } from '../../test/repository/modules.testkit.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import {
   ADAPTER,
   building,

@@ -4,10 +4,10 @@ import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { execa, execaNode } from 'execa';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { commit, writeFiles } from '../../app/subjects/project.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
 import { PIP_INSTALL, PYPROJECT, VENV } from '../../test/repository/build-systems.testkit.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { building, oldSide, script, suiteOf, unknownFor } from './builds.testkit.ts';
 
 const INSTALL = 'install -D source bin/app';

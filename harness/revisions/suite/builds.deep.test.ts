@@ -2,9 +2,9 @@ import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { execa, execaNode } from 'execa';
 import { expect, test, vi } from 'vitest';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { adapterOf, commit, git, protocolWithFanout, writeFiles } from '../../app/subjects/project.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import {
   ADAPTER,
   BUILD,

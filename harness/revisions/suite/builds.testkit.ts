@@ -2,11 +2,11 @@
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
+import type { AnySystem } from '../../../domain/model/system.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { adapterOf, commit, enterProject, git, writeFiles } from '../../app/subjects/project.testkit.ts';
 import { readSuite } from '../../gates/suite/file/read-suite.ts';
 import type { Scenario } from '../../gates/suite/suite.ts';
-import type { AnySystem } from '../../model/system.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { withBuilds } from './builds.ts';
 import type { LocatedSide } from './locate-side.ts';
 

@@ -1,6 +1,9 @@
 /** Builds what a suite tests: the working tree, and the revision of `--against`. */
 
 import { dirname } from 'node:path';
+import { isIdentified } from '../../../domain/model/recorded/build.ts';
+import { exitCodeFor } from '../../../domain/model/results/exit-code.ts';
+import { InterruptedError, UserError } from '../../../util/errors.ts';
 import type { LocatedBuild } from '../../app/subjects/build-identity.ts';
 import { revisionOf } from '../../app/subjects/identity/revision.ts';
 import { withPinnedImages } from '../../clusters/docker/image/image-ids.ts';
@@ -9,9 +12,6 @@ import { compareChange } from '../../gates/suite/no-effect.ts';
 import type { Scenario, Suite, SuiteResult } from '../../gates/suite/suite.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { addSecretsOfCommand } from '../../host/secret-files.ts';
-import { InterruptedError, UserError } from '../../model/errors.ts';
-import { isIdentified } from '../../model/recorded/build.ts';
-import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { StepError } from '../../plan/steps/requested-steps.ts';
 import { Cleanup } from '../cleanup.ts';
 import { commitOf, type Repository, repositoryOf } from '../git.ts';

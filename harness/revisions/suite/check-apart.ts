@@ -1,9 +1,9 @@
 /** Once both revisions are built, verifies that the old side loads nothing of the working tree's build. */
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
+import { UserError } from '../../../util/errors.ts';
 import { isCode } from '../../app/subjects/identity/dependencies.ts';
 import { isLockFile } from '../../app/subjects/identity/installed-packages.ts';
-import { UserError } from '../../model/errors.ts';
 import { filesWrittenSince } from '../keep-build.ts';
 import { outdatedCopy } from '../local-packages.ts';
 import { contentOf } from '../sources.ts';

@@ -2,10 +2,10 @@
 
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { UserError, unknownName } from '../../../util/errors.ts';
 import { imageIdOf } from '../../clusters/docker/image/image-ids.ts';
 import { findProgram } from '../../clusters/requirements.ts';
 import type { Scenario, Suite } from '../../gates/suite/suite.ts';
-import { UserError, unknownName } from '../../model/errors.ts';
 import { commitOf, type Repository, tryGit } from '../git.ts';
 
 /** Rejects with a UserError if `against`, which git does not know, can only be meant as a revision. */

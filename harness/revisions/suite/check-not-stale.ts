@@ -1,6 +1,6 @@
+import { UserError } from '../../../util/errors.ts';
 import { isSameCode } from '../../app/subjects/identity/same-code.ts';
 import type { Suite } from '../../gates/suite/suite.ts';
-import { UserError } from '../../model/errors.ts';
 import { uninstalledUpdate } from '../node-modules.ts';
 import { isInside } from '../trees.ts';
 import type { CheckoutBuild } from './build-revision.ts';

@@ -2,12 +2,12 @@
 
 import { existsSync } from 'node:fs';
 import { basename, delimiter, dirname, join, relative, resolve } from 'node:path';
+import { groupsOf } from '../../../domain/model/claims/declarations.ts';
+import { isIdentified } from '../../../domain/model/recorded/build.ts';
+import { UserError } from '../../../util/errors.ts';
+import { shellQuote } from '../../../util/shell-quote.ts';
 import { isProgramSource } from '../../app/declaration-points.ts';
 import type { Scenario } from '../../gates/suite/suite.ts';
-import { groupsOf } from '../../model/claims/declarations.ts';
-import { UserError } from '../../model/errors.ts';
-import { isIdentified } from '../../model/recorded/build.ts';
-import { shellQuote } from '../../util/shell-quote.ts';
 import { copyPart, filesWrittenSince } from '../keep-build.ts';
 import { oldMemberVariables } from '../old-environment.ts';
 import { realPathOf } from '../paths.ts';

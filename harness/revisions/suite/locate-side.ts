@@ -1,9 +1,9 @@
+import type { Environment } from '../../../util/environment.ts';
 import { samplePlan } from '../../app/options/plan-from-options.ts';
 import { type LocatedBuild, locateBuild } from '../../app/subjects/build-identity.ts';
 import { subjectOfRequest } from '../../app/subjects/request-subject.ts';
 import type { GateSide } from '../../gates/multi-run/plan-gate.ts';
 import type { Scenario } from '../../gates/suite/suite.ts';
-import type { Environment } from '../../host/environment.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
 
 export interface LocatedSide extends GateSide {

@@ -1,10 +1,10 @@
 /** Makes a temporary checkout ready for its build. The old revision and the copy of the working tree are treated alike. */
 import { existsSync, mkdirSync, realpathSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { names } from '../../../util/format.ts';
 import type { Suite } from '../../gates/suite/suite.ts';
 import type { Scratch } from '../../host/scratch.ts';
 import { addSecretsOfCommand } from '../../host/secret-files.ts';
-import { names } from '../../util/format.ts';
 import { checkOut } from '../checkout.ts';
 import type { Cleanup } from '../cleanup.ts';
 import type { Repository } from '../git.ts';

@@ -3,11 +3,11 @@
  * compared. The steps go on after a loss of data, and end only if the members no longer form one cluster.
  */
 
-import type { StepLine } from '../../model/history.ts';
-import { listingOf, nonServingOf } from '../../model/plans/groups.ts';
-import { startsNewVersion } from '../../model/plans/upgrade.ts';
-import type { Form } from '../../model/properties/catalogue.ts';
-import type { CheckpointFailure } from '../../model/recorded/checkpoint.ts';
+import type { StepLine } from '../../../domain/model/history.ts';
+import { listingOf, nonServingOf } from '../../../domain/model/plans/groups.ts';
+import { startsNewVersion } from '../../../domain/model/plans/upgrade.ts';
+import type { Form } from '../../../domain/model/properties/catalogue.ts';
+import type { CheckpointFailure } from '../../../domain/model/recorded/checkpoint.ts';
 import type { Coroutine } from '../phases/coroutine.ts';
 import { type Missing, waitFor } from '../steps/deadline.ts';
 import type { CheckParts, RecoveryCheck } from '../steps/recovery-check.ts';

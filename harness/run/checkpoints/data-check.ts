@@ -1,8 +1,9 @@
 /** The data of checkpoints: every member must still have the earlier values, and get new ones from every other. */
+
+import { plannedStoredKeys, storedKeyNames } from '../../../domain/model/plans/stored-keys.ts';
+import type { Form } from '../../../domain/model/properties/catalogue.ts';
+import type { CheckpointFailure } from '../../../domain/model/recorded/checkpoint.ts';
 import type { Data } from '../../../impl/protocol.ts';
-import { plannedStoredKeys, storedKeyNames } from '../../model/plans/stored-keys.ts';
-import type { Form } from '../../model/properties/catalogue.ts';
-import type { CheckpointFailure } from '../../model/recorded/checkpoint.ts';
 import type { Coroutine } from '../phases/coroutine.ts';
 import { elapsedMs, sleep, waitFor } from '../steps/deadline.ts';
 import type { CheckParts } from '../steps/recovery-check.ts';

@@ -1,7 +1,8 @@
 /** Looks for values at members. Its reads are not in the history, so they count in no metric. */
+
+import { fieldsOf } from '../../../domain/facts/data-fields.ts';
+import { HAS_BROADCAST, HAS_NUMBER } from '../../../domain/model/recorded/checkpoint.ts';
 import type { Data } from '../../../impl/protocol.ts';
-import { fieldsOf } from '../../facts/data-fields.ts';
-import { HAS_BROADCAST, HAS_NUMBER } from '../../model/recorded/checkpoint.ts';
 import type { CheckParts } from '../steps/recovery-check.ts';
 import type { Lookup, Written } from './values.ts';
 

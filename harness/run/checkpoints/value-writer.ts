@@ -1,8 +1,8 @@
 /** Writes a checkpoint's values as client operations, so that the other checkers know them. */
 
-import { fieldsOf } from '../../facts/data-fields.ts';
-import { BROADCAST_WORKLOADS } from '../../model/claims/broadcast-claims.ts';
-import { MAX_KEYS } from '../../model/workload.ts';
+import { fieldsOf } from '../../../domain/facts/data-fields.ts';
+import { BROADCAST_WORKLOADS } from '../../../domain/model/claims/broadcast-claims.ts';
+import { MAX_KEYS } from '../../../domain/model/workload.ts';
 import type { UnplannedOperation } from '../clients.ts';
 import type { CheckParts } from '../steps/recovery-check.ts';
 import type { Side, Written } from './values.ts';

@@ -1,6 +1,6 @@
 /** The values that checkpoints write and look for. */
 import type { Data } from '../../../impl/protocol.ts';
-import type { Version } from '../../model/nemesis.ts';
+import type { Version } from '../../../nemesis/contract/nemesis.ts';
 
 export interface Side {
   readonly name: string;

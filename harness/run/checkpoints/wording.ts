@@ -1,5 +1,5 @@
 /** Says who lacks what from whom, with the members' versions. */
-import { formatNumber, listed, names, plural } from '../../util/format.ts';
+import { formatNumber, listed, names, plural } from '../../../util/format.ts';
 import { isMissing, type Lookup, type Side } from './values.ts';
 
 const MAX_CLAUSES = 2;

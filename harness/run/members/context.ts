@@ -1,8 +1,9 @@
 /** What the parts of the member lifecycle share. */
+
+import type { Cluster } from '../../../domain/model/cluster.ts';
+import type { HistorySink } from '../../../domain/model/history.ts';
+import type { PlanWithoutOps } from '../../../domain/model/plan.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { Cluster } from '../../model/cluster.ts';
-import type { HistorySink } from '../../model/history.ts';
-import type { PlanWithoutOps } from '../../model/plan.ts';
 import type { FreedAddresses } from '../freed-addresses.ts';
 import type { ProcessTracker } from '../process-tracker.ts';
 import type { Roster } from './member.ts';

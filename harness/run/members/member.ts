@@ -1,9 +1,10 @@
 /** The state of each member. Its life lasts until it loses its state, and a boot is one process within a life. */
+
+import type { PlannedMember, PlanWithoutOps } from '../../../domain/model/plan.ts';
+import { nonCoreMembers } from '../../../domain/model/plans/liveness-core.ts';
+import type { ProcessEnd, Version } from '../../../nemesis/contract/nemesis.ts';
 import { addedBy } from '../../../nemesis/registry.ts';
-import { invariant } from '../../model/errors.ts';
-import type { ProcessEnd, Version } from '../../model/nemesis.ts';
-import type { PlannedMember, PlanWithoutOps } from '../../model/plan.ts';
-import { nonCoreMembers } from '../../model/plans/liveness-core.ts';
+import { invariant } from '../../../util/errors.ts';
 
 export type LifecycleState = 'down' | 'starting' | 'up' | 'stopping';
 

@@ -3,10 +3,10 @@
  * added. Faults appear in the history in the order in which they are first counted.
  */
 
+import { Effects } from '../../../nemesis/contract/effects.ts';
+import type { ProcessFault } from '../../../nemesis/contract/nemesis.ts';
 import { isStale } from '../../../nemesis/copies.ts';
 import { isMaintenance, losesState, type PlannedFault, processEndOf } from '../../../nemesis/registry.ts';
-import type { ProcessFault } from '../../model/nemesis.ts';
-import { Effects } from '../../model/recorded/effects.ts';
 import type { LifecycleContext } from './context.ts';
 import type { Member } from './member.ts';
 

@@ -3,12 +3,12 @@
  * the last one ends, in the most destructive restart mode among them.
  */
 
+import { LEAVE_MS } from '../../../domain/model/cluster.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
+import type { ProcessEnd } from '../../../nemesis/contract/nemesis.ts';
 import { isStale } from '../../../nemesis/copies.ts';
 import { failsFiles, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
-import { LEAVE_MS } from '../../model/cluster.ts';
-import { targetsOf } from '../../model/fault.ts';
-import type { ProcessEnd } from '../../model/nemesis.ts';
-import { NS_PER_MS } from '../../util/time-units.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { LifecycleContext } from './context.ts';
 import type { Member, RestartMode } from './member.ts';
 import type { ProcessEffects } from './process-effects.ts';

@@ -1,8 +1,9 @@
 /** Decides whether a member that is down starts, and starts it with its life, boot, seeds, version and address. */
+
+import { outlastsHeal } from '../../../domain/model/plans/liveness-core.ts';
+import { seedsOf } from '../../../domain/model/plans/seeds.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { type PlannedFault, processOf } from '../../../nemesis/registry.ts';
-import { targetsOf } from '../../model/fault.ts';
-import { outlastsHeal } from '../../model/plans/liveness-core.ts';
-import { seedsOf } from '../../model/plans/seeds.ts';
 import type { LifecycleContext } from './context.ts';
 import type { Member } from './member.ts';
 

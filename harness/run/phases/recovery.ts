@@ -1,10 +1,10 @@
 /** The phases between the heal and the end of the final read: polling until there is no reason to wait, and reading. */
 
-import type { FinalReads } from '../../facts/stored-keys.ts';
-import { responseBoundMs } from '../../model/claims/channel-claims.ts';
-import { withoutCopied } from '../../model/plans/copied-members.ts';
-import { plannedStoredKeys, readBudgetMs } from '../../model/plans/stored-keys.ts';
-import { NS_PER_MS } from '../../util/time-units.ts';
+import type { FinalReads } from '../../../domain/facts/stored-keys.ts';
+import { responseBoundMs } from '../../../domain/model/claims/channel-claims.ts';
+import { withoutCopied } from '../../../domain/model/plans/copied-members.ts';
+import { plannedStoredKeys, readBudgetMs } from '../../../domain/model/plans/stored-keys.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { Load } from '../load.ts';
 import type { RunState } from '../run-state.ts';
 import type { ViewPoller } from '../view-poller.ts';

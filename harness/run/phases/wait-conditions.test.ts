@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { TestHistory } from '../../facts/history.testkit.ts';
+import { TestHistory } from '../../../domain/facts/history.testkit.ts';
 import { decideWait, type WaitState } from './wait-conditions.ts';
 
 type Changes = Partial<Omit<WaitState, 'quiescence'>> & { readonly quiescence?: Partial<WaitState['quiescence']> };

@@ -2,7 +2,7 @@
  * Decides, after each poll, whether a healed run keeps waiting before its final read. To wait for something else, add
  * an entry to CONDITIONS. It can read the checkers' facts in `quiescence.context.facts`.
  */
-import type { QuiescenceOptions } from '../../model/plan.ts';
+import type { QuiescenceOptions } from '../../../domain/model/plan.ts';
 import type { QuiescenceDetector } from '../quiescence.ts';
 
 /** Views must agree in this many consecutive polls. */

@@ -1,7 +1,8 @@
 /** What the members currently report, as far as steps choose victims and wait by it. */
+
+import { copiedMembers } from '../../../domain/model/plans/copied-members.ts';
 import type { MemberStatus, Observation } from '../../../impl/protocol.ts';
-import { copiedMembers } from '../../model/plans/copied-members.ts';
-import { names } from '../../util/format.ts';
+import { names } from '../../../util/format.ts';
 import type { RunState } from '../run-state.ts';
 
 export class ClusterWatch {

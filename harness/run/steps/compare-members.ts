@@ -1,9 +1,9 @@
 /** One round of polls that compares the members' views and data, and its `comparison` lines. */
-import { hasData } from '../../facts/recovery/guarantees.ts';
-import type { CheckedChannel } from '../../model/claims/channel-claims.ts';
-import type { ComparedKeys, ComparisonLine } from '../../model/history.ts';
-import { parseComparisonDigest } from '../../model/recorded/comparison-digest.ts';
-import { names } from '../../util/format.ts';
+import { hasData } from '../../../domain/facts/recovery/guarantees.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { ComparedKeys, ComparisonLine } from '../../../domain/model/history.ts';
+import { parseComparisonDigest } from '../../../domain/model/recorded/comparison-digest.ts';
+import { names } from '../../../util/format.ts';
 import type { Coroutine } from '../phases/coroutine.ts';
 import type { RunState } from '../run-state.ts';
 import type { ViewPoller } from '../view-poller.ts';

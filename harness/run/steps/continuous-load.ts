@@ -1,14 +1,14 @@
 /** The load of a run with steps, whose length no plan knows: one period of operations after another. */
 
-import { fieldsOf } from '../../facts/data-fields.ts';
-import type { Declarations } from '../../model/claims/channel-claims.ts';
-import type { PlannedOperation, PlannedWorkload } from '../../model/plan.ts';
-import { servingAmong } from '../../model/plans/groups.ts';
-import { keysForMsOf, LOAD_PERIOD_MS } from '../../model/plans/steps.ts';
-import { MAX_VALUES_PER_OPERATION } from '../../model/workload.ts';
+import { fieldsOf } from '../../../domain/facts/data-fields.ts';
+import type { Declarations } from '../../../domain/model/claims/channel-claims.ts';
+import type { PlannedOperation, PlannedWorkload } from '../../../domain/model/plan.ts';
+import { servingAmong } from '../../../domain/model/plans/groups.ts';
+import { keysForMsOf, LOAD_PERIOD_MS } from '../../../domain/model/plans/steps.ts';
+import { MAX_VALUES_PER_OPERATION } from '../../../domain/model/workload.ts';
+import { split } from '../../../util/rng.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { moreOperations } from '../../plan/steps/more-operations.ts';
-import { split } from '../../util/rng.ts';
-import { NS_PER_MS } from '../../util/time-units.ts';
 import type { ClientPool, UnplannedOperation } from '../clients.ts';
 import type { RunState } from '../run-state.ts';
 

@@ -1,5 +1,5 @@
 /** Waiting, with deadlines that do not advance during stalls of the host. */
-import { NS_PER_MS } from '../../util/time-units.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { Coroutine } from '../phases/coroutine.ts';
 import type { RunState } from '../run-state.ts';
 

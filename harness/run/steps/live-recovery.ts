@@ -1,11 +1,11 @@
 /** Feeds a run's lines to a `RecoveryLog` as they are recorded. The facts get them only once all faults are known. */
 
-import type { RecoveryContext } from '../../facts/recovery/guarantees.ts';
-import { RecoveryLog } from '../../facts/recovery/recovery-log.ts';
-import { createTimeline } from '../../facts/timeline.ts';
-import { ViewHistory } from '../../facts/views.ts';
-import type { HistorySink } from '../../model/history.ts';
-import { listingOf } from '../../model/plans/groups.ts';
+import type { RecoveryContext } from '../../../domain/facts/recovery/guarantees.ts';
+import { RecoveryLog } from '../../../domain/facts/recovery/recovery-log.ts';
+import { createTimeline } from '../../../domain/facts/timeline.ts';
+import { ViewHistory } from '../../../domain/facts/views.ts';
+import type { HistorySink } from '../../../domain/model/history.ts';
+import { listingOf } from '../../../domain/model/plans/groups.ts';
 
 export function liveRecovery(context: RecoveryContext): { log: RecoveryLog; tee(record: HistorySink): HistorySink } {
   const { plan, channels } = context;

@@ -1,9 +1,9 @@
 /** The faults that steps have injected so far, as a plan. Bounds and the final deadline depend on them. */
-import type { CheckContext } from '../../facts/checker.ts';
-import type { Declarations } from '../../model/claims/channel-claims.ts';
-import type { HistoryLine, HistorySink } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
-import { executedPlan, isDecision } from '../../model/plans/executed-plan.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { Declarations } from '../../../domain/model/claims/channel-claims.ts';
+import type { HistoryLine, HistorySink } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { executedPlan, isDecision } from '../../../domain/model/plans/executed-plan.ts';
 import { withDeadline } from '../../plan/make-plan.ts';
 import { createAnalyzer } from '../analyzer.ts';
 

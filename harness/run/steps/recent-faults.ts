@@ -1,6 +1,6 @@
 /** What the waits of one sequence of steps know of the faults that they are about. */
-import type { LogSearch } from '../../model/cluster.ts';
-import { type PlannedStep, singleSteps } from '../../model/plans/steps.ts';
+import type { LogSearch } from '../../../domain/model/cluster.ts';
+import { type PlannedStep, singleSteps } from '../../../domain/model/plans/steps.ts';
 import type { RoleHolders } from '../role-holders.ts';
 import type { RunState } from '../run-state.ts';
 

@@ -1,9 +1,9 @@
 /** The steps that wait for a recovery, and how long they wait. */
 
-import type { CheckContext } from '../../facts/checker.ts';
-import { promisesConvergence } from '../../facts/recovery/guarantees.ts';
-import { servingAmong } from '../../model/plans/groups.ts';
-import type { RecoveryPart } from '../../model/results/recoveries.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { promisesConvergence } from '../../../domain/facts/recovery/guarantees.ts';
+import { servingAmong } from '../../../domain/model/plans/groups.ts';
+import type { RecoveryPart } from '../../../domain/model/results/recoveries.ts';
 import { type Coroutine, runCoroutine } from '../phases/coroutine.ts';
 import { elapsedMs, type Missing, sleep, waitFor } from './deadline.ts';
 import { type Goal, type Pending, RecoveryWatch, type WatchParts } from './recovery-watch.ts';

@@ -2,15 +2,15 @@
  * Observes one recovery: compares the members and sends requests, until the `RecoveryLog` says that every part is right.
  * Times are in ns.
  */
-import { promisesDelivery } from '../../facts/recovery/guarantees.ts';
-import { isPending, isTimed, SETTLE_NS, type Window } from '../../facts/recovery/parts.ts';
-import type { RecoveryLog } from '../../facts/recovery/recovery-log.ts';
-import type { CheckedChannel } from '../../model/claims/channel-claims.ts';
-import type { ComparedKeys } from '../../model/history.ts';
-import type { PlannedOperation } from '../../model/plan.ts';
-import type { RecoveryPart } from '../../model/results/recoveries.ts';
-import { plural } from '../../util/format.ts';
-import { NS_PER_MS } from '../../util/time-units.ts';
+import { promisesDelivery } from '../../../domain/facts/recovery/guarantees.ts';
+import { isPending, isTimed, SETTLE_NS, type Window } from '../../../domain/facts/recovery/parts.ts';
+import type { RecoveryLog } from '../../../domain/facts/recovery/recovery-log.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { ComparedKeys } from '../../../domain/model/history.ts';
+import type { PlannedOperation } from '../../../domain/model/plan.ts';
+import type { RecoveryPart } from '../../../domain/model/results/recoveries.ts';
+import { plural } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { Load } from '../load.ts';
 import type { Coroutine } from '../phases/coroutine.ts';
 import type { RunState } from '../run-state.ts';

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { RecoveryLog } from '../../facts/recovery/recovery-log.ts';
-import { ServiceTimes } from '../../facts/recovery/service-times.ts';
-import type { CompletionLine, InvokeLine } from '../../model/history.ts';
-import type { PlannedOperation } from '../../model/plan.ts';
+import type { RecoveryLog } from '../../../domain/facts/recovery/recovery-log.ts';
+import { ServiceTimes } from '../../../domain/facts/recovery/service-times.ts';
+import type { CompletionLine, InvokeLine } from '../../../domain/model/history.ts';
+import type { PlannedOperation } from '../../../domain/model/plan.ts';
 import { fakeClock, MS, operation, smallPlan } from '../fakes.testkit.ts';
 import type { Load } from '../load.ts';
 import type { RunState } from '../run-state.ts';

@@ -1,9 +1,9 @@
 /** Sends a request of each workload through each member of a real system, to find out whether it serves. */
-import { fieldsOf } from '../../facts/data-fields.ts';
-import type { RecoveryLog } from '../../facts/recovery/recovery-log.ts';
-import type { PlannedOperation } from '../../model/plan.ts';
-import { isMutation } from '../../model/workload.ts';
-import { NS_PER_MS } from '../../util/time-units.ts';
+import { fieldsOf } from '../../../domain/facts/data-fields.ts';
+import type { RecoveryLog } from '../../../domain/facts/recovery/recovery-log.ts';
+import type { PlannedOperation } from '../../../domain/model/plan.ts';
+import { isMutation } from '../../../domain/model/workload.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { probedKinds } from '../final-prober.ts';
 import type { Load } from '../load.ts';
 import type { Coroutine } from '../phases/coroutine.ts';

@@ -1,15 +1,10 @@
 /** Runs the steps of a plan, and records each in the history. The first one that cannot be completed ends them all. */
 
-import type { Observation, Random } from '../../../impl/protocol.ts';
-import { endsProcesses, longestGraceMs, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
-import { responseBoundMs } from '../../model/claims/channel-claims.ts';
-import { linksOf, targetsOf, withLinks } from '../../model/fault.ts';
-import type { StepLine } from '../../model/history.ts';
-import type { Version } from '../../model/nemesis.ts';
-import type { Plan } from '../../model/plan.ts';
-import { isOperatorFault } from '../../model/plans/operator-steps.ts';
-import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
-import { versionOfAdded } from '../../model/plans/step-rules.ts';
+import { responseBoundMs } from '../../../domain/model/claims/channel-claims.ts';
+import type { StepLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { isOperatorFault } from '../../../domain/model/plans/operator-steps.ts';
+import { versionOfAdded } from '../../../domain/model/plans/step-rules.ts';
 import {
   checksIn,
   type HealStep,
@@ -19,12 +14,17 @@ import {
   type SingleStep,
   singleSteps,
   type WaitStep,
-} from '../../model/plans/steps.ts';
-import { PHASES } from '../../model/plans/upgrade-phases.ts';
+} from '../../../domain/model/plans/steps.ts';
+import { PHASES } from '../../../domain/model/plans/upgrade-phases.ts';
+import type { Observation, Random } from '../../../impl/protocol.ts';
+import { linksOf, targetsOf, withLinks } from '../../../nemesis/contract/fault.ts';
+import type { Version } from '../../../nemesis/contract/nemesis.ts';
+import { PLAN_LIMITS } from '../../../nemesis/contract/plan-limits.ts';
+import { endsProcesses, longestGraceMs, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
+import { names } from '../../../util/format.ts';
+import { split } from '../../../util/rng.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { victimsOf } from '../../plan/victims.ts';
-import { names } from '../../util/format.ts';
-import { split } from '../../util/rng.ts';
-import { NS_PER_MS } from '../../util/time-units.ts';
 import { Checkpoints } from '../checkpoints/checkpoint.ts';
 import type { FaultInjector } from '../fault-injector.ts';
 import { type Coroutine, runCoroutine } from '../phases/coroutine.ts';

@@ -2,7 +2,7 @@
  * Makes drawn victims take turns. Each step goes through all members by itself, so that steps which alternate do not
  * each keep one victim. Among equals, it takes the member that all such steps have drawn least.
  */
-import type { Selection } from '../../model/plans/steps.ts';
+import type { Selection } from '../../../domain/model/plans/steps.ts';
 
 export interface Turns {
   /** Sorts first the member whose turn it is. */

@@ -1,13 +1,13 @@
 /** Chooses the victims of a step among the members of that moment, and remembers those of earlier steps. */
 
+import { groupByMember } from '../../../domain/model/plans/groups.ts';
+import type { Selection, Selector } from '../../../domain/model/plans/steps.ts';
 import type { Random } from '../../../impl/protocol.ts';
+import type { LinkBlock } from '../../../nemesis/contract/fault.ts';
+import type { Version } from '../../../nemesis/contract/nemesis.ts';
 import { blockedLinksOf, type PartitionShape, supportsShape } from '../../../nemesis/partition.ts';
 import { inGroupOrder, linksOfSelection, victimCountOf } from '../../../nemesis/targets.ts';
-import type { LinkBlock } from '../../model/fault.ts';
-import type { Version } from '../../model/nemesis.ts';
-import { groupByMember } from '../../model/plans/groups.ts';
-import type { Selection, Selector } from '../../model/plans/steps.ts';
-import { nameList } from '../../util/member-names.ts';
+import { nameList } from '../../../util/member-names.ts';
 import type { RoleHolders } from '../role-holders.ts';
 import type { RunState } from '../run-state.ts';
 import type { Turns } from './victim-turns.ts';

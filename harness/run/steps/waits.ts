@@ -1,9 +1,10 @@
 /** The conditions of `until`. None is met for lack of members to observe. */
+
+import type { WaitStep } from '../../../domain/model/plans/steps.ts';
 import type { Random } from '../../../impl/protocol.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { processOf } from '../../../nemesis/registry.ts';
-import { targetsOf } from '../../model/fault.ts';
-import type { WaitStep } from '../../model/plans/steps.ts';
-import { names } from '../../util/format.ts';
+import { names } from '../../../util/format.ts';
 import type { Coroutine } from '../phases/coroutine.ts';
 import type { RoleHolders } from '../role-holders.ts';
 import type { RunState } from '../run-state.ts';

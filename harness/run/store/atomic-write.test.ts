@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { userErrorMessage } from '../../model/user-error.testkit.ts';
+import { userErrorMessage } from '../../../util/user-error.testkit.ts';
 import { writeAllAtomically } from './store.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-together-'));

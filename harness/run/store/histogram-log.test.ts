@@ -1,9 +1,9 @@
 import { inflateSync } from 'node:zlib';
 import { build, type Histogram, HistogramLogReader } from 'hdr-histogram-js';
 import { expect, it } from 'vitest';
-import { Distribution } from '../../facts/metrics/distribution.ts';
-import { readMetric } from '../../model/results/measurements.ts';
-import { PooledMetrics } from '../../slo/pooled.ts';
+import { Distribution } from '../../../domain/facts/metrics/distribution.ts';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
+import { PooledMetrics } from '../../../domain/slo/pooled.ts';
 import { histogramLog } from './histogram-log.ts';
 
 /** Adds up a log's intervals by tag, with the decoder of hdr-histogram-js. */

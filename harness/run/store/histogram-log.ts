@@ -4,9 +4,9 @@
  * are encoded here.
  */
 import { deflateSync } from 'node:zlib';
-import { Distribution } from '../../facts/metrics/distribution.ts';
-import { DIGITS, type Samples } from '../../facts/metrics/samples.ts';
-import type { Metrics } from '../../model/results/measurements.ts';
+import { Distribution } from '../../../domain/facts/metrics/distribution.ts';
+import { DIGITS, type Samples } from '../../../domain/facts/metrics/samples.ts';
+import type { Metrics } from '../../../domain/model/results/measurements.ts';
 
 const V2_COOKIE = 0x1c84_9313;
 const V2_COMPRESSED_COOKIE = 0x1c84_9314;

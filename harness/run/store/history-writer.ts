@@ -1,8 +1,8 @@
 /** Writes the history file in synced chunks. */
 import { closeSync, fsync, fsyncSync, openSync, writeSync } from 'node:fs';
-import { asDiskFull } from '../../model/disk-full.ts';
-import { InvariantError } from '../../model/errors.ts';
-import type { HistoryLine } from '../../model/history.ts';
+import { asDiskFull } from '../../../domain/model/disk-full.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { InvariantError } from '../../../util/errors.ts';
 import { HistoryHash } from './history-hash.ts';
 
 const WRITE_CHUNK_CHARACTERS = 1 << 18;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { UserError } from '../../model/errors.ts';
-import { type KernelCounters, kernelCounters } from '../../model/recorded/counters.ts';
-import type { ViolationMessages } from '../../model/recorded/run-attachments.ts';
+import { type KernelCounters, kernelCounters } from '../../../domain/model/recorded/counters.ts';
+import type { ViolationMessages } from '../../../domain/model/recorded/run-attachments.ts';
+import { UserError } from '../../../util/errors.ts';
 import { parseCounters, parseMessages } from './read-attachments.ts';
 
 const counters: KernelCounters = kernelCounters(

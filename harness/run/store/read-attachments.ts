@@ -1,10 +1,10 @@
 /** Parses the files that a run stores next to its history. A damaged file causes a one-line error. */
 import type { ZodType } from 'zod';
+import { COUNTERS_FORMAT, COUNTERS_VERSION, type KernelCounters } from '../../../domain/model/recorded/counters.ts';
+import type { ViolationMessages } from '../../../domain/model/recorded/run-attachments.ts';
+import { attempt } from '../../../util/attempt.ts';
+import { UserError } from '../../../util/errors.ts';
 import { migrateMessages } from '../../migrations/messages.ts';
-import { UserError } from '../../model/errors.ts';
-import { COUNTERS_FORMAT, COUNTERS_VERSION, type KernelCounters } from '../../model/recorded/counters.ts';
-import type { ViolationMessages } from '../../model/recorded/run-attachments.ts';
-import { attempt } from '../../util/attempt.ts';
 
 const HINT = 'restore the original file, or remove it to build the report without it';
 

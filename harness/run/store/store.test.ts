@@ -3,11 +3,11 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { COUNTERS_FORMAT, COUNTERS_VERSION } from '../../../domain/model/recorded/counters.ts';
+import { type RunVerdict, VERDICT_FORMAT, VERDICT_VERSION } from '../../../domain/model/verdict.ts';
+import { userErrorMessage } from '../../../util/user-error.testkit.ts';
 import { createDirectory } from '../../host/directories.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import { COUNTERS_FORMAT, COUNTERS_VERSION } from '../../model/recorded/counters.ts';
-import { userErrorMessage } from '../../model/user-error.testkit.ts';
-import { type RunVerdict, VERDICT_FORMAT, VERDICT_VERSION } from '../../model/verdict.ts';
 import { smallPlan } from '../fakes.testkit.ts';
 import { histogramLog } from './histogram-log.ts';
 import { RunStore, writeAllAtomically, writeAtomically, writeAttachments, writeResults } from './store.ts';

@@ -1,5 +1,5 @@
 import { format, inspect } from 'node:util';
-import { quoteOutput } from '../../util/mask.ts';
+import { quoteOutput } from '../../../util/mask.ts';
 
 /**
  * Keeps console output of custom protocols and adapters off stdout, which may carry JSON, and masks it. Call only in

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
+import type { OpenCluster } from '../../../domain/model/cluster.ts';
 import type { OpenBackend } from '../../clusters/common/backend.ts';
 import { createOpenReal, type RealOptions } from '../../clusters/common/open-real.ts';
 import { localBackend } from '../../clusters/local/local.ts';
 import { removeFile } from '../../host/directories.ts';
 import { programPath } from '../../host/program-path.ts';
-import type { OpenCluster } from '../../model/cluster.ts';
 
 export interface ProtocolOptions extends RealOptions {
   /** The member program. Defaults to this package's compiled one. */

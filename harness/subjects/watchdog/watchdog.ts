@@ -10,7 +10,7 @@
 
 import { performance } from 'node:perf_hooks';
 import { createContext, Script } from 'node:vm';
-import { UnavailableError } from '../../model/errors.ts';
+import { UnavailableError } from '../../../util/errors.ts';
 
 /** The CPU time after which one event counts as an endless loop. */
 const FIRST_LIMIT_MS = 10_000;

@@ -1,4 +1,8 @@
 import { expect, it } from 'vitest';
+import { claim } from '../../../domain/facts/history.testkit.ts';
+import type { AnySystem } from '../../../domain/model/system.ts';
+import { prepareSlos } from '../../../domain/slo/evaluate.ts';
+import { parseSloFile } from '../../../domain/slo/slo-file.ts';
 import { AdapterSupport } from '../../adapters/adapter-support.ts';
 import { completeAdapter } from '../../adapters/custom-adapter.ts';
 import { planFromOptions } from '../../app/options/plan-from-options.ts';
@@ -6,10 +10,6 @@ import { systems } from '../../app/subjects/builtin-systems.testkit.ts';
 import { checkAdapterGaps } from '../../app/support/adapter-gaps.ts';
 import { withAdapterGap } from '../../app/support/unsupported-slos.ts';
 import { managedSystem } from '../../app/systems/real-system.ts';
-import { claim } from '../../facts/history.testkit.ts';
-import type { AnySystem } from '../../model/system.ts';
-import { prepareSlos } from '../../slo/evaluate.ts';
-import { parseSloFile } from '../../slo/slo-file.ts';
 
 function adapter(methods: readonly string[], workloads: readonly string[], claims?: readonly string[]): AnySystem {
   const connect = () => Object.fromEntries([...methods, 'close'].map((name) => [name, () => undefined]));

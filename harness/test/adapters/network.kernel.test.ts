@@ -4,9 +4,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
 import { SystemTestRunner } from '../../adapters/driver/system-runs.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { readMetric } from '../../model/results/measurements.ts';
 import { retryIfOverloaded } from '../e2e/overload.testkit.ts';
 
 const RELAY = fileURLToPath(new URL('../load/adapter.mjs', import.meta.url));

@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, aroundEach } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 import { retryIfOverloaded } from '../e2e/overload.testkit.ts';
 

@@ -1,8 +1,8 @@
 /** Broadcasts through adapters: by a polled list with a view, and by a callback without one. */
 import { describe, it } from 'vitest';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { useNemesis } from './adoption.testkit.ts';
 
 const skipReason = await whySystemCannotRun('node', 'install Node');

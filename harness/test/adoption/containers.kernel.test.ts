@@ -4,11 +4,11 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { OVERLOADED } from '../../../domain/model/recorded/overload.ts';
 import type { CapacityRow } from '../../capacity/rows.ts';
 import { engineAt } from '../../clusters/docker/engine/engine.ts';
 import { skipLoudly, startTestEngine, type TestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { ensureImage } from '../../clusters/docker/image/image.ts';
-import { OVERLOADED } from '../../model/recorded/overload.ts';
 import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 import { fixture, hearsay } from './adoption.testkit.ts';
 

@@ -2,8 +2,8 @@
 // @module-tag slow
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
-import { readMetric } from '../../model/results/measurements.ts';
 import { retryIfOverloaded } from '../e2e/overload.testkit.ts';
 import { fixture, hearsay, useNemesis } from './adoption.testkit.ts';
 

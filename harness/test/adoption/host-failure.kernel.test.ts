@@ -4,10 +4,10 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import { skipLoudly, startTestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { readMetric } from '../../model/results/measurements.ts';
 import { fixture, hearsay, useNemesis } from './adoption.testkit.ts';
 
 const nemesis = useNemesis();

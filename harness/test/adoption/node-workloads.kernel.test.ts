@@ -1,8 +1,8 @@
 /** A service whose adapter serves workloads of Maelstrom. */
 // @module-tag slow
 import { describe, expect, it } from 'vitest';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { useNemesis } from './adoption.testkit.ts';
 
 const skipReason = await whySystemCannotRun('node', 'install Node');

@@ -1,7 +1,7 @@
 // @module-tag slow
 import { describe, it } from 'vitest';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { readMetric } from '../../model/results/measurements.ts';
 import { useNemesis } from './adoption.testkit.ts';
 
 const nemesis = useNemesis();

@@ -1,8 +1,8 @@
 /** A sequencer whose adapter declares `broadcast: 'total-order'`. */
 // @module-tag slow
 import { describe, it } from 'vitest';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { useNemesis } from './adoption.testkit.ts';
 
 const skipReason = await whySystemCannotRun('node', 'install Node');

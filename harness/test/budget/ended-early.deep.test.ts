@@ -1,12 +1,12 @@
 /** Runs that end before their plan does, through the command line. The end comes at a virtual time of the simulator. */
 import { existsSync, readFileSync } from 'node:fs';
 import { afterEach, describe, expect, test, vi } from 'vitest';
+import type { Cluster } from '../../../domain/model/cluster.ts';
+import { UnavailableError } from '../../../util/errors.ts';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { lastLine } from '../../cli/wording.testkit.ts';
 import { SharedBudget } from '../../gates/budget/shared-budget.ts';
-import type { Cluster } from '../../model/cluster.ts';
-import { UnavailableError } from '../../model/errors.ts';
 import { Director } from '../../run/director.ts';
 import { RunStore } from '../../run/store/store.ts';
 import { enterChange, hearsay, jsonIn, runNumbersIn } from './projects.testkit.ts';

@@ -1,6 +1,6 @@
 /** Known truths for the counts of failures. They follow from the heads of exact-replica.mjs and exact-detector.mjs. */
-import { fieldsOf } from '../../facts/data-fields.ts';
-import type { Plan, PlannedOperation } from '../../model/plan.ts';
+import { fieldsOf } from '../../../domain/facts/data-fields.ts';
+import type { Plan, PlannedOperation } from '../../../domain/model/plan.ts';
 import type { Calibration } from './calibration.testkit.ts';
 
 const DROP_EVERY = 3;

@@ -1,5 +1,5 @@
 /** Known truths for the metrics of bandwidth, bootstrap and adaptation. */
-import type { Plan } from '../../model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { Calibration, Truth } from './calibration.testkit.ts';
 
 const [UDP, TCP] = [28, 52];

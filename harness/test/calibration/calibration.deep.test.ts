@@ -1,6 +1,6 @@
 /** In the simulator every metric equals its known truth. */
 import { expect, it } from 'vitest';
-import { METRICS } from '../../facts/metrics/catalogue.ts';
+import { METRICS } from '../../../domain/facts/metrics/catalogue.ts';
 import { CALIBRATIONS } from './all.testkit.ts';
 import { type Calibration, expectCalibrated, metricOf, truthsOf } from './calibration.testkit.ts';
 

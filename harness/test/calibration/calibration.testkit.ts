@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
+import { metricSpec } from '../../../domain/facts/metrics/catalogue.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { notDueReason, readMetric, splitStatistic } from '../../../domain/model/results/measurements.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import { metricSpec } from '../../facts/metrics/catalogue.ts';
-import type { Plan } from '../../model/plan.ts';
-import { notDueReason, readMetric, splitStatistic } from '../../model/results/measurements.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 import { retryIfOverloaded } from '../e2e/overload.testkit.ts';
 
 /**

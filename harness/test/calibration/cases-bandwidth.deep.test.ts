@@ -6,8 +6,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import type { HistoryLine, TrafficLine } from '../../../domain/model/history.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import type { HistoryLine, TrafficLine } from '../../model/history.ts';
 import { flagsOf } from './calibration.testkit.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-bandwidth-'));

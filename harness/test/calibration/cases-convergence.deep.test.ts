@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import { readMetric } from '../../model/results/measurements.ts';
 import { flagsOf } from './calibration.testkit.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-convergence-'));

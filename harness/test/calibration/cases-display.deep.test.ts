@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
+import { formatMetric, formatReading } from '../../../domain/facts/metrics/format-metric.ts';
+import { type Metric, type Reading, readMetric } from '../../../domain/model/results/measurements.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { lastLine } from '../../cli/wording.testkit.ts';
-import { formatMetric, formatReading } from '../../facts/metrics/format-metric.ts';
-import { type Metric, type Reading, readMetric } from '../../model/results/measurements.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-display-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));

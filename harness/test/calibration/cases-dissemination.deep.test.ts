@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 import { flagsOf } from './calibration.testkit.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-cases-'));

@@ -6,9 +6,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import { readMetric } from '../../model/results/measurements.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 import { planOf } from '../e2e/scenario.testkit.ts';
 import { flagsOf } from './calibration.testkit.ts';
 

@@ -3,10 +3,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { callCliWithEnv } from '../../cli/call-cli.testkit.ts';
-import type { Plan } from '../../model/plan.ts';
-import { readMetric } from '../../model/results/measurements.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 import { flagsOf, protocolFile } from './calibration.testkit.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-outages-'));

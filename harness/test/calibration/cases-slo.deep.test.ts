@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import type { Summary } from '../../../domain/slo/summary.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import { readMetric } from '../../model/results/measurements.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
-import type { Summary } from '../../slo/summary.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 
 const scratch = mkdtempSync(join(tmpdir(), 'hearsay-slo-cases-'));
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));

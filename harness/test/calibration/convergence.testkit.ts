@@ -3,7 +3,7 @@
  * and exact-detector, which contacts dead members every `retryMs`. In 20 s of load, a partition lasts from 4 s to 14 s,
  * a kill from 4 s to 16 s, and loss from 1 s to 19 s.
  */
-import type { Plan } from '../../model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { Calibration, Truth } from './calibration.testkit.ts';
 
 const oneMessageAfter = (ms: number): readonly [number, number] => [ms + 0.5, ms + 1];

@@ -1,6 +1,6 @@
 /** Known truths for the metrics of dissemination. */
-import { fieldsOf } from '../../facts/data-fields.ts';
-import type { Plan, PlannedOperation } from '../../model/plan.ts';
+import { fieldsOf } from '../../../domain/facts/data-fields.ts';
+import type { Plan, PlannedOperation } from '../../../domain/model/plan.ts';
 import type { Calibration, Truth } from './calibration.testkit.ts';
 
 const OTHERS = 4;

@@ -1,5 +1,5 @@
 /** Known truths for the metrics of membership. They follow from the head of exact-detector.mjs and the plan. */
-import type { Plan } from '../../model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { Calibration } from './calibration.testkit.ts';
 
 const protocol = 'exact-detector';

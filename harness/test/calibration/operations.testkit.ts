@@ -1,5 +1,5 @@
 /** Known truths for the metrics of client operations. */
-import type { Plan, PlannedOperation } from '../../model/plan.ts';
+import type { Plan, PlannedOperation } from '../../../domain/model/plan.ts';
 import type { Calibration } from './calibration.testkit.ts';
 
 type Selector = (operation: PlannedOperation) => boolean;

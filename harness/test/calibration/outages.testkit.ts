@@ -1,5 +1,5 @@
 /** Known truths for the metrics of outages. */
-import type { Plan } from '../../model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { Calibration } from './calibration.testkit.ts';
 
 /**

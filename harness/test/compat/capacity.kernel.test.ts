@@ -1,9 +1,9 @@
 /** A capacity estimate reads the runs that earlier releases stored of Debian 12's Serf. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { enterCopyOf, fixtures, fixtureText } from './fixtures.testkit.ts';
 
 const COMMAND = 'capacity --system serf --profile quick --out stored'.split(' ');

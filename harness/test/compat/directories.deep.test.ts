@@ -1,11 +1,11 @@
 /** The results of several runs that earlier releases stored are still read, and new results have their keys. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { DEFINITIONS } from '../../../domain/slo/definitions.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { callCli, callCliWithEnv } from '../../cli/call-cli.testkit.ts';
 import { resumedSeed } from '../../gates/runner/resumable-directory.ts';
 import { migrateSloResult } from '../../migrations/slo-result.ts';
-import { DEFINITIONS } from '../../slo/definitions.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { enterCopyOf, fixtureJson, fixtureLines, fixturePath, fixtures } from './fixtures.testkit.ts';
 
 const read = (path: string): string => readFileSync(path, 'utf8');

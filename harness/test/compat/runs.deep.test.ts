@@ -1,13 +1,13 @@
 /** The runs and plans that earlier releases stored keep their meaning. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { verdictSchema } from '../../../domain/model/results/verdict-schema.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { READABLE_HISTORY_VERSIONS } from '../../migrations/history.ts';
 import { migratePlanFields } from '../../migrations/plan.ts';
 import { migrateVerdict } from '../../migrations/verdict.ts';
-import { verdictSchema } from '../../model/results/verdict-schema.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { enterCopyOf, fixtureJson, fixtureLines, fixturePath, fixtures, fixtureText } from './fixtures.testkit.ts';
 
 const RUNS = fixtures(/^\w+\/(run-\w+|(several|gate\/before)\/run-1)$/);

@@ -3,20 +3,20 @@
  * adapter's own. `CASES` is typed by the tables of declarations, so a new one does not compile without its service.
  */
 import { describe, expect, it } from 'vitest';
-import type { Bounds } from '../../../impl/protocol.ts';
-import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { completeAdapter } from '../../adapters/custom-adapter.ts';
-import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../app/registry.testkit.ts';
-import { checkAdapterGaps } from '../../app/support/adapter-gaps.ts';
-import { claim } from '../../facts/history.testkit.ts';
+import { claim } from '../../../domain/facts/history.testkit.ts';
 import {
   type AdapterWorkload,
   BOUND_CHECKS,
   GUARANTEE_CHECKS,
   type Guarantee,
   WORKLOAD_CHECKS,
-} from '../../model/claims/declared-checks.ts';
-import { CAPABILITY_FIELDS } from '../../model/systems/system-capabilities.ts';
+} from '../../../domain/model/claims/declared-checks.ts';
+import { CAPABILITY_FIELDS } from '../../../domain/model/systems/system-capabilities.ts';
+import type { Bounds } from '../../../impl/protocol.ts';
+import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { completeAdapter } from '../../adapters/custom-adapter.ts';
+import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../app/registry.testkit.ts';
+import { checkAdapterGaps } from '../../app/support/adapter-gaps.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
 import { requestOf } from '../e2e/scenario.testkit.ts';

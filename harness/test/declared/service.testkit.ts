@@ -1,8 +1,9 @@
 /** A replicated service behind an adapter, in virtual time. It serves every workload, and has at most one defect. */
+
+import { fieldsOf } from '../../../domain/facts/data-fields.ts';
+import type { Cluster, ClusterEvents } from '../../../domain/model/cluster.ts';
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
-import { fieldsOf } from '../../facts/data-fields.ts';
-import type { Cluster, ClusterEvents } from '../../model/cluster.ts';
-import { NS_PER_MS } from '../../util/time-units.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 
 export const CHANNEL = 'service';
 export const MEMBERS = ['n1', 'n2', 'n3'];

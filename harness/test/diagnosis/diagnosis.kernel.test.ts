@@ -6,13 +6,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { parseDiagnostics } from '../../../domain/model/recorded/diagnostics.ts';
 import { until } from '../../clusters/common/context.testkit.ts';
 import { type ControllerSpawnOptions, TestController } from '../../clusters/common/controller.testkit.ts';
 import { AS_IF_REMOTE, leftoversOf, skipLoudly, startTestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { netnsSkipReason, TestMachine } from '../../clusters/netns/requirements.testkit.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
 import { readTimedLogs } from '../../host/log-times.ts';
-import { parseDiagnostics } from '../../model/recorded/diagnostics.ts';
 import { Account } from '../machines/account.testkit.ts';
 import { ENGINES, type Engine } from '../machines/engines.testkit.ts';
 

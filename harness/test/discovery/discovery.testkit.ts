@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { planOptions } from '../../gates/suite/proposal/standard-scenarios.ts';
 import type { RunOptions } from '../../library/types.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 
 export const adapterAt = (name: 'adapter' | 'groups' | 'database'): string =>
   join(fileURLToPath(new URL('.', import.meta.url)), `${name}.mjs`);

@@ -1,12 +1,12 @@
 /** How an adapter's groups are planned, and what is refused. No member is started. */
 import { describe, expect, it } from 'vitest';
+import { type Plan, planText } from '../../../domain/model/plan.ts';
+import { listedPairs, whyTooFewRun } from '../../../domain/model/plans/groups.ts';
 import { completeAdapter } from '../../adapters/custom-adapter.ts';
 import { GroupViews } from '../../adapters/driver/group-views.ts';
 import { resolveSystem } from '../../app/systems/real-system.ts';
 import { standardScenarios } from '../../gates/suite/proposal/standard-scenarios.ts';
 import type { RunOptions } from '../../library/types.ts';
-import { type Plan, planText } from '../../model/plan.ts';
-import { listedPairs, whyTooFewRun } from '../../model/plans/groups.ts';
 import { parsePlan } from '../../plan/read-plan.ts';
 import { adapterAt, planOf } from './discovery.testkit.ts';
 

@@ -9,11 +9,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { programPath } from '../../host/program-path.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 import { expectBinomial } from '../lab/effects.testkit.ts';
 import { sum } from '../lab/member-logs.testkit.ts';
 

@@ -1,10 +1,10 @@
 /** What hearsay says about a cluster that does not form, and about what it does not do. */
 import { expect, it } from 'vitest';
+import { LISTS_ALL } from '../../../domain/model/plans/groups.ts';
 import { type StartingProcess, withLikelyCause } from '../../adapters/driver/start-cause.ts';
 import { describeUnformed } from '../../adapters/driver/unformed-cluster.ts';
 import { parseSuite } from '../../gates/suite/file/read-suite.ts';
 import type { RunOptions } from '../../library/types.ts';
-import { LISTS_ALL } from '../../model/plans/groups.ts';
 import { adapterAt, planOf } from './discovery.testkit.ts';
 
 /** `views` has the digits of the members that each lists as alive, or undefined if port 80 refuses the adapter. */

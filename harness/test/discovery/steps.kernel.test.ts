@@ -2,6 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import { engineAt } from '../../clusters/docker/engine/engine.ts';
@@ -10,8 +12,6 @@ import { ensureImage } from '../../clusters/docker/image/image.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
 import { capacity, run } from '../../library/client.ts';
 import type { RunOptions, Step } from '../../library/types.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 import { adapterAt, expectViolated } from './discovery.testkit.ts';
 
 const SLOW = { tags: ['slow'] };

@@ -1,8 +1,8 @@
 /** Each way of building a cluster is valid when correct, and invalid with its seeded bug. */
 import { readdirSync, rmSync } from 'node:fs';
 import { describe, it } from 'vitest';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { useNemesis } from '../adoption/adoption.testkit.ts';
 import { expectViolated } from './discovery.testkit.ts';
 

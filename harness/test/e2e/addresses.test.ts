@@ -3,12 +3,12 @@
  * seeded bug.
  */
 import { describe, expect, test } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
 import { checkPlan } from '../../plan/check-plan.ts';
 import { type FaultFlags, measureOnSim, planOf, propertyOf, type SimScenario } from './scenario.testkit.ts';
 

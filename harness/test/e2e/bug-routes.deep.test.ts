@@ -5,11 +5,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { combineVerdicts } from '../../../domain/model/verdict.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { Scratch } from '../../host/scratch.ts';
 import { resolveCall } from '../../library/resolve-options.ts';
 import { prepareRun } from '../../library/run.ts';
-import { combineVerdicts } from '../../model/verdict.ts';
 import { BUGS, CORRECT, edited, type Fault, type Route, routesOf } from './bug-routes.testkit.ts';
 import { runOnSim, seedCount } from './scenario.testkit.ts';
 

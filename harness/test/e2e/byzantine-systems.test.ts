@@ -1,11 +1,11 @@
 /** The verdicts on a real system with Byzantine members, from an adapter and a history that is written by hand. */
 import { describe, expect, it } from 'vitest';
+import { claim, TestHistory } from '../../../domain/facts/history.testkit.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineSummary } from '../../../reports/summary/byzantine.ts';
 import { checkers } from '../../../workloads/registry.ts';
 import { completeAdapter } from '../../adapters/custom-adapter.ts';
-import { claim, TestHistory } from '../../facts/history.testkit.ts';
-import type { Plan } from '../../model/plan.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3', 'n4'];

@@ -4,12 +4,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { unclaimedAnomalies } from '../../../domain/model/results/verdict-display.ts';
 import { swim } from '../../../impl/swim/swim.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import { unclaimedAnomalies } from '../../model/results/verdict-display.ts';
 import { changePlan } from '../../plan/make-plan.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { mutantProtocol } from './mutant-protocol.testkit.ts';
 import { planOf, propertyOf, runOnSim } from './scenario.testkit.ts';
 

@@ -4,17 +4,17 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { type Plan, planText } from '../../../domain/model/plan.ts';
+import { executedPlan } from '../../../domain/model/plans/executed-plan.ts';
+import { excusedViolations } from '../../../domain/model/results/verdict-display.ts';
+import { combineVerdicts } from '../../../domain/model/verdict.ts';
+import { parseDuration } from '../../../util/units.ts';
 import { type PlanOptions, planFromOptions, planRuns } from '../../app/options/plan-from-options.ts';
 import { builtinProtocols } from '../../app/protocol-registry.ts';
 import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
 import { chooseSubject } from '../../app/subjects/choose-subject.ts';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import { type Plan, planText } from '../../model/plan.ts';
-import { executedPlan } from '../../model/plans/executed-plan.ts';
-import { excusedViolations } from '../../model/results/verdict-display.ts';
-import { parseDuration } from '../../model/units.ts';
-import { combineVerdicts } from '../../model/verdict.ts';
 import { parsePlan } from '../../plan/read-plan.ts';
 import { mutantProtocol } from './mutant-protocol.testkit.ts';
 import {

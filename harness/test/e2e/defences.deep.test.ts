@@ -5,12 +5,12 @@
 // @module-tag slow
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
+import { hasViolation } from '../../../domain/model/verdict.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { SUITE } from '../../../impl/suite.ts';
 import { byzantine } from '../../../nemesis/byzantine.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
-import { hasViolation } from '../../model/verdict.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { generateRequest } from '../../plan/random-request.ts';
 import { mutantProtocol } from './mutant-protocol.testkit.ts';

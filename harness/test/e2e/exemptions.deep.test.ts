@@ -3,8 +3,8 @@
  * merely might exempt it.
  */
 import { describe, expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { Plan } from '../../model/plan.ts';
 import { mutantProtocol } from './mutant-protocol.testkit.ts';
 import { type FaultFlags, planOf, runOnSim, type SimScenario } from './scenario.testkit.ts';
 

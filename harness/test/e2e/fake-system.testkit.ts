@@ -1,12 +1,13 @@
 /** Runs the director and the checkers on a fake real system with flaws, in virtual time. */
+
+import { fieldsOf } from '../../../domain/facts/data-fields.ts';
+import type { Cluster, ClusterEvents } from '../../../domain/model/cluster.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { completeAdapter } from '../../adapters/custom-adapter.ts';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../app/registry.testkit.ts';
-import { fieldsOf } from '../../facts/data-fields.ts';
-import type { Cluster, ClusterEvents } from '../../model/cluster.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
 import { propertyOf, requestOf } from './scenario.testkit.ts';

@@ -3,9 +3,9 @@
  * the same violations do. Probabilistic claims are checked by the p-value of what was observed.
  */
 import { describe, expect, it } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
 import { checkHistory, type History, insertAfter, isKind, without } from './history.testkit.ts';
 import { planOf, propertyOf, runOnSim } from './scenario.testkit.ts';
 

@@ -1,11 +1,11 @@
 /** `nemesis --partition --loss 0.1` checks `coverage`, although its faults affect nearly all broadcasts of the load. */
 
 import { describe, expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { rumor } from '../../../impl/rumor/rumor.ts';
 import { planRuns } from '../../app/options/plan-from-options.ts';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
-import type { Plan } from '../../model/plan.ts';
 import { failuresOf, measureOnSim, propertyOf, requestOf, runOnSim, seedCount } from './scenario.testkit.ts';
 
 const SEEDS = Array.from({ length: seedCount(3) }, (_, i) => String(i + 1));

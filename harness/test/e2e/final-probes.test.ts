@@ -1,10 +1,10 @@
 /** Members of a fake real system that stop serving, and those that only seem to. */
 import { describe, expect, test } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { applyExpectations } from '../../../domain/slo/expectations.ts';
 import { ANALYZER_DEPENDENCIES } from '../../app/registry.testkit.ts';
-import type { HistoryLine } from '../../model/history.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
 import { lineProblem } from '../../run/store/history-validation.ts';
-import { applyExpectations } from '../../slo/expectations.ts';
 import { CONVERGENCE_MS, type Flaws, HEAL_MS, KILL_MS, MS, planFor, run, STORE } from './fake-system.testkit.ts';
 
 type Fails = NonNullable<Flaws['fails']>;

@@ -4,6 +4,12 @@
  */
 
 import { describe, expect, test } from 'vitest';
+import { uncheckedName } from '../../../domain/model/properties/catalogue.ts';
+import { explainingViolation } from '../../../domain/model/results/harm.ts';
+import type { Bounds } from '../../../domain/model/results/measurements.ts';
+import type { PropertyResult, RunVerdict, SloResult } from '../../../domain/model/verdict.ts';
+import { sloKey } from '../../../domain/slo/run-totals.ts';
+import { SUMMARY_FORMAT, SUMMARY_VERSION, type Summary, summarize } from '../../../domain/slo/summary.ts';
 import { junit, outcomeJunit, suiteJunit } from '../../../reports/junit.ts';
 import { runMarkdown } from '../../../reports/markdown/summary.ts';
 import { stubRenderer } from '../../../reports/stub-renderer.testkit.ts';
@@ -19,12 +25,6 @@ import { suitePage } from '../../gates/suite/output/suite-page.ts';
 import { summarizeSuite, WARNING_LEGEND } from '../../gates/suite/output/suite-summary.ts';
 import { screenMarkdown } from '../../gates/suite/screen/markdown.ts';
 import { screenOf } from '../../gates/suite/screen/screen.ts';
-import { uncheckedName } from '../../model/properties/catalogue.ts';
-import { explainingViolation } from '../../model/results/harm.ts';
-import type { Bounds } from '../../model/results/measurements.ts';
-import type { PropertyResult, RunVerdict, SloResult } from '../../model/verdict.ts';
-import { sloKey } from '../../slo/run-totals.ts';
-import { SUMMARY_FORMAT, SUMMARY_VERSION, type Summary, summarize } from '../../slo/summary.ts';
 import { firstScreens, fromMarkdown, fromMarkup, junitCases, type Surfaces } from './surfaces.testkit.ts';
 
 const TERMINAL = { paint: (_: string, text: string) => text, columns: 100 };

@@ -3,10 +3,10 @@
  */
 // @module-tag slow
 import { describe, expect, it } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { combineVerdicts } from '../../../domain/model/verdict.ts';
 import { ANALYZER_DEPENDENCIES } from '../../app/registry.testkit.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
-import { combineVerdicts } from '../../model/verdict.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
 import { type FaultFlags, measureOnSim, planOf, runOnSim } from './scenario.testkit.ts';
 

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 import { measureOnSim, planOf, propertyOf, runOnSim } from './scenario.testkit.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-ghosts-'));

@@ -1,13 +1,13 @@
 /** A violation in an interrupted run counts, so the interruption itself must cause none. */
 import { expect, test } from 'vitest';
+import type { ClusterOptions } from '../../../domain/model/cluster.ts';
 import { protocols } from '../../../impl/registry.ts';
+import { attempt } from '../../../util/attempt.ts';
+import { split } from '../../../util/rng.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { ANALYZER_DEPENDENCIES } from '../../app/registry.testkit.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
-import type { ClusterOptions } from '../../model/cluster.ts';
 import { runPlan } from '../../run/run-plan.ts';
-import { attempt } from '../../util/attempt.ts';
-import { split } from '../../util/rng.ts';
-import { NS_PER_MS } from '../../util/time-units.ts';
 import { randomPlan, seedCount } from './scenario.testkit.ts';
 
 const CORRECT = [...protocols.keys()].filter((name) => !name.startsWith('textbook/'));

@@ -3,13 +3,13 @@
  * its default window, or severe and comes after every bound has expired.
  */
 
+import type { Plan } from '../../../domain/model/plan.ts';
+import { combineVerdicts, type PropertyResult } from '../../../domain/model/verdict.ts';
 import { protocols } from '../../../impl/registry.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { linksBetween } from '../../../nemesis/targets.ts';
 import { planFromOptions, withFinalBroadcasts } from '../../app/options/plan-from-options.ts';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
-import type { Plan } from '../../model/plan.ts';
-import { combineVerdicts, type PropertyResult } from '../../model/verdict.ts';
 import { withDeadline } from '../../plan/make-plan.ts';
 import { mutantProtocol } from './mutant-protocol.testkit.ts';
 import type { Mutant } from './mutants.testkit.ts';

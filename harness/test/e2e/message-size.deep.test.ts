@@ -1,13 +1,13 @@
 /** `--message-size` on protocols in the simulator, from the request to the verdict. */
 import { expect, it } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { carriedValue, SIZED_WORKLOADS } from '../../../domain/model/plans/message-size.ts';
 import { MAX_VALUE_BYTES } from '../../../impl/primitives/datagram-groups.ts';
 import type { AnyProtocol, Data } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
-import { carriedValue, SIZED_WORKLOADS } from '../../model/plans/message-size.ts';
+import { mapTexts } from '../../../util/map-texts.ts';
 import type { PlanRequest } from '../../plan/plan-request.ts';
-import { mapTexts } from '../../util/map-texts.ts';
 import { type FaultFlags, failuresOf, planOf, propertyOf, runOnSim } from './scenario.testkit.ts';
 
 const planWith = (name: string, options: Partial<PlanRequest> = {}, faults: FaultFlags = {}): Plan =>

@@ -1,6 +1,6 @@
 /** No correct protocol misses the bound between two faults while a mild fault goes on. */
 import { expect, it } from 'vitest';
-import { split } from '../../util/rng.ts';
+import { split } from '../../../util/rng.ts';
 import { planOfSteps } from '../steps/steps.testkit.ts';
 import { runOnSim, seedCount } from './scenario.testkit.ts';
 

@@ -2,7 +2,7 @@
  * Removes evidence from correct histories, or all activity. Properties that depend on it must not stay valid. See
  * history.testkit.ts.
  */
-import type { HistoryLine } from '../../model/history.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
 import {
   finalTime,
   fixtureOf,

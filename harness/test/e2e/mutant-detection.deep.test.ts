@@ -4,9 +4,9 @@
  * corpus.deep.test.ts.
  */
 import { describe, expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import { rumor } from '../../../impl/rumor/rumor.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { PropertyResult } from '../../model/verdict.ts';
 import { DEFECTS, throwing } from './defects.testkit.ts';
 import { planOf, propertyOf, runOnSim } from './scenario.testkit.ts';
 

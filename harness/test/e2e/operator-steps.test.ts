@@ -1,9 +1,9 @@
 /** Operator steps on protocols in the simulator, from the flag to the verdict. */
 import { describe, expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { akka } from '../../../impl/akka/akka.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { operator } from '../../../nemesis/operator.ts';
-import type { Plan } from '../../model/plan.ts';
 import { failuresOf, planOf, propertyOf, runOnSim } from './scenario.testkit.ts';
 
 function planWith(text: string): Plan {

@@ -1,5 +1,5 @@
 /** The only reason for which a test may repeat a run: the run itself measured that its processes waited for a CPU. */
-import type { RunVerdict } from '../../model/verdict.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 
 type MeasuredLoad = Pick<RunVerdict, 'isOverloaded' | 'stalledMs'>;
 

@@ -1,7 +1,7 @@
 /** `--preload` on protocols in the simulator, from the flag to the verdict. */
 import { expect, it } from 'vitest';
-import type { HistoryLine } from '../../model/history.ts';
-import { parsePreload } from '../../model/plans/preload.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { parsePreload } from '../../../domain/model/plans/preload.ts';
 import type { PlanRequest } from '../../plan/plan-request.ts';
 import { failuresOf, planOf, propertyOf, runOnSim } from './scenario.testkit.ts';
 

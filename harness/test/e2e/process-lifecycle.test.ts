@@ -3,10 +3,10 @@
  * read their keys.
  */
 import { describe, expect, test } from 'vitest';
+import { fieldsOf } from '../../../domain/facts/data-fields.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { evidenceOf, harmOf, titleOf } from '../../../domain/model/results/harm.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { fieldsOf } from '../../facts/data-fields.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import { evidenceOf, harmOf, titleOf } from '../../model/results/harm.ts';
 import { lineProblem } from '../../run/store/history-validation.ts';
 import { type Flaws, HEAL_MS, LOG, MS, planFor, RESTART_MS, run } from './fake-system.testkit.ts';
 

@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 
 export const PAGE = readFileSync('corpus/public-reports.md', 'utf8');
 const variables = new Map([...PAGE.matchAll(/^ {4}(\w+)="(.*)"$/gm)].map(([, name, value]) => [name, value]));

@@ -4,12 +4,12 @@
  */
 // @module-tag slow
 import { expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { SUITE } from '../../../impl/suite.ts';
 import { FAULT_KINDS, NEMESES, needsLoad } from '../../../nemesis/registry.ts';
+import { UserError } from '../../../util/errors.ts';
 import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
-import { UserError } from '../../model/errors.ts';
-import type { Plan } from '../../model/plan.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { generateRequest } from '../../plan/random-request.ts';
 import { propertyOf, runOnSim, seedCount } from './scenario.testkit.ts';

@@ -1,10 +1,10 @@
 /** Membership charts count the view that a member restores from disk after a restart with state. */
 import { expect, test } from 'vitest';
+import type { Facts } from '../../../domain/facts/facts.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { MembershipChartData } from '../../../reports/chart-data/membership.ts';
 import { ANALYZER_DEPENDENCIES } from '../../app/registry.testkit.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
-import type { Facts } from '../../facts/facts.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
 import { planOf } from './scenario.testkit.ts';
 

@@ -4,11 +4,11 @@
  */
 // @module-tag slow
 import { describe, expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { Setting } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
+import { UserError } from '../../../util/errors.ts';
 import { createRegistry } from '../../app/registry.ts';
-import { UserError } from '../../model/errors.ts';
-import type { Plan } from '../../model/plan.ts';
 import { settingAccepts } from '../../plan/check-settings.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import type { PlanRequest } from '../../plan/plan-request.ts';

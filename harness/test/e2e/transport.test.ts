@@ -1,11 +1,11 @@
 /** Link faults of TCP or UDP alone, from the plan to the verdict. */
 import { expect, it } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { obstaclesOf } from '../../../domain/model/support/obstacles.ts';
+import { TRANSPORTS, type Transport } from '../../../nemesis/contract/fault.ts';
 import { kindOf } from '../../../nemesis/registry.ts';
 import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
 import { backendSupport } from '../../clusters/capabilities.ts';
-import { TRANSPORTS, type Transport } from '../../model/fault.ts';
-import type { Plan } from '../../model/plan.ts';
-import { obstaclesOf } from '../../model/support/obstacles.ts';
 import { checkPlan } from '../../plan/check-plan.ts';
 import { failuresOf, measureOnSim, planOf, randomPlan, runOnSim, seedCount } from './scenario.testkit.ts';
 

@@ -4,17 +4,17 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { exitCode } from '../../../domain/model/results/exit-code.ts';
+import { combineVerdicts, type RunVerdict, VERDICT_FORMAT, VERDICT_VERSION } from '../../../domain/model/verdict.ts';
+import { prepareSlos } from '../../../domain/slo/evaluate.ts';
+import { parseSloFile } from '../../../domain/slo/slo-file.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { summarizeRun } from '../../../reports/summary/run.ts';
 import { runText } from '../../../reports/terminal/run.ts';
 import { ANALYZER_DEPENDENCIES } from '../../app/registry.testkit.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
-import { exitCode } from '../../model/results/exit-code.ts';
-import { combineVerdicts, type RunVerdict, VERDICT_FORMAT, VERDICT_VERSION } from '../../model/verdict.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
-import { prepareSlos } from '../../slo/evaluate.ts';
-import { parseSloFile } from '../../slo/slo-file.ts';
 import { planOf, runOnSim } from './scenario.testkit.ts';
 
 type History = readonly HistoryLine[];

@@ -1,11 +1,11 @@
 /** Expecting the failures of one seeded bug must not hide another bug of the same property. */
 
 import { expect, it } from 'vitest';
+import { uncheckedName } from '../../../domain/model/properties/catalogue.ts';
+import { hasViolation } from '../../../domain/model/verdict.ts';
+import { applyExpectations, violationsOf } from '../../../domain/slo/expectations.ts';
 import { planFromOptions } from '../../app/options/plan-from-options.ts';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
-import { uncheckedName } from '../../model/properties/catalogue.ts';
-import { hasViolation } from '../../model/verdict.ts';
-import { applyExpectations, violationsOf } from '../../slo/expectations.ts';
 import { mutantProtocol } from './mutant-protocol.testkit.ts';
 import { type FaultFlags, requestOf, runOnSim, seedCount } from './scenario.testkit.ts';
 

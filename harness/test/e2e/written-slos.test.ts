@@ -3,12 +3,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import type { SloResult } from '../../../domain/model/verdict.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { resolveCall } from '../../library/resolve-options.ts';
 import { prepareRun } from '../../library/run.ts';
-import type { SloResult } from '../../model/verdict.ts';
 import { FILES } from '../../run/store/store.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-slos-'));
 afterAll(() => rmSync(root, { recursive: true }));

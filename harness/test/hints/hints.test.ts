@@ -1,10 +1,10 @@
 /** Whatever a refusal tells the user to write is itself accepted. */
 import { expect, it } from 'vitest';
+import { UserError } from '../../../util/errors.ts';
+import { split } from '../../../util/rng.ts';
 import { checkSlos } from '../../gates/suite/check-slos.ts';
 import { parseSuite } from '../../gates/suite/file/read-suite.ts';
 import { planScenario } from '../../gates/suite/plan-scenario.ts';
-import { UserError } from '../../model/errors.ts';
-import { split } from '../../util/rng.ts';
 import { seedCount } from '../e2e/scenario.testkit.ts';
 import { followHint } from './follow-hint.testkit.ts';
 import { type Mapping, mistakeIn, SCENARIOS } from './mistakes.testkit.ts';

@@ -3,12 +3,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 import { readHistory } from '../../run/store/history-file.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 
 const KINDS = [
   { type: 'tcp-fault', mode: 'reset' },

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-injector-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));

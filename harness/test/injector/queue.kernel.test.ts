@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { InjectorReport } from '../../../nemesis/contract/injector.ts';
 import { PacketFilter, QUEUE_RULE } from '../../../nemesis/linux/packet-filter.ts';
 import { QueueProgram } from '../../../nemesis/linux/queue-client.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
@@ -10,7 +11,6 @@ import { NamespaceHolder } from '../../clusters/netns/namespace-holder.ts';
 import { type DatagramArrival, netnsSkipReason, SocketPeer } from '../../clusters/netns/requirements.testkit.ts';
 import { GuardianClient } from '../../host/guardian-client.ts';
 import { programPath } from '../../host/program-path.ts';
-import type { InjectorReport } from '../../model/recorded/injector.ts';
 
 const FLOOD = `socket $s, 2, 2, 0; send $s, 'x', 0, pack 'S n C4 x8', 2, 9, split /\\./, $ARGV[0] for 1 .. $ARGV[1]`;
 const FRAGMENTED = `socket $s, 2, 2, 0; send $s, 'x' x 1473, 0, pack 'S n C4 x8', 2, 9, split /\\./, $ARGV[0]`;

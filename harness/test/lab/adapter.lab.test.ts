@@ -1,7 +1,7 @@
 /** A user's adapter on a distribution's kernel, which has netem, nftables and cgroup v2 together. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { EXIT } from '../../../util/exit-codes.ts';
 import type { TestEngine } from '../../clusters/docker/engine.testkit.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import {
   CPU_QUOTA,
   capturedIn,

@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, vi } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { programPath } from '../../host/program-path.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 import { MemberLogs } from './member-logs.testkit.ts';
 import {
   findProcess,

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, it } from 'vitest';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-backlog-'));

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
+import { OVERLOADED } from '../../../domain/model/recorded/overload.ts';
 import type { capacityJson } from '../../capacity/results.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { skipLoudly, startTestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { OVERLOADED } from '../../model/recorded/overload.ts';
 import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-capacity-'));

@@ -3,11 +3,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { type HistoryLine, MEMBER_DOWN } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
 import { TestController } from '../../clusters/common/controller.testkit.ts';
 import { netnsSkipReason, TestMachine } from '../../clusters/netns/requirements.testkit.ts';
-import { type HistoryLine, MEMBER_DOWN } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
 
 const skipReason = await netnsSkipReason('root');
 const RELAY = ['--system', join(import.meta.dirname, 'adapter.mjs'), '--workload', 'broadcast'];

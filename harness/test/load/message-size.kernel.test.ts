@@ -3,8 +3,8 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'vitest';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { useNemesis } from '../adoption/adoption.testkit.ts';
 
 const skipReason = await whySystemCannotRun('node', 'install Node');

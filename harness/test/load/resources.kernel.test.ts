@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { hearsay } from '../adoption/adoption.testkit.ts';
 
 const ADAPTER = fileURLToPath(new URL('adapter.mjs', import.meta.url));

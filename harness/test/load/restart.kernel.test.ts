@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { readMetric } from '../../model/results/measurements.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-restart-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));

@@ -6,10 +6,10 @@ import { chmodSync, copyFileSync, mkdtempSync, readFileSync, writeFileSync } fro
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { execa } from 'execa';
+import { OVERLOADED } from '../../../domain/model/recorded/overload.ts';
 import { writeFiles } from '../../app/subjects/project.testkit.ts';
 import { WorkflowRun } from '../../cli/scaffold/runner.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
-import { OVERLOADED } from '../../model/recorded/overload.ts';
 import { Account } from './account.testkit.ts';
 import { addNodeImages, ENGINES, type Engine, leftoversOn } from './engines.testkit.ts';
 import type { Row } from './rows.testkit.ts';

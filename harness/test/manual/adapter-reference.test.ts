@@ -4,11 +4,11 @@ import { expect, test } from 'vitest';
 import { code, expectGenerated, list, table, wrapped } from './generated.testkit.ts';
 
 const options = { lib: ['lib.es5.d.ts'], types: [], strict: true };
-const program = ts.createProgram(['harness/model/system.ts'], options);
+const program = ts.createProgram(['domain/model/system.ts'], options);
 const checker = program.getTypeChecker();
 
 function typeIn(file: string, name: string): ts.Type {
-  const module = checker.getSymbolAtLocation(program.getSourceFile(`harness/model/adapter/${file}`) as ts.Node);
+  const module = checker.getSymbolAtLocation(program.getSourceFile(`domain/model/adapter/${file}`) as ts.Node);
   return checker.getDeclaredTypeOfSymbol(checker.tryGetMemberInModuleExports(name, module as ts.Symbol) as ts.Symbol);
 }
 

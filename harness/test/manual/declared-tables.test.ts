@@ -1,8 +1,8 @@
 /** The manual's tables of steps, and of what each backend supports. */
 import { test } from 'vitest';
+import { CAPABILITIES, type Capability } from '../../../nemesis/contract/capabilities.ts';
 import { MODIFIERS, STEP_KINDS } from '../../app/options/steps/step-kinds.ts';
 import { backendSupport, type SubjectKind } from '../../clusters/capabilities.ts';
-import { CAPABILITIES, type Capability } from '../../model/support/capabilities.ts';
 import { code, expectGenerated, table } from './generated.testkit.ts';
 
 test('the manual lists every step and its keys', async () => {

@@ -4,6 +4,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, type TestContext, test } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { OVERLOADED } from '../../../domain/model/recorded/overload.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { engineAt } from '../../clusters/docker/engine/engine.ts';
 import {
   leftoversOf,
@@ -13,8 +15,6 @@ import {
 } from '../../clusters/docker/engine.testkit.ts';
 import { ensureImage } from '../../clusters/docker/image/image.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { OVERLOADED } from '../../model/recorded/overload.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 import { guidePage, readerProject } from './reader.testkit.ts';
 

@@ -44,7 +44,7 @@ test("the manual's first page leads to every other", () => {
 });
 
 test('every extension that users meet has one page', () => {
-  const met = readdirSync('extensions').filter((name) => name !== 'sandbox');
+  const met = readdirSync('extensions').filter((name) => !['sandbox', 'builtins.ts'].includes(name));
   expect(readdirSync('docs/extensions')).toEqual(met.map((name) => `${name}.md`));
 });
 

@@ -17,9 +17,9 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import manifest from '../../../package.json' with { type: 'json' };
 import { EMPTY_VEGA } from '../../../reports/stub-renderer.testkit.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { protocolWithFanout, writeFiles } from '../../app/subjects/project.testkit.ts';
 import { ROOT } from '../../clusters/common/context.testkit.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { packedFiles } from './packed.testkit.ts';
 
 const project = realpathSync(mkdtempSync(join(tmpdir(), 'hearsay-installed-')));

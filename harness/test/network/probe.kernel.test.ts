@@ -4,10 +4,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { uplinkKeyOf } from '../../../nemesis/contract/uplinks.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import { AS_IF_REMOTE, leftoversOf, skipLoudly, startTestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { TestMachine, whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { uplinkKeyOf } from '../../model/uplinks.ts';
 import { probeNetwork } from './network-probe.testkit.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-network-'));

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { execa } from 'execa';
 import { onTestFinished, vi } from 'vitest';
-import type { Member } from '../../model/system.ts';
+import type { Member } from '../../../domain/model/system.ts';
 
 const ETHERNET_HEADER_BYTES = 14;
 

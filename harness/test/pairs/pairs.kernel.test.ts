@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execaNode } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import { engineAt } from '../../clusters/docker/engine/engine.ts';
 import { skipLoudly, startTestEngine, type TestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { ensureImage } from '../../clusters/docker/image/image.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { sum } from '../recount/tally.testkit.ts';
 import { captureCrossRegion, membersWith } from './capture.testkit.ts';
 

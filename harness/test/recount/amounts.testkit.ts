@@ -1,7 +1,7 @@
 /** Recounts the failures of data and of members, each with its denominator. */
 import { isDeepStrictEqual } from 'node:util';
-import type { MemberLine } from '../../model/history.ts';
-import type { StoredKeysReport } from '../../model/plans/stored-keys.ts';
+import type { MemberLine } from '../../../domain/model/history.ts';
+import type { StoredKeysReport } from '../../../domain/model/plans/stored-keys.ts';
 import { isListed, latest, statusesOf } from './beliefs.testkit.ts';
 import { acknowledgedWrites, broadcastsOf, isExcepted } from './dissemination.testkit.ts';
 import { fieldOf, type Operation, type Run, touches } from './run.testkit.ts';

@@ -1,6 +1,6 @@
 /** Recounts bootstrap, bandwidth and adaptation. */
-import type { TrafficLine } from '../../model/history.ts';
-import { initialSize } from '../../model/plans/added-members.ts';
+import type { TrafficLine } from '../../../domain/model/history.ts';
+import { initialSize } from '../../../domain/model/plans/added-members.ts';
 import { isListed, latest, statusesOf } from './beliefs.testkit.ts';
 import { MS, type Run, SECOND, without } from './run.testkit.ts';
 import { atLeast, exactly, type Range, sum, type Tally, unique } from './tally.testkit.ts';

@@ -1,6 +1,6 @@
 /** Recounts a run, and lists where the measured values differ. */
-import { METRICS } from '../../facts/metrics/catalogue.ts';
-import { type Measurements, notDueReason, readMetric, STATISTICS } from '../../model/results/measurements.ts';
+import { METRICS } from '../../../domain/facts/metrics/catalogue.ts';
+import { type Measurements, notDueReason, readMetric, STATISTICS } from '../../../domain/model/results/measurements.ts';
 import { recountAmounts } from './amounts.testkit.ts';
 import { recountBandwidth } from './bandwidth.testkit.ts';
 import { recountConvergence } from './convergence.testkit.ts';

@@ -1,5 +1,5 @@
 /** Recounts the error rate and outages. */
-import type { ProbesLine } from '../../model/history.ts';
+import type { ProbesLine } from '../../../domain/model/history.ts';
 import { stayedUp, wasPaused } from './operations.testkit.ts';
 import {
   contains,

@@ -1,18 +1,18 @@
 /** Random small plans, with random flaws in the reference protocols, and their histories in the simulator. */
 
+import type { HistoryLine, MemberLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import { executedPlan } from '../../../domain/model/plans/executed-plan.ts';
+import { storedKeyNames } from '../../../domain/model/plans/stored-keys.ts';
+import type { Measurements } from '../../../domain/model/results/measurements.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { split } from '../../../util/rng.ts';
 import { loadProtocols } from '../../app/load-custom-protocols.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
-import type { HistoryLine, MemberLine } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
-import { executedPlan } from '../../model/plans/executed-plan.ts';
-import { storedKeyNames } from '../../model/plans/stored-keys.ts';
-import type { Measurements } from '../../model/results/measurements.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { withProbes } from '../../plan/probes.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
-import { split } from '../../util/rng.ts';
 import { protocolFile } from '../calibration/calibration.testkit.ts';
 import { requestOf } from '../e2e/scenario.testkit.ts';
 import { fieldOf, type Run, readRun, SECOND } from './run.testkit.ts';

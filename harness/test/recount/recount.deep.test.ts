@@ -1,10 +1,10 @@
 /**
  * Every metric equals a naive recount of random histories. The recount is written from the metrics' declarations and
- * shares no code with harness/facts, so a failure means that the code or the declaration is wrong. HEARSAY_SEEDS sets
+ * shares no code with domain/facts, so a failure means that the code or the declaration is wrong. HEARSAY_SEEDS sets
  * the number of histories, and HEARSAY_PREFIX generates other ones.
  */
 import { expect, it } from 'vitest';
-import { METRICS } from '../../facts/metrics/catalogue.ts';
+import { METRICS } from '../../../domain/facts/metrics/catalogue.ts';
 import { seedCount } from '../e2e/scenario.testkit.ts';
 import { disagreements, recount } from './compare.testkit.ts';
 import { randomRun, randomSampledRun } from './random-run.testkit.ts';

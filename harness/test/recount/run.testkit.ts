@@ -1,6 +1,6 @@
 /** A whole history in memory, as lists of intervals. Times are ns, and intervals exclude their end. */
-import type { CompletionLine, HistoryLine, InvokeLine, ObserveLine } from '../../model/history.ts';
-import type { Plan } from '../../model/plan.ts';
+import type { CompletionLine, HistoryLine, InvokeLine, ObserveLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { sum, unique } from './tally.testkit.ts';
 
 export const MS = 1e6;

@@ -1,5 +1,5 @@
 /** What a recount yields, and the statistics of its samples. */
-import type { Statistic } from '../../model/results/measurements.ts';
+import type { Statistic } from '../../../domain/model/results/measurements.ts';
 
 /** A sample or a single number lies in this range. `high` is Infinity if it never completed. */
 export interface Range {

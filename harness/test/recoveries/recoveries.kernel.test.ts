@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { kill, pause } from '../../../workloads/checkers/common/scenario.testkit.ts';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 
 const ADAPTER = fileURLToPath(new URL('adapter.mjs', import.meta.url));
 const VIOLATED = { data: ['convergence'], view: ['convergence'], service: ['final-availability'], none: [] };

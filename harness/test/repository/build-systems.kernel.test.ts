@@ -4,11 +4,11 @@ import { appendFileSync, lstatSync, mkdirSync, readdirSync, readFileSync } from 
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { commit, enterProject, git, protocolWithFanout, writeFiles } from '../../app/subjects/project.testkit.ts';
 import { startPrivateEngine } from '../../clusters/docker/engine.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
 import { entriesBelow } from '../../revisions/paths.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { BUILD_SYSTEMS, JVM } from './build-systems.testkit.ts';
 import { DAEMONS } from './daemons.testkit.ts';
 import { MODULES } from './modules.testkit.ts';

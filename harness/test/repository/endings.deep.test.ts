@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { EXIT } from '../../util/exit-codes.ts';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { killAll, processesOf, runWithoutTrace, startHearsay } from './endings.testkit.ts';
 import { createWorld, scratchesIn } from './world.testkit.ts';
 

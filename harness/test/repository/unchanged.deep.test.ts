@@ -4,8 +4,8 @@
  */
 import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { git } from '../../app/subjects/project.testkit.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { IS_THOROUGH, seedCount } from '../e2e/scenario.testkit.ts';
 import { asCaller, type Caller, HOOKS, startsRebase, VARIABLES } from './callers.testkit.ts';
 import { type Ending, MOMENTS, runWithoutTrace, SIGNALS } from './endings.testkit.ts';

@@ -4,7 +4,7 @@ import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { split } from '../../util/rng.ts';
+import { split } from '../../../util/rng.ts';
 import { seedCount } from '../e2e/scenario.testkit.ts';
 import { canaryProject, pathOf } from './canaries.testkit.ts';
 

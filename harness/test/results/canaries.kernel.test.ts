@@ -5,8 +5,8 @@ import { readFileSync, statSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'vitest';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { skipLoudly, startTestEngine } from '../../clusters/docker/engine.testkit.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 import { canaryProject, pathOf } from './canaries.testkit.ts';
 
 const SYSTEM = ['--system', pathOf('adapter.mjs')];

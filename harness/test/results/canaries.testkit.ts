@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import type { TestContext } from 'vitest';
-import { split } from '../../util/rng.ts';
+import { split } from '../../../util/rng.ts';
 
 export const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 

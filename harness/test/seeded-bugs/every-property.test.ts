@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { PROPERTY_NAMES } from '../../model/properties/catalogue.ts';
+import { PROPERTY_NAMES } from '../../../domain/model/properties/catalogue.ts';
 import { DEFECTS } from '../e2e/defects.testkit.ts';
 import type { SeededBug } from './seeded-bug.testkit.ts';
 

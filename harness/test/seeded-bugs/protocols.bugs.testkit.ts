@@ -3,13 +3,13 @@
  * it.
  */
 import { expect } from 'vitest';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { antiEntropy } from '../../../impl/anti-entropy/anti-entropy.ts';
 import { PRELOAD } from '../../../impl/primitives/preload.ts';
 import type { AnyProtocol, Data } from '../../../impl/protocol.ts';
 import { rumor } from '../../../impl/rumor/rumor.ts';
 import { pingNow } from '../../../impl/swim/probing.ts';
 import { swim } from '../../../impl/swim/swim.ts';
-import type { Plan } from '../../model/plan.ts';
 import { withLoadedBaseline } from '../../plan/idle-check.ts';
 import { planOf, propertyOf, runOnSim } from '../e2e/scenario.testkit.ts';
 import type { SeededBug } from './seeded-bug.testkit.ts';

@@ -4,7 +4,7 @@
  * `testSeededBugs`. every-property.test.ts requires a bug for each property.
  */
 import { expect, it } from 'vitest';
-import type { PropertyResult } from '../../model/verdict.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import { failuresOf } from '../e2e/scenario.testkit.ts';
 
 export interface SeededBug {

@@ -5,10 +5,10 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { HistoryLine } from '../../model/history.ts';
-import { readMetric } from '../../model/results/measurements.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
-import { split } from '../../util/rng.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { readMetric } from '../../../domain/model/results/measurements.ts';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import { split } from '../../../util/rng.ts';
 import { mutantScript } from '../e2e/mutant-protocol.testkit.ts';
 import { type PlannedStall, type StalledRun, stalledRun } from './stalled-run.testkit.ts';
 

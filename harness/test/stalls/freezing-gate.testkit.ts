@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { stringify } from 'yaml';
-import type { Summary } from '../../slo/summary.ts';
+import type { Summary } from '../../../domain/slo/summary.ts';
 
 /** See freezing-service.mjs. */
 export interface Flaw {

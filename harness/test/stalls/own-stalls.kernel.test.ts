@@ -3,9 +3,9 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { EXIT } from '../../../util/exit-codes.ts';
 import { chartlessCli } from '../../cli/chartless-cli.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { EXIT } from '../../util/exit-codes.ts';
 import { ADAPTER, freezingGate } from './freezing-gate.testkit.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-own-stalls-'));

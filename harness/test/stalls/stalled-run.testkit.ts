@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { execa } from 'execa';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { threadsOf } from '../../clusters/common/run-queue-monitor.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
 
 export interface PlannedStall {
   /** Since the start of the load. One that is due during another begins after it. */

@@ -2,11 +2,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { chartLoader, loadVega } from '../../../reports/chart.ts';
+import { formatDuration } from '../../../util/format.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
-import { parseSummary } from '../../slo/parse-summary.ts';
-import { formatDuration } from '../../util/format.ts';
+import { parseSummary } from '../../gates/multi-run/parse-summary.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-steps-'));
 afterAll(() => rmSync(directory, { recursive: true }));

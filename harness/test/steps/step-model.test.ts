@@ -1,19 +1,19 @@
 /** What the planner refuses, and what the run then does with members that are down, removed or upgraded. */
 import { describe, expect, it } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { type Plan, planText } from '../../../domain/model/plan.ts';
+import { describeImpliedVictims } from '../../../domain/model/plans/step-victims.ts';
+import { stepsByFault } from '../../../domain/model/plans/steps.ts';
 import type { AnyDeclaration, AnyProtocol } from '../../../impl/protocol.ts';
 import { rumor } from '../../../impl/rumor/rumor.ts';
 import { swim } from '../../../impl/swim/swim.ts';
+import { containsLink } from '../../../nemesis/contract/fault.ts';
 import { isStale, runsCopies } from '../../../nemesis/copies.ts';
 import { parseSteps } from '../../app/options/steps/parse-steps.ts';
 import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
 import { resolveCall } from '../../library/resolve-options.ts';
 import { prepareRun } from '../../library/run.ts';
 import type { Step } from '../../library/types.ts';
-import { containsLink } from '../../model/fault.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import { type Plan, planText } from '../../model/plan.ts';
-import { describeImpliedVictims } from '../../model/plans/step-victims.ts';
-import { stepsByFault } from '../../model/plans/steps.ts';
 import { shortWindows } from '../../plan/check-windows.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { parsePlan } from '../../plan/read-plan.ts';

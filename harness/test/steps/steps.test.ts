@@ -1,17 +1,17 @@
 /** What steps do, read from simulated histories. */
 import { describe, expect, it } from 'vitest';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { type Plan, planText } from '../../../domain/model/plan.ts';
+import { runConditionsOf } from '../../../domain/slo/conditions.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { SUITE } from '../../../impl/suite.ts';
 import { swim } from '../../../impl/swim/swim.ts';
 import { parseSteps } from '../../app/options/steps/parse-steps.ts';
 import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
 import type { Step } from '../../library/types.ts';
-import type { HistoryLine } from '../../model/history.ts';
-import { type Plan, planText } from '../../model/plan.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { parsePlan } from '../../plan/read-plan.ts';
 import { lineProblem } from '../../run/store/history-validation.ts';
-import { runConditionsOf } from '../../slo/conditions.ts';
 import {
   failuresOf,
   measureOnSim,

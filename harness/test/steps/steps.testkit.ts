@@ -1,10 +1,11 @@
 /** Plans from steps, and random steps. */
+
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { Random } from '../../../impl/protocol.ts';
+import { split } from '../../../util/rng.ts';
 import { parseSteps } from '../../app/options/steps/parse-steps.ts';
 import type { FaultStep, Step } from '../../library/types.ts';
-import type { Plan } from '../../model/plan.ts';
 import type { PlanRequest } from '../../plan/plan-request.ts';
-import { split } from '../../util/rng.ts';
 import { planOf } from '../e2e/scenario.testkit.ts';
 
 export const planOfSteps = (steps: unknown, options: Partial<PlanRequest> = {}): Plan =>

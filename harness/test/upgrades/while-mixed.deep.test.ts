@@ -1,7 +1,7 @@
 /** SLOs and bandwidth while versions are mixed, for a custom protocol in the simulator. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import type { HistoryLine } from '../../model/history.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
 import { type Edit, edit, gate, release, sourceOf } from './release.testkit.ts';
 
 /** Version 2 sends a label until the peer confirms it, which version 1 never does. */

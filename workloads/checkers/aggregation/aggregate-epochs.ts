@@ -3,10 +3,10 @@
  * peers, entered near the start and ran (nearly) all cycles. Only their estimates must be accurate, so a run waits for
  * one.
  */
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
-import type { Timeline } from '../../../harness/facts/timeline.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { upAtEnd } from '../../../domain/facts/timeline/uptimes.ts';
+import type { Timeline } from '../../../domain/facts/timeline.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import { isGuaranteedAtEnd } from '../common/claims.ts';
 import { disturbances } from '../common/fault-free-intervals.ts';
 import { type AggregateLog, type Epoch, type EpochLine, type EstimateLine, participantKey } from './aggregate-log.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { claim, type TestOptions } from '../../../harness/facts/history.testkit.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import { claim, type TestOptions } from '../../../domain/facts/history.testkit.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { Bounds, Claim, Data } from '../../../impl/protocol.ts';
 import { loss, outcomeOf, Scenario } from '../common/scenario.testkit.ts';
 import { createAggregateChecker } from './aggregate.ts';

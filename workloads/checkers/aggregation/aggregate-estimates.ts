@@ -5,16 +5,16 @@
  * read must return the member's own estimate. Having no complete epoch in a fault-free period longer than the
  * convergence bound is also a violation.
  */
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
-import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import { canonicalJson } from '../../../harness/model/canonical-json.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
-import { meanOf, sumOf } from '../../../harness/util/statistics.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { Intervals } from '../../../domain/facts/timeline/intervals.ts';
+import { upAtEnd } from '../../../domain/facts/timeline/uptimes.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import { canonicalJson } from '../../../domain/model/canonical-json.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { formatDuration, formatTimestamp, plural } from '../../../util/format.ts';
+import { meanOf, sumOf } from '../../../util/statistics.ts';
 import { claimOf, concludeInModel, type Findings, faultFreeSince, operationsPlanned } from '../common/claims.ts';
 import { type CompleteEpoch, finalClaimedError, findCompleteEpochs, setting } from './aggregate-epochs.ts';
 import {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { TestHistory } from '../../../harness/facts/history.testkit.ts';
+import { TestHistory } from '../../../domain/facts/history.testkit.ts';
 import { AggregateLog } from './aggregate-log.ts';
 
 it('records the first outcome of each set, and the reads that succeeded', () => {

@@ -2,7 +2,7 @@
  * Indexes an aggregation's history by epoch: participants, mass transfers and final estimates, plus the client
  * operations.
  */
-import type { HistoryLine, ObserveLine } from '../../../harness/model/history.ts';
+import type { HistoryLine, ObserveLine } from '../../../domain/model/history.ts';
 import type { Data } from '../../../impl/protocol.ts';
 
 export type EpochLine = Extract<ObserveLine, { kind: 'epoch' }>;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { claim } from '../../../harness/facts/history.testkit.ts';
+import { claim } from '../../../domain/facts/history.testkit.ts';
 import { outcomeOf, Scenario } from '../common/scenario.testkit.ts';
 import { createAggregateChecker } from './aggregate.ts';
 import type { EstimateLine, TransferLine } from './aggregate-log.ts';

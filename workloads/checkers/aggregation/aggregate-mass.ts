@@ -4,11 +4,11 @@
  * must report it as pending at the end of the epoch. This cannot be checked for an initiator that did not finish the
  * epoch (a crash, the end of the run).
  */
-import type { CheckContext, MaybeResult } from '../../../harness/facts/checker.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { formatTimestamp, plural } from '../../../harness/util/format.ts';
+import type { CheckContext, MaybeResult } from '../../../domain/facts/checker.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { formatTimestamp, plural } from '../../../util/format.ts';
 import { claimOf, conclude, operationsPlanned } from '../common/claims.ts';
 import type { AggregateLog, Epoch, MassExchange, TransferLine } from './aggregate-log.ts';
 

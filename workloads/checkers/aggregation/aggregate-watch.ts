@@ -1,6 +1,6 @@
-import type { CheckContext, EvidenceWatch } from '../../../harness/facts/checker.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { ObserveLine } from '../../../harness/model/history.ts';
+import type { CheckContext, EvidenceWatch } from '../../../domain/facts/checker.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { ObserveLine } from '../../../domain/model/history.ts';
 import { faultFreeSince } from '../common/claims.ts';
 import { claimsFinalEstimate, findCompleteEpochs } from './aggregate-epochs.ts';
 import { AggregateLog } from './aggregate-log.ts';

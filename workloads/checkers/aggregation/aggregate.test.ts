@@ -1,8 +1,8 @@
 /** Tests the aggregation checker with hand-written histories: one for each violation, and a correct one. */
 import { describe, expect, it } from 'vitest';
-import { claim, TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import { claim, TestHistory, type TestOptions } from '../../../domain/facts/history.testkit.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { createAggregateChecker } from './aggregate.ts';
 

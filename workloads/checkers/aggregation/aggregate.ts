@@ -2,8 +2,8 @@
  * Checks two properties of aggregation: `mass-conservation` (aggregate-mass.ts) and `estimate`
  * (aggregate-estimates.ts).
  */
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
 import { checkEstimates } from './aggregate-estimates.ts';
 import { AggregateLog } from './aggregate-log.ts';
 import { checkMassConservation } from './aggregate-mass.ts';

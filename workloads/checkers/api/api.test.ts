@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { API_WORKLOAD, CALL_API } from '../../../harness/model/systems/api.ts';
+import { API_WORKLOAD, CALL_API } from '../../../domain/model/systems/api.ts';
 import type { ApiObservation } from '../../../impl/api-observation.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { loss, outcomeOf, pause, Scenario } from '../common/scenario.testkit.ts';

@@ -2,10 +2,10 @@
  * Checks `api-calls`, `api-data` and `assertions`. The glue or adapter that declares an action guarantees them, so they
  * need no claim.
  */
-import type { CheckContext, Checker, EvidenceWatch } from '../../../harness/facts/checker.ts';
-import { CALL_API } from '../../../harness/model/systems/api.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { plural } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker, EvidenceWatch } from '../../../domain/facts/checker.ts';
+import { CALL_API } from '../../../domain/model/systems/api.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import { plural } from '../../../util/format.ts';
 import { ApiFindings } from './findings.ts';
 import { Health, processEndOf } from './health.ts';
 import { checkDeliveries, checkReceipts } from './messages.ts';

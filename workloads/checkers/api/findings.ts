@@ -1,10 +1,10 @@
 /** What one of the API's checkers has counted. */
 
-import type { ApiLine } from '../../../harness/facts/api-log.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import type { Form, PropertyName } from '../../../harness/model/properties/catalogue.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatTimestamp, names } from '../../../harness/util/format.ts';
+import type { ApiLine } from '../../../domain/facts/api-log.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import type { Form, PropertyName } from '../../../domain/model/properties/catalogue.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import { formatTimestamp, names } from '../../../util/format.ts';
 
 export class ApiFindings {
   /** The cases that held. */

@@ -2,11 +2,11 @@
  * When the cluster was healthy: no fault was active, no process started or ended, and every view listed exactly the
  * running members.
  */
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { type Intervals, mergeIntervals } from '../../../harness/facts/timeline/intervals.ts';
-import { endOf, uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
-import type { Timeline } from '../../../harness/facts/timeline.ts';
-import type { ViewHistory } from '../../../harness/facts/views.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { type Intervals, mergeIntervals } from '../../../domain/facts/timeline/intervals.ts';
+import { endOf, uptimeAt } from '../../../domain/facts/timeline/uptimes.ts';
+import type { Timeline } from '../../../domain/facts/timeline.ts';
+import type { ViewHistory } from '../../../domain/facts/views.ts';
 import { type Impairment, impairments, timingMarginMs } from '../common/fault-free-intervals.ts';
 
 /** What is in flight after a change has arrived by then. */

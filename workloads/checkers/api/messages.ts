@@ -3,11 +3,11 @@
  * them.
  */
 
-import { type ApiLine, messageKey } from '../../../harness/facts/api-log.ts';
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { endOf } from '../../../harness/facts/timeline/uptimes.ts';
-import { formatDuration, names } from '../../../harness/util/format.ts';
+import { type ApiLine, messageKey } from '../../../domain/facts/api-log.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { endOf } from '../../../domain/facts/timeline/uptimes.ts';
 import { needsOf } from '../../../nemesis/registry.ts';
+import { formatDuration, names } from '../../../util/format.ts';
 import type { ApiFindings } from './findings.ts';
 import type { Health } from './health.ts';
 

@@ -2,10 +2,10 @@
  * Checks the state that API calls wrote: once the cluster has been healthy for long enough, all members hold the last
  * value, and keep it.
  */
-import type { ApiLine, ApiLog } from '../../../harness/facts/api-log.ts';
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
-import { formatTimestamp } from '../../../harness/util/format.ts';
+import type { ApiLine, ApiLog } from '../../../domain/facts/api-log.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { uptimeAt } from '../../../domain/facts/timeline/uptimes.ts';
+import { formatTimestamp } from '../../../util/format.ts';
 import type { ApiFindings } from './findings.ts';
 import { type Health, processEndOf } from './health.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Violations } from '../../../harness/facts/violations.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { loss, pause, Scenario } from '../common/scenario.testkit.ts';
 import type { ClientOperation } from '../maelstrom/client-operation.ts';

@@ -1,13 +1,13 @@
 /** Finds operations that a running member did not execute, for workloads in which it needs no other member to do so. */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { clientImpact } from '../../../harness/facts/clients.ts';
-import { LONG_LAG_MS } from '../../../harness/facts/timeline/blocking.ts';
-import type { Violations } from '../../../harness/facts/violations.ts';
-import { linksOf, targetsOf } from '../../../harness/model/fault.ts';
-import { formatClientError } from '../../../harness/model/recorded/client-error.ts';
-import { formatTimestamp, names } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { clientImpact } from '../../../domain/facts/clients.ts';
+import { LONG_LAG_MS } from '../../../domain/facts/timeline/blocking.ts';
+import type { Violations } from '../../../domain/facts/violations.ts';
+import { formatClientError } from '../../../domain/model/recorded/client-error.ts';
+import { linksOf, targetsOf } from '../../../nemesis/contract/fault.ts';
+import { formatTimestamp, names } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { formByTime } from '../common/forms.ts';
 import { type ClientOperation, linesOf } from '../maelstrom/client-operation.ts';
 

@@ -1,15 +1,15 @@
 /** Finds members that failed every request for longer than the bound between two severe faults. Times are in ns. */
 
-import type { CheckContext, MaybeResult } from '../../../harness/facts/checker.ts';
-import type { ProbedMember } from '../../../harness/facts/final-probes.ts';
-import { groupByForm } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import { initialNames } from '../../../harness/model/plans/added-members.ts';
-import { whyTooFewRun } from '../../../harness/model/plans/groups.ts';
-import { plural, seconds } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext, MaybeResult } from '../../../domain/facts/checker.ts';
+import type { ProbedMember } from '../../../domain/facts/final-probes.ts';
+import { groupByForm } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { initialNames } from '../../../domain/model/plans/added-members.ts';
+import { whyTooFewRun } from '../../../domain/model/plans/groups.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
+import { plural, seconds } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { claimOf, conclude, declaredClaim, NOTHING_CHECKED, unconditionalClaim } from '../common/claims.ts';
 import { failedJoinExemptions } from '../common/disconnected-members.ts';
 import { Exemptions } from '../common/exemptions.ts';

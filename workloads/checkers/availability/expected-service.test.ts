@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { ProbedMember } from '../../../harness/facts/final-probes.ts';
-import { MEMBERS } from '../../../harness/facts/history.testkit.ts';
+import type { ProbedMember } from '../../../domain/facts/final-probes.ts';
+import { MEMBERS } from '../../../domain/facts/history.testkit.ts';
 import { loss, Scenario } from '../common/scenario.testkit.ts';
 import { unservedOf } from './expected-service.ts';
 

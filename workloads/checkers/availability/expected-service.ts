@@ -3,11 +3,11 @@
  * Adapters do not declare that, so the evidence is how members answered before the first fault. Times are in ns.
  */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { ProbedMember } from '../../../harness/facts/final-probes.ts';
-import { OK } from '../../../harness/facts/operations.ts';
-import { RESPONSE_TIMEOUT_NS } from '../../../harness/facts/streaks.ts';
-import { MEMBER_DOWN } from '../../../harness/model/history.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { ProbedMember } from '../../../domain/facts/final-probes.ts';
+import { OK } from '../../../domain/facts/operations.ts';
+import { RESPONSE_TIMEOUT_NS } from '../../../domain/facts/streaks.ts';
+import { MEMBER_DOWN } from '../../../domain/model/history.ts';
 import { addedBy } from '../../../nemesis/registry.ts';
 
 /** An operation, or a streak of probes. */

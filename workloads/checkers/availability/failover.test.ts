@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { TestChannel, TestOptions } from '../../../harness/facts/history.testkit.ts';
-import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { TestChannel, TestOptions } from '../../../domain/facts/history.testkit.ts';
+import { claim, TestHistory } from '../../../domain/facts/history.testkit.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { namesOf } from '../../../impl/protocol.testkit.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';

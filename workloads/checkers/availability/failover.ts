@@ -7,18 +7,18 @@
  * can reach. A sole owner always reaches itself, so it takes most members to reach it.
  */
 
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { type Crash, crashesOf, uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import type { HistoryLine, ObserveLine } from '../../../harness/model/history.ts';
-import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import { type Crash, crashesOf, uptimeAt } from '../../../domain/facts/timeline/uptimes.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { HistoryLine, ObserveLine } from '../../../domain/model/history.ts';
+import { copiedMembers } from '../../../domain/model/plans/copied-members.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { operatorStepOf } from '../../../nemesis/registry.ts';
+import { formatDuration, formatTimestamp, plural } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { BoundClock, wideningOf } from '../common/bound-clock.ts';
 import { claimOf, conclude, concludeInModel, type Findings, whyIncomplete } from '../common/claims.ts';
 import { excessImpairments } from '../common/excess-copies.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { claim, MEMBERS, TestHistory } from '../../../harness/facts/history.testkit.ts';
-import type { ProbesLine } from '../../../harness/model/history.ts';
+import { claim, MEMBERS, TestHistory } from '../../../domain/facts/history.testkit.ts';
+import type { ProbesLine } from '../../../domain/model/history.ts';
 import type { Claim, Data } from '../../../impl/protocol.ts';
 import { loss, Scenario as Run } from '../common/scenario.testkit.ts';
 import { createFinalAvailabilityChecker } from './final-availability.ts';

@@ -4,17 +4,17 @@
  * removed what the system needs to recover.
  */
 
-import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/checker.ts';
-import { type ResumedService, resumedAtEnd } from '../../../harness/facts/resumed-service.ts';
-import { FinalReads } from '../../../harness/facts/stored-keys.ts';
-import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
-import { groupByForm, mergeForms } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
-import { withoutCopied } from '../../../harness/model/plans/copied-members.ts';
-import { servingAmong } from '../../../harness/model/plans/groups.ts';
-import type { Form } from '../../../harness/model/properties/catalogue.ts';
-import { formatDuration, formatTimestamp, listed, names, plural } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker, MaybeResult } from '../../../domain/facts/checker.ts';
+import { type ResumedService, resumedAtEnd } from '../../../domain/facts/resumed-service.ts';
+import { FinalReads } from '../../../domain/facts/stored-keys.ts';
+import { upAtEnd } from '../../../domain/facts/timeline/uptimes.ts';
+import { groupByForm, mergeForms } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { withoutCopied } from '../../../domain/model/plans/copied-members.ts';
+import { servingAmong } from '../../../domain/model/plans/groups.ts';
+import type { Form } from '../../../domain/model/properties/catalogue.ts';
+import { formatDuration, formatTimestamp, listed, names, plural } from '../../../util/format.ts';
 import { explainWrongState } from '../common/bound-clock.ts';
 import { claimOf, conclude, faultFreeSince, unconditionalClaim, whyIncomplete } from '../common/claims.ts';
 import { lastErrors } from '../common/forms.ts';

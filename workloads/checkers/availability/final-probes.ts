@@ -1,15 +1,15 @@
 /** Judges the final probes of a real system for `final-availability`, and tells the director how long to go on. */
 
-import type { CheckContext, MaybeResult, NeedsProbes } from '../../../harness/facts/checker.ts';
-import type { ProbedMember } from '../../../harness/facts/final-probes.ts';
-import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
-import { groupByForm } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { initialNames } from '../../../harness/model/plans/added-members.ts';
-import { whyTooFewRun } from '../../../harness/model/plans/groups.ts';
-import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
-import { formatDuration, formatTimestamp, listed, names, plural } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext, MaybeResult, NeedsProbes } from '../../../domain/facts/checker.ts';
+import type { ProbedMember } from '../../../domain/facts/final-probes.ts';
+import { upAtEnd } from '../../../domain/facts/timeline/uptimes.ts';
+import { groupByForm } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { initialNames } from '../../../domain/model/plans/added-members.ts';
+import { whyTooFewRun } from '../../../domain/model/plans/groups.ts';
+import { nonCoreMembers } from '../../../domain/model/plans/liveness-core.ts';
+import { formatDuration, formatTimestamp, listed, names, plural } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import {
   claimOf,
   conclude,

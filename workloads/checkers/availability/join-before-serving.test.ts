@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { claim } from '../../../harness/facts/history.testkit.ts';
+import { claim } from '../../../domain/facts/history.testkit.ts';
 import { outcomeOf, Scenario } from '../common/scenario.testkit.ts';
 import { createJoinBeforeServingChecker } from './join-before-serving.ts';
 

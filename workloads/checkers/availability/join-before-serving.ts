@@ -4,15 +4,15 @@
  * itself alone.
  */
 
-import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/checker.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { hasExactTimes } from '../../../harness/model/claims/conditions.ts';
-import type { ObserveLine } from '../../../harness/model/history.ts';
-import { initialSize } from '../../../harness/model/plans/added-members.ts';
-import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
-import { listingOf } from '../../../harness/model/plans/groups.ts';
-import { formatTimestamp, plural } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker, MaybeResult } from '../../../domain/facts/checker.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { hasExactTimes } from '../../../domain/model/claims/conditions.ts';
+import type { ObserveLine } from '../../../domain/model/history.ts';
+import { initialSize } from '../../../domain/model/plans/added-members.ts';
+import { copiedMembers } from '../../../domain/model/plans/copied-members.ts';
+import { listingOf } from '../../../domain/model/plans/groups.ts';
+import { formatTimestamp, plural } from '../../../util/format.ts';
 import { claimOf, conclude, whyIncomplete } from '../common/claims.ts';
 
 const PROPERTY = 'join-before-serving';

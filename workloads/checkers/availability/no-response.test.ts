@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';
+import { claim, TestHistory } from '../../../domain/facts/history.testkit.ts';
 import { createNoResponseChecker } from './no-response.ts';
 
 it.each([

@@ -3,7 +3,7 @@
  * response, since other verdicts about those operations would be vacuous. Skipped if a protocol claims `answered`: then
  * node-responses.ts checks each member.
  */
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
 import { whyIncomplete } from '../common/claims.ts';
 
 /** With fewer operations than this, faults alone could explain why all timed out. */

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { TestChannel } from '../../../harness/facts/history.testkit.ts';
-import { claim, type TestOptions } from '../../../harness/facts/history.testkit.ts';
+import type { TestChannel } from '../../../domain/facts/history.testkit.ts';
+import { claim, type TestOptions } from '../../../domain/facts/history.testkit.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { kill, outcomeOf, Scenario } from '../common/scenario.testkit.ts';
 import { createReadinessChecker } from './readiness.ts';

@@ -5,17 +5,17 @@
  * apply as well.
  */
 
-import type { CheckContext, Checker, CountedAmount } from '../../../harness/facts/checker.ts';
-import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
-import { groupByForm } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
-import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatDuration, formatTimestamp, names, plural } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext, Checker, CountedAmount } from '../../../domain/facts/checker.ts';
+import { upAtEnd } from '../../../domain/facts/timeline/uptimes.ts';
+import { groupByForm } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { copiedMembers } from '../../../domain/model/plans/copied-members.ts';
+import { nonCoreMembers } from '../../../domain/model/plans/liveness-core.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { addedBy, isPermanent } from '../../../nemesis/registry.ts';
+import { formatDuration, formatTimestamp, names, plural } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { explainWrongState } from '../common/bound-clock.ts';
 import { claimOf, concludeInModel, faultFreeSince, whyIncomplete } from '../common/claims.ts';
 import { recoveryTimes, whyOutageIsAllowed } from './recovery.ts';

@@ -1,11 +1,11 @@
 /** How long a system may take to serve clients again, and when it need not. */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
-import { names } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { upAtEnd } from '../../../domain/facts/timeline/uptimes.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { copiedMembers } from '../../../domain/model/plans/copied-members.ts';
+import { names } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { claimOf, faultFreeSince } from '../common/claims.ts';
 import { recoveryMs } from '../common/exempt-intervals.ts';
 import { StateRecoveries } from '../common/state-recoveries.ts';

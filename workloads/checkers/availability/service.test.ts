@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { TestChannel } from '../../../harness/facts/history.testkit.ts';
-import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
-import { MEMBER_DOWN } from '../../../harness/model/history.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { TestChannel } from '../../../domain/facts/history.testkit.ts';
+import { claim, TestHistory } from '../../../domain/facts/history.testkit.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { MEMBER_DOWN } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { loss, outcomeOf, Scenario } from '../common/scenario.testkit.ts';

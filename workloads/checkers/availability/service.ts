@@ -6,17 +6,17 @@
  * one at a time.
  */
 
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { clientImpact } from '../../../harness/facts/clients.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
-import { formatClientError } from '../../../harness/model/recorded/client-error.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import { clientImpact } from '../../../domain/facts/clients.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { copiedMembers } from '../../../domain/model/plans/copied-members.ts';
+import { formatClientError } from '../../../domain/model/recorded/client-error.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import { combinedLossRate } from '../../../impl/primitives/effects.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
+import { formatDuration, formatTimestamp, plural } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { claimOf, concludeInModel, type Findings, operationsPlanned, whyIncomplete } from '../common/claims.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { claim, TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
-import { UNKNOWN_ORIGIN } from '../../../harness/model/claims/broadcast-claims.ts';
-import { split } from '../../../harness/util/rng.ts';
+import { claim, TestHistory, type TestOptions } from '../../../domain/facts/history.testkit.ts';
+import { UNKNOWN_ORIGIN } from '../../../domain/model/claims/broadcast-claims.ts';
 import type { Claim } from '../../../impl/protocol.ts';
+import { split } from '../../../util/rng.ts';
 import { loss, outcomeOf } from '../common/scenario.testkit.ts';
 import { createBroadcastSafetyChecker } from './broadcast-safety.ts';
 

@@ -13,19 +13,19 @@
  * delivery bound, with no fault and all correct members up. Otherwise a missing delivery makes the result unknown.
  */
 
-import type { BroadcastLog } from '../../../harness/facts/broadcasts.ts';
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { requiresByzantineBroadcasts } from '../../../harness/facts/copies.ts';
-import { FAIL } from '../../../harness/facts/operations.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import { UNKNOWN_ORIGIN } from '../../../harness/model/claims/broadcast-claims.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { ObserveLine } from '../../../harness/model/history.ts';
-import { nonServingOf } from '../../../harness/model/plans/groups.ts';
-import type { Form } from '../../../harness/model/properties/catalogue.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatDuration, formatTimestamp, names, plural } from '../../../harness/util/format.ts';
+import type { BroadcastLog } from '../../../domain/facts/broadcasts.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import { requiresByzantineBroadcasts } from '../../../domain/facts/copies.ts';
+import { FAIL } from '../../../domain/facts/operations.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import { UNKNOWN_ORIGIN } from '../../../domain/model/claims/broadcast-claims.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { ObserveLine } from '../../../domain/model/history.ts';
+import { nonServingOf } from '../../../domain/model/plans/groups.ts';
+import type { Form } from '../../../domain/model/properties/catalogue.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { formatDuration, formatTimestamp, names, plural } from '../../../util/format.ts';
 import { BoundClock } from '../common/bound-clock.ts';
 import { claimOf, conclude, declaredClaim, unplannedLosses, whyIncomplete, whyNotPlanned } from '../common/claims.ts';
 import { NO_EXEMPTIONS } from '../common/exemptions.ts';

@@ -9,16 +9,16 @@
  *   members decide within the bound after the heal. If the run ends sooner, a missing decision makes the result
  *   unknown.
  */
-import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/checker.ts';
-import { fieldsOf } from '../../../harness/facts/data-fields.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import { canonicalJson } from '../../../harness/model/canonical-json.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { CompletionLine, HistoryLine, InvokeLine, ObserveLine } from '../../../harness/model/history.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatTimestamp, memberInLife, names, plural, truncate } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker, MaybeResult } from '../../../domain/facts/checker.ts';
+import { fieldsOf } from '../../../domain/facts/data-fields.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import { canonicalJson } from '../../../domain/model/canonical-json.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { CompletionLine, HistoryLine, InvokeLine, ObserveLine } from '../../../domain/model/history.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
+import { formatTimestamp, memberInLife, names, plural, truncate } from '../../../util/format.ts';
 import {
   beforeExemptions,
   claimOf,

@@ -1,7 +1,7 @@
 /** Which broadcasts `coverage` samples, and what it concludes from them. */
 import { describe, expect, it } from 'vitest';
-import { claim, MEMBERS, type TestChannel, type TestOptions } from '../../../harness/facts/history.testkit.ts';
-import type { TrafficLine } from '../../../harness/model/history.ts';
+import { claim, MEMBERS, type TestChannel, type TestOptions } from '../../../domain/facts/history.testkit.ts';
+import type { TrafficLine } from '../../../domain/model/history.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { loss, outcomeOf, Scenario } from '../common/scenario.testkit.ts';
 import { createDeliveryChecker } from './delivery.ts';

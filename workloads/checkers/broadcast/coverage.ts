@@ -2,23 +2,23 @@
  * Tests the residue (fraction of missed deliveries) of broadcasts against the claimed rate. delivery.ts has the method.
  */
 
-import type { BroadcastLog } from '../../../harness/facts/broadcasts.ts';
-import type { CheckContext, MaybeResult } from '../../../harness/facts/checker.ts';
-import { reconnectMs, recoveredAt } from '../../../harness/facts/final-broadcasts.ts';
-import { FAIL } from '../../../harness/facts/operations.ts';
-import { mergeIntervals, overlaps } from '../../../harness/facts/timeline/intervals.ts';
-import type { Stalls } from '../../../harness/facts/timeline/stalls.ts';
-import { channelOf } from '../../../harness/facts/traffic.ts';
-import { explainedBy } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { withoutCopied } from '../../../harness/model/plans/copied-members.ts';
-import { nonServingOf } from '../../../harness/model/plans/groups.ts';
-import { lengthHint } from '../../../harness/model/plans/steps.ts';
-import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
-import { formatDuration, formatTimestamp, names, percent, plural } from '../../../harness/util/format.ts';
+import type { BroadcastLog } from '../../../domain/facts/broadcasts.ts';
+import type { CheckContext, MaybeResult } from '../../../domain/facts/checker.ts';
+import { reconnectMs, recoveredAt } from '../../../domain/facts/final-broadcasts.ts';
+import { FAIL } from '../../../domain/facts/operations.ts';
+import { mergeIntervals, overlaps } from '../../../domain/facts/timeline/intervals.ts';
+import type { Stalls } from '../../../domain/facts/timeline/stalls.ts';
+import { channelOf } from '../../../domain/facts/traffic.ts';
+import { explainedBy } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { withoutCopied } from '../../../domain/model/plans/copied-members.ts';
+import { nonServingOf } from '../../../domain/model/plans/groups.ts';
+import { lengthHint } from '../../../domain/model/plans/steps.ts';
+import type { PropertyResult, Witness } from '../../../domain/model/verdict.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
+import { formatDuration, formatTimestamp, names, percent, plural } from '../../../util/format.ts';
 import type { Findings, ResolvedClaim } from '../common/claims.ts';
 import { claimOf, conclude, whyIncomplete, whyNeverStarted, whyNotPlanned } from '../common/claims.ts';
 import { boundBefore, boundUntilDeadline } from '../common/earlier-bounds.ts';

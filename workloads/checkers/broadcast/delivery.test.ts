@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { TestChannel } from '../../../harness/facts/history.testkit.ts';
-import { claim, MEMBERS, TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
-import { split } from '../../../harness/util/rng.ts';
+import type { TestChannel } from '../../../domain/facts/history.testkit.ts';
+import { claim, MEMBERS, TestHistory, type TestOptions } from '../../../domain/facts/history.testkit.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { split } from '../../../util/rng.ts';
 import { outcomeOf, Scenario } from '../common/scenario.testkit.ts';
 import { chernoffBound } from '../common/tail-bound.ts';
 import { createDeliveryChecker } from './delivery.ts';

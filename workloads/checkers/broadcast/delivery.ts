@@ -15,16 +15,16 @@
  * the verdict is `unknown`.
  */
 
-import type { BroadcastLog, Deliver } from '../../../harness/facts/broadcasts.ts';
-import type { CheckContext, Checker, CountedAmount, MaybeResult } from '../../../harness/facts/checker.ts';
-import { isRecord } from '../../../harness/facts/data-fields.ts';
-import { FAIL } from '../../../harness/facts/operations.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { servingMembers } from '../../../harness/model/plans/groups.ts';
-import { formatTimestamp, memberInLife, plural } from '../../../harness/util/format.ts';
+import type { BroadcastLog, Deliver } from '../../../domain/facts/broadcasts.ts';
+import type { CheckContext, Checker, CountedAmount, MaybeResult } from '../../../domain/facts/checker.ts';
+import { isRecord } from '../../../domain/facts/data-fields.ts';
+import { FAIL } from '../../../domain/facts/operations.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { servingMembers } from '../../../domain/model/plans/groups.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
+import { formatTimestamp, memberInLife, plural } from '../../../util/format.ts';
 import { beforeExemptions, claimOf, conclude, whyNotPlanned } from '../common/claims.ts';
 import { withError } from '../common/rejections.ts';
 import { checkCoverage } from './coverage.ts';

@@ -1,9 +1,9 @@
 /** Finds the deliveries that came, but after `deliveryMs`. Times are in ns. */
 
-import { type BroadcastLog, type Deliver, earliestTimeOf } from '../../../harness/facts/broadcasts.ts';
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import { type BroadcastLog, type Deliver, earliestTimeOf } from '../../../domain/facts/broadcasts.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { BoundClock } from '../common/bound-clock.ts';
 import type { ResolvedClaim } from '../common/claims.ts';
 import { downtimes, type Intervals } from '../common/fault-free-intervals.ts';

@@ -3,11 +3,11 @@
  * repairs them, or makes their members faulty. A member is correct here until it loses its state. Times are in ns.
  */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { ObserveLine } from '../../../harness/model/history.ts';
-import { servingMembers } from '../../../harness/model/plans/groups.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { ObserveLine } from '../../../domain/model/history.ts';
+import { servingMembers } from '../../../domain/model/plans/groups.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { type BoundBefore, boundBefore } from '../common/earlier-bounds.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import { type RecoveryGroup, recoveryIntervals } from '../common/recovery-intervals.ts';

@@ -1,5 +1,5 @@
 /** Bracha's broadcast orders nothing, so it keeps a total order only while broadcasts do not overlap. */
-import { claim } from '../../../harness/facts/history.testkit.ts';
+import { claim } from '../../../domain/facts/history.testkit.ts';
 import { planOf, runOnSim } from '../../../harness/test/e2e/scenario.testkit.ts';
 import type { SeededBug } from '../../../harness/test/seeded-bugs/seeded-bug.testkit.ts';
 import { bracha } from '../../../impl/bracha/bracha.ts';

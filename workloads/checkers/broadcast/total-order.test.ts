@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { claim, TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
-import { evidenceOf } from '../../../harness/model/results/harm.ts';
+import { claim, TestHistory, type TestOptions } from '../../../domain/facts/history.testkit.ts';
+import { evidenceOf } from '../../../domain/model/results/harm.ts';
 import { Sequence, START, withReferences } from './sequences.ts';
 import { createTotalOrderChecker } from './total-order.ts';
 

@@ -4,15 +4,15 @@
  * `broadcast-safety`.
  */
 
-import type { Deliver } from '../../../harness/facts/broadcasts.ts';
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { StringInterner } from '../../../harness/facts/columns.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
-import { type SequenceExcerpt, valueText } from '../../../harness/model/results/sequence-excerpt.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatTimestamp, plural } from '../../../harness/util/format.ts';
+import type { Deliver } from '../../../domain/facts/broadcasts.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import { StringInterner } from '../../../domain/facts/columns.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { type SequenceExcerpt, valueText } from '../../../domain/model/results/sequence-excerpt.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import { formatTimestamp, plural } from '../../../util/format.ts';
 import { claimOf, conclude, declaredClaim, whyIncomplete, whyNotPlanned } from '../common/claims.ts';
 import { withError } from '../common/rejections.ts';
 import { compare, componentsOf, type Divergence, Sequence, START, withReferences } from './sequences.ts';

@@ -1,12 +1,12 @@
 /** When each fault of a run was active, including what it delayed and the restarts after it. */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { isEmptyExtent } from '../../../harness/facts/timeline/fault-extents.ts';
-import type { Timeline } from '../../../harness/facts/timeline.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { isEmptyExtent } from '../../../domain/facts/timeline/fault-extents.ts';
+import type { Timeline } from '../../../domain/facts/timeline.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { drainMs, endsProcesses, isPermanent, type PlannedFault } from '../../../nemesis/registry.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { timingMarginMs } from './fault-free-intervals.ts';
 
 /** When a fault was active, ms. */

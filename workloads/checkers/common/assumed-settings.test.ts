@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { claim } from '../../../harness/facts/history.testkit.ts';
-import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
-import { uncheckedName } from '../../../harness/model/properties/catalogue.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import { claim } from '../../../domain/facts/history.testkit.ts';
+import type { PropertyName } from '../../../domain/model/properties/catalogue.ts';
+import { uncheckedName } from '../../../domain/model/properties/catalogue.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { AnyDeclaration, Claim } from '../../../impl/protocol.ts';
 import { discountAssumptions } from './assumed-settings.ts';
 import { Scenario } from './scenario.testkit.ts';

@@ -4,18 +4,18 @@
  * evaluated with the other values.
  */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { type CheckedChannel, type Declarations, retentionOf } from '../../../harness/model/claims/channel-claims.ts';
-import { declarationOf } from '../../../harness/model/claims/declarations.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { type CheckedChannel, type Declarations, retentionOf } from '../../../domain/model/claims/channel-claims.ts';
+import { declarationOf } from '../../../domain/model/claims/declarations.ts';
 import {
   configLinesOf,
   describeUnread,
   unreadCaveats,
   unreadThatMatter,
-} from '../../../harness/model/claims/unread-settings.ts';
-import type { PlannedChannel } from '../../../harness/model/plan.ts';
-import { definitionOf } from '../../../harness/model/properties/catalogue.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
+} from '../../../domain/model/claims/unread-settings.ts';
+import type { PlannedChannel } from '../../../domain/model/plan.ts';
+import { definitionOf } from '../../../domain/model/properties/catalogue.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { AnyDeclaration, Bounds } from '../../../impl/protocol.ts';
 import { claimOf } from './claims.ts';
 

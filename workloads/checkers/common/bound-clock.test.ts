@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { claim } from '../../../harness/facts/history.testkit.ts';
-import { Stalls } from '../../../harness/facts/timeline/stalls.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { claim } from '../../../domain/facts/history.testkit.ts';
+import { Stalls } from '../../../domain/facts/timeline/stalls.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import { faultFreeConditions } from '../../../impl/protocol.testkit.ts';
 import type { Bounds, Claim, FaultEffect } from '../../../impl/protocol.ts';
 import { BoundClock, clocksOf, wideningOf } from './bound-clock.ts';

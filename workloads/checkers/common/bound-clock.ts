@@ -4,14 +4,14 @@
  * overlaps.
  */
 
-import type { Stalls } from '../../../harness/facts/timeline/stalls.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { MIN_HOPS } from '../../../harness/model/claims/network-bounds.ts';
-import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { Stalls } from '../../../domain/facts/timeline/stalls.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { MIN_HOPS } from '../../../domain/model/claims/network-bounds.ts';
+import type { PropertyName } from '../../../domain/model/properties/catalogue.ts';
 import { attemptsNeeded, combinedDelayMs, combinedLossRate } from '../../../impl/primitives/effects.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Bounds, Conditions, FaultEffect } from '../../../impl/protocol.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { Exemptions } from './exemptions.ts';
 import { firstEndingAfter, type Impairment, type Intervals, mergeIntervals } from './fault-free-intervals.ts';
 import { isMild, spansOf } from './mild-faults.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { claim, type TestChannel, type TestOptions } from '../../../harness/facts/history.testkit.ts';
-import { uncheckedName } from '../../../harness/model/properties/catalogue.ts';
+import { claim, type TestChannel, type TestOptions } from '../../../domain/facts/history.testkit.ts';
+import { uncheckedName } from '../../../domain/model/properties/catalogue.ts';
 import { plannedEffects } from '../../../impl/protocol.testkit.ts';
 import type { Claim, Exemption } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';

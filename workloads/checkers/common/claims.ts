@@ -1,24 +1,24 @@
 /** Turns a checker's findings into a verdict, by rules that all properties share. */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { explainedBy, groupByForm, type LocatedViolation } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
-import { outlastsHeal } from '../../../harness/model/plans/liveness-core.ts';
-import { definitionOf, type PropertyName } from '../../../harness/model/properties/catalogue.ts';
-import { missingEvidence } from '../../../harness/model/results/evidence.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { explainedBy, groupByForm, type LocatedViolation } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { copiedMembers } from '../../../domain/model/plans/copied-members.ts';
+import { outlastsHeal } from '../../../domain/model/plans/liveness-core.ts';
+import { definitionOf, type PropertyName } from '../../../domain/model/properties/catalogue.ts';
+import { missingEvidence } from '../../../domain/model/results/evidence.ts';
 import {
   isExempt,
   NOT_GUARANTEED,
   outOfModelText,
   TOLERANCE_EXCEEDED,
-} from '../../../harness/model/results/verdict-display.ts';
-import type { FormResult, PropertyResult, Witness } from '../../../harness/model/verdict.ts';
-import { formatDuration, names } from '../../../harness/util/format.ts';
+} from '../../../domain/model/results/verdict-display.ts';
+import type { FormResult, PropertyResult, Witness } from '../../../domain/model/verdict.ts';
 import type { Claim, Data } from '../../../impl/protocol.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { isCopyFault } from '../../../nemesis/copies.ts';
 import { addedBy, byzantineBehaviourOf, drainMs, isPermanent } from '../../../nemesis/registry.ts';
+import { formatDuration, names } from '../../../util/format.ts';
 import { failedJoinExemptions, strandedExemptions, topologyExemptions } from './disconnected-members.ts';
 import { excuseOf, excuses } from './excess-copies.ts';
 import { exemptIntervals, whyNotGuaranteed } from './exempt-intervals.ts';

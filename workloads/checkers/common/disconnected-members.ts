@@ -1,14 +1,14 @@
 /** Exempts the members that no protocol could have connected to the cluster. */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { endOf, upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
-import type { Timeline } from '../../../harness/facts/timeline.ts';
-import type { ViewHistory } from '../../../harness/facts/views.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { hasExactTimes } from '../../../harness/model/claims/conditions.ts';
-import { names } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { endOf, upAtEnd } from '../../../domain/facts/timeline/uptimes.ts';
+import type { Timeline } from '../../../domain/facts/timeline.ts';
+import type { ViewHistory } from '../../../domain/facts/views.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { hasExactTimes } from '../../../domain/model/claims/conditions.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
+import { names } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { findDisconnected, topologyOf } from '../../node-topology.ts';
 import { seedsLeavingTogether, strandedMembers } from './joining.ts';
 

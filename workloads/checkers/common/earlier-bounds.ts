@@ -1,11 +1,11 @@
 /** A plan's bounds allow for all its faults. A fault must not lengthen a bound that expired before it began. */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { conditionsWithin } from '../../../harness/model/claims/conditions.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { conditionsWithin } from '../../../domain/model/claims/conditions.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Bounds } from '../../../impl/protocol.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 
 /** Returns a bound (ms) under the faults that began before a time (ns). It is Infinity if there is none. */
 export type BoundBefore = (time: number) => number;

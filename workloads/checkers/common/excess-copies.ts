@@ -2,18 +2,18 @@
  * Decides what is excused if a real system has more Byzantine members than it tolerates. The fault ends by the heal, so
  * correct members must still recover: it only restarts their time bounds. Harm to data is reported, and excused.
  */
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { fieldsOf } from '../../../harness/facts/data-fields.ts';
-import type { FallbackClaim } from '../../../harness/model/claims/channel-claims.ts';
-import { maxByzantineOf } from '../../../harness/model/claims/tolerance.ts';
-import { definitionOf, type PropertyName } from '../../../harness/model/properties/catalogue.ts';
-import { TOLERANCE_EXCEEDED } from '../../../harness/model/results/verdict-display.ts';
-import type { FormResult } from '../../../harness/model/verdict.ts';
-import { names, plural } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { fieldsOf } from '../../../domain/facts/data-fields.ts';
+import type { FallbackClaim } from '../../../domain/model/claims/channel-claims.ts';
+import { maxByzantineOf } from '../../../domain/model/claims/tolerance.ts';
+import { definitionOf, type PropertyName } from '../../../domain/model/properties/catalogue.ts';
+import { TOLERANCE_EXCEEDED } from '../../../domain/model/results/verdict-display.ts';
+import type { FormResult } from '../../../domain/model/verdict.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
 import { isCopyFault } from '../../../nemesis/copies.ts';
 import { effectOf } from '../../../nemesis/registry.ts';
+import { names, plural } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { activeWindows } from './active-windows.ts';
 import type { AppliedExemption } from './exemptions.ts';
 import type { Impairment } from './fault-free-intervals.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import type { CreateChecker } from '../../../domain/facts/checker.ts';
+import { claim, TestHistory } from '../../../domain/facts/history.testkit.ts';
 import { consul, redis } from '../../../harness/app/subjects/builtin-systems.testkit.ts';
-import type { CreateChecker } from '../../../harness/facts/checker.ts';
-import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';
 import type { Conditions } from '../../../impl/protocol.ts';
 import { type Claim, type Data, settingsOf } from '../../../impl/protocol.ts';
 import { effectOf, type PlannedFault } from '../../../nemesis/registry.ts';

@@ -3,19 +3,19 @@
  * still checked before and after them, and time bounds restart when they end.
  */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { RoleChanges } from '../../../harness/facts/role-changes.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { conditionsWithin } from '../../../harness/model/claims/conditions.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
-import { definitionOf } from '../../../harness/model/properties/catalogue.ts';
-import { observedEffect } from '../../../harness/model/recorded/effects.ts';
-import { Sweep } from '../../../harness/util/sweep.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { RoleChanges } from '../../../domain/facts/role-changes.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { conditionsWithin } from '../../../domain/model/claims/conditions.ts';
+import type { PlanWithoutOps } from '../../../domain/model/plan.ts';
+import { definitionOf } from '../../../domain/model/properties/catalogue.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Absence, Claim, Conditions } from '../../../impl/protocol.ts';
+import { observedEffect } from '../../../nemesis/contract/effects.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { losesState } from '../../../nemesis/registry.ts';
+import { Sweep } from '../../../util/sweep.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { type ActiveWindow, activeWindows } from './active-windows.ts';
 import type { AppliedExemption } from './exemptions.ts';
 import { timingMarginMs } from './fault-free-intervals.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { CreateChecker } from '../../../harness/facts/checker.ts';
-import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';
+import type { CreateChecker } from '../../../domain/facts/checker.ts';
+import { claim, TestHistory } from '../../../domain/facts/history.testkit.ts';
 import type { Claim, Exemption, RunEvidence } from '../../../impl/protocol.ts';
 import { createConvergenceChecker } from '../convergence/convergence.ts';
 import { createRegisterChecker } from '../data/register.ts';

@@ -1,11 +1,11 @@
 /** The members and intervals of a run to which a claim does not apply. */
 
-import { type Intervals, mergeIntervals, overlaps } from '../../../harness/facts/timeline/intervals.ts';
-import type { ExemptionCause } from '../../../harness/model/results/exemption.ts';
-import type { ExemptionRecord } from '../../../harness/model/verdict.ts';
-import { names, seconds } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import { type Intervals, mergeIntervals, overlaps } from '../../../domain/facts/timeline/intervals.ts';
+import type { ExemptionCause } from '../../../domain/model/results/exemption.ts';
+import type { ExemptionRecord } from '../../../domain/model/verdict.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
+import { names, seconds } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 
 export interface AppliedExemption extends Exemption {
   /** Defaults to `event`. */

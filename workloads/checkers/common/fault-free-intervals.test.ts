@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { TestHistory } from '../../../harness/facts/history.testkit.ts';
+import { TestHistory } from '../../../domain/facts/history.testkit.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import {
   coveredLength,

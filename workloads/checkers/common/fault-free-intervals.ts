@@ -3,18 +3,17 @@
  * count as disturbances: nothing is required of a member that is down, and the others stay connected.
  */
 
-import { downAt } from '../../../harness/facts/membership/durations.ts';
-import { isEmptyExtent } from '../../../harness/facts/timeline/fault-extents.ts';
-import { type Intervals, mergeIntervals, overlaps } from '../../../harness/facts/timeline/intervals.ts';
-import type { Timeline } from '../../../harness/facts/timeline.ts';
-import { hasExactTimes, plannedAbsences } from '../../../harness/model/claims/conditions.ts';
-import { linksOf, targetsOf, withLinks } from '../../../harness/model/fault.ts';
-import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
-import { coreIsolatedSince, outlastsHeal } from '../../../harness/model/plans/liveness-core.ts';
-import { FAULT_MARGIN_MS } from '../../../harness/model/recorded/applied-faults.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import { downAt } from '../../../domain/facts/membership/durations.ts';
+import { isEmptyExtent } from '../../../domain/facts/timeline/fault-extents.ts';
+import { type Intervals, mergeIntervals, overlaps } from '../../../domain/facts/timeline/intervals.ts';
+import type { Timeline } from '../../../domain/facts/timeline.ts';
+import { hasExactTimes, plannedAbsences } from '../../../domain/model/claims/conditions.ts';
+import type { PlanWithoutOps } from '../../../domain/model/plan.ts';
+import { coreIsolatedSince, outlastsHeal } from '../../../domain/model/plans/liveness-core.ts';
+import { FAULT_MARGIN_MS } from '../../../domain/model/recorded/applied-faults.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { PlannedEffect } from '../../../impl/protocol.ts';
+import { linksOf, targetsOf, withLinks } from '../../../nemesis/contract/fault.ts';
 import { isFounding } from '../../../nemesis/discovery.ts';
 import {
   byzantineBehaviourOf,
@@ -23,6 +22,7 @@ import {
   endsProcesses,
   type PlannedFault,
 } from '../../../nemesis/registry.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 
 export { type Intervals, mergeIntervals };
 

@@ -1,5 +1,5 @@
 /** The forms of violations, and the evidence for them, that several checkers share. Times are in ns. */
-import type { CheckContext } from '../../../harness/facts/checker.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
 import type { Data } from '../../../impl/protocol.ts';
 
 /** Replication is asynchronous, so a fault also affects the operations just before and after it. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Plan } from '../../../harness/model/plan.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { faultFreeConditions, namesOf } from '../../../impl/protocol.testkit.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { seedsLeavingTogether, strandedMembers } from './joining.ts';

@@ -1,11 +1,11 @@
 /** Determines from the plan alone whether members that lose their state can rejoin through a seed. */
 
-import { SEEDS } from '../../../harness/model/claims/conditions.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import { SEEDS } from '../../../domain/model/claims/conditions.ts';
+import type { PlanWithoutOps } from '../../../domain/model/plan.ts';
 import type { Conditions } from '../../../impl/protocol.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { endsProcesses, isGraceful, isPermanent, losesState } from '../../../nemesis/registry.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { firstGapStart, type Intervals, mergeIntervals, plannedDisturbances } from './fault-free-intervals.ts';
 
 function seedsOf(plan: PlanWithoutOps, member: string): string[] {

@@ -3,13 +3,13 @@
  * together.
  */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { overlaps } from '../../../harness/facts/timeline/intervals.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { MAX_TOLERATED_LOSS } from '../../../harness/model/claims/conditions.ts';
-import { observedEffect } from '../../../harness/model/recorded/effects.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { overlaps } from '../../../domain/facts/timeline/intervals.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { MAX_TOLERATED_LOSS } from '../../../domain/model/claims/conditions.ts';
 import { combinedDelayMs, combinedLossRate } from '../../../impl/primitives/effects.ts';
 import type { FaultEffect } from '../../../impl/protocol.ts';
+import { observedEffect } from '../../../nemesis/contract/effects.ts';
 import { excessImpairments } from './excess-copies.ts';
 import {
   type Impairment,

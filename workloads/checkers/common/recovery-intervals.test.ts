@@ -1,9 +1,9 @@
 /** n1 is paused from 2 to 4 s, and n3 from 24 to 25 s, after which all is well. The bound is 3 s. */
 import { describe, expect, it } from 'vitest';
-import { claim, MEMBERS } from '../../../harness/facts/history.testkit.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { EffectCounts } from '../../../harness/model/recorded/effects.ts';
+import { claim, MEMBERS } from '../../../domain/facts/history.testkit.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
+import type { EffectCounts } from '../../../nemesis/contract/effects.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { createFinalAvailabilityChecker } from '../availability/final-availability.ts';
 import { createDeliveryChecker } from '../broadcast/delivery.ts';

@@ -6,13 +6,13 @@
  * that fault or exemption are intervals too, so adding one never weakens the check of the rest.
  */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { type Intervals, mergeIntervals, overlaps } from '../../../harness/facts/timeline/intervals.ts';
-import { observedEffect } from '../../../harness/model/recorded/effects.ts';
-import { formatDuration } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { type Intervals, mergeIntervals, overlaps } from '../../../domain/facts/timeline/intervals.ts';
+import { observedEffect } from '../../../nemesis/contract/effects.ts';
 import { isCopyFault } from '../../../nemesis/copies.ts';
 import { byzantineBehaviourOf, drainMs, effectOf } from '../../../nemesis/registry.ts';
+import { formatDuration } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { Widening } from './bound-clock.ts';
 import type { BoundBefore } from './earlier-bounds.ts';
 import type { Exemptions } from './exemptions.ts';

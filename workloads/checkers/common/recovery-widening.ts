@@ -3,9 +3,9 @@
  * loss of it can cost one more bound.
  */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { PropertyName } from '../../../domain/model/properties/catalogue.ts';
 import { attemptsNeeded, tcpRetransmissionMs } from '../../../impl/primitives/effects.ts';
 import type { Bounds } from '../../../impl/protocol.ts';
 import { type Widening, wideningOf } from './bound-clock.ts';

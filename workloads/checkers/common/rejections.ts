@@ -1,9 +1,9 @@
 /** Explains a lack of evidence by the subject's own error. */
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { OK, OPEN } from '../../../harness/facts/operations.ts';
-import { excerptOf } from '../../../harness/model/errors.ts';
-import { MEMBER_DOWN } from '../../../harness/model/history.ts';
-import { MIN_MESSAGE_BYTES } from '../../../harness/model/plans/plan-limits.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { OK, OPEN } from '../../../domain/facts/operations.ts';
+import { MEMBER_DOWN } from '../../../domain/model/history.ts';
+import { MIN_MESSAGE_BYTES } from '../../../nemesis/contract/plan-limits.ts';
+import { excerptOf } from '../../../util/errors.ts';
 
 /** Returns the most frequent error of a protocol's operations `f`, unless one of them succeeded. */
 function commonError(

@@ -1,16 +1,11 @@
 /** Shows a claim what occurred in the run, and collects the exemptions that it derives from that. */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { ghostsAt } from '../../../harness/facts/membership/ghosts.ts';
-import { FAIL, OK, OPEN } from '../../../harness/facts/operations.ts';
-import { endOf, uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
-import type { ViewHistory } from '../../../harness/facts/views.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { PRELOAD_VALUE_BYTES } from '../../../harness/model/plans/plan-limits.ts';
-import { observedEffect } from '../../../harness/model/recorded/effects.ts';
-import { truncate } from '../../../harness/util/format.ts';
-import { mask } from '../../../harness/util/mask.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { ghostsAt } from '../../../domain/facts/membership/ghosts.ts';
+import { FAIL, OK, OPEN } from '../../../domain/facts/operations.ts';
+import { endOf, uptimeAt } from '../../../domain/facts/timeline/uptimes.ts';
+import type { ViewHistory } from '../../../domain/facts/views.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import type {
   Claim,
   Exemption,
@@ -19,7 +14,12 @@ import type {
   ObservedWrite,
   RunEvidence,
 } from '../../../impl/protocol.ts';
+import { observedEffect } from '../../../nemesis/contract/effects.ts';
+import { PRELOAD_VALUE_BYTES } from '../../../nemesis/contract/plan-limits.ts';
 import { effectOf } from '../../../nemesis/registry.ts';
+import { truncate } from '../../../util/format.ts';
+import { mask } from '../../../util/mask.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { activeWindows } from './active-windows.ts';
 import { acquaintedGroups } from './disconnected-members.ts';
 import { withObservedEffects } from './exempt-intervals.ts';

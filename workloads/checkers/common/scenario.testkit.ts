@@ -1,9 +1,9 @@
 /** A `TestHistory` whose lines may be written in any order, and whose plan can be amended. Times are in ms. */
-import type { CreateChecker } from '../../../harness/facts/checker.ts';
-import { TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
-import type { HistoryLine, MemberLine } from '../../../harness/model/history.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import type { CreateChecker } from '../../../domain/facts/checker.ts';
+import { TestHistory, type TestOptions } from '../../../domain/facts/history.testkit.ts';
+import type { HistoryLine, MemberLine } from '../../../domain/model/history.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { MemberStatus } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 

@@ -1,12 +1,12 @@
 /** Each checker of a time bound or a false positive names the stall that explains its violation, and no other. */
 
 import { describe, expect, it } from 'vitest';
-import type { CreateChecker } from '../../../harness/facts/checker.ts';
-import { claim, MEMBERS, type TestChannel } from '../../../harness/facts/history.testkit.ts';
-import { injectorLine, STARVED } from '../../../harness/facts/timeline/injector-load.testkit.ts';
-import { discountStalls } from '../../../harness/facts/violations.ts';
-import { TIMEOUT_ERROR } from '../../../harness/model/history.ts';
-import { formatExitReason } from '../../../harness/model/recorded/exit-reason.ts';
+import type { CreateChecker } from '../../../domain/facts/checker.ts';
+import { claim, MEMBERS, type TestChannel } from '../../../domain/facts/history.testkit.ts';
+import { injectorLine, STARVED } from '../../../domain/facts/timeline/injector-load.testkit.ts';
+import { discountStalls } from '../../../domain/facts/violations.ts';
+import { TIMEOUT_ERROR } from '../../../domain/model/history.ts';
+import { formatExitReason } from '../../../domain/model/recorded/exit-reason.ts';
 import type { Bounds, Data } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { createAggregateChecker } from '../aggregation/aggregate.ts';

@@ -1,8 +1,8 @@
 /** A linearizable store with the default claims, in which n1 and then n2 restart without their state. */
 import { expect, it } from 'vitest';
+import { MEMBERS } from '../../../domain/facts/history.testkit.ts';
+import { isMostlyExempt } from '../../../domain/model/results/verdict-display.ts';
 import { completeAdapter } from '../../../harness/adapters/custom-adapter.ts';
-import { MEMBERS } from '../../../harness/facts/history.testkit.ts';
-import { isMostlyExempt } from '../../../harness/model/results/verdict-display.ts';
 import { createLinearizabilityChecker } from '../data/linearizability.ts';
 import { createRegisterChecker } from '../data/register.ts';
 import { kill, Scenario } from './scenario.testkit.ts';

@@ -4,13 +4,13 @@
  * writes, any member's write counts once the recovery bound has passed without a severe fault. Times are in ns.
  */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { OK } from '../../../harness/facts/operations.ts';
-import { uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { initialNames } from '../../../harness/model/plans/added-members.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { OK } from '../../../domain/facts/operations.ts';
+import { uptimeAt } from '../../../domain/facts/timeline/uptimes.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { initialNames } from '../../../domain/model/plans/added-members.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { NO_EXEMPTIONS } from './exemptions.ts';
 import { firstEndingAfter } from './fault-free-intervals.ts';
 import { type RecoveryGroup, recoveryIntervals } from './recovery-intervals.ts';

@@ -3,8 +3,8 @@
  * level is high enough for false positives to be counted; the same bound then holds at 1e-9.
  */
 import { describe, expect, it } from 'vitest';
-import { split } from '../../../harness/util/rng.ts';
 import type { Random } from '../../../impl/protocol.ts';
+import { split } from '../../../util/rng.ts';
 import { chernoffBound } from './tail-bound.ts';
 
 const RUNS = 20_000;

@@ -1,8 +1,8 @@
 /** A TCP fault from 1 to 4 s has affected the connection of n1 and n2. Its backoff may last until 8 s. */
 import { expect, test } from 'vitest';
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';
-import type { FaultedConnection } from '../../../harness/model/recorded/connections.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { claim, TestHistory } from '../../../domain/facts/history.testkit.ts';
+import type { FaultedConnection } from '../../../domain/model/recorded/connections.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { createAccuracyChecker } from '../membership/accuracy.ts';
 import { activeWindows } from './active-windows.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import type { Conditions } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { kill, loss, Scenario } from './scenario.testkit.ts';

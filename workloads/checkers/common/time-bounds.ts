@@ -3,14 +3,14 @@
  * therefore does not lengthen the bounds for the rest of the run.
  */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { conditionsWithin } from '../../../harness/model/claims/conditions.ts';
-import { Sweep } from '../../../harness/util/sweep.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { conditionsWithin } from '../../../domain/model/claims/conditions.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Bounds } from '../../../impl/protocol.ts';
 import { kindOf } from '../../../nemesis/registry.ts';
+import { Sweep } from '../../../util/sweep.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { activeWindows } from './active-windows.ts';
 import { mergeIntervals } from './fault-free-intervals.ts';
 

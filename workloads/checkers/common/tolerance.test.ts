@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { claim, type TestChannel } from '../../../harness/facts/history.testkit.ts';
-import { uncheckedName } from '../../../harness/model/properties/catalogue.ts';
-import type { EffectCounts } from '../../../harness/model/recorded/effects.ts';
+import { claim, type TestChannel } from '../../../domain/facts/history.testkit.ts';
+import { uncheckedName } from '../../../domain/model/properties/catalogue.ts';
+import type { EffectCounts } from '../../../nemesis/contract/effects.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { createConvergenceChecker } from '../convergence/convergence.ts';
 import { outcomeOf, Scenario } from './scenario.testkit.ts';

@@ -1,15 +1,15 @@
 /** Determines whether Byzantine members exceed what a protocol tolerates, in number or behaviour. */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { configuredOf, toleratedMembers } from '../../../harness/model/claims/tolerance.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import { definitionOf, type PropertyName } from '../../../harness/model/properties/catalogue.ts';
-import type { EffectCounts } from '../../../harness/model/recorded/effects.ts';
-import { names, plural } from '../../../harness/util/format.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { configuredOf, toleratedMembers } from '../../../domain/model/claims/tolerance.ts';
+import { definitionOf, type PropertyName } from '../../../domain/model/properties/catalogue.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
+import type { EffectCounts } from '../../../nemesis/contract/effects.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { isCopyFault } from '../../../nemesis/copies.ts';
 import { byzantineBehaviourOf } from '../../../nemesis/registry.ts';
+import { names, plural } from '../../../util/format.ts';
 import { activeWindows } from './active-windows.ts';
 
 /** The kinds of protocol that get their peers from the membership protocol. */

@@ -1,11 +1,11 @@
 /** Describes the wrong wall clocks that may explain a missed time bound, for witnesses. */
 
-import type { Crash } from '../../../harness/facts/timeline/uptimes.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
-import { formatDuration, names } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { Crash } from '../../../domain/facts/timeline/uptimes.ts';
+import type { PlanWithoutOps } from '../../../domain/model/plan.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { effectOf, kindOf } from '../../../nemesis/registry.ts';
+import { formatDuration, names } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 
 /**
  * Returns a sentence to append to a witness, naming the members with wrong wall clocks in [from, until] (ns). Empty if

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { claim, MEMBERS, TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
-import { discountStalls } from '../../../harness/facts/violations.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import { claim, MEMBERS, TestHistory, type TestOptions } from '../../../domain/facts/history.testkit.ts';
+import { discountStalls } from '../../../domain/facts/violations.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { Bounds, Data } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { linksBetween } from '../../../nemesis/targets.ts';

@@ -6,20 +6,20 @@
  * that for the time before the heal.
  */
 
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { fieldsOf } from '../../../harness/facts/data-fields.ts';
-import { Polls, type ViewConvergence } from '../../../harness/facts/polls.ts';
-import { recoveriesOf } from '../../../harness/facts/recovery/recoveries.ts';
-import { unreadableMembers } from '../../../harness/facts/resumed-service.ts';
-import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
-import { explainedBy } from '../../../harness/facts/violations.ts';
-import { canonicalJson } from '../../../harness/model/canonical-json.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { FormResult, PropertyResult, Witness } from '../../../harness/model/verdict.ts';
-import { isMutation } from '../../../harness/model/workload.ts';
-import { formatDuration, names, seconds, sentence } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import { fieldsOf } from '../../../domain/facts/data-fields.ts';
+import { Polls, type ViewConvergence } from '../../../domain/facts/polls.ts';
+import { recoveriesOf } from '../../../domain/facts/recovery/recoveries.ts';
+import { unreadableMembers } from '../../../domain/facts/resumed-service.ts';
+import { upAtEnd } from '../../../domain/facts/timeline/uptimes.ts';
+import { explainedBy } from '../../../domain/facts/violations.ts';
+import { canonicalJson } from '../../../domain/model/canonical-json.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { FormResult, PropertyResult, Witness } from '../../../domain/model/verdict.ts';
+import { isMutation } from '../../../domain/model/workload.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { formatDuration, names, seconds, sentence } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { explainWrongState } from '../common/bound-clock.ts';
 import {
   claimOf,

@@ -3,16 +3,16 @@
  * keep doing so. Equal membership views count as agreement only while they are right. Times are in ns.
  */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { type Polls, pollStatusOf, type ViewConvergence } from '../../../harness/facts/polls.ts';
-import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
-import { wrongViewIntervals } from '../../../harness/facts/view-errors.ts';
-import { statusLineOf } from '../../../harness/facts/views.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { type Polls, pollStatusOf, type ViewConvergence } from '../../../domain/facts/polls.ts';
+import type { Intervals } from '../../../domain/facts/timeline/intervals.ts';
+import { wrongViewIntervals } from '../../../domain/facts/view-errors.ts';
+import { statusLineOf } from '../../../domain/facts/views.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { copiedMembers } from '../../../domain/model/plans/copied-members.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import type { ExpectedView } from './final-views.ts';
 import { unequalWitness } from './view-difference.ts';

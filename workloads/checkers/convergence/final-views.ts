@@ -1,18 +1,18 @@
 /** Compares the final views with each other, and membership views with the members that actually run. */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { isRecord } from '../../../harness/facts/data-fields.ts';
-import { type Polls, pollStatusOf } from '../../../harness/facts/polls.ts';
-import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
-import { groupByForm } from '../../../harness/facts/violations.ts';
-import { canonicalJson } from '../../../harness/model/canonical-json.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
-import { groupByMember, LISTS_ALL, type Listing, listingOf } from '../../../harness/model/plans/groups.ts';
-import type { Form } from '../../../harness/model/properties/catalogue.ts';
-import type { FormResult, Witness } from '../../../harness/model/verdict.ts';
-import { formatTimestamp, names, truncate } from '../../../harness/util/format.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { isRecord } from '../../../domain/facts/data-fields.ts';
+import { type Polls, pollStatusOf } from '../../../domain/facts/polls.ts';
+import { upAtEnd } from '../../../domain/facts/timeline/uptimes.ts';
+import { groupByForm } from '../../../domain/facts/violations.ts';
+import { canonicalJson } from '../../../domain/model/canonical-json.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { copiedMembers } from '../../../domain/model/plans/copied-members.ts';
+import { groupByMember, LISTS_ALL, type Listing, listingOf } from '../../../domain/model/plans/groups.ts';
+import type { Form } from '../../../domain/model/properties/catalogue.ts';
+import type { FormResult, Witness } from '../../../domain/model/verdict.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { formatTimestamp, names, truncate } from '../../../util/format.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import { formByMember } from '../common/forms.ts';
 import { namesIn, unequalWitness, withoutLife } from './view-difference.ts';

@@ -4,12 +4,12 @@
  * Either way, no member may return the first value a bound later. Times are in ns.
  */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { truncate } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { truncate } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { RecoveryGroup } from '../common/recovery-intervals.ts';
 import type { KeyHistory, KeyRead } from '../data/key-history.ts';
 import { updatesByKey } from '../data/key-updates.ts';

@@ -1,6 +1,6 @@
-import type { LineKind } from '../../../harness/facts/checker.ts';
-import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
+import type { LineKind } from '../../../domain/facts/checker.ts';
+import type { Intervals } from '../../../domain/facts/timeline/intervals.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { RecoveryGroup } from '../common/recovery-intervals.ts';

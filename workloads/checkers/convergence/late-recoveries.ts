@@ -1,11 +1,11 @@
 /** Finds views and data that stayed wrong beyond the bound before the heal. Times are in ns. */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { groupByForm, mergeForms } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
-import { plural, seconds } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { groupByForm, mergeForms } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { copiedMembers } from '../../../domain/model/plans/copied-members.ts';
+import { plural, seconds } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { convergingInTurn, type Findings } from '../common/claims.ts';
 import { type BoundBefore, boundBefore } from '../common/earlier-bounds.ts';
 import type { Exemptions } from '../common/exemptions.ts';

@@ -1,14 +1,14 @@
 /** Finds divergence in the driver's read-back of writes. Times are in ns. */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { FAIL, OK } from '../../../harness/facts/operations.ts';
-import type { MissedWrite, ReadBacks } from '../../../harness/facts/read-backs.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { seconds } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { FAIL, OK } from '../../../domain/facts/operations.ts';
+import type { MissedWrite, ReadBacks } from '../../../domain/facts/read-backs.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
+import { seconds } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { RecoveryGroup } from '../common/recovery-intervals.ts';
 import { type Lag, partsWithin } from './lag.ts';
 

@@ -1,6 +1,6 @@
 /** n1 applies a version at 3 s, and all views are equal after a pause at 9 s. The bound is 2 s. */
 import { expect, it } from 'vitest';
-import { claim, MEMBERS } from '../../../harness/facts/history.testkit.ts';
+import { claim, MEMBERS } from '../../../domain/facts/history.testkit.ts';
 import { outcomeOf, pause, Scenario } from '../common/scenario.testkit.ts';
 import { createConvergenceChecker } from './convergence.ts';
 

@@ -1,11 +1,11 @@
 /** Finds divergence in the versions that the members of a replicated map report. Times are in ns. */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { Apply, RegisterHistory } from '../../../harness/facts/writes.ts';
-import type { HistoryLine, MemberLine } from '../../../harness/model/history.ts';
-import { seconds } from '../../../harness/util/format.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { Apply, RegisterHistory } from '../../../domain/facts/writes.ts';
+import type { HistoryLine, MemberLine } from '../../../domain/model/history.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { seconds } from '../../../util/format.ts';
 import type { RecoveryGroup } from '../common/recovery-intervals.ts';
 import { type Lag, type LagFinder, partsWithin } from './lag.ts';
 

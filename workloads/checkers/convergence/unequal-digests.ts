@@ -3,9 +3,9 @@
  * no client changes it. Times are in ns.
  */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { HistoryLine, ViewLine } from '../../../harness/model/history.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { HistoryLine, ViewLine } from '../../../domain/model/history.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { RecoveryGroup } from '../common/recovery-intervals.ts';
 import { type Lag, type LagFinder, partsWithin } from './lag.ts';

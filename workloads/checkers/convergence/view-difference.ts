@@ -1,12 +1,12 @@
 /** The first point at which two views differ, and a witness of it. */
 
-import { fieldsOf, isRecord } from '../../../harness/facts/data-fields.ts';
-import type { PollResponse, Polls, ViewConvergence } from '../../../harness/facts/polls.ts';
-import { canonicalJson } from '../../../harness/model/canonical-json.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { Witness } from '../../../harness/model/verdict.ts';
-import { formatTimestamp, names, truncate } from '../../../harness/util/format.ts';
+import { fieldsOf, isRecord } from '../../../domain/facts/data-fields.ts';
+import type { PollResponse, Polls, ViewConvergence } from '../../../domain/facts/polls.ts';
+import { canonicalJson } from '../../../domain/model/canonical-json.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { Witness } from '../../../domain/model/verdict.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { formatTimestamp, names, truncate } from '../../../util/format.ts';
 
 export interface ViewDifference {
   /** For example `k3` or `alive[2]`; `view` if the views differ at the top level. */

@@ -1,12 +1,12 @@
 /** Finds lags in the statuses that members report. Times are in ns. */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
-import { type WrongEntry, wrongEntries, wrongViewIntervals } from '../../../harness/facts/view-errors.ts';
-import { statusLineOf, type ViewHistory } from '../../../harness/facts/views.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { Intervals } from '../../../domain/facts/timeline/intervals.ts';
+import { type WrongEntry, wrongEntries, wrongViewIntervals } from '../../../domain/facts/view-errors.ts';
+import { statusLineOf, type ViewHistory } from '../../../domain/facts/views.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { Findings } from '../common/claims.ts';
 import type { RecoveryGroup } from '../common/recovery-intervals.ts';
 import { type Lag, partsWithin } from './lag.ts';

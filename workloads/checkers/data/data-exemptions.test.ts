@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import { Exemptions } from '../common/exemptions.ts';
 import { DataExemptions, withRecovery } from './data-exemptions.ts';
 

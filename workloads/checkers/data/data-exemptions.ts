@@ -1,7 +1,7 @@
 /** Decides which operations on unversioned keys a claim's exemptions cover. All times are in ns. */
 
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { ResolvedClaim } from '../common/claims.ts';
 import { recoveryMs } from '../common/exempt-intervals.ts';
 import { Exemptions } from '../common/exemptions.ts';

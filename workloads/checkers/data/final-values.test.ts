@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import type { TestChannel } from '../../../domain/facts/history.testkit.ts';
+import { claim, TestHistory } from '../../../domain/facts/history.testkit.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { alertmanager } from '../../../harness/app/subjects/builtin-systems.testkit.ts';
-import type { TestChannel } from '../../../harness/facts/history.testkit.ts';
-import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
 import type { Data, Exemption, Words } from '../../../impl/protocol.ts';
 import { loss, outcomeOf, Scenario } from '../common/scenario.testkit.ts';
 import { createFinalValuesChecker } from './final-values.ts';

@@ -5,25 +5,18 @@
  * failed operation never took effect; an indeterminate one may take effect at any later time.
  */
 
-import type { CheckContext, Checker, CountedAmount } from '../../../harness/facts/checker.ts';
-import { lostByProcess } from '../../../harness/facts/copies.ts';
-import type { DataFields } from '../../../harness/facts/data-fields.ts';
-import { preferCorrect } from '../../../harness/facts/stored-keys.ts';
-import { upAtEnd, uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { CompletionLine, HistoryLine, ViewLine } from '../../../harness/model/history.ts';
-import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import {
-  describeKeyChange,
-  formatNumber,
-  formatTimestamp,
-  names,
-  plural,
-  truncate,
-} from '../../../harness/util/format.ts';
+import type { CheckContext, Checker, CountedAmount } from '../../../domain/facts/checker.ts';
+import { lostByProcess } from '../../../domain/facts/copies.ts';
+import type { DataFields } from '../../../domain/facts/data-fields.ts';
+import { preferCorrect } from '../../../domain/facts/stored-keys.ts';
+import { upAtEnd, uptimeAt } from '../../../domain/facts/timeline/uptimes.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { CompletionLine, HistoryLine, ViewLine } from '../../../domain/model/history.ts';
+import { copiedMembers } from '../../../domain/model/plans/copied-members.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { Data, Words } from '../../../impl/protocol.ts';
+import { describeKeyChange, formatNumber, formatTimestamp, names, plural, truncate } from '../../../util/format.ts';
 import type { Findings } from '../common/claims.ts';
 import {
   beforeExemptions,

@@ -1,9 +1,9 @@
 /** The versions that the members of a replicated map have at the end, and the failures that are counted from them. */
-import type { CheckContext, CountedAmount } from '../../../harness/facts/checker.ts';
-import { OK } from '../../../harness/facts/operations.ts';
-import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
-import { READ } from '../../../harness/facts/write-log.ts';
-import type { RegisterHistory } from '../../../harness/facts/writes.ts';
+import type { CheckContext, CountedAmount } from '../../../domain/facts/checker.ts';
+import { OK } from '../../../domain/facts/operations.ts';
+import { upAtEnd } from '../../../domain/facts/timeline/uptimes.ts';
+import { READ } from '../../../domain/facts/write-log.ts';
+import type { RegisterHistory } from '../../../domain/facts/writes.ts';
 import { whyIncomplete, whyNotPlanned } from '../common/claims.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import { NO_EXEMPTIONS } from '../common/exemptions.ts';

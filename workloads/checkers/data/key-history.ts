@@ -1,6 +1,6 @@
 /** Collects what clients wrote to, and read from, the unversioned keys of one system. */
-import type { DataFields } from '../../../harness/facts/data-fields.ts';
-import type { CompletionLine, HistoryLine, InvokeLine } from '../../../harness/model/history.ts';
+import type { DataFields } from '../../../domain/facts/data-fields.ts';
+import type { CompletionLine, HistoryLine, InvokeLine } from '../../../domain/model/history.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { KeyUpdate } from './key-updates.ts';
 

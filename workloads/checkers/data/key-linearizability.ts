@@ -4,7 +4,7 @@
  * needed (Gibbons and Korach 1997).
  */
 
-import type { Form } from '../../../harness/model/properties/catalogue.ts';
+import type { Form } from '../../../domain/model/properties/catalogue.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { findNonAtomicCas } from './cas-chains.ts';

@@ -1,5 +1,5 @@
 /** The updates of one unversioned key, ordered by real time. */
-import type { CompletionLine, InvokeLine } from '../../../harness/model/history.ts';
+import type { CompletionLine, InvokeLine } from '../../../domain/model/history.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { DataExemptions } from './data-exemptions.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';
+import { claim, TestHistory } from '../../../domain/facts/history.testkit.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { loss, pause } from '../common/scenario.testkit.ts';

@@ -3,17 +3,17 @@
  * takes effect between its invocation and completion. A key that was never read after an update proves nothing.
  */
 
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { fieldsOf } from '../../../harness/facts/data-fields.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { linksOf } from '../../../harness/model/fault.ts';
-import type { CompletionLine, HistoryLine, InvokeLine } from '../../../harness/model/history.ts';
-import { HostClocks } from '../../../harness/model/recorded/host-clocks.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatTimestamp, names, plural, truncate } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import { fieldsOf } from '../../../domain/facts/data-fields.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { CompletionLine, HistoryLine, InvokeLine } from '../../../domain/model/history.ts';
+import { HostClocks } from '../../../domain/model/recorded/host-clocks.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { linksOf } from '../../../nemesis/contract/fault.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
+import { formatTimestamp, names, plural, truncate } from '../../../util/format.ts';
 import { claimOf, concludeInModel, declaredClaim, type Findings, operationsPlanned } from '../common/claims.ts';
 import { Exemptions } from '../common/exemptions.ts';
 import { firstEndingAfter, type Intervals } from '../common/fault-free-intervals.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { claim, MEMBERS, TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
-import { split } from '../../../harness/util/rng.ts';
+import { claim, MEMBERS, TestHistory, type TestOptions } from '../../../domain/facts/history.testkit.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { split } from '../../../util/rng.ts';
 import { loss, outcomeOf } from '../common/scenario.testkit.ts';
 import { createRegisterChecker } from './register.ts';
 

@@ -3,9 +3,9 @@
  * version order. Versions are ordered by the protocol (hybrid logical time, then writer) and compare as strings.
  */
 
-import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/checker.ts';
-import { FAIL, OK } from '../../../harness/facts/operations.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
+import type { CheckContext, Checker, MaybeResult } from '../../../domain/facts/checker.ts';
+import { FAIL, OK } from '../../../domain/facts/operations.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
 import {
   APPLIED_AS_DELETION,
   DELETE,
@@ -16,19 +16,12 @@ import {
   READ_AS_DELETED,
   READ_AS_UNKNOWN,
   WRITE,
-} from '../../../harness/facts/write-log.ts';
-import type { RegisterHistory } from '../../../harness/facts/writes.ts';
-import type { Form } from '../../../harness/model/properties/catalogue.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import {
-  describeKeyChange,
-  formatNumber,
-  formatTimestamp,
-  names,
-  plural,
-  truncate,
-} from '../../../harness/util/format.ts';
+} from '../../../domain/facts/write-log.ts';
+import type { RegisterHistory } from '../../../domain/facts/writes.ts';
+import type { Form } from '../../../domain/model/properties/catalogue.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { describeKeyChange, formatNumber, formatTimestamp, names, plural, truncate } from '../../../util/format.ts';
 import {
   claimOf,
   conclude,

@@ -2,8 +2,8 @@
  * Says why a fault on links affected nothing. Chance explains it if a working injector would have had the same result
  * with a probability of at least `MIN_CHANCE`.
  */
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { linksOf } from '../../../harness/model/fault.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { linksOf } from '../../../nemesis/contract/fault.ts';
 import { effectOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
 

@@ -1,11 +1,11 @@
 /** Checks `checkpoints`. The step is the user's assertion, so no claim or fault excuses what it has recorded. */
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { groupByForm } from '../../../harness/facts/violations.ts';
-import { describeStep } from '../../../harness/model/plans/steps.ts';
-import { PHASES } from '../../../harness/model/plans/upgrade-phases.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatNumber, plural } from '../../../harness/util/format.ts';
-import { sumOf } from '../../../harness/util/statistics.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import { groupByForm } from '../../../domain/facts/violations.ts';
+import { describeStep } from '../../../domain/model/plans/steps.ts';
+import { PHASES } from '../../../domain/model/plans/upgrade-phases.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import { formatNumber, plural } from '../../../util/format.ts';
+import { sumOf } from '../../../util/statistics.ts';
 
 export const createCheckpointsChecker = (context: CheckContext): Checker => ({
   end: () => {

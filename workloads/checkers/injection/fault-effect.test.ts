@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { TestHistory } from '../../../harness/facts/history.testkit.ts';
-import type { EffectCounts } from '../../../harness/model/recorded/effects.ts';
+import { TestHistory } from '../../../domain/facts/history.testkit.ts';
+import type { EffectCounts } from '../../../nemesis/contract/effects.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { kill, pause as pauseOf, Scenario } from '../common/scenario.testkit.ts';
 import { createFaultEffectChecker } from './fault-effect.ts';

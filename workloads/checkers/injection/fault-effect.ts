@@ -8,20 +8,19 @@
  * Whether the effect is the right one is tested by the clusters' conformance suite, not here.
  */
 
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import type { Facts } from '../../../harness/facts/facts.ts';
-import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
-import type { Timeline } from '../../../harness/facts/timeline.ts';
-import { linksOf, targetsOf } from '../../../harness/model/fault.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
-import { hasOpenTimes } from '../../../harness/model/plans/executed-plan.ts';
-import { isOperatorFault, type StepResult } from '../../../harness/model/plans/operator-steps.ts';
-import { describeRoleTargets } from '../../../harness/model/plans/role-targets.ts';
-import { describeConnections, type FaultedConnection } from '../../../harness/model/recorded/connections.ts';
-import { describePeak, type EffectCounts, stayedBelowLimit } from '../../../harness/model/recorded/effects.ts';
-import { missingEvidence } from '../../../harness/model/results/evidence.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatNumber, names, plural } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import type { Facts } from '../../../domain/facts/facts.ts';
+import { upAtEnd } from '../../../domain/facts/timeline/uptimes.ts';
+import type { Timeline } from '../../../domain/facts/timeline.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { hasOpenTimes } from '../../../domain/model/plans/executed-plan.ts';
+import { isOperatorFault, type StepResult } from '../../../domain/model/plans/operator-steps.ts';
+import { describeRoleTargets } from '../../../domain/model/plans/role-targets.ts';
+import { describeConnections, type FaultedConnection } from '../../../domain/model/recorded/connections.ts';
+import { missingEvidence } from '../../../domain/model/results/evidence.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import { describePeak, type EffectCounts, stayedBelowLimit } from '../../../nemesis/contract/effects.ts';
+import { linksOf, targetsOf } from '../../../nemesis/contract/fault.ts';
 import { isCopyFault } from '../../../nemesis/copies.ts';
 import { hitsColdStart, isDiscovery } from '../../../nemesis/discovery.ts';
 import {
@@ -34,6 +33,7 @@ import {
   unitOf,
 } from '../../../nemesis/registry.ts';
 import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
+import { formatNumber, names, plural } from '../../../util/format.ts';
 import { dependencyAdvice, isIdleByChance, whyTransportIsUnused } from './chance-effect.ts';
 import { idleRepetitions } from './repetition-effect.ts';
 import { skippedRepetitions } from './role-effect.ts';

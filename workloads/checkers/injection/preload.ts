@@ -2,11 +2,11 @@
  * Checks that the shared state had the planned size before the first fault. Otherwise the run did not test what was
  * asked: `unknown`.
  */
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import type { HistoryLine, ObserveLine } from '../../../harness/model/history.ts';
-import { describePreload } from '../../../harness/model/plans/preload.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatNumber, formatTimestamp, names } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import type { HistoryLine, ObserveLine } from '../../../domain/model/history.ts';
+import { describePreload } from '../../../domain/model/plans/preload.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import { formatNumber, formatTimestamp, names } from '../../../util/format.ts';
 
 const NAME = 'preload';
 

@@ -1,9 +1,9 @@
 /** A short fault may meet no message. Among repetitions that mostly had an effect, that leaves nothing untested. */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { linksOf } from '../../../harness/model/fault.ts';
-import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
-import { stepsByFault } from '../../../harness/model/plans/steps.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { isOperatorFault } from '../../../domain/model/plans/operator-steps.ts';
+import { stepsByFault } from '../../../domain/model/plans/steps.ts';
+import { linksOf } from '../../../nemesis/contract/fault.ts';
 import { kindOf, type PlannedFault } from '../../../nemesis/registry.ts';
 
 /** Returns the repetitions that affected nothing, where more than half of their series did. */

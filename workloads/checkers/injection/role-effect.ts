@@ -1,6 +1,6 @@
 /** A repeated fault on a role may begin while no member has it, as in the election that the last repetition caused. */
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { isOperatorFault } from '../../../domain/model/plans/operator-steps.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 
 const foundNobody = ({ found }: PlannedFault): boolean => found?.members.length === 0;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { StepOutcome } from '../../../harness/model/plans/operator-steps.ts';
+import type { StepOutcome } from '../../../domain/model/plans/operator-steps.ts';
 import type { OperatorFault } from '../../../nemesis/operator.ts';
 import { stepEffectOf } from './step-effect.ts';
 

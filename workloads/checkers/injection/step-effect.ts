@@ -7,7 +7,7 @@
  * - It lost a race: the system accepted it, and an attempt of its group that started with it completed on other
  *   targets.
  */
-import type { StepResult } from '../../../harness/model/plans/operator-steps.ts';
+import type { StepResult } from '../../../domain/model/plans/operator-steps.ts';
 import type { OperatorFault } from '../../../nemesis/operator.ts';
 
 export interface StepEffect {

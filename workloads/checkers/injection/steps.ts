@@ -3,13 +3,13 @@
  * that the user made an assertion is a violation here; the other checkers judge a recovery that a `check` gave up on.
  */
 
-import type { CheckContext, Checker, RecoveryBounds } from '../../../harness/facts/checker.ts';
-import { recoveriesOf } from '../../../harness/facts/recovery/recoveries.ts';
-import { groupByForm } from '../../../harness/facts/violations.ts';
-import { describeStep, WARM_UP } from '../../../harness/model/plans/steps.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatDuration, formatNumber, plural, seconds } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext, Checker, RecoveryBounds } from '../../../domain/facts/checker.ts';
+import { recoveriesOf } from '../../../domain/facts/recovery/recoveries.ts';
+import { groupByForm } from '../../../domain/facts/violations.ts';
+import { describeStep, WARM_UP } from '../../../domain/model/plans/steps.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import { formatDuration, formatNumber, plural, seconds } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { boundOf, MIN_PROBED_MS } from '../availability/final-probes.ts';
 import { convergenceBoundMs } from '../common/claims.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { TestHistory } from '../../../harness/facts/history.testkit.ts';
-import type { EffectCounts } from '../../../harness/model/recorded/effects.ts';
-import { sawNoTcp } from '../../../harness/model/results/no-tcp.ts';
+import { TestHistory } from '../../../domain/facts/history.testkit.ts';
+import { sawNoTcp } from '../../../domain/model/results/no-tcp.ts';
+import type { EffectCounts } from '../../../nemesis/contract/effects.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { createFaultEffectChecker } from './fault-effect.ts';
 

@@ -1,6 +1,7 @@
 /** Says why the TCP faults of a run affected nothing, and what to try instead. */
-import type { EffectCounts } from '../../../harness/model/recorded/effects.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
+
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import type { EffectCounts } from '../../../nemesis/contract/effects.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { isTcpFault } from '../../../nemesis/tcp-fault.ts';
 

@@ -2,8 +2,8 @@
  * A variant may cut links that a correct system does not use: followers send nothing to each other, so a bridge at the
  * leader blocks no message. The first variant has the partition as it was requested, and must show that it works.
  */
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { isSecondFault } from '../../../harness/model/fault.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { isSecondFault } from '../../../nemesis/contract/fault.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 
 /** Returns the partitions that were injected, and that need not have seen a message. */

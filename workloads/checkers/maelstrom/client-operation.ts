@@ -1,5 +1,5 @@
 /** A client's operation, as the checkers of Maelstrom workloads see it. */
-import type { CompletionLine, InvokeLine } from '../../../harness/model/history.ts';
+import type { CompletionLine, InvokeLine } from '../../../domain/model/history.ts';
 import type { Data } from '../../../impl/protocol.ts';
 
 export interface ClientOperation {

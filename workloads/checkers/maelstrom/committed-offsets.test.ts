@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Violations } from '../../../harness/facts/violations.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { ClientOperation } from './client-operation.ts';
 import { findOffsetRegressions } from './committed-offsets.ts';

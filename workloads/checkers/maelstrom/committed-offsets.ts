@@ -3,10 +3,10 @@
  * own responses.
  */
 
-import type { Violations } from '../../../harness/facts/violations.ts';
-import type { StoredOffset } from '../../../harness/model/recorded/log-offsets.ts';
-import { formatTimestamp } from '../../../harness/util/format.ts';
+import type { Violations } from '../../../domain/facts/violations.ts';
+import type { StoredOffset } from '../../../domain/model/recorded/log-offsets.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { formatTimestamp } from '../../../util/format.ts';
 import type { ClientOperation } from './client-operation.ts';
 
 /** An offset that a node is known to have committed: from a commit, or from a `list-committed` response. */

@@ -1,7 +1,7 @@
 /** Tests which acknowledged values may be lost when the nodes that stored them are killed. */
 import { describe, expect, it } from 'vitest';
-import type { TestOptions } from '../../../harness/facts/history.testkit.ts';
-import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';
+import type { TestOptions } from '../../../domain/facts/history.testkit.ts';
+import { claim, TestHistory } from '../../../domain/facts/history.testkit.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { KillFault } from '../../../nemesis/kill.ts';
 import { loss, Scenario } from '../common/scenario.testkit.ts';

@@ -5,9 +5,9 @@
  * nodes up.
  */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { type UptimeInterval, uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { type UptimeInterval, uptimeAt } from '../../../domain/facts/timeline/uptimes.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { BoundClock, wideningOf } from '../common/bound-clock.ts';
 import { downtimes } from '../common/fault-free-intervals.ts';

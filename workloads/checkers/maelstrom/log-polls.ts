@@ -1,7 +1,7 @@
 /** Reads the polls of Maelstrom's `kafka` workload from a history. */
 
-import type { ObserveLine } from '../../../harness/model/history.ts';
-import type { StoredOffset } from '../../../harness/model/recorded/log-offsets.ts';
+import type { ObserveLine } from '../../../domain/model/history.ts';
+import type { StoredOffset } from '../../../domain/model/recorded/log-offsets.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { ClientOperation } from './client-operation.ts';
 

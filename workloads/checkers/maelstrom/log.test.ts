@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
-import type { Witness } from '../../../harness/model/verdict.ts';
+import { claim, TestHistory } from '../../../domain/facts/history.testkit.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
+import type { Witness } from '../../../domain/model/verdict.ts';
 import type { Data, Exemption } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { outcomeOf, Scenario } from '../common/scenario.testkit.ts';

@@ -4,12 +4,12 @@
  * final read, some poll must return each acknowledged message.
  */
 
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import { higher, isOffset } from '../../../harness/model/recorded/log-offsets.ts';
-import { formatTimestamp, plural } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import { higher, isOffset } from '../../../domain/model/recorded/log-offsets.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
+import { formatTimestamp, plural } from '../../../util/format.ts';
 import { claimOf, concludeInModel, type Findings, whyIncomplete } from '../common/claims.ts';
 import { type ClientOperation, linesOf } from './client-operation.ts';
 import { findOffsetRegressions } from './committed-offsets.ts';

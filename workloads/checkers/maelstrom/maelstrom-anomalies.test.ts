@@ -2,10 +2,10 @@
  * Anomalies that Maelstrom finds with Elle 0.2.2 (rw-register), Knossos and Jepsen 0.3.7 (kafka), as small histories.
  */
 import { describe, expect, it } from 'vitest';
-import type { CreateChecker } from '../../../harness/facts/checker.ts';
-import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';
-import { split } from '../../../harness/util/rng.ts';
+import type { CreateChecker } from '../../../domain/facts/checker.ts';
+import { claim, TestHistory } from '../../../domain/facts/history.testkit.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { split } from '../../../util/rng.ts';
 import { createLinearizabilityChecker } from '../data/linearizability.ts';
 import { createLogChecker } from './log.ts';
 import { createTransactionsChecker } from './transactions.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { claim } from '../../../harness/facts/history.testkit.ts';
-import type { CompletionLine } from '../../../harness/model/history.ts';
-import { MEMBER_DOWN, NOTHING_TO_REQUEST, TIMEOUT_ERROR } from '../../../harness/model/history.ts';
+import { claim } from '../../../domain/facts/history.testkit.ts';
+import type { CompletionLine } from '../../../domain/model/history.ts';
+import { MEMBER_DOWN, NOTHING_TO_REQUEST, TIMEOUT_ERROR } from '../../../domain/model/history.ts';
 import { loss, outcomeOf, Scenario } from '../common/scenario.testkit.ts';
 import type { ClientOperation } from './client-operation.ts';
 import { checkResponses, checkResponsiveness } from './node-responses.ts';

@@ -1,13 +1,13 @@
 /** Checks the responses of Maelstrom nodes: that each is correct on its own, and that nodes keep responding. */
-import type { CheckContext, MaybeResult } from '../../../harness/facts/checker.ts';
-import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import { canonicalJson } from '../../../harness/model/canonical-json.ts';
-import type { CheckedChannel, FallbackClaim } from '../../../harness/model/claims/channel-claims.ts';
-import { MEMBER_DOWN, NOTHING_TO_REQUEST, TIMEOUT_ERROR } from '../../../harness/model/history.ts';
-import { formatClientError } from '../../../harness/model/recorded/client-error.ts';
-import { formatTimestamp, names, plural, truncate } from '../../../harness/util/format.ts';
+import type { CheckContext, MaybeResult } from '../../../domain/facts/checker.ts';
+import { upAtEnd } from '../../../domain/facts/timeline/uptimes.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import { canonicalJson } from '../../../domain/model/canonical-json.ts';
+import type { CheckedChannel, FallbackClaim } from '../../../domain/model/claims/channel-claims.ts';
+import { MEMBER_DOWN, NOTHING_TO_REQUEST, TIMEOUT_ERROR } from '../../../domain/model/history.ts';
+import { formatClientError } from '../../../domain/model/recorded/client-error.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { formatTimestamp, names, plural, truncate } from '../../../util/format.ts';
 import { explainFailure, findUnexecuted } from '../availability/availability.ts';
 import { claimOf, conclude, declaredClaim, faultFreeSince, whyIncomplete } from '../common/claims.ts';
 import { type ClientOperation, linesOf } from './client-operation.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { TestChannel, TestOptions } from '../../../harness/facts/history.testkit.ts';
-import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';
-import { TIMEOUT_ERROR } from '../../../harness/model/history.ts';
+import type { TestChannel, TestOptions } from '../../../domain/facts/history.testkit.ts';
+import { claim, TestHistory } from '../../../domain/facts/history.testkit.ts';
+import { TIMEOUT_ERROR } from '../../../domain/model/history.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { kill, loss, outcomeOf, Scenario } from '../common/scenario.testkit.ts';

@@ -4,18 +4,18 @@
  * correct on its own. A failed operation never took effect; an indeterminate one may have.
  */
 
-import type { CheckContext, Checker, CountedAmount, MaybeResult } from '../../../harness/facts/checker.ts';
-import { lostByProcess } from '../../../harness/facts/copies.ts';
-import { fieldsOf } from '../../../harness/facts/data-fields.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel, FallbackClaim } from '../../../harness/model/claims/channel-claims.ts';
-import { MAELSTROM_PROTOCOL } from '../../../harness/model/claims/declarations.ts';
-import type { CompletionLine, HistoryLine, InvokeLine, ObserveLine, ViewLine } from '../../../harness/model/history.ts';
-import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatDuration, formatTimestamp, names, plural } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker, CountedAmount, MaybeResult } from '../../../domain/facts/checker.ts';
+import { lostByProcess } from '../../../domain/facts/copies.ts';
+import { fieldsOf } from '../../../domain/facts/data-fields.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel, FallbackClaim } from '../../../domain/model/claims/channel-claims.ts';
+import { MAELSTROM_PROTOCOL } from '../../../domain/model/claims/declarations.ts';
+import type { CompletionLine, HistoryLine, InvokeLine, ObserveLine, ViewLine } from '../../../domain/model/history.ts';
+import type { PropertyName } from '../../../domain/model/properties/catalogue.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn, endsProcesses } from '../../../nemesis/registry.ts';
+import { formatDuration, formatTimestamp, names, plural } from '../../../util/format.ts';
 import { elementOf } from '../../node-workloads.ts';
 import { claimOf, conclude, type Findings, operationsPlanned, whyIncomplete } from '../common/claims.ts';
 import { excessImpairments } from '../common/excess-copies.ts';

@@ -1,8 +1,8 @@
 /** Buffers one workload's operations for a checker that needs them all at the end of the run. */
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import type { ClientOperation } from './client-operation.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { claim } from '../../../harness/facts/history.testkit.ts';
+import { claim } from '../../../domain/facts/history.testkit.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { outcomeOf, Scenario } from '../common/scenario.testkit.ts';
 import { createTransactionsChecker } from './transactions.ts';

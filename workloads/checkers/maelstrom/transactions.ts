@@ -5,11 +5,11 @@
  * of serializability.ts.
  */
 
-import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/checker.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { formatTimestamp, plural } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker, MaybeResult } from '../../../domain/facts/checker.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { formatTimestamp, plural } from '../../../util/format.ts';
 import { findUnexecuted } from '../availability/availability.ts';
 import { claimOf, conclude, whyIncomplete } from '../common/claims.ts';
 import { type ClientOperation, linesOf } from './client-operation.ts';

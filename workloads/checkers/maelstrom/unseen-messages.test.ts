@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { TestOptions } from '../../../harness/facts/history.testkit.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { PlannedWorkload } from '../../../harness/model/plan.ts';
+import type { TestOptions } from '../../../domain/facts/history.testkit.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { PlannedWorkload } from '../../../domain/model/plan.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { Findings } from '../common/claims.ts';
 import { loss, Scenario } from '../common/scenario.testkit.ts';

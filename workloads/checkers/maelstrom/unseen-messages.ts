@@ -1,9 +1,9 @@
 /** Finds acknowledged messages of the `kafka` workload that no poll returned, not even those of the final read. */
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { explainedBy, Violations } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { explainedBy, Violations } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { formatDuration, formatTimestamp, plural } from '../../../util/format.ts';
 import { type Findings, faultFreeSince } from '../common/claims.ts';
 import { type ClientOperation, linesOf } from './client-operation.ts';
 import { pollOf } from './log-polls.ts';

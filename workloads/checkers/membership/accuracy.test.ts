@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { claim, TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
+import { claim, TestHistory, type TestOptions } from '../../../domain/facts/history.testkit.ts';
 import type { Bounds, Exemption, MemberStatus } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { linksBetween } from '../../../nemesis/targets.ts';

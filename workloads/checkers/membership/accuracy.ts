@@ -5,16 +5,16 @@
  * old process remains.
  */
 
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
-import type { Timeline } from '../../../harness/facts/timeline.ts';
-import { statusLineOf, type ViewEntry, type ViewHistory } from '../../../harness/facts/views.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { listedPairs } from '../../../harness/model/plans/groups.ts';
-import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import { uptimeAt } from '../../../domain/facts/timeline/uptimes.ts';
+import type { Timeline } from '../../../domain/facts/timeline.ts';
+import { statusLineOf, type ViewEntry, type ViewHistory } from '../../../domain/facts/views.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { listedPairs } from '../../../domain/model/plans/groups.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
+import { formatDuration, formatTimestamp, plural } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { claimOf, concludeInModel, type Findings, whyIncomplete } from '../common/claims.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import {

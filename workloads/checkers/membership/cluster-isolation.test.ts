@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';
-import type { ForeignLine } from '../../../harness/model/history.ts';
+import { claim, TestHistory } from '../../../domain/facts/history.testkit.ts';
+import type { ForeignLine } from '../../../domain/model/history.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { Scenario } from '../common/scenario.testkit.ts';
 import { createClusterIsolationChecker } from './cluster-isolation.ts';

@@ -4,13 +4,13 @@
  * protection.
  */
 
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import type { ForeignLine } from '../../../harness/model/history.ts';
-import { startsForeignMember } from '../../../harness/model/plans/foreign-members.ts';
-import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
-import { missingEvidence } from '../../../harness/model/results/evidence.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatTimestamp, names, plural } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import type { ForeignLine } from '../../../domain/model/history.ts';
+import { startsForeignMember } from '../../../domain/model/plans/foreign-members.ts';
+import type { PropertyName } from '../../../domain/model/properties/catalogue.ts';
+import { missingEvidence } from '../../../domain/model/results/evidence.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import { formatTimestamp, names, plural } from '../../../util/format.ts';
 import { whyIncomplete } from '../common/claims.ts';
 
 const NAME: PropertyName = 'cluster-isolation';

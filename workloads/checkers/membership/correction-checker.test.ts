@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { claim, type TestOptions } from '../../../harness/facts/history.testkit.ts';
-import type { ViewEntry } from '../../../harness/facts/views.ts';
+import { claim, type TestOptions } from '../../../domain/facts/history.testkit.ts';
+import type { ViewEntry } from '../../../domain/facts/views.ts';
 import type { Bounds, Exemption } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { Findings } from '../common/claims.ts';

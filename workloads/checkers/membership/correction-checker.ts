@@ -5,16 +5,16 @@
  * members are ignored as observers and as subjects.
  */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { ViewEntry, ViewHistory, ViewLog } from '../../../harness/facts/views.ts';
-import { staleViewLines, statusLineOf } from '../../../harness/facts/views.ts';
-import { mergeForms } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { PropertyName } from '../../../harness/model/properties/catalogue.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatTimestamp, plural } from '../../../harness/util/format.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { ViewEntry, ViewHistory, ViewLog } from '../../../domain/facts/views.ts';
+import { staleViewLines, statusLineOf } from '../../../domain/facts/views.ts';
+import { mergeForms } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { PropertyName } from '../../../domain/model/properties/catalogue.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
+import { formatTimestamp, plural } from '../../../util/format.ts';
 import { type BoundClock, type ClockOf, clocksOf, wideningOf } from '../common/bound-clock.ts';
 import { claimOf, concludeInModel, type Findings, type ResolvedClaim } from '../common/claims.ts';
 import { type BoundBefore, boundBefore } from '../common/earlier-bounds.ts';

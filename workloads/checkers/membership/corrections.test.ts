@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { ViewEntry, ViewLog } from '../../../harness/facts/views.ts';
+import type { ViewEntry, ViewLog } from '../../../domain/facts/views.ts';
 import { BoundClock } from '../common/bound-clock.ts';
 import { Scenario } from '../common/scenario.testkit.ts';
 import { type Correction, correctionOf, describeLateCorrection, finalUptime, pairsAtEnd } from './corrections.ts';

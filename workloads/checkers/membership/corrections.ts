@@ -3,12 +3,12 @@
  * reinstate the member. Faults widen or restart the time bound (bound-clock.ts).
  */
 
-import { downAt } from '../../../harness/facts/membership/durations.ts';
-import type { UptimeInterval } from '../../../harness/facts/timeline/uptimes.ts';
-import type { Timeline } from '../../../harness/facts/timeline.ts';
-import type { ViewEntry, ViewLog } from '../../../harness/facts/views.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import { formatTimestamp } from '../../../harness/util/format.ts';
+import { downAt } from '../../../domain/facts/membership/durations.ts';
+import type { UptimeInterval } from '../../../domain/facts/timeline/uptimes.ts';
+import type { Timeline } from '../../../domain/facts/timeline.ts';
+import type { ViewEntry, ViewLog } from '../../../domain/facts/views.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import { formatTimestamp } from '../../../util/format.ts';
 import type { BoundClock, BoundWindow } from '../common/bound-clock.ts';
 import { type BoundBefore, boundUntilDeadline } from '../common/earlier-bounds.ts';
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { claim, type TestChannel, TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import { claim, type TestChannel, TestHistory, type TestOptions } from '../../../domain/facts/history.testkit.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import { namesOf } from '../../../impl/protocol.testkit.ts';
 import type { Exemption, MemberStatus } from '../../../impl/protocol.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { endsProcesses, isPermanent, type PlannedFault } from '../../../nemesis/registry.ts';
 import { kill as killOf, loss, outcomeOf, pause, Scenario } from '../common/scenario.testkit.ts';
 import { createDetectionChecker } from './detection.ts';

@@ -8,18 +8,18 @@
  * member that is back within the bound was never dead.
  */
 
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { maxOf } from '../../../harness/facts/membership/durations.ts';
-import type { Crash } from '../../../harness/facts/timeline/uptimes.ts';
-import { entryAt, showsCrash, staleViewLines, type ViewEntry, type ViewHistory } from '../../../harness/facts/views.ts';
-import { groupByForm, mergeForms } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { ObserveLine } from '../../../harness/model/history.ts';
-import type { Form } from '../../../harness/model/properties/catalogue.ts';
-import type { FormResult, Witness } from '../../../harness/model/verdict.ts';
-import { formatDuration, formatTimestamp, names, plural, seconds } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import { maxOf } from '../../../domain/facts/membership/durations.ts';
+import type { Crash } from '../../../domain/facts/timeline/uptimes.ts';
+import { entryAt, showsCrash, staleViewLines, type ViewEntry, type ViewHistory } from '../../../domain/facts/views.ts';
+import { groupByForm, mergeForms } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { ObserveLine } from '../../../domain/model/history.ts';
+import type { Form } from '../../../domain/model/properties/catalogue.ts';
+import type { FormResult, Witness } from '../../../domain/model/verdict.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
+import { formatDuration, formatTimestamp, names, plural, seconds } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { type BoundClock, type BoundWindow, clocksOf, type Widening, wideningOf } from '../common/bound-clock.ts';
 import { claimOf, concludeInModel, type Findings, whyIncomplete } from '../common/claims.ts';
 import { boundBefore, boundUntilDeadline } from '../common/earlier-bounds.ts';

@@ -3,11 +3,11 @@
  * fault, such as a restart of the observer, may clear the entry before the final check. Times are in ns.
  */
 
-import type { CheckContext } from '../../../harness/facts/checker.ts';
-import type { RetainedGhost } from '../../../harness/facts/membership/ghosts.ts';
-import { upAtEnd, uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import type { RetainedGhost } from '../../../domain/facts/membership/ghosts.ts';
+import { upAtEnd, uptimeAt } from '../../../domain/facts/timeline/uptimes.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import { recoveryIntervals } from '../common/recovery-intervals.ts';
 import { recoveryWidening } from '../common/recovery-widening.ts';

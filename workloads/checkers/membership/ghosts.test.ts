@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { TestOptions } from '../../../harness/facts/history.testkit.ts';
-import { claim, MEMBERS, type TestChannel, TestHistory } from '../../../harness/facts/history.testkit.ts';
+import type { TestOptions } from '../../../domain/facts/history.testkit.ts';
+import { claim, MEMBERS, type TestChannel, TestHistory } from '../../../domain/facts/history.testkit.ts';
 import type { Exemption, Observation } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { outcomeOf, Scenario } from '../common/scenario.testkit.ts';

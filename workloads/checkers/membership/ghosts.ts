@@ -4,25 +4,18 @@
  * property unchecked.
  */
 
-import type { CheckContext, Checker, CountedAmount } from '../../../harness/facts/checker.ts';
-import { ghostsAt, quietSince, type RetainedGhost, tracksGhosts } from '../../../harness/facts/membership/ghosts.ts';
-import { crashesOf, upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
-import { groupByForm } from '../../../harness/facts/violations.ts';
-import { type CheckedChannel, MAX_RETENTION_MS } from '../../../harness/model/claims/channel-claims.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
-import type { Form } from '../../../harness/model/properties/catalogue.ts';
-import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
-import {
-  formatDuration,
-  formatNumber,
-  formatTimestamp,
-  names,
-  plural,
-  truncate,
-} from '../../../harness/util/format.ts';
-import { HOUR_MS, NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext, Checker, CountedAmount } from '../../../domain/facts/checker.ts';
+import { ghostsAt, quietSince, type RetainedGhost, tracksGhosts } from '../../../domain/facts/membership/ghosts.ts';
+import { crashesOf, upAtEnd } from '../../../domain/facts/timeline/uptimes.ts';
+import { groupByForm } from '../../../domain/facts/violations.ts';
+import { type CheckedChannel, MAX_RETENTION_MS } from '../../../domain/model/claims/channel-claims.ts';
+import { copiedMembers } from '../../../domain/model/plans/copied-members.ts';
+import type { Form } from '../../../domain/model/properties/catalogue.ts';
+import type { PropertyResult, Witness } from '../../../domain/model/verdict.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { isPermanent, nemesisOf } from '../../../nemesis/registry.ts';
+import { formatDuration, formatNumber, formatTimestamp, names, plural, truncate } from '../../../util/format.ts';
+import { HOUR_MS, NS_PER_MS } from '../../../util/time-units.ts';
 import {
   claimOf,
   conclude,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { claim } from '../../../harness/facts/history.testkit.ts';
+import { claim } from '../../../domain/facts/history.testkit.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { loss, outcomeOf, Scenario } from '../common/scenario.testkit.ts';

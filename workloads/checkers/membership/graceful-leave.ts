@@ -5,12 +5,12 @@
  * suspect.
  */
 
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { entryAt, statusLineOf } from '../../../harness/facts/views.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatTimestamp, plural } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import { entryAt, statusLineOf } from '../../../domain/facts/views.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import { formatTimestamp, plural } from '../../../util/format.ts';
 import { claimOf, concludeInModel, type Findings, whyIncomplete } from '../common/claims.ts';
 import { type Exemptions, NO_EXEMPTIONS } from '../common/exemptions.ts';
 import { falsePositiveScaleMs, observedImpairments, severeIntervals } from '../common/mild-faults.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { TestChannel } from '../../../harness/facts/history.testkit.ts';
-import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';
+import type { TestChannel } from '../../../domain/facts/history.testkit.ts';
+import { claim, TestHistory } from '../../../domain/facts/history.testkit.ts';
 import type { LifecycleStatus, MemberStatus } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { outcomeOf, Scenario } from '../common/scenario.testkit.ts';

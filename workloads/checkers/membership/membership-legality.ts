@@ -10,14 +10,14 @@
  *
  * Byzantine members are ignored as observers and as subjects.
  */
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { HistoryLine, ObserveLine } from '../../../harness/model/history.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatTimestamp } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import { Violations } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { HistoryLine, ObserveLine } from '../../../domain/model/history.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
 import type { LifecycleStatus } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
+import { formatTimestamp } from '../../../util/format.ts';
 import { claimOf, conclude, declaredClaim, whyIncomplete } from '../common/claims.ts';
 
 /** Legal next statuses. Deliberately independent of the protocol implementations under test. */

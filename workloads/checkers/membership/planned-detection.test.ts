@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { claim } from '../../../harness/facts/history.testkit.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { Plan } from '../../../harness/model/plan.ts';
+import { claim } from '../../../domain/facts/history.testkit.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { Plan } from '../../../domain/model/plan.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { kill, loss, pause, Scenario } from '../common/scenario.testkit.ts';
 import { detectionDueMs, whyNoDetectionRequired } from './planned-detection.ts';

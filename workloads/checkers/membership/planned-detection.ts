@@ -1,14 +1,12 @@
 /** Decides from the plan alone whether members stay down for long enough that a late detection would show. */
 
-import type { PlanContext } from '../../../harness/facts/checker.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { hasExactTimes } from '../../../harness/model/claims/conditions.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
-import { listingOf } from '../../../harness/model/plans/groups.ts';
-import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
-import { formatDuration } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { PlanContext } from '../../../domain/facts/checker.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { hasExactTimes } from '../../../domain/model/claims/conditions.ts';
+import type { PlanWithoutOps } from '../../../domain/model/plan.ts';
+import { listingOf } from '../../../domain/model/plans/groups.ts';
+import { nonCoreMembers } from '../../../domain/model/plans/liveness-core.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { isDiscovery } from '../../../nemesis/discovery.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import {
@@ -20,6 +18,8 @@ import {
   losesState,
   processEndOf,
 } from '../../../nemesis/registry.ts';
+import { formatDuration } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { BoundClock, wideningOf } from '../common/bound-clock.ts';
 import { plannedImpairments, timingMarginMs } from '../common/fault-free-intervals.ts';
 import { withoutWallClocks } from '../common/mild-faults.ts';

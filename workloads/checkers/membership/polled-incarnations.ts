@@ -1,8 +1,8 @@
 /** The rules for incarnations that still hold if polls miss some of a view's changes. */
 
-import type { Timeline } from '../../../harness/facts/timeline.ts';
-import { statusLineOf, type ViewEntry, type ViewLog } from '../../../harness/facts/views.ts';
-import { formatTimestamp } from '../../../harness/util/format.ts';
+import type { Timeline } from '../../../domain/facts/timeline.ts';
+import { statusLineOf, type ViewEntry, type ViewLog } from '../../../domain/facts/views.ts';
+import { formatTimestamp } from '../../../util/format.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import { CheckTally } from './corrections.ts';
 import { whyIllegalTransition } from './swim-order.ts';

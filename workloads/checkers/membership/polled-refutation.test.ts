@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { claim } from '../../../harness/facts/history.testkit.ts';
-import { discountStalls } from '../../../harness/facts/violations.ts';
-import { withRefutation } from '../../../harness/model/claims/refutation-claim.ts';
+import { claim } from '../../../domain/facts/history.testkit.ts';
+import { discountStalls } from '../../../domain/facts/violations.ts';
+import { withRefutation } from '../../../domain/model/claims/refutation-claim.ts';
 import type { Bounds, Claim, MemberStatus } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { kill, outcomeOf, pause, Scenario } from '../common/scenario.testkit.ts';

@@ -5,18 +5,18 @@
  * `convergence`, and Byzantine members are ignored as observers and as subjects.
  */
 
-import type { CheckContext, Checker, EvidenceWatch } from '../../../harness/facts/checker.ts';
-import { type SuspicionPeriod, staleViewLines, type ViewLog } from '../../../harness/facts/views.ts';
-import { mergeForms } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import { isDerived } from '../../../harness/model/claims/refutation-claim.ts';
-import type { HistoryLine } from '../../../harness/model/history.ts';
-import { VIEW_EVERY_MS } from '../../../harness/model/plan.ts';
-import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
-import { formatDuration, plural } from '../../../harness/util/format.ts';
-import { NS_PER_MS } from '../../../harness/util/time-units.ts';
+import type { CheckContext, Checker, EvidenceWatch } from '../../../domain/facts/checker.ts';
+import { type SuspicionPeriod, staleViewLines, type ViewLog } from '../../../domain/facts/views.ts';
+import { mergeForms } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import { isDerived } from '../../../domain/model/claims/refutation-claim.ts';
+import type { HistoryLine } from '../../../domain/model/history.ts';
+import { VIEW_EVERY_MS } from '../../../domain/model/plan.ts';
+import { isOperatorFault } from '../../../domain/model/plans/operator-steps.ts';
 import type { Claim, Exemption } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
+import { formatDuration, plural } from '../../../util/format.ts';
+import { NS_PER_MS } from '../../../util/time-units.ts';
 import { type ClockOf, clocksOf, wideningOf } from '../common/bound-clock.ts';
 import {
   claimOf,

@@ -13,11 +13,11 @@
  * Byzantine members are ignored as observers and as subjects.
  */
 
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { statusLineOf, type ViewEntry, type ViewLog } from '../../../harness/facts/views.ts';
-import type { HistoryLine, ObserveLine } from '../../../harness/model/history.ts';
-import { formatTimestamp, memberInLife, plural } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import { statusLineOf, type ViewEntry, type ViewLog } from '../../../domain/facts/views.ts';
+import type { HistoryLine, ObserveLine } from '../../../domain/model/history.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { formatTimestamp, memberInLife, plural } from '../../../util/format.ts';
 import { type Findings, whyIncomplete, whyNeverStarted } from '../common/claims.ts';
 import { type CorrectionChecker, correctionResults } from './correction-checker.ts';
 import { CheckTally } from './corrections.ts';

@@ -14,10 +14,10 @@
  * Byzantine members are ignored as observers and as subjects.
  */
 
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import type { ViewEntry } from '../../../harness/facts/views.ts';
-import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
-import { formatTimestamp, plural } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import type { ViewEntry } from '../../../domain/facts/views.ts';
+import { isOperatorFault } from '../../../domain/model/plans/operator-steps.ts';
+import { formatTimestamp, plural } from '../../../util/format.ts';
 import { type Findings, whyIncomplete } from '../common/claims.ts';
 import { type CorrectionChecker, correctionResults } from './correction-checker.ts';
 import { createPolledChecker } from './polled-refutation.ts';

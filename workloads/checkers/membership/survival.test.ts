@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { TestChannel, TestOptions } from '../../../harness/facts/history.testkit.ts';
-import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';
-import { formatExitReason } from '../../../harness/model/recorded/exit-reason.ts';
+import type { TestChannel, TestOptions } from '../../../domain/facts/history.testkit.ts';
+import { claim, TestHistory } from '../../../domain/facts/history.testkit.ts';
+import { formatExitReason } from '../../../domain/model/recorded/exit-reason.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { loss, Scenario } from '../common/scenario.testkit.ts';
 import { createNoCrashChecker } from '../processes/no-crash.ts';

@@ -4,15 +4,15 @@
  * based on stale information. Members that are only indirectly connected may be evicted by design.
  */
 
-import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/checker.ts';
-import type { Timeline } from '../../../harness/facts/timeline.ts';
-import { groupByForm } from '../../../harness/facts/violations.ts';
-import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { HistoryLine, MemberLine } from '../../../harness/model/history.ts';
-import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
-import { parseExitReason } from '../../../harness/model/recorded/exit-reason.ts';
-import { formatTimestamp, names, plural } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker, MaybeResult } from '../../../domain/facts/checker.ts';
+import type { Timeline } from '../../../domain/facts/timeline.ts';
+import { groupByForm } from '../../../domain/facts/violations.ts';
+import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
+import type { HistoryLine, MemberLine } from '../../../domain/model/history.ts';
+import { copiedMembers } from '../../../domain/model/plans/copied-members.ts';
+import { parseExitReason } from '../../../domain/model/recorded/exit-reason.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { formatTimestamp, names, plural } from '../../../util/format.ts';
 import { claimOf, conclude, declaredClaim, unconditionalClaim, whyIncomplete } from '../common/claims.ts';
 import { recoveryMs } from '../common/exempt-intervals.ts';
 import { Exemptions, NO_EXEMPTIONS } from '../common/exemptions.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type ExitReason, formatExitReason } from '../../../harness/model/recorded/exit-reason.ts';
+import { type ExitReason, formatExitReason } from '../../../domain/model/recorded/exit-reason.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { kill, outcomeOf, pause, Scenario } from '../common/scenario.testkit.ts';
 import { createNoCrashChecker } from './no-crash.ts';

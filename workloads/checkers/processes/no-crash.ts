@@ -5,16 +5,16 @@
  * or any exit of a real system's member after it became Byzantine.
  */
 
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { explainedBy, Violations } from '../../../harness/facts/violations.ts';
-import { targetsOf } from '../../../harness/model/fault.ts';
-import type { HistoryLine, MemberLine } from '../../../harness/model/history.ts';
-import type { Form } from '../../../harness/model/properties/catalogue.ts';
-import { describeExitReason, foregroundHint, parseExitReason } from '../../../harness/model/recorded/exit-reason.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { formatTimestamp, plural } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import { explainedBy, Violations } from '../../../domain/facts/violations.ts';
+import type { HistoryLine, MemberLine } from '../../../domain/model/history.ts';
+import type { Form } from '../../../domain/model/properties/catalogue.ts';
+import { describeExitReason, foregroundHint, parseExitReason } from '../../../domain/model/recorded/exit-reason.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import { targetsOf } from '../../../nemesis/contract/fault.ts';
 import { isCopyFault } from '../../../nemesis/copies.ts';
 import { endsProcesses } from '../../../nemesis/registry.ts';
+import { formatTimestamp, plural } from '../../../util/format.ts';
 import { formByMember, lastState } from '../common/forms.ts';
 
 /** A process's state is recorded just before its exit. */

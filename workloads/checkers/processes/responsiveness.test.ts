@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { claim, type TestOptions } from '../../../harness/facts/history.testkit.ts';
+import { claim, type TestOptions } from '../../../domain/facts/history.testkit.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
 import { loss, outcomeOf, Scenario } from '../common/scenario.testkit.ts';
 import { createResponsivenessChecker } from './responsiveness.ts';

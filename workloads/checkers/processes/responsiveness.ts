@@ -4,16 +4,16 @@
  * needs a running majority.
  */
 
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import type { Silence } from '../../../harness/facts/timeline/silences.ts';
-import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
-import { groupByForm } from '../../../harness/facts/violations.ts';
-import { type CheckedChannel, responseBoundMs } from '../../../harness/model/claims/channel-claims.ts';
-import { copiedMembers } from '../../../harness/model/plans/copied-members.ts';
-import { whyTooFewRun } from '../../../harness/model/plans/groups.ts';
-import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
-import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
-import { formatDuration, formatTimestamp, names, plural } from '../../../harness/util/format.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
+import type { Silence } from '../../../domain/facts/timeline/silences.ts';
+import { upAtEnd } from '../../../domain/facts/timeline/uptimes.ts';
+import { groupByForm } from '../../../domain/facts/violations.ts';
+import { type CheckedChannel, responseBoundMs } from '../../../domain/model/claims/channel-claims.ts';
+import { copiedMembers } from '../../../domain/model/plans/copied-members.ts';
+import { whyTooFewRun } from '../../../domain/model/plans/groups.ts';
+import { nonCoreMembers } from '../../../domain/model/plans/liveness-core.ts';
+import type { PropertyResult, Witness } from '../../../domain/model/verdict.ts';
+import { formatDuration, formatTimestamp, names, plural } from '../../../util/format.ts';
 import { conclude, declaredClaim, exemptionsOf, whyIncomplete } from '../common/claims.ts';
 import { Exemptions, NO_EXEMPTIONS } from '../common/exemptions.ts';
 import { lastErrors, lastState } from '../common/forms.ts';

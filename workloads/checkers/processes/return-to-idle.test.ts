@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { claim, MEMBERS, TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
-import { injectorLine } from '../../../harness/facts/timeline/injector-load.testkit.ts';
-import { discountStalls } from '../../../harness/facts/violations.ts';
-import type { MessageCount } from '../../../harness/model/history.ts';
-import type { ResourceUsage } from '../../../harness/model/plans/idle.ts';
-import { whyPartlyChecked } from '../../../harness/model/results/verdict-display.ts';
+import { claim, MEMBERS, TestHistory, type TestOptions } from '../../../domain/facts/history.testkit.ts';
+import { injectorLine } from '../../../domain/facts/timeline/injector-load.testkit.ts';
+import { discountStalls } from '../../../domain/facts/violations.ts';
+import type { MessageCount } from '../../../domain/model/history.ts';
+import type { ResourceUsage } from '../../../domain/model/plans/idle.ts';
+import { whyPartlyChecked } from '../../../domain/model/results/verdict-display.ts';
 import { createReturnToIdleChecker, idleViolation } from './return-to-idle.ts';
 
 const channel = { name: 'gossip', role: 'dissemination' };

@@ -2,7 +2,7 @@
  * Checks `return-to-idle`: after the heal, traffic and the resources of Go processes fall back to their idle level, and
  * no goroutine stays blocked on a lock. It needs no claim. Without evidence it is not applicable, and never unknown.
  */
-import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
+import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
 import {
   type Assessment,
   baselineOf,
@@ -10,19 +10,19 @@ import {
   idlingChannels,
   overdueAt,
   settledAt,
-} from '../../../harness/facts/idle/assessment.ts';
-import { assessLocks, assessUsage } from '../../../harness/facts/idle/resource-levels.ts';
-import { assessTraffic } from '../../../harness/facts/idle/traffic-level.ts';
-import { explainedBy, groupByForm } from '../../../harness/facts/violations.ts';
+} from '../../../domain/facts/idle/assessment.ts';
+import { assessLocks, assessUsage } from '../../../domain/facts/idle/resource-levels.ts';
+import { assessTraffic } from '../../../domain/facts/idle/traffic-level.ts';
+import { explainedBy, groupByForm } from '../../../domain/facts/violations.ts';
 import {
   type Counts,
   type FinalLevels,
   type Growth,
   goroutinesOf,
   RETURN_TO_IDLE,
-} from '../../../harness/model/plans/idle.ts';
-import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { listed, plural } from '../../../harness/util/format.ts';
+} from '../../../domain/model/plans/idle.ts';
+import type { PropertyResult } from '../../../domain/model/verdict.ts';
+import { listed, plural } from '../../../util/format.ts';
 
 const MAX_WITNESS_LINES = 10;
 

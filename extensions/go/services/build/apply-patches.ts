@@ -1,6 +1,6 @@
 /** Applies the built-in ports and a declaration's patches to the modules that a program uses. */
 import { join, posix } from 'node:path';
-import { UserError, unknownName } from '../../../../harness/model/errors.ts';
+import { UserError, unknownName } from '../../../../util/errors.ts';
 import type { BuildDirectory } from './build-directory.ts';
 import type { Patches } from './go-source.ts';
 import type { GoModule, GoPackage } from './list-packages.ts';

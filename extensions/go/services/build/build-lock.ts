@@ -3,7 +3,7 @@ import { readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
 import { removeFile } from '../../../../harness/host/directories.ts';
-import { attempt } from '../../../../harness/util/attempt.ts';
+import { attempt } from '../../../../util/attempt.ts';
 
 const POLL_MS = 50;
 /**

@@ -2,10 +2,10 @@
 
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, join, posix, relative, resolve } from 'node:path';
-import { UserError } from '../../../../harness/model/errors.ts';
-import type { BuiltModule } from '../../../../harness/model/recorded/build.ts';
-import type { CoveredFile } from '../../../../harness/model/systems/code-coverage.ts';
-import type { GoSource } from '../../../../harness/model/systems/go-source.ts';
+import type { BuiltModule } from '../../../../domain/model/recorded/build.ts';
+import type { CoveredFile } from '../../../../domain/model/systems/code-coverage.ts';
+import type { GoSource } from '../../../../domain/model/systems/go-source.ts';
+import { UserError } from '../../../../util/errors.ts';
 import { runGo, SIMULATOR_TARGET } from '../../../sandbox/go-command.ts';
 import { applyPatches } from './apply-patches.ts';
 import { BuildDirectory } from './build-directory.ts';

@@ -1,6 +1,6 @@
 /** Whether the installed Go can build services for the simulator, for `hearsay doctor`. */
 import type { EnvironmentVariables, Requirement } from '../../../../harness/clusters/requirements.ts';
-import { UserError } from '../../../../harness/model/errors.ts';
+import { UserError } from '../../../../util/errors.ts';
 import { INSTALL_GO, runGo } from '../../../sandbox/go-command.ts';
 import { GO_VERSIONS, NEWEST_GO, OLDEST_GO, serviceOverlay } from './overlay.ts';
 import { minorOf } from './toolchain.ts';

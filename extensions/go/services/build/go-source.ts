@@ -1,8 +1,8 @@
 /** What a declaration says about its Go program. */
 import { dirname, isAbsolute, normalize, resolve } from 'node:path';
-import { UserError, unknownName } from '../../../../harness/model/errors.ts';
-import type { GoSource as DeclaredSource, Patches } from '../../../../harness/model/system.ts';
-import { type GoSource, isPublished } from '../../../../harness/model/systems/go-source.ts';
+import type { GoSource as DeclaredSource, Patches } from '../../../../domain/model/system.ts';
+import { type GoSource, isPublished } from '../../../../domain/model/systems/go-source.ts';
+import { UserError, unknownName } from '../../../../util/errors.ts';
 
 export type { Patches };
 

@@ -7,7 +7,7 @@ import {
   type CodeCoverage,
   coverProfile,
   uncoveredFunctions,
-} from '../../../../harness/model/systems/code-coverage.ts';
+} from '../../../../domain/model/systems/code-coverage.ts';
 import { MemoryDisk } from '../../../sandbox/memory-disk.ts';
 import type { StartProgram } from '../../../sandbox/program.ts';
 import { loadService, takeCodeCoverage } from './build-service.ts';

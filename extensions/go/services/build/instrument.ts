@@ -6,8 +6,8 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import type { CoverBlock, CoveredFile } from '../../../../harness/model/systems/code-coverage.ts';
-import type { GoSource } from '../../../../harness/model/systems/go-source.ts';
+import type { CoverBlock, CoveredFile } from '../../../../domain/model/systems/code-coverage.ts';
+import type { GoSource } from '../../../../domain/model/systems/go-source.ts';
 import { runGo } from '../../../sandbox/go-command.ts';
 import { markerOf } from '../coverage-counters.ts';
 import { changeableDirectory } from './apply-patches.ts';

@@ -1,9 +1,9 @@
 /** Finds the sources of a package, and downloads them if it is a published one. */
 import { existsSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { isPublished } from '../../../../domain/model/systems/go-source.ts';
 import { withScratch } from '../../../../harness/host/scratch.ts';
-import { UserError } from '../../../../harness/model/errors.ts';
-import { isPublished } from '../../../../harness/model/systems/go-source.ts';
+import { UserError } from '../../../../util/errors.ts';
 import { markUsed } from '../../../sandbox/build-cache.ts';
 import { type GoResult, runGo } from '../../../sandbox/go-command.ts';
 import { copyModule, copyPath, type ModuleVersion } from './module-copies.ts';

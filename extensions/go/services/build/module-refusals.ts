@@ -1,5 +1,5 @@
 /** Turns the go command's errors about modules and toolchains into one line. */
-import { UnavailableError, UserError } from '../../../../harness/model/errors.ts';
+import { UnavailableError, UserError } from '../../../../util/errors.ts';
 import { errorLines } from '../../../sandbox/go-command.ts';
 
 const MAX_QUOTED_CHARS = 200;

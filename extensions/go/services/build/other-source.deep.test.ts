@@ -1,7 +1,7 @@
 // @module-tag slow
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import type { GoSource } from '../../../../harness/model/systems/go-source.ts';
+import type { GoSource } from '../../../../domain/model/systems/go-source.ts';
 import { buildService, latestBuild } from './build-service.ts';
 import { type Files, GoSandbox, goMod, hasGo, library, mainPrinting, stateOf } from './go-modules.testkit.ts';
 import { buildNameOf, otherSource } from './other-source.ts';

@@ -5,11 +5,11 @@
 
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join, posix, relative, resolve } from 'node:path';
+import { type GoSource, isPublished } from '../../../../domain/model/systems/go-source.ts';
 import { isDirectory } from '../../../../harness/app/execution/files.ts';
 import { portablePath } from '../../../../harness/app/execution/self-command.ts';
 import { findUp } from '../../../../harness/host/find-up.ts';
-import { UserError } from '../../../../harness/model/errors.ts';
-import { type GoSource, isPublished } from '../../../../harness/model/systems/go-source.ts';
+import { UserError } from '../../../../util/errors.ts';
 import { locatePackage } from './locate-package.ts';
 
 const VERSION = /^@?v?(\d+\.\d+\.\d[\w.+-]*)$/;

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { programPath } from '../../../../harness/host/program-path.ts';
-import { UnavailableError } from '../../../../harness/model/errors.ts';
+import { UnavailableError } from '../../../../util/errors.ts';
 import { type Edit, PREEMPTION_POINTS } from './preemption-points.ts';
 
 export interface Overlay {

@@ -5,7 +5,7 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { UnavailableError, UserError } from '../../../../harness/model/errors.ts';
+import { UnavailableError, UserError } from '../../../../util/errors.ts';
 import { errorLines, INSTALL_GO } from '../../../sandbox/go-command.ts';
 import type { GoPackage } from './list-packages.ts';
 import { moduleRefusal, quoteGo } from './module-refusals.ts';

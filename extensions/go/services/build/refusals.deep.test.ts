@@ -1,8 +1,8 @@
 // @module-tag slow
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { UserError } from '../../../../harness/model/errors.ts';
-import type { GoSource } from '../../../../harness/model/systems/go-source.ts';
+import type { GoSource } from '../../../../domain/model/systems/go-source.ts';
+import { UserError } from '../../../../util/errors.ts';
 import { INSTALL_GO } from '../../../sandbox/go-command.ts';
 import { buildService } from './build-service.ts';
 import { type Files, GoSandbox, goMod, hasGo, library, mainPrinting } from './go-modules.testkit.ts';

@@ -1,7 +1,7 @@
 /** The Go that builds a module: the installed one, or the one that it switches to by GOTOOLCHAIN. */
 import { existsSync } from 'node:fs';
 import { join, sep } from 'node:path';
-import { UnavailableError } from '../../../../harness/model/errors.ts';
+import { UnavailableError } from '../../../../util/errors.ts';
 import { type GoCall, runGo } from '../../../sandbox/go-command.ts';
 import { copyModule } from './module-copies.ts';
 import { moduleRefusal } from './module-refusals.ts';

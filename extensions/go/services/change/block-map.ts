@@ -2,7 +2,7 @@
  * Relates the lines of a Go program to its coverage blocks, which are numbered through all its files, and the blocks to
  * each other.
  */
-import type { CoveredFile } from '../../../../harness/model/systems/code-coverage.ts';
+import type { CoveredFile } from '../../../../domain/model/systems/code-coverage.ts';
 import { type CodeLine, type Declaration, isIdentifier, type Token } from './go-syntax.ts';
 
 /** A name that more functions have says little about who calls one of them. */

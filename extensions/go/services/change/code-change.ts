@@ -1,6 +1,6 @@
 /** What differs between two builds of a Go program, in terms of their coverage blocks. */
 import { diffArrays } from 'diff';
-import type { CoveredFile } from '../../../../harness/model/systems/code-coverage.ts';
+import type { CoveredFile } from '../../../../domain/model/systems/code-coverage.ts';
 import type { ProgramInputs, SourceFile } from '../build/program-inputs.ts';
 import { BlockMap } from './block-map.ts';
 import { type CodeLine, type Declaration, declarationsOf, isIdentifier, nestingOf } from './go-syntax.ts';

@@ -1,7 +1,7 @@
 /** Tests the declaration only: dskit is too large to build in CI. */
 import { expect, it } from 'vitest';
-import { MEMBERS, TestHistory } from '../../../../harness/facts/history.testkit.ts';
-import { conditionsOf } from '../../../../harness/model/claims/conditions.ts';
+import { MEMBERS, TestHistory } from '../../../../domain/facts/history.testkit.ts';
+import { conditionsOf } from '../../../../domain/model/claims/conditions.ts';
 import { type FaultFlags, planOf } from '../../../../harness/test/e2e/scenario.testkit.ts';
 import { type Claim, settingsOf } from '../../../../impl/protocol.ts';
 import { createConvergenceChecker } from '../../../../workloads/checkers/convergence/convergence.ts';

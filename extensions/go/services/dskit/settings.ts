@@ -2,8 +2,9 @@
  * The settings of dskit's ring, each a flag of dskit. The quick profile runs up to five times faster; memberlist's
  * probes have no flag.
  */
-import { HOUR_MS } from '../../../../harness/util/time-units.ts';
+
 import { type Setting, type SettingsSpec, settingsOf } from '../../../../impl/protocol.ts';
+import { HOUR_MS } from '../../../../util/time-units.ts';
 
 export type DskitSettings = {
   readonly heartbeatMs: number;

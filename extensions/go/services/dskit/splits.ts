@@ -3,7 +3,7 @@
  * merges a split cluster.
  */
 
-import { MAX_TOLERATED_LOSS } from '../../../../harness/model/claims/conditions.ts';
+import { MAX_TOLERATED_LOSS } from '../../../../domain/model/claims/conditions.ts';
 import { combinedLossRate, maySilenceFor } from '../../../../impl/primitives/effects.ts';
 import type { Conditions, Exemption, PlannedEffect, RunEvidence } from '../../../../impl/protocol.ts';
 import type { DskitSettings } from './settings.ts';

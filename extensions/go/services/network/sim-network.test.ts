@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { KernelPacket } from '../../../../harness/clusters/sim/opaque-message.ts';
 import { parseIp, SimAddresses } from '../../../../harness/clusters/sim/sim-addresses.ts';
-import { Effects } from '../../../../harness/model/recorded/effects.ts';
-import { EventQueue } from '../../../../harness/util/event-queue.ts';
-import { split } from '../../../../harness/util/rng.ts';
+import { Effects } from '../../../../nemesis/contract/effects.ts';
+import { EventQueue } from '../../../../util/event-queue.ts';
+import { split } from '../../../../util/rng.ts';
 import { NAME_SERVER, SimNetwork } from './sim-network.ts';
 import { ERRNO, LOOPBACK_IP } from './socket.ts';
 import type { TcpListener, TcpSocket } from './tcp-socket.ts';

@@ -2,7 +2,7 @@
  * One end of a simulated TCP connection, with Linux's default timers (tcp(7)). It outlives its process, as in a kernel.
  */
 
-import { NS_PER_MS, NS_PER_SECOND } from '../../../../harness/util/time-units.ts';
+import { NS_PER_MS, NS_PER_SECOND } from '../../../../util/time-units.ts';
 import { ByteQueue } from '../../../sandbox/byte-queue.ts';
 import { type Endpoint, ERRNO, ignoreChange, type PacketPort, type Socket } from './socket.ts';
 import { type Acknowledgement, type DataSegment, RECEIVE_BUFFER_BYTES, TcpSender } from './tcp-sender.ts';

@@ -1,5 +1,5 @@
 /** The call sites at which goroutines reach preemption points, and what a run has learned about them. */
-import { streamKeyOf } from '../../../../harness/util/rng.ts';
+import { streamKeyOf } from '../../../../util/rng.ts';
 import type { Operation } from '../build/preemption-points.ts';
 
 export interface Frame {

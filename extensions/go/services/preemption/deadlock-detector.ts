@@ -1,5 +1,5 @@
 /** Reports a cycle of lock waits soon after it has formed, so that a later kill of the process does not hide it. */
-import { formatExitReason } from '../../../../harness/model/recorded/exit-reason.ts';
+import { formatExitReason } from '../../../../domain/model/recorded/exit-reason.ts';
 import { describeFrame } from './call-sites.ts';
 import type { LockTable, LockUse, LockWait } from './lock-table.ts';
 

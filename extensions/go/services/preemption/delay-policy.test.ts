@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { split } from '../../../../harness/util/rng.ts';
 import type { PreemptFault } from '../../../../nemesis/preempt.ts';
+import { split } from '../../../../util/rng.ts';
 import { type CallSite, CallSites, type SiteCode, siteCodeOf } from './call-sites.ts';
 import { DelayPolicy } from './delay-policy.ts';
 

@@ -4,8 +4,8 @@
  * sites and to lock cycles.
  */
 
-import { randomAt, streamKeyOf } from '../../../../harness/util/rng.ts';
 import type { PreemptFault } from '../../../../nemesis/preempt.ts';
+import { randomAt, streamKeyOf } from '../../../../util/rng.ts';
 import type { CallSite } from './call-sites.ts';
 
 export interface Point {

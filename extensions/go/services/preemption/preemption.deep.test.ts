@@ -3,8 +3,8 @@
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import type { Plan } from '../../../../domain/model/plan.ts';
 import { createOpenSim } from '../../../../harness/clusters/sim/sim.ts';
-import type { Plan } from '../../../../harness/model/plan.ts';
 import { makePlan } from '../../../../harness/plan/make-plan.ts';
 import { runPlanSync } from '../../../../harness/run/run-plan.ts';
 import { rerunIfStalled } from '../../../../harness/subjects/watchdog/watchdog.ts';

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Script } from 'node:vm';
 import { programPath } from '../../../../harness/host/program-path.ts';
-import { UserError } from '../../../../harness/model/errors.ts';
+import { UserError } from '../../../../util/errors.ts';
 import { buildScript } from '../../../sandbox/js/bundle.ts';
 import { systems } from '../../../systems/registry.ts';
 

@@ -3,11 +3,11 @@
  * real processes.
  */
 
+import type { ClusterOptions } from '../../../../domain/model/cluster.ts';
+import type { AnySystem } from '../../../../domain/model/system.ts';
+import type { SystemBuilds } from '../../../../domain/model/systems/go-source.ts';
 import { checkSystemPlan } from '../../../../harness/adapters/driver/check-system-plan.ts';
 import type { SimOptions } from '../../../../harness/clusters/sim/sim.ts';
-import type { ClusterOptions } from '../../../../harness/model/cluster.ts';
-import type { AnySystem } from '../../../../harness/model/system.ts';
-import type { SystemBuilds } from '../../../../harness/model/systems/go-source.ts';
 import { loadService } from '../build/build-service.ts';
 import { compileAdapter } from './adapter-scripts.ts';
 import { SystemCluster } from './system-cluster.ts';

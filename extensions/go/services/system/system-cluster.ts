@@ -4,6 +4,22 @@
  * the run's by that warm-up.
  */
 
+import type {
+  Cluster,
+  ClusterEvents,
+  ClusterOptions,
+  PollScope,
+  StartOptions,
+  Termination,
+} from '../../../../domain/model/cluster.ts';
+import type { TrafficLine } from '../../../../domain/model/history.ts';
+import type { Inspection } from '../../../../domain/model/plans/idle.ts';
+import type { Discovery } from '../../../../domain/model/plans/seeds.ts';
+import { hasStoredKeys, plannedStoredKeys } from '../../../../domain/model/plans/stored-keys.ts';
+import { firstVersionOf } from '../../../../domain/model/plans/upgrade.ts';
+import { describeExitReason } from '../../../../domain/model/recorded/exit-reason.ts';
+import type { AnySystem } from '../../../../domain/model/system.ts';
+import { type SystemWith, startupOf } from '../../../../domain/model/systems/system-capabilities.ts';
 import { toUserError } from '../../../../harness/adapters/adapter-errors.ts';
 import { startFailure } from '../../../../harness/adapters/driver/check-system-plan.ts';
 import type { PreloadResponse } from '../../../../harness/adapters/driver/preload.ts';
@@ -14,24 +30,8 @@ import type { ControllerCommand, MemberReport } from '../../../../harness/cluste
 import { forwardReport } from '../../../../harness/clusters/common/forward-report.ts';
 import { SimCluster, type SimOptions } from '../../../../harness/clusters/sim/sim.ts';
 import { parseIp } from '../../../../harness/clusters/sim/sim-addresses.ts';
-import type {
-  Cluster,
-  ClusterEvents,
-  ClusterOptions,
-  PollScope,
-  StartOptions,
-  Termination,
-} from '../../../../harness/model/cluster.ts';
-import type { TrafficLine } from '../../../../harness/model/history.ts';
-import type { Inspection } from '../../../../harness/model/plans/idle.ts';
-import type { Discovery } from '../../../../harness/model/plans/seeds.ts';
-import { hasStoredKeys, plannedStoredKeys } from '../../../../harness/model/plans/stored-keys.ts';
-import { firstVersionOf } from '../../../../harness/model/plans/upgrade.ts';
-import type { EffectCounts } from '../../../../harness/model/recorded/effects.ts';
-import { describeExitReason } from '../../../../harness/model/recorded/exit-reason.ts';
-import type { AnySystem } from '../../../../harness/model/system.ts';
-import { type SystemWith, startupOf } from '../../../../harness/model/systems/system-capabilities.ts';
 import type { Data, Probe } from '../../../../impl/protocol.ts';
+import type { EffectCounts } from '../../../../nemesis/contract/effects.ts';
 import { hitsColdStart } from '../../../../nemesis/discovery.ts';
 import { addedBy, type PlannedFault } from '../../../../nemesis/registry.ts';
 import { FIRST_MEMBER_IP } from '../network/sim-network.ts';

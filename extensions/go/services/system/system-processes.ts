@@ -3,17 +3,17 @@
  * observes them.
  */
 
+import type { MemberCommand } from '../../../../domain/model/system.ts';
+import { gracefulStopOf, type SystemWith, startupOf } from '../../../../domain/model/systems/system-capabilities.ts';
 import type { OpaqueMessage } from '../../../../harness/clusters/sim/opaque-message.ts';
 import type {
   ProgramProtocol,
   ProgramRunContext,
   RunProtocol,
 } from '../../../../harness/clusters/sim/program-environment.ts';
-import { invariant } from '../../../../harness/model/errors.ts';
-import type { Version } from '../../../../harness/model/nemesis.ts';
-import type { MemberCommand } from '../../../../harness/model/system.ts';
-import { gracefulStopOf, type SystemWith, startupOf } from '../../../../harness/model/systems/system-capabilities.ts';
 import type { AnyDeclaration, AnyProtocol, Context, ProtocolEvent } from '../../../../impl/protocol.ts';
+import type { Version } from '../../../../nemesis/contract/nemesis.ts';
+import { invariant } from '../../../../util/errors.ts';
 import { drive } from '../../../maelstrom/drive.ts';
 import type { StartProgram } from '../../../sandbox/program.ts';
 import { FIRST_MEMBER_IP } from '../network/sim-network.ts';

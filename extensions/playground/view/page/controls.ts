@@ -1,5 +1,5 @@
 /** Wires up the playground's buttons and input fields. */
-import type { Plan } from '../../../../harness/model/plan.ts';
+import type { Plan } from '../../../../domain/model/plan.ts';
 import type { Recording } from '../recording.ts';
 import type { ScenarioSpec } from '../scenario-spec.ts';
 import { REDIS, SCENES } from '../scenes.ts';

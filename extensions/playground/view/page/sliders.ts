@@ -1,6 +1,7 @@
 /** Sliders for the cluster size, network and protocol settings. Releasing a slider simulates the plan again. */
-import { formatNumber } from '../../../../harness/util/format.ts';
+
 import { at } from '../../../../reports/circle/at.ts';
+import { formatNumber } from '../../../../util/format.ts';
 import type { Recording } from '../recording.ts';
 import { MEMBER_SLIDER, NETWORK_SLIDERS, SETTING_SLIDERS, type SliderSpec } from '../slider-specs.ts';
 import { byId, el } from './dom.ts';

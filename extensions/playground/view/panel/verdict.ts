@@ -1,10 +1,10 @@
 /** The verdict panel. Anomalies that no guarantee covers are listed first, so that they cannot hide behind "valid". */
 
-import { unclaimedAnomalies, whyPartlyChecked } from '../../../../harness/model/results/verdict-display.ts';
-import type { PropertyResult } from '../../../../harness/model/verdict.ts';
-import { sentence } from '../../../../harness/util/format.ts';
+import { unclaimedAnomalies, whyPartlyChecked } from '../../../../domain/model/results/verdict-display.ts';
+import type { PropertyResult } from '../../../../domain/model/verdict.ts';
 import { runDisplay } from '../../../../reports/summary/guarantees.ts';
 import { reasonOf } from '../../../../reports/summary/properties.ts';
+import { sentence } from '../../../../util/format.ts';
 import { namesOf, runSuffix } from '../fault-labels.ts';
 import { el, note } from '../page/dom.ts';
 import { PlaybackState } from '../playback-state.ts';

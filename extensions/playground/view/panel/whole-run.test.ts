@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Distribution } from '../../../../harness/facts/metrics/distribution.ts';
+import { Distribution } from '../../../../domain/facts/metrics/distribution.ts';
 import type { Recording } from '../recording.ts';
 import { membershipMetrics } from './whole-run.ts';
 

@@ -1,8 +1,8 @@
 /** Panels about the whole run: its faults and its metrics. */
-import { describeReading, specOfName } from '../../../../harness/facts/metrics/format-metric.ts';
-import { readMetric, splitStatistic } from '../../../../harness/model/results/measurements.ts';
-import { capitalize, formatDuration, formatNumber } from '../../../../harness/util/format.ts';
+import { describeReading, specOfName } from '../../../../domain/facts/metrics/format-metric.ts';
+import { readMetric, splitStatistic } from '../../../../domain/model/results/measurements.ts';
 import { at } from '../../../../reports/circle/at.ts';
+import { capitalize, formatDuration, formatNumber } from '../../../../util/format.ts';
 import { faultTitle, runSuffix, seconds } from '../fault-labels.ts';
 import { button, el, note } from '../page/dom.ts';
 import type { Player } from '../page/player.ts';

@@ -3,8 +3,9 @@
  * CCS 2023). It keeps the plans that run a changed block, come closest to one that has not run, or make the histories
  * differ, and has them varied. The rest of the time goes to the kinds of new plan that have done so most often.
  */
-import { split } from '../../../../harness/util/rng.ts';
+
 import type { Random } from '../../../../impl/protocol.ts';
+import { split } from '../../../../util/rng.ts';
 import type { CodeChange } from '../../../go/services/change/code-change.ts';
 import { type Clue, type Pair, type PlanSource, planOf, type Recipe } from '../pair.ts';
 import { clueAt, faultFeaturesOf } from '../smaller-plans.ts';

@@ -3,13 +3,13 @@
  * before.
  */
 
-import type { Plan } from '../../../../harness/model/plan.ts';
-import type { Api } from '../../../../harness/model/systems/api.ts';
+import type { Plan } from '../../../../domain/model/plan.ts';
+import type { Api } from '../../../../domain/model/systems/api.ts';
+import { sampledKindOf } from '../../../../domain/slo/fault-kinds.ts';
 import { checkPlan, type PlanCatalog } from '../../../../harness/plan/check-plan.ts';
-import { sampledKindOf } from '../../../../harness/slo/fault-kinds.ts';
-import { split } from '../../../../harness/util/rng.ts';
 import type { Random } from '../../../../impl/protocol.ts';
 import { hasPreemption, preempt } from '../../../../nemesis/preempt.ts';
+import { split } from '../../../../util/rng.ts';
 import { sampleOptions, withCalls } from '../../api/sample-calls.ts';
 import { trialSeed } from '../../batch.ts';
 import { ifFeasible } from '../../generate/generator.ts';

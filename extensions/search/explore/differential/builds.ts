@@ -2,17 +2,17 @@
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import type { Upgradable } from '../../../../domain/model/plans/upgrade.ts';
+import type { GoSource } from '../../../../domain/model/system.ts';
 import { loadProtocolFiles } from '../../../../harness/app/load-custom-protocols.ts';
 import { isModule } from '../../../../harness/app/options/parse-options.ts';
 import { customProtocolsIn, type ProtocolSet } from '../../../../harness/app/protocol-registry.ts';
 import { replaceModules } from '../../../../harness/app/subjects/other-side.ts';
 import { goProtocolsAmong } from '../../../../harness/clusters/sim/program-environment.ts';
 import { prepareLibraries } from '../../../../harness/gates/runner/threads.ts';
-import { invariant, UserError } from '../../../../harness/model/errors.ts';
-import type { Upgradable } from '../../../../harness/model/plans/upgrade.ts';
-import type { GoSource } from '../../../../harness/model/system.ts';
 import type { AnyProtocol } from '../../../../impl/protocol.ts';
 import { SEARCHED_NEMESES } from '../../../../nemesis/registry.ts';
+import { invariant, UserError } from '../../../../util/errors.ts';
 import { buildNameOf, otherSource } from '../../../go/services/build/other-source.ts';
 import { withBuild } from '../../../go/services/other-builds.ts';
 import { withGoBuilds } from '../../../go/subject/go-builds.ts';

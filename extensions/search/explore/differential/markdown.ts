@@ -1,9 +1,9 @@
 /** summary.md, junit.xml and metrics.prom of a differential search. */
 import { resultFiles } from '../../../../harness/gates/multi-run/result-files.ts';
-import { EXIT } from '../../../../harness/util/exit-codes.ts';
-import { markdownCodeBlock } from '../../../../harness/util/markdown.ts';
 import { code, documentOf, joinBlocks, list, table, text } from '../../../../reports/markdown/layout.ts';
 import type { Change } from '../../../../reports/summary/model.ts';
+import { EXIT } from '../../../../util/exit-codes.ts';
+import { markdownCodeBlock } from '../../../../util/markdown.ts';
 import { neverRanTexts } from './changed-lines.ts';
 import { commandsOf, type DifferentialReport } from './result-file.ts';
 import {

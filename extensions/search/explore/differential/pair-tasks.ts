@@ -1,8 +1,8 @@
 /** What a worker thread does for a differential search. A thread serves one search, so it loads the builds once. */
 
-import { UserError } from '../../../../harness/model/errors.ts';
-import { type Api, commonApi } from '../../../../harness/model/systems/api.ts';
-import type { CoveredFile } from '../../../../harness/model/systems/code-coverage.ts';
+import { type Api, commonApi } from '../../../../domain/model/systems/api.ts';
+import type { CoveredFile } from '../../../../domain/model/systems/code-coverage.ts';
+import { UserError } from '../../../../util/errors.ts';
 import { latestBuild } from '../../../go/services/build/build-service.ts';
 import { withUnbuiltFiles } from '../../../go/services/build/program-inputs.ts';
 import { type CodeChange, changeBetween } from '../../../go/services/change/code-change.ts';

@@ -1,13 +1,13 @@
 /** differential.json, and the plans and commands that reproduce its findings. */
 
 import { join } from 'node:path';
+import { planText } from '../../../../domain/model/plan.ts';
+import { withMaskedSettings } from '../../../../domain/model/plans/masked-settings.ts';
+import { DEFAULT_CHANGE } from '../../../../domain/slo/compare.ts';
 import { formatCommand } from '../../../../harness/app/execution/artifacts.ts';
 import { builtinProtocols } from '../../../../harness/app/protocol-registry.ts';
-import { planText } from '../../../../harness/model/plan.ts';
-import { withMaskedSettings } from '../../../../harness/model/plans/masked-settings.ts';
-import { DEFAULT_CHANGE } from '../../../../harness/slo/compare.ts';
 import { buildFlags } from '../../../../harness/subjects/protocol-sources.ts';
-import { shellQuote } from '../../../../harness/util/shell-quote.ts';
+import { shellQuote } from '../../../../util/shell-quote.ts';
 import type { Example, Finding, Sides } from '../../differential/pair.ts';
 import type { DifferentialResult } from '../../differential/result.ts';
 import type { SearchedBuilds } from '../../explore-file.ts';

@@ -7,8 +7,8 @@ import {
   timeLeft,
   wrapped,
 } from '../../../../harness/app/text/terminal-text.ts';
-import { formatDuration, formatInOneUnit, formatNumber, names, plural } from '../../../../harness/util/format.ts';
 import { joinSections, table } from '../../../../reports/terminal/layout.ts';
+import { formatDuration, formatInOneUnit, formatNumber, names, plural } from '../../../../util/format.ts';
 import type { NewFailure } from '../../differential/failure-rates.ts';
 import type { Finding } from '../../differential/pair.ts';
 import type { PairCounts, Regression } from '../../differential/result.ts';

@@ -1,8 +1,8 @@
 /** Formats a finding as a bug report for the system's maintainers. */
 import { release, type } from 'node:os';
 import { relative } from 'node:path';
+import { HEARSAY_VERSION } from '../../../../domain/model/version.ts';
 import { readTimedLogs } from '../../../../harness/host/log-times.ts';
-import { HEARSAY_VERSION } from '../../../../harness/model/version.ts';
 import type { SearchFinding } from '../../systems/search-record.ts';
 import { FINDING_FILES, findingDirectory } from './search-files.ts';
 import { defaultsText, faultLines, rateText, rerunCommand, type SearchSummaryContext } from './summary.ts';

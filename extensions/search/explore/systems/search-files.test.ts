@@ -2,8 +2,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import type { Plan } from '../../../../domain/model/plan.ts';
 import { thrownBy } from '../../../../harness/cli/wording.testkit.ts';
-import type { Plan } from '../../../../harness/model/plan.ts';
 import { fixtureJson, fixturePath } from '../../../../harness/test/compat/fixtures.testkit.ts';
 import { systems } from '../../../systems/registry.ts';
 import type { SearchFinding } from '../../systems/search-record.ts';

@@ -5,18 +5,18 @@
 
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { type Plan, planText } from '../../../../domain/model/plan.ts';
+import { withMaskedSettings } from '../../../../domain/model/plans/masked-settings.ts';
+import { HEARSAY_VERSION } from '../../../../domain/model/version.ts';
 import { readText } from '../../../../harness/app/execution/files.ts';
 import { createRunDirectory } from '../../../../harness/app/execution/run-directory.ts';
 import { removeEmptyDirectories, removeFile } from '../../../../harness/host/directories.ts';
 import { migrateFoundPlan, migrateSearchFile } from '../../../../harness/migrations/search.ts';
-import { UserError } from '../../../../harness/model/errors.ts';
-import { type Plan, planText } from '../../../../harness/model/plan.ts';
-import { withMaskedSettings } from '../../../../harness/model/plans/masked-settings.ts';
-import { HEARSAY_VERSION } from '../../../../harness/model/version.ts';
 import type { Profile } from '../../../../harness/plan/plan-request.ts';
 import { writeAllAtomically, writeAtomically } from '../../../../harness/run/store/store.ts';
-import { attempt } from '../../../../harness/util/attempt.ts';
 import type { AnyDeclaration } from '../../../../impl/protocol.ts';
+import { attempt } from '../../../../util/attempt.ts';
+import { UserError } from '../../../../util/errors.ts';
 import { GENERATOR_REVISION } from '../../generate/generator.ts';
 import { emptyRecord, type SearchFinding, type SearchRecord } from '../../systems/search-record.ts';
 

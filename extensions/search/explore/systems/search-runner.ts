@@ -3,17 +3,17 @@
  * plan reuses a cluster that an earlier run left healthy, if there is one.
  */
 
+import type { Plan } from '../../../../domain/model/plan.ts';
+import type { ScopedExpectation } from '../../../../domain/model/results/expectation.ts';
+import type { RunVerdict } from '../../../../domain/model/verdict.ts';
+import { withExpectedFailures } from '../../../../domain/slo/expected-failures.ts';
 import type { ClusterName } from '../../../../harness/app/cluster-registry.ts';
 import { removeResults } from '../../../../harness/app/execution/remove-results.ts';
 import { runIntoDirectory } from '../../../../harness/app/execution/run-once.ts';
 import type { SystemSubject } from '../../../../harness/app/subjects/subject.ts';
 import { ReusableCluster } from '../../../../harness/clusters/netns/reusable-cluster.ts';
-import { isStartFailure } from '../../../../harness/model/errors.ts';
-import type { Plan } from '../../../../harness/model/plan.ts';
-import type { ScopedExpectation } from '../../../../harness/model/results/expectation.ts';
-import type { RunVerdict } from '../../../../harness/model/verdict.ts';
-import { withExpectedFailures } from '../../../../harness/slo/expected-failures.ts';
 import { kindOf, type PlannedFault } from '../../../../nemesis/registry.ts';
+import { isStartFailure } from '../../../../util/errors.ts';
 import { outcomeOf, type SystemRun, violatedIn } from '../../systems/outcome.ts';
 import type { SystemSearchEnv } from '../../systems/search-environment.ts';
 import type { SearchDirectory } from './search-files.ts';

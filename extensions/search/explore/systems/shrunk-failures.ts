@@ -5,17 +5,17 @@
 
 import { join } from 'node:path';
 import { aborted } from 'node:util';
+import { type Plan, planText } from '../../../../domain/model/plan.ts';
+import type { ScopedExpectation } from '../../../../domain/model/results/expectation.ts';
+import { obstaclesOf } from '../../../../domain/model/support/obstacles.ts';
 import { SYSTEMS_CLUSTER } from '../../../../harness/app/cluster-registry.ts';
 import { formatCommand } from '../../../../harness/app/execution/artifacts.ts';
 import { parseUpgrade } from '../../../../harness/app/options/parse-upgrade.ts';
 import { wrapped } from '../../../../harness/app/text/terminal-text.ts';
 import { backendSupport } from '../../../../harness/clusters/capabilities.ts';
-import { type Plan, planText } from '../../../../harness/model/plan.ts';
-import type { ScopedExpectation } from '../../../../harness/model/results/expectation.ts';
-import { obstaclesOf } from '../../../../harness/model/support/obstacles.ts';
 import { writeAtomically } from '../../../../harness/run/store/store.ts';
-import { plural } from '../../../../harness/util/format.ts';
-import { shellQuote } from '../../../../harness/util/shell-quote.ts';
+import { plural } from '../../../../util/format.ts';
+import { shellQuote } from '../../../../util/shell-quote.ts';
 import { knownFailuresOf, similarFailureLines } from '../../../systems/known-failures/match-known-failure.ts';
 import { needsNewBuild } from '../../differential/mixed-versions.ts';
 import type { SearchedSystem } from '../../generate/trial-space.ts';

@@ -1,5 +1,8 @@
 /** Formats the results of a search on a real system. */
 
+import { missingEvidence } from '../../../../domain/model/results/evidence.ts';
+import { exitCodeFor } from '../../../../domain/model/results/exit-code.ts';
+import { noViolationText } from '../../../../domain/model/results/expectation.ts';
 import { formatCommand } from '../../../../harness/app/execution/artifacts.ts';
 import type { SystemSubject } from '../../../../harness/app/subjects/subject.ts';
 import {
@@ -9,15 +12,12 @@ import {
   timeLeft,
   wrapped,
 } from '../../../../harness/app/text/terminal-text.ts';
-import { missingEvidence } from '../../../../harness/model/results/evidence.ts';
-import { exitCodeFor } from '../../../../harness/model/results/exit-code.ts';
-import { noViolationText } from '../../../../harness/model/results/expectation.ts';
 import type { Profile } from '../../../../harness/plan/plan-request.ts';
-import { formatDuration, plural } from '../../../../harness/util/format.ts';
-import { shellQuote } from '../../../../harness/util/shell-quote.ts';
 import { operator } from '../../../../nemesis/operator.ts';
 import { describePlan } from '../../../../reports/space-time/diagram.ts';
 import { joinSections, table } from '../../../../reports/terminal/layout.ts';
+import { formatDuration, plural } from '../../../../util/format.ts';
+import { shellQuote } from '../../../../util/shell-quote.ts';
 import type { KnownFailure } from '../../../systems/known-failures/known-failures.ts';
 import { similarFailureLines } from '../../../systems/known-failures/match-known-failure.ts';
 import { SAMPLED_KINDS } from '../../generate/weighted-faults.ts';

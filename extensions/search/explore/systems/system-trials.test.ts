@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import type { Plan } from '../../../../domain/model/plan.ts';
+import { startsNewVersion } from '../../../../domain/model/plans/upgrade.ts';
 import { supportedBy } from '../../../../harness/app/support/sampled-faults.ts';
 import { resolveSystem } from '../../../../harness/app/systems/real-system.ts';
-import type { Plan } from '../../../../harness/model/plan.ts';
-import { startsNewVersion } from '../../../../harness/model/plans/upgrade.ts';
 import { checkPlan } from '../../../../harness/plan/check-plan.ts';
 import { isPermanent } from '../../../../nemesis/registry.ts';
 import type { SearchedSystem, TrialSpace } from '../../generate/trial-space.ts';

@@ -2,16 +2,17 @@
  * A system in the simulator, as searches and `shrink` use it: it generates plans that real processes accept too, and
  * runs them as trials.
  */
+
+import type { Plan } from '../../../../domain/model/plan.ts';
+import { startsNewVersion } from '../../../../domain/model/plans/upgrade.ts';
+import type { AnySystem } from '../../../../domain/model/system.ts';
+import type { PropertyResult } from '../../../../domain/model/verdict.ts';
 import { withUpgrade } from '../../../../harness/app/options/plan-upgrade.ts';
 import { chooseSubject } from '../../../../harness/app/subjects/choose-subject.ts';
 import type { SystemSubject } from '../../../../harness/app/subjects/subject.ts';
 import { checkSupport } from '../../../../harness/app/support/check-support.ts';
 import { supportedBy } from '../../../../harness/app/support/sampled-faults.ts';
-import { invariant } from '../../../../harness/model/errors.ts';
-import type { Plan } from '../../../../harness/model/plan.ts';
-import { startsNewVersion } from '../../../../harness/model/plans/upgrade.ts';
-import type { AnySystem } from '../../../../harness/model/system.ts';
-import type { PropertyResult } from '../../../../harness/model/verdict.ts';
+import { invariant } from '../../../../util/errors.ts';
 import { createOpenSimSystem } from '../../../go/services/system/open-sim-system.ts';
 import { hasSurvivors } from '../../generate/survivors.ts';
 import type { SearchedSystem, TrialSpace } from '../../generate/trial-space.ts';

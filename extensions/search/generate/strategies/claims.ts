@@ -1,8 +1,8 @@
 /** Plans for the claims of a membership protocol that other plans rarely test. */
 
-import { conditionsOf, MAX_TOLERATED_LOSS } from '../../../../harness/model/claims/conditions.ts';
-import type { Plan } from '../../../../harness/model/plan.ts';
-import type { PropertyName } from '../../../../harness/model/properties/catalogue.ts';
+import { conditionsOf, MAX_TOLERATED_LOSS } from '../../../../domain/model/claims/conditions.ts';
+import type { Plan } from '../../../../domain/model/plan.ts';
+import type { PropertyName } from '../../../../domain/model/properties/catalogue.ts';
 import { makePlan } from '../../../../harness/plan/make-plan.ts';
 import type { SettingOverride } from '../../../../harness/plan/plan-request.ts';
 import type { AnyDeclaration, Setting } from '../../../../impl/protocol.ts';

@@ -2,7 +2,7 @@
  * Wall clocks step far ahead or back and are corrected, and membership changes before or after the correction.
  * Timestamps from the one period then meet those from the other.
  */
-import { HOUR_MS } from '../../../../harness/util/time-units.ts';
+import { HOUR_MS } from '../../../../util/time-units.ts';
 import { pickOne } from '../pick.ts';
 import { serviceWeight } from '../target.ts';
 import { CHANGES } from './member-faults.ts';

@@ -3,19 +3,19 @@
  * were correct, but the crash is never detected or no failover happens.
  */
 
-import { conditionsOf } from '../../../../harness/model/claims/conditions.ts';
-import { isSystem, rolesOf } from '../../../../harness/model/claims/declarations.ts';
-import { targetsOf } from '../../../../harness/model/fault.ts';
-import type { Plan } from '../../../../harness/model/plan.ts';
-import { startsForeignMember } from '../../../../harness/model/plans/foreign-members.ts';
+import { conditionsOf } from '../../../../domain/model/claims/conditions.ts';
+import { isSystem, rolesOf } from '../../../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../../../domain/model/plan.ts';
+import { startsForeignMember } from '../../../../domain/model/plans/foreign-members.ts';
 import type { PlanCatalog } from '../../../../harness/plan/check-plan.ts';
 import { deadlineOf, makePlan } from '../../../../harness/plan/make-plan.ts';
 import type { PlanRequest } from '../../../../harness/plan/plan-request.ts';
-import { split } from '../../../../harness/util/rng.ts';
 import type { AnyDeclaration, Bounds, Random } from '../../../../impl/protocol.ts';
+import { targetsOf } from '../../../../nemesis/contract/fault.ts';
 import { kill } from '../../../../nemesis/kill.ts';
 import { addedBy, endsProcesses, isCrash, isPermanent, type PlannedFault } from '../../../../nemesis/registry.ts';
 import { resolveTargets } from '../../../../nemesis/targets.ts';
+import { split } from '../../../../util/rng.ts';
 import { isService } from '../finish-plan.ts';
 import { withIsolation } from '../isolation.ts';
 import { planDeployments, withoutLostFounder } from '../planned-deployments.ts';

@@ -1,8 +1,8 @@
 /** Faults while a member starts or stops. That code runs once in a process, and independent faults rarely meet it. */
 
-import { targetsOf } from '../../../../harness/model/fault.ts';
-import type { Nemesis, TimeWindow } from '../../../../harness/model/nemesis.ts';
-import { subjectSupport } from '../../../../harness/model/support/subject-support.ts';
+import { subjectSupport } from '../../../../domain/model/support/subject-support.ts';
+import { targetsOf } from '../../../../nemesis/contract/fault.ts';
+import type { Nemesis, TimeWindow } from '../../../../nemesis/contract/nemesis.ts';
 import { MAX_STALL_MS, preempt, preemptionOf } from '../../../../nemesis/preempt.ts';
 import { isPermanent } from '../../../../nemesis/registry.ts';
 import { isService } from '../finish-plan.ts';

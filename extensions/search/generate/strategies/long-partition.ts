@@ -4,10 +4,10 @@
  * that contacts everyone.
  */
 
-import type { Plan } from '../../../../harness/model/plan.ts';
+import type { Plan } from '../../../../domain/model/plan.ts';
 import { makePlan } from '../../../../harness/plan/make-plan.ts';
-import { split } from '../../../../harness/util/rng.ts';
 import { partition } from '../../../../nemesis/partition.ts';
+import { split } from '../../../../util/rng.ts';
 import { isService } from '../finish-plan.ts';
 import { cheapSizes, DEFAULT_TIME_MS, type Draw, hasRole, type Strategy, type Target } from '../target.ts';
 

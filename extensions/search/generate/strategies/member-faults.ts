@@ -1,7 +1,7 @@
 /** What can happen to one member: the parts from which strategies build their sequences. */
 
-import type { LinkBlock } from '../../../../harness/model/fault.ts';
-import type { TimeWindow } from '../../../../harness/model/nemesis.ts';
+import type { LinkBlock } from '../../../../nemesis/contract/fault.ts';
+import type { TimeWindow } from '../../../../nemesis/contract/nemesis.ts';
 import { DEFAULT_GRACE_MS } from '../../../../nemesis/restart.ts';
 import { bothDirections } from '../link-subsets.ts';
 import type { SampledFault } from '../weighted-faults.ts';

@@ -3,13 +3,13 @@
  * subjects' declarations.
  */
 
-import type { Plan } from '../../../../harness/model/plan.ts';
+import type { Plan } from '../../../../domain/model/plan.ts';
+import { hasNoneOf } from '../../../../domain/slo/fault-kinds.ts';
 import { makePlan } from '../../../../harness/plan/make-plan.ts';
 import type { PlanRequest } from '../../../../harness/plan/plan-request.ts';
-import { hasNoneOf } from '../../../../harness/slo/fault-kinds.ts';
-import { split } from '../../../../harness/util/rng.ts';
 import type { Random } from '../../../../impl/protocol.ts';
 import { addedBy, type PlannedFault } from '../../../../nemesis/registry.ts';
+import { split } from '../../../../util/rng.ts';
 import { isService } from '../finish-plan.ts';
 import { sampleSettings } from '../sample-settings.ts';
 import { hasSurvivors } from '../survivors.ts';

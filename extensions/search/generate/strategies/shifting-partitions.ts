@@ -4,16 +4,16 @@
  * the next fault begins.
  */
 
-import { isSystem } from '../../../../harness/model/claims/declarations.ts';
-import type { LinkBlock } from '../../../../harness/model/fault.ts';
-import type { Plan } from '../../../../harness/model/plan.ts';
-import { PLAN_LIMITS } from '../../../../harness/model/plans/plan-limits.ts';
+import { isSystem } from '../../../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../../../domain/model/plan.ts';
 import type { PlanCatalog } from '../../../../harness/plan/check-plan.ts';
 import { makePlan, withDeadline } from '../../../../harness/plan/make-plan.ts';
 import type { SettingOverride } from '../../../../harness/plan/plan-request.ts';
-import { split } from '../../../../harness/util/rng.ts';
 import type { Random, Setting } from '../../../../impl/protocol.ts';
+import type { LinkBlock } from '../../../../nemesis/contract/fault.ts';
+import { PLAN_LIMITS } from '../../../../nemesis/contract/plan-limits.ts';
 import type { PlannedFault } from '../../../../nemesis/registry.ts';
+import { split } from '../../../../util/rng.ts';
 import { bothDirections } from '../link-subsets.ts';
 import { DEFAULT_TIME_MS, type Draw, hasRole, type Strategy, type Target } from '../target.ts';
 

@@ -1,5 +1,5 @@
 import { makePlan } from '../../../../harness/plan/make-plan.ts';
-import { split } from '../../../../harness/util/rng.ts';
+import { split } from '../../../../util/rng.ts';
 import { withLivenessMode } from '../liveness-mode.ts';
 import { pickOne } from '../pick.ts';
 import { withRestartStorm } from '../restart-storm.ts';

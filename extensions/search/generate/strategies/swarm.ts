@@ -3,17 +3,17 @@
  * or liveness mode.
  */
 
-import { hasAddresses } from '../../../../harness/model/claims/declarations.ts';
-import type { Plan } from '../../../../harness/model/plan.ts';
-import { subjectSupport } from '../../../../harness/model/support/subject-support.ts';
+import { hasAddresses } from '../../../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../../../domain/model/plan.ts';
+import { subjectSupport } from '../../../../domain/model/support/subject-support.ts';
+import { hasNoneOf } from '../../../../domain/slo/fault-kinds.ts';
 import { withExtendedSteps } from '../../../../harness/plan/check-windows.ts';
 import { deploymentTimeMs } from '../../../../harness/plan/deployment-time.ts';
 import { makePlan } from '../../../../harness/plan/make-plan.ts';
 import { generateRequest } from '../../../../harness/plan/random-request.ts';
-import { hasNoneOf } from '../../../../harness/slo/fault-kinds.ts';
-import { split } from '../../../../harness/util/rng.ts';
 import type { AnyDeclaration } from '../../../../impl/protocol.ts';
 import { isByzantineBehaviour, needsLoad } from '../../../../nemesis/registry.ts';
+import { split } from '../../../../util/rng.ts';
 import { withClockBehind } from '../clock-behind.ts';
 import { sampleDeployments, sampleGraceMs } from '../deployment.ts';
 import { withIsolation } from '../isolation.ts';

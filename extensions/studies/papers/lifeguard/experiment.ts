@@ -3,16 +3,16 @@
  * protocol. After a warm-up, some members block before each send and after each receive, all during the same intervals.
  */
 
+import type { ClusterEvents } from '../../../../domain/model/cluster.ts';
+import type { TrafficLine } from '../../../../domain/model/history.ts';
+import type { Plan } from '../../../../domain/model/plan.ts';
 import { createOpenSim } from '../../../../harness/clusters/sim/sim.ts';
-import type { ClusterEvents } from '../../../../harness/model/cluster.ts';
-import type { TrafficLine } from '../../../../harness/model/history.ts';
-import type { Plan } from '../../../../harness/model/plan.ts';
-import { split } from '../../../../harness/util/rng.ts';
-import { NS_PER_MS } from '../../../../harness/util/time-units.ts';
 import { consul } from '../../../../impl/consul/consul.ts';
 import type { ConsulGossipSettings } from '../../../../impl/consul/settings.ts';
 import type { AnyProtocol, Data } from '../../../../impl/protocol.ts';
 import type { SlowFault } from '../../../../nemesis/slow.ts';
+import { split } from '../../../../util/rng.ts';
+import { NS_PER_MS } from '../../../../util/time-units.ts';
 
 const PROTOCOL = 'consul';
 /** Data centre latency. */

@@ -1,5 +1,5 @@
 /** Aggregates results over the grid's cells and ranks the variants. */
-import { median } from '../../../../harness/util/statistics.ts';
+import { median } from '../../../../util/statistics.ts';
 import type { ExperimentResult } from './experiment.ts';
 
 export type LifeguardCounter = 'falsePositives' | 'falseAtHealthy' | 'messages' | 'bytes';

@@ -4,14 +4,14 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { nominalTimes, type Plan } from '../../../../domain/model/plan.ts';
+import { readMetric } from '../../../../domain/model/results/measurements.ts';
+import type { RunVerdict } from '../../../../domain/model/verdict.ts';
+import type { SummarizedRun } from '../../../../domain/slo/summary.ts';
 import { planRuns } from '../../../../harness/app/options/plan-from-options.ts';
 import { chooseSubject } from '../../../../harness/app/subjects/choose-subject.ts';
 import { callCli } from '../../../../harness/cli/call-cli.testkit.ts';
-import { nominalTimes, type Plan } from '../../../../harness/model/plan.ts';
-import { readMetric } from '../../../../harness/model/results/measurements.ts';
-import type { RunVerdict } from '../../../../harness/model/verdict.ts';
 import { shiftOf } from '../../../../harness/plan/fault-shift.ts';
-import type { SummarizedRun } from '../../../../harness/slo/summary.ts';
 import { flagsOf, protocolFile } from '../../../../harness/test/calibration/calibration.testkit.ts';
 import { partition } from '../../../../nemesis/partition.ts';
 import { planOf } from '../../benchmark/cell-plan.ts';

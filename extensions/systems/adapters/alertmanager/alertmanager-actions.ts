@@ -2,8 +2,8 @@
  * What a search does with Alertmanager's HTTP API. Silences and alerts are short-lived, so that they are collected
  * within a trial.
  */
-import type { Member } from '../../../../harness/model/system.ts';
-import type { SystemAction, SystemCall } from '../../../../harness/model/systems/system-api.ts';
+import type { Member } from '../../../../domain/model/system.ts';
+import type { SystemAction, SystemCall } from '../../../../domain/model/systems/system-api.ts';
 import { WEB_PORT } from './alertmanager-options.ts';
 
 type Call = SystemCall<Member>;

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { configCaveats } from '../../../../harness/model/systems/omitted-keys.ts';
+import { configCaveats } from '../../../../domain/model/systems/omitted-keys.ts';
 import { faultFreeConditions } from '../../../../impl/protocol.testkit.ts';
 import { settingsOf } from '../../../../impl/protocol.ts';
 import { effect, isolate, ScriptedRun } from '../shared/scripted-run.testkit.ts';

@@ -1,5 +1,6 @@
 /** Imports Alertmanager's command-line flags, given one per line. */
 
+import type { ConfigFiles, ConfigTaken } from '../../../../domain/model/system.ts';
 import {
   type Exclusions,
   goDurationMs,
@@ -7,7 +8,6 @@ import {
   SET_BY_HEARSAY,
   whyExcluded,
 } from '../../../../harness/adapters/config-rules.ts';
-import type { ConfigFiles, ConfigTaken } from '../../../../harness/model/system.ts';
 import type { Data } from '../../../../impl/protocol.ts';
 import { YEAR_MS } from './alertmanager-settings.ts';
 import { readGossipTls, readWebConfig } from './alertmanager-tls.ts';

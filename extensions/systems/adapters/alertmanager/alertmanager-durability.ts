@@ -1,10 +1,10 @@
 /** The changes of silences that Alertmanager may lose by design (silence/silence.go, cluster/cluster.go). */
 
-import { SEEDS } from '../../../../harness/model/claims/conditions.ts';
-import { formatDuration } from '../../../../harness/util/format.ts';
+import { SEEDS } from '../../../../domain/model/claims/conditions.ts';
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { combinedDelayMs } from '../../../../impl/primitives/effects.ts';
 import type { Conditions, Exemption, ObservedProcess, ObservedWrite, RunEvidence } from '../../../../impl/protocol.ts';
+import { formatDuration } from '../../../../util/format.ts';
 import { JOURNAL_COMMIT_MS } from '../../../sandbox/page-cache.ts';
 import { hasShutDown } from '../shared/deployments.ts';
 import { activeIn, disconnecting, successorOf, undisturbedAt } from '../shared/disruptions.ts';

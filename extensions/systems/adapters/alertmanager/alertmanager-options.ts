@@ -1,5 +1,5 @@
 /** The options of Alertmanager that a search samples, and the flags and configuration that they stand for. */
-import type { Member } from '../../../../harness/model/system.ts';
+import type { Member } from '../../../../domain/model/system.ts';
 
 export const WEB_PORT = 9093;
 

@@ -1,6 +1,7 @@
 /** The settings of the Alertmanager adapter. */
-import { HOUR_MS } from '../../../../harness/util/time-units.ts';
+
 import type { SettingsSpec } from '../../../../impl/protocol.ts';
+import { HOUR_MS } from '../../../../util/time-units.ts';
 import type { TlsVerification } from './alertmanager-tls.ts';
 
 export type AlertmanagerSettings = {

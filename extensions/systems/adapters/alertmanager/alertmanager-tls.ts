@@ -2,8 +2,8 @@
  * Alertmanager's files for TLS (https.md in its docs): what a user's files turn on, and the equivalent for a member of a run.
  */
 
+import type { ConfigTaken, Member } from '../../../../domain/model/system.ts';
 import { NO_EFFECT, REPLACED } from '../../../../harness/adapters/config-rules.ts';
-import type { ConfigTaken, Member } from '../../../../harness/model/system.ts';
 import { certificatesOf } from '../shared/run-certificates.ts';
 
 /** Whose certificate is verified in a connection between members. */

@@ -3,19 +3,19 @@
  * The `register` workload maps each key to a silence: a write creates or updates it, a delete expires it.
  */
 
+import { MAX_RETENTION_MS } from '../../../../domain/model/claims/channel-claims.ts';
+import { SEEDS } from '../../../../domain/model/claims/conditions.ts';
+import { refutationFrom } from '../../../../domain/model/claims/refutation-claim.ts';
+import type { Member, MemberObservation, ObservingClient, System } from '../../../../domain/model/system.ts';
 import type { ConfigReadBack } from '../../../../harness/adapters/config-rules.ts';
 import { memberByAlias, namesByAddress, registerAlias } from '../../../../harness/adapters/names-by-address.ts';
-import { MAX_RETENTION_MS } from '../../../../harness/model/claims/channel-claims.ts';
-import { SEEDS } from '../../../../harness/model/claims/conditions.ts';
-import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
-import type { Member, MemberObservation, ObservingClient, System } from '../../../../harness/model/system.ts';
-import { formatDuration } from '../../../../harness/util/format.ts';
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { probeTimeoutProblem } from '../../../../impl/primitives/probe-assumptions.ts';
 import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Bounds, Claim, Conditions, Data, Exemption, Outcome, RunEvidence } from '../../../../impl/protocol.ts';
 import { settingsOf } from '../../../../impl/protocol.ts';
+import { formatDuration } from '../../../../util/format.ts';
 import { basicAuthHeaders } from '../shared/basic-auth.ts';
 import { clusterNameOf } from '../shared/cluster-identity.ts';
 import { flagSettings, flagValue, parseEndpoint } from '../shared/command-line.ts';

@@ -1,6 +1,6 @@
 /** Apache Cassandra's guarantees, their time bounds, and the settings that both depend on. */
 
-import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
+import { refutationFrom } from '../../../../domain/model/claims/refutation-claim.ts';
 import { convictionRangeMs, cassandraSettings as modelSettings } from '../../../../impl/cassandra/settings.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import {

@@ -4,8 +4,7 @@
  */
 
 import pRetry from 'p-retry';
-import { namesByAddress } from '../../../../harness/adapters/names-by-address.ts';
-import { SEEDS } from '../../../../harness/model/claims/conditions.ts';
+import { SEEDS } from '../../../../domain/model/claims/conditions.ts';
 import type {
   ListedEntry,
   Member,
@@ -14,7 +13,8 @@ import type {
   ObservingClient,
   StepContext,
   System,
-} from '../../../../harness/model/system.ts';
+} from '../../../../domain/model/system.ts';
+import { namesByAddress } from '../../../../harness/adapters/names-by-address.ts';
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import { basicAuthHeaders } from '../shared/basic-auth.ts';
 import { clusterNameOf } from '../shared/cluster-identity.ts';

@@ -4,7 +4,7 @@
  */
 
 import { connect, type Socket } from 'node:net';
-import type { Access } from '../../../../harness/model/system.ts';
+import type { Access } from '../../../../domain/model/system.ts';
 
 export const CONSISTENCIES = { ONE: 1, QUORUM: 4, ALL: 5 } as const;
 

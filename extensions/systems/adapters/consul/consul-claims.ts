@@ -1,7 +1,7 @@
 /** Consul's guarantees, their time bounds, and the settings that both depend on. */
 
+import { refutationFrom } from '../../../../domain/model/claims/refutation-claim.ts';
 import { configValue, goDurationMs } from '../../../../harness/adapters/config-rules.ts';
-import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { endsProcess } from '../../../../impl/primitives/effects.ts';

@@ -3,7 +3,7 @@
  * own.
  */
 import { createHash } from 'node:crypto';
-import type { Member, MemberCommand } from '../../../../harness/model/system.ts';
+import type { Member, MemberCommand } from '../../../../domain/model/system.ts';
 import { gossipKeyOf } from '../shared/cluster-identity.ts';
 import { seedHostsOf } from '../shared/seed-hosts.ts';
 import { type ConsulSettings, RECONNECT_TIMEOUT_MS } from './consul-claims.ts';

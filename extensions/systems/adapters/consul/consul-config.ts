@@ -3,6 +3,7 @@
  * directory, so they stay lines, and consul-command.ts combines them.
  */
 import { isDeepStrictEqual } from 'node:util';
+import type { ConfigTaken } from '../../../../domain/model/system.ts';
 import {
   goDurationMs,
   isSecretName,
@@ -11,7 +12,6 @@ import {
   SECRET,
   SET_BY_HEARSAY,
 } from '../../../../harness/adapters/config-rules.ts';
-import type { ConfigTaken } from '../../../../harness/model/system.ts';
 import type { Data } from '../../../../impl/protocol.ts';
 import { RECONNECT_TIMEOUT_MS } from './consul-claims.ts';
 import { type AgentKeys, isBlock, linesOfKeys, parseAgentFile } from './consul-file.ts';

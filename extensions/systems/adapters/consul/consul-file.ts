@@ -1,5 +1,5 @@
 /** The syntax of Consul's configuration: HCL, JSON, and the lines of a plan, such as `"limits.rpc_rate": 5`. */
-import { parseExact, stringifyExact } from '../../../../harness/util/exact-json.ts';
+import { parseExact, stringifyExact } from '../../../../util/exact-json.ts';
 import { SECTIONS } from './consul-keys.ts';
 import { parseHcl } from './hcl.ts';
 

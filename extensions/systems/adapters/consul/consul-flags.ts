@@ -10,7 +10,7 @@ import {
   type ServerFiles,
   type ServerStart,
   strayArguments,
-} from '../../../../harness/model/systems/command-line.ts';
+} from '../../../../domain/model/systems/command-line.ts';
 import { entryPointInputs, type FlagTable, jsonFileOf, parseGoFlags, readPaths } from '../shared/agent-flags.ts';
 
 const FLAGS: FlagTable = {

@@ -3,9 +3,9 @@
  * (agent/config/runtime.go).
  */
 
+import type { Member } from '../../../../domain/model/system.ts';
 import { goDurationMs } from '../../../../harness/adapters/config-rules.ts';
-import type { Member } from '../../../../harness/model/system.ts';
-import { literalOf } from '../../../../harness/util/exact-json.ts';
+import { literalOf } from '../../../../util/exact-json.ts';
 import type { ConsulSettings } from './consul-claims.ts';
 import { agentKeys } from './consul-command.ts';
 import { isBlock, keysOfLines } from './consul-file.ts';

@@ -2,7 +2,7 @@
  * TLS of the Consul agents that hearsay starts. It is written with the top-level keys, which versions with the `tls`
  * block accept too.
  */
-import type { Member } from '../../../../harness/model/system.ts';
+import type { Member } from '../../../../domain/model/system.ts';
 import { certificatesOf } from '../shared/run-certificates.ts';
 import type { AgentKeys } from './consul-file.ts';
 

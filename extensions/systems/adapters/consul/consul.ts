@@ -3,14 +3,14 @@
  * each other with Serf gossip. The `register` workload writes keys through any member.
  */
 
-import { memberByAlias, namesByAddress, registerAlias } from '../../../../harness/adapters/names-by-address.ts';
 import type {
   Member,
   MemberObservation,
   MemberView,
   ObservingClient,
   System,
-} from '../../../../harness/model/system.ts';
+} from '../../../../domain/model/system.ts';
+import { memberByAlias, namesByAddress, registerAlias } from '../../../../harness/adapters/names-by-address.ts';
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';

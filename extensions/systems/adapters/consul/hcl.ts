@@ -3,7 +3,7 @@
  * parse HCL 2, which rejects quoted keys and commas in blocks. Errors never quote the text, because it may hold
  * secrets.
  */
-import { exactNumber } from '../../../../harness/util/exact-json.ts';
+import { exactNumber } from '../../../../util/exact-json.ts';
 
 const BLANK = /(?:\s+|(?:#|\/\/).*|\/\*[\s\S]*?\*\/)*/y;
 const IDENTIFIER = /[\p{L}_][\p{L}\p{Nd}_.-]*/uy;

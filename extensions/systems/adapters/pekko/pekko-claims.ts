@@ -1,7 +1,7 @@
 /** Pekko Cluster's guarantees, their time bounds, and the settings that both depend on. */
 
-import { concurrentAbsences, SEEDS } from '../../../../harness/model/claims/conditions.ts';
-import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
+import { concurrentAbsences, SEEDS } from '../../../../domain/model/claims/conditions.ts';
+import { refutationFrom } from '../../../../domain/model/claims/refutation-claim.ts';
 import { akkaSettings, longestSilenceMs } from '../../../../impl/akka/settings.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import {

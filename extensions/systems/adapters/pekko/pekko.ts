@@ -3,7 +3,6 @@
  * (examples/pekko/) or a custom one given with --binary. Views come from pekko-management.
  */
 
-import { memberByAlias, namesByAddress, registerAlias } from '../../../../harness/adapters/names-by-address.ts';
 import type {
   ListedEntry,
   Member,
@@ -11,7 +10,8 @@ import type {
   MemberView,
   ObservingClient,
   System,
-} from '../../../../harness/model/system.ts';
+} from '../../../../domain/model/system.ts';
+import { memberByAlias, namesByAddress, registerAlias } from '../../../../harness/adapters/names-by-address.ts';
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import { basicAuthHeaders } from '../shared/basic-auth.ts';
 import { flagValue } from '../shared/command-line.ts';

@@ -1,6 +1,6 @@
 /** Redis Cluster's guarantees, their time bounds, and the settings that both depend on. */
 
-import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
+import { refutationFrom } from '../../../../domain/model/claims/refutation-claim.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import type { Bounds, Claim, Conditions, Exemption, RunEvidence, SettingsSpec } from '../../../../impl/protocol.ts';
 import { initialMembers, rolePlace, statelessRestarts, withoutRemovals } from '../shared/deployments.ts';

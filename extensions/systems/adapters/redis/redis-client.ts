@@ -1,13 +1,13 @@
 /** Client for one Redis Cluster member: reads its view and slots, runs client operations, and makes it leave. */
 
-import { memberByAlias, registerAlias } from '../../../../harness/adapters/names-by-address.ts';
 import type {
   ListedEntry,
   Member,
   MemberObservation,
   MemberView,
   ObservingClient,
-} from '../../../../harness/model/system.ts';
+} from '../../../../domain/model/system.ts';
+import { memberByAlias, registerAlias } from '../../../../harness/adapters/names-by-address.ts';
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import { TOPIC } from '../shared/event-claims.ts';
 import { pollUntil } from '../shared/poll-until.ts';

@@ -1,5 +1,5 @@
 /** The files that a Redis member starts with, and the credentials that its clients then need. */
-import type { Access, Member, MemberCommand } from '../../../../harness/model/system.ts';
+import type { Access, Member, MemberCommand } from '../../../../domain/model/system.ts';
 import { certificatesOf } from '../shared/run-certificates.ts';
 import { ADMIN, hasAuthentication, missingCredential } from './redis-auth.ts';
 import type { RedisSettings } from './redis-claims.ts';

@@ -1,5 +1,6 @@
 /** Imports a redis.conf. The resulting lines hold no secret, address or path of the file. */
 
+import type { ConfigFiles, ConfigTaken } from '../../../../domain/model/system.ts';
 import {
   type Exclusions,
   NO_EFFECT,
@@ -8,7 +9,6 @@ import {
   SET_BY_HEARSAY,
   whyExcluded,
 } from '../../../../harness/adapters/config-rules.ts';
-import type { ConfigFiles, ConfigTaken } from '../../../../harness/model/system.ts';
 import type { Data } from '../../../../impl/protocol.ts';
 import { missingCredential, PASSWORD_DIRECTIVES, PasswordReplacer, renamedCommand } from './redis-auth.ts';
 import { ANNOUNCED } from './redis-command.ts';

@@ -1,5 +1,5 @@
 /** A pool with one lazily opened connection per Redis Cluster member, keyed by address. */
-import type { Access } from '../../../../harness/model/system.ts';
+import type { Access } from '../../../../domain/model/system.ts';
 import { tlsOptionsOf } from '../shared/member-tls.ts';
 
 /** Imported on first connect, because most CLI commands do not need it. */

@@ -1,5 +1,5 @@
 /** `redis-server [FILE] [--DIRECTIVE VALUE...]...`: the server appends its flags to the file as lines. */
-import { type CommandLine, isUnresolved, strayArguments } from '../../../../harness/model/systems/command-line.ts';
+import { type CommandLine, isUnresolved, strayArguments } from '../../../../domain/model/systems/command-line.ts';
 import { entryPointInputs, readPaths } from '../shared/agent-flags.ts';
 import { quoteArgument } from './redis-syntax.ts';
 

@@ -1,5 +1,5 @@
 /** Reads the directives of a redis.conf, with those of its included files and its ACL file in their place. */
-import type { ConfigFiles } from '../../../../harness/model/system.ts';
+import type { ConfigFiles } from '../../../../domain/model/system.ts';
 import { quoteArgument, splitArguments } from './redis-syntax.ts';
 
 export interface Directive {

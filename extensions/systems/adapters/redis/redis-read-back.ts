@@ -1,5 +1,5 @@
 /** Compares a member's redis.conf with what CONFIG GET reports, which is in Redis's own notation. */
-import type { Member } from '../../../../harness/model/system.ts';
+import type { Member } from '../../../../domain/model/system.ts';
 import type { RedisSettings } from './redis-claims.ts';
 import { memberLines } from './redis-command.ts';
 import { bytesOf, RedisConf } from './redis-syntax.ts';

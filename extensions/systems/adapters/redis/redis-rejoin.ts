@@ -1,5 +1,5 @@
 /** Reconnects Redis Cluster members that were replaced. They cannot find each other at new addresses by themselves. */
-import type { Member, MemberObservation } from '../../../../harness/model/system.ts';
+import type { Member, MemberObservation } from '../../../../domain/model/system.ts';
 import { waitForEffect } from '../shared/poll-until.ts';
 import type { RedisSettings } from './redis-claims.ts';
 import { isSelf, RedisClient, type RedisNode } from './redis-client.ts';

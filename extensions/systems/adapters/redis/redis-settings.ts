@@ -3,8 +3,8 @@
  * show some.
  */
 
-import { directiveName } from '../../../../harness/model/claims/unread-settings.ts';
-import type { Directive } from '../../../../harness/model/system.ts';
+import { directiveName } from '../../../../domain/model/claims/unread-settings.ts';
+import type { Directive } from '../../../../domain/model/system.ts';
 import type { RedisSettings } from './redis-claims.ts';
 import { isSelf, type RedisClient } from './redis-client.ts';
 

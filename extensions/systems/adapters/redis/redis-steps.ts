@@ -1,5 +1,5 @@
 /** Operator steps on a Redis Cluster, after the documentation of CLUSTER FAILOVER, CLUSTER FORGET and CLUSTER MEET. */
-import type { Member, StepContext, SystemStep } from '../../../../harness/model/system.ts';
+import type { Member, StepContext, SystemStep } from '../../../../domain/model/system.ts';
 import { responsesOf, succeeds, waitForEffect, withClient } from '../shared/poll-until.ts';
 import type { RedisSettings } from './redis-claims.ts';
 import { isSelf, RedisClient, type RedisNode, rolesOf } from './redis-client.ts';

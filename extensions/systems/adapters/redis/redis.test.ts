@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { claim, TestHistory } from '../../../../harness/facts/history.testkit.ts';
+import { claim, TestHistory } from '../../../../domain/facts/history.testkit.ts';
 import { settingsOf } from '../../../../impl/protocol.ts';
 import { createFailoverChecker } from '../../../../workloads/checkers/availability/failover.ts';
 import { effect } from '../shared/scripted-run.testkit.ts';

@@ -3,7 +3,7 @@
  * master crashes. Members start out isolated; `form` joins them into a cluster, like `redis-cli --cluster create`.
  */
 
-import type { Endpoint, Member, ObservingClient, System } from '../../../../harness/model/system.ts';
+import type { Endpoint, Member, ObservingClient, System } from '../../../../domain/model/system.ts';
 import { flagValue, parseEndpoint } from '../shared/command-line.ts';
 import { publishClaims } from '../shared/event-claims.ts';
 import { unlessAsReported, unlessStarted } from '../shared/ignored-settings.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { configCaveats } from '../../../../harness/model/systems/omitted-keys.ts';
+import { configCaveats } from '../../../../domain/model/systems/omitted-keys.ts';
 import { checkSettingValues, parseSetting, settingAccepts } from '../../../../harness/plan/check-settings.ts';
 import { settingsOf } from '../../../../impl/protocol.ts';
 import { serf } from './serf.ts';

@@ -1,5 +1,6 @@
 /** Imports a configuration file of `serf agent`. */
 import { createHash } from 'node:crypto';
+import type { ConfigFiles, ConfigTaken } from '../../../../domain/model/system.ts';
 import {
   type Exclusions,
   goDurationMs,
@@ -10,9 +11,8 @@ import {
   SET_BY_HEARSAY,
   whyExcluded,
 } from '../../../../harness/adapters/config-rules.ts';
-import type { ConfigFiles, ConfigTaken } from '../../../../harness/model/system.ts';
-import { parseExact, stringifyExact } from '../../../../harness/util/exact-json.ts';
 import type { Data } from '../../../../impl/protocol.ts';
+import { parseExact, stringifyExact } from '../../../../util/exact-json.ts';
 
 const EXCLUDED: Exclusions = {
   [SET_BY_HEARSAY]: [

@@ -1,5 +1,5 @@
 /** The flags of `serf agent`, which override its files (`readConfig` in cmd/serf/command/agent/command.go). */
-import type { CommandLine } from '../../../../harness/model/systems/command-line.ts';
+import type { CommandLine } from '../../../../domain/model/systems/command-line.ts';
 import { entryPointInputs, type FlagTable, jsonFileOf, parseGoFlags, readPaths } from '../shared/agent-flags.ts';
 
 const FLAGS: FlagTable = {

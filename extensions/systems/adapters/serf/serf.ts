@@ -3,11 +3,10 @@
  * the sides of a partition.
  */
 
+import { refutationFrom } from '../../../../domain/model/claims/refutation-claim.ts';
+import type { Member, MemberView, ObservingClient, System } from '../../../../domain/model/system.ts';
 import { configValue } from '../../../../harness/adapters/config-rules.ts';
 import { memberByAlias, namesByAddress, registerAlias } from '../../../../harness/adapters/names-by-address.ts';
-import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
-import type { Member, MemberView, ObservingClient, System } from '../../../../harness/model/system.ts';
-import { stringifyExact } from '../../../../harness/util/exact-json.ts';
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
@@ -21,6 +20,7 @@ import type {
   SettingsSpec,
 } from '../../../../impl/protocol.ts';
 import { type Data, type Outcome, settingsOf } from '../../../../impl/protocol.ts';
+import { stringifyExact } from '../../../../util/exact-json.ts';
 import { encryptSetting, gossipKeyOf, isolatedByKey } from '../shared/cluster-identity.ts';
 import { flagSettings, flagValue, parseEndpoint } from '../shared/command-line.ts';
 import { successorOf } from '../shared/disruptions.ts';

@@ -7,8 +7,8 @@ import {
   type ServerFiles,
   type ServerStart,
   strayArguments,
-} from '../../../../harness/model/systems/command-line.ts';
-import { exactNumber, stringifyExact } from '../../../../harness/util/exact-json.ts';
+} from '../../../../domain/model/systems/command-line.ts';
+import { exactNumber, stringifyExact } from '../../../../util/exact-json.ts';
 
 type Kind = 'text' | 'number' | 'boolean' | 'list' | 'map';
 

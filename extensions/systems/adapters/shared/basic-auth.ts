@@ -1,5 +1,5 @@
 /** HTTP basic authentication (RFC 7617). */
-import type { Access } from '../../../../harness/model/system.ts';
+import type { Access } from '../../../../domain/model/system.ts';
 
 /** Without a user name, the password has the form `user:password`. */
 export function basicAuthHeaders({ username, password }: Access): { readonly authorization?: string } {

@@ -1,6 +1,6 @@
 /** What tells a cluster from that of a foreign member, for the settings that keep clusters apart. */
 import { createHash } from 'node:crypto';
-import type { Member } from '../../../../harness/model/system.ts';
+import type { Member } from '../../../../domain/model/system.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import type { Claim, Setting } from '../../../../impl/protocol.ts';
 

@@ -1,7 +1,7 @@
 /** Parses the command line, as `ps` shows it, of a process that hearsay did not start. */
 
+import type { Endpoint } from '../../../../domain/model/system.ts';
 import { goDurationMs } from '../../../../harness/adapters/config-rules.ts';
-import type { Endpoint } from '../../../../harness/model/system.ts';
 
 /**
  * Returns the value of `--name=value` or `--name value` (one hyphen also works), or undefined if the flag is missing.

@@ -1,13 +1,13 @@
 /** How the claims and commands of real systems treat graceful stops and added members. */
 import { describe, expect, it } from 'vitest';
+import { conditionsOf } from '../../../../domain/model/claims/conditions.ts';
+import type { Plan } from '../../../../domain/model/plan.ts';
+import { addedMembers } from '../../../../domain/model/plans/added-members.ts';
+import type { AnySystem, Member } from '../../../../domain/model/system.ts';
 import { MemberLists } from '../../../../harness/adapters/driver/member-lists.ts';
-import { conditionsOf } from '../../../../harness/model/claims/conditions.ts';
-import type { RequestedNemesis } from '../../../../harness/model/nemesis.ts';
-import type { Plan } from '../../../../harness/model/plan.ts';
-import { addedMembers } from '../../../../harness/model/plans/added-members.ts';
-import type { AnySystem, Member } from '../../../../harness/model/system.ts';
 import { makePlan } from '../../../../harness/plan/make-plan.ts';
 import { settingsOf } from '../../../../impl/protocol.ts';
+import type { RequestedNemesis } from '../../../../nemesis/contract/nemesis.ts';
 import { replace } from '../../../../nemesis/replace.ts';
 import { rollout } from '../../../../nemesis/rollout.ts';
 import { scale } from '../../../../nemesis/scale.ts';

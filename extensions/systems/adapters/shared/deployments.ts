@@ -1,6 +1,6 @@
 /** How graceful stops and scaling enter the claims of real systems. */
 
-import { concurrentAbsences } from '../../../../harness/model/claims/conditions.ts';
+import { concurrentAbsences } from '../../../../domain/model/claims/conditions.ts';
 import type { Absence, Conditions, ObservedProcess } from '../../../../impl/protocol.ts';
 
 /** Whether the members get SIGTERM, and more than `shutdownMs` until SIGKILL. */

@@ -1,6 +1,6 @@
 /** Directives of the user's configuration that change what a system guarantees change its claims and bounds. */
 import { expect, it } from 'vitest';
-import type { AnySystem } from '../../../../harness/model/system.ts';
+import type { AnySystem } from '../../../../domain/model/system.ts';
 import { faultFreeConditions } from '../../../../impl/protocol.testkit.ts';
 import { type Absence, type Conditions, settingsOf } from '../../../../impl/protocol.ts';
 import { alertmanager } from '../alertmanager/alertmanager.ts';

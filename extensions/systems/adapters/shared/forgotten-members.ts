@@ -1,6 +1,6 @@
 /** Exemptions of systems that stop contacting a member some time after they marked it dead. */
 
-import { SEEDS } from '../../../../harness/model/claims/conditions.ts';
+import { SEEDS } from '../../../../domain/model/claims/conditions.ts';
 import type { Conditions, Exemption, ObservedSuspicion, RunEvidence } from '../../../../impl/protocol.ts';
 import { activeIn, disruptive } from './disruptions.ts';
 

@@ -6,9 +6,9 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, relative } from 'node:path';
+import type { System } from '../../../../domain/model/system.ts';
 import { findUp } from '../../../../harness/host/find-up.ts';
-import { UnavailableError } from '../../../../harness/model/errors.ts';
-import type { System } from '../../../../harness/model/system.ts';
+import { UnavailableError } from '../../../../util/errors.ts';
 
 export function jvmProgramOf(name: string): Pick<System, 'program' | 'install'> {
   return { program: join(installDirOf(name), 'member'), install: `sh ${installerOf(name)}` };

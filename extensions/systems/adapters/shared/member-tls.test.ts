@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer, type Server } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { ClientTls, Member } from '../../../../domain/model/system.ts';
 import { makeCertificates, whyNoCertificates } from '../../../../harness/clusters/docker/certificates.testkit.ts';
-import type { ClientTls, Member } from '../../../../harness/model/system.ts';
 import { alertmanager } from '../alertmanager/alertmanager.ts';
 import { redis } from '../redis/redis.ts';
 

@@ -1,6 +1,6 @@
 /** HTTP connections to members, with TLS for those that hearsay did not start. */
 import { text } from 'node:stream/consumers';
-import type { ClientTls } from '../../../../harness/model/system.ts';
+import type { ClientTls } from '../../../../domain/model/system.ts';
 
 /**
  * Returns node:tls connection options. Hostname verification is off, because members are reached by IP addresses, which

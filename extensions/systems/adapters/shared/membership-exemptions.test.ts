@@ -1,6 +1,6 @@
 /** A real system's membership and service are exempt only where the run shows the documented condition. */
 import { describe, expect, it } from 'vitest';
-import type { AnySystem } from '../../../../harness/model/system.ts';
+import type { AnySystem } from '../../../../domain/model/system.ts';
 import { createConvergenceChecker } from '../../../../workloads/checkers/convergence/convergence.ts';
 import { createDetectionChecker } from '../../../../workloads/checkers/membership/detection.ts';
 import { alertmanager } from '../alertmanager/alertmanager.ts';

@@ -3,7 +3,7 @@
  * are deterministic, so every process computes the same CA and simulations replay. The keys are no secret.
  */
 import { createHash } from 'node:crypto';
-import type { Member } from '../../../../harness/model/system.ts';
+import type { Member } from '../../../../domain/model/system.ts';
 import { clusterNameOf, type Identity } from './cluster-identity.ts';
 
 /** All values are PEM. */

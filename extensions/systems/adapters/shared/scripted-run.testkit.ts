@@ -1,11 +1,10 @@
 /** Histories of real systems that tests write by hand, checked with the adapter's own claims and bounds. */
 
-import type { CheckContext, CreateChecker } from '../../../../harness/facts/checker.ts';
-import { TestHistory } from '../../../../harness/facts/history.testkit.ts';
-import { conditionsOf } from '../../../../harness/model/claims/conditions.ts';
-import { targetsOf } from '../../../../harness/model/fault.ts';
-import { uncheckedName } from '../../../../harness/model/properties/catalogue.ts';
-import type { AnySystem } from '../../../../harness/model/system.ts';
+import type { CheckContext, CreateChecker } from '../../../../domain/facts/checker.ts';
+import { TestHistory } from '../../../../domain/facts/history.testkit.ts';
+import { conditionsOf } from '../../../../domain/model/claims/conditions.ts';
+import { uncheckedName } from '../../../../domain/model/properties/catalogue.ts';
+import type { AnySystem } from '../../../../domain/model/system.ts';
 import {
   type Data,
   type Exemption,
@@ -13,6 +12,7 @@ import {
   type PlannedEffect,
   settingsOf,
 } from '../../../../impl/protocol.ts';
+import { targetsOf } from '../../../../nemesis/contract/fault.ts';
 import { type PlannedFault, processEndOf } from '../../../../nemesis/registry.ts';
 import { claimOf } from '../../../../workloads/checkers/common/claims.ts';
 

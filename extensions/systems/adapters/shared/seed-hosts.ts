@@ -1,7 +1,7 @@
 /** The seeds in the forms that the built-in adapters need. */
 
-import { MAX_TOLERATED_LOSS, SEEDS } from '../../../../harness/model/claims/conditions.ts';
-import type { Member } from '../../../../harness/model/system.ts';
+import { MAX_TOLERATED_LOSS, SEEDS } from '../../../../domain/model/claims/conditions.ts';
+import type { Member } from '../../../../domain/model/system.ts';
 import type { Conditions, Exemption } from '../../../../impl/protocol.ts';
 
 type Seeded = Pick<Member, 'others' | 'seeds' | 'seedName'>;

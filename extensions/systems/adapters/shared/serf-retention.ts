@@ -1,8 +1,8 @@
 /** How long Serf, and the systems that embed it, keep members that are gone (`handleReap` in serf.go). */
 
-import { formatDuration } from '../../../../harness/util/format.ts';
 import { combinedLossRate } from '../../../../impl/primitives/effects.ts';
 import type { Conditions, DepartedEntry, Exemption, RunEvidence } from '../../../../impl/protocol.ts';
+import { formatDuration } from '../../../../util/format.ts';
 import { mayDisconnect } from './disruptions.ts';
 import { forgottenMembers } from './forgotten-members.ts';
 import { isAnotherMemberAway } from './max-unavailable.ts';

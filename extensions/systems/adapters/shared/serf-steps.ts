@@ -1,5 +1,5 @@
 /** The operator steps of Serf's agents, which Consul's have too: force-leave, with and without prune, and join. */
-import type { Member, MemberView, StepContext, SystemStep } from '../../../../harness/model/system.ts';
+import type { Member, MemberView, StepContext, SystemStep } from '../../../../domain/model/system.ts';
 import { responsesOf, tryInTurn, waitForEffect, withClient } from './poll-until.ts';
 
 type Peer = Member['others'][number];

@@ -1,6 +1,6 @@
 /** Derives a member's view from its raw entries. */
 
-import type { ListedEntry, MemberView } from '../../../../harness/model/system.ts';
+import type { ListedEntry, MemberView } from '../../../../domain/model/system.ts';
 import type { MemberStatus } from '../../../../impl/protocol.ts';
 
 /** `member` is the system's own name for an entry that matches no member. */

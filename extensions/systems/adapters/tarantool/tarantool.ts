@@ -3,9 +3,9 @@
  * library, so a member is a small program that starts the module, joins, and serves the member table over HTTP.
  */
 
+import { refutationFrom } from '../../../../domain/model/claims/refutation-claim.ts';
+import type { MemberObservation, ObservingClient, System } from '../../../../domain/model/system.ts';
 import { namesByAddress } from '../../../../harness/adapters/names-by-address.ts';
-import { refutationFrom } from '../../../../harness/model/claims/refutation-claim.ts';
-import type { MemberObservation, ObservingClient, System } from '../../../../harness/model/system.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { combinedLossRate } from '../../../../impl/primitives/effects.ts';
 import type {

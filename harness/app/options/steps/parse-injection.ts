@@ -1,8 +1,9 @@
 /** Parses a step that injects a fault, or that names members. */
+
+import { NAME_PATTERN } from '../../../../nemesis/contract/plan-limits.ts';
 import { PARTITION_SHAPES } from '../../../../nemesis/partition.ts';
 import { STEP_MS } from '../../../../nemesis/scale.ts';
-import { UserError } from '../../../model/errors.ts';
-import { NAME_PATTERN } from '../../../model/plans/plan-limits.ts';
+import { UserError } from '../../../../util/errors.ts';
 import type { RequestedInjection, RequestedSelection } from '../../../plan/steps/requested-steps.ts';
 import { parseGrace } from '../parse-options.ts';
 import { leave, type StepKind } from './step-kinds.ts';

@@ -1,9 +1,11 @@
 /** Parses the option `steps`, of hearsay.yaml and of the library. Throws a UserError that names the wrong step. */
 
-import { UserError, unknownName } from '../../../model/errors.ts';
-import { checkFaultCount } from '../../../model/plans/plan-size.ts';
-import { STEP_LIMITS, TIMEOUT_ACTIONS } from '../../../model/plans/steps.ts';
-import { parseInteger } from '../../../model/units.ts';
+import { STEP_LIMITS, TIMEOUT_ACTIONS } from '../../../../domain/model/plans/steps.ts';
+import { checkFaultCount } from '../../../../nemesis/contract/plan-size.ts';
+import { didYouMean } from '../../../../util/did-you-mean.ts';
+import { UserError, unknownName } from '../../../../util/errors.ts';
+import { sumOf } from '../../../../util/statistics.ts';
+import { parseInteger } from '../../../../util/units.ts';
 import {
   atStep,
   isChoice,
@@ -11,8 +13,6 @@ import {
   type RequestedWait,
   type StepBody,
 } from '../../../plan/steps/requested-steps.ts';
-import { didYouMean } from '../../../util/did-you-mean.ts';
-import { sumOf } from '../../../util/statistics.ts';
 import { labelOf, parseInjection } from './parse-injection.ts';
 import { MODIFIERS, STEP_KINDS, type StepKind } from './step-kinds.ts';
 import { choiceOf, durationOf, type Fields, isMapping, rangeOf, shown, targetsOf, textOf } from './step-values.ts';

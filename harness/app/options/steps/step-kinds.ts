@@ -1,12 +1,12 @@
 /** The kinds of step and their keys. The parser and the JSON Schema both follow these tables. */
 import { perWindow } from '../../../../nemesis/arguments.ts';
+import type { NemesisContext, RequestedNemesis, Version } from '../../../../nemesis/contract/nemesis.ts';
 import { kill } from '../../../../nemesis/kill.ts';
 import { CLI_NEMESES } from '../../../../nemesis/registry.ts';
 import { DEFAULT_GRACE_MS } from '../../../../nemesis/restart.ts';
 import { type AddFault, type RemoveFault, type ScaleArgument, STEP_MS, scale } from '../../../../nemesis/scale.ts';
-import { unknownName } from '../../../model/errors.ts';
-import type { NemesisContext, RequestedNemesis, Version } from '../../../model/nemesis.ts';
-import { parseInteger } from '../../../model/units.ts';
+import { unknownName } from '../../../../util/errors.ts';
+import { parseInteger } from '../../../../util/units.ts';
 import { optionKeyOf } from '../flag-names.ts';
 
 export const MODIFIERS = {

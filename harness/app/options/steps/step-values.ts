@@ -1,10 +1,10 @@
 /** Parses the values of a step's keys. */
 import { inspect } from 'node:util';
+import { STEP_LIMITS } from '../../../../domain/model/plans/steps.ts';
+import { PLAN_LIMITS } from '../../../../nemesis/contract/plan-limits.ts';
 import { parseTargets } from '../../../../nemesis/targets.ts';
-import { UserError, unknownName } from '../../../model/errors.ts';
-import { PLAN_LIMITS } from '../../../model/plans/plan-limits.ts';
-import { STEP_LIMITS } from '../../../model/plans/steps.ts';
-import { parseDuration, parseInteger } from '../../../model/units.ts';
+import { UserError, unknownName } from '../../../../util/errors.ts';
+import { parseDuration, parseInteger } from '../../../../util/units.ts';
 import type { Range, RequestedTargets } from '../../../plan/steps/requested-steps.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;

@@ -2,19 +2,19 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
+import { groupsOf } from '../../../../domain/model/claims/declarations.ts';
+import type { Plan } from '../../../../domain/model/plan.ts';
+import type { Upgradable } from '../../../../domain/model/plans/upgrade.ts';
+import type { BuildPart } from '../../../../domain/model/recorded/build.ts';
+import type { AnySystem, GoSource, Member, MemberCommand } from '../../../../domain/model/system.ts';
+import { sampleMember, samplePreparation } from '../../../../domain/model/systems/sample-member.ts';
+import type { Installation, SystemWith } from '../../../../domain/model/systems/system-capabilities.ts';
 import type { AnyProtocol } from '../../../../impl/protocol.ts';
+import { mask } from '../../../../util/mask.ts';
 import type { NewBuild } from '../../../clusters/common/backend.ts';
 import type { ImageResolver } from '../../../clusters/docker/image/image-ids.ts';
 import { findProgram } from '../../../clusters/requirements.ts';
 import { isProgramProtocol } from '../../../clusters/sim/program-environment.ts';
-import { groupsOf } from '../../../model/claims/declarations.ts';
-import type { Plan } from '../../../model/plan.ts';
-import type { Upgradable } from '../../../model/plans/upgrade.ts';
-import type { BuildPart } from '../../../model/recorded/build.ts';
-import type { AnySystem, GoSource, Member, MemberCommand } from '../../../model/system.ts';
-import { sampleMember, samplePreparation } from '../../../model/systems/sample-member.ts';
-import type { Installation, SystemWith } from '../../../model/systems/system-capabilities.ts';
-import { mask } from '../../../util/mask.ts';
 import { isProgramSource } from '../../declaration-points.ts';
 import { customProtocolsIn, type ProtocolSet } from '../../protocol-registry.ts';
 import { builtinSystems } from '../builtin-systems.ts';

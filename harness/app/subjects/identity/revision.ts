@@ -1,7 +1,7 @@
 import { realpathSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import type { Revision } from '../../../../domain/model/recorded/build.ts';
 import { findProgram } from '../../../clusters/requirements.ts';
-import type { Revision } from '../../../model/recorded/build.ts';
 import { commitOf, type Repository, repositoryOf, tryGit } from '../../../revisions/git.ts';
 import { isInside, treesAround } from '../../../revisions/trees.ts';
 import { isDirectory } from '../../execution/files.ts';

@@ -1,7 +1,7 @@
 /** A jar has the time of its build, and many products have their commit, so the same code has different digests. */
 import { readFileSync } from 'node:fs';
-import { isSameBuild } from '../../../model/recorded/build.ts';
-import { attempt } from '../../../util/attempt.ts';
+import { isSameBuild } from '../../../../domain/model/recorded/build.ts';
+import { attempt } from '../../../../util/attempt.ts';
 import type { LocatedBuild, LocatedPart } from '../build-identity.ts';
 import { sha256 } from './digest.ts';
 import { isLockFile } from './installed-packages.ts';

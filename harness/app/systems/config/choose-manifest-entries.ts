@@ -3,7 +3,7 @@
  * never a guess.
  */
 import { extname } from 'node:path';
-import { excerpt, UserError } from '../../../model/errors.ts';
+import { excerpt, UserError } from '../../../../util/errors.ts';
 import { isScript } from './manifest-entries.ts';
 import type { ManifestEntry } from './server-flags/kubernetes.ts';
 import type { ConfigReader } from './start-sources.ts';

@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
-import { UserError } from '../../../model/errors.ts';
+import { UserError } from '../../../../util/errors.ts';
 import { fileError, isDirectory, readText } from '../../execution/files.ts';
 import { isManifest } from './manifest-entries.ts';
 import { sourcesInManifest } from './manifest-sources.ts';

@@ -1,10 +1,10 @@
 /** Passes configuration texts through the system's adapter, and merges the results. */
 
+import type { ConfigTaken } from '../../../../domain/model/system.ts';
+import { NOT_FOUND, unresolvedIn, withVariableNames } from '../../../../domain/model/systems/command-line.ts';
+import { HARMLESS } from '../../../../domain/model/systems/omitted-keys.ts';
+import { excerpt, UserError } from '../../../../util/errors.ts';
 import { hasCredential, SECRET } from '../../../adapters/config-rules.ts';
-import { excerpt, UserError } from '../../../model/errors.ts';
-import type { ConfigTaken } from '../../../model/system.ts';
-import { NOT_FOUND, unresolvedIn, withVariableNames } from '../../../model/systems/command-line.ts';
-import { HARMLESS } from '../../../model/systems/omitted-keys.ts';
 import { withoutTemplates } from './server-flags/variables.ts';
 import type { ConfigReader, ConfigSources } from './start-sources.ts';
 

@@ -1,6 +1,6 @@
 /** Parses a Kubernetes manifest, and lists the keys of its ConfigMaps. */
 import { LineCounter, parseAllDocuments } from 'yaml';
-import { UserError } from '../../../model/errors.ts';
+import { UserError } from '../../../../util/errors.ts';
 import type { Manifest, ManifestEntry } from './server-flags/kubernetes.ts';
 import { at, contentOf, textAt, YAML_OPTIONS } from './server-flags/yaml-values.ts';
 

@@ -3,9 +3,9 @@
  */
 
 import { basename } from 'node:path';
-import { UserError } from '../../../model/errors.ts';
-import { NOT_FOUND, type ServerFiles } from '../../../model/systems/command-line.ts';
-import { singleQuote } from '../../../util/shell-quote.ts';
+import { NOT_FOUND, type ServerFiles } from '../../../../domain/model/systems/command-line.ts';
+import { UserError } from '../../../../util/errors.ts';
+import { singleQuote } from '../../../../util/shell-quote.ts';
 import { chooseEntries, type EntrySearch, entryName, hasSettings } from './choose-manifest-entries.ts';
 import { isScript, parseManifest } from './manifest-entries.ts';
 import { invocationsInManifest, type ManifestEntry } from './server-flags/kubernetes.ts';

@@ -1,8 +1,8 @@
 /** Reads `--config` through a system's adapter. */
 
-import { excerpt, UserError } from '../../../model/errors.ts';
-import type { ConfigTaken } from '../../../model/system.ts';
-import type { SystemWith } from '../../../model/systems/system-capabilities.ts';
+import type { ConfigTaken } from '../../../../domain/model/system.ts';
+import type { SystemWith } from '../../../../domain/model/systems/system-capabilities.ts';
+import { excerpt, UserError } from '../../../../util/errors.ts';
 import type { NativeConfig } from '../../subjects/subject.ts';
 import { readConfigSources } from './config-sources.ts';
 import { importSources, mergeOmitted, readOrReject } from './import-sources.ts';

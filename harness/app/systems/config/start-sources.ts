@@ -1,7 +1,7 @@
 /** Turns the starts of a server into the texts that its adapter reads. */
 import { basename } from 'node:path';
-import type { ConfigFiles, ConfigTaken } from '../../../model/system.ts';
-import { withVariableNames } from '../../../model/systems/command-line.ts';
+import type { ConfigFiles, ConfigTaken } from '../../../../domain/model/system.ts';
+import { withVariableNames } from '../../../../domain/model/systems/command-line.ts';
 import type { Invocation } from './server-flags/invocations.ts';
 import { filesOf } from './server-flags/process-state.ts';
 import type { Server } from './server-flags/server-flags.ts';

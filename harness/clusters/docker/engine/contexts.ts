@@ -6,8 +6,8 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { UserError } from '../../../model/errors.ts';
-import { attempt } from '../../../util/attempt.ts';
+import { attempt } from '../../../../util/attempt.ts';
+import { UserError } from '../../../../util/errors.ts';
 
 export interface DockerContext {
   /** In DOCKER_HOST format. */

@@ -6,8 +6,8 @@
 import { spawn } from 'node:child_process';
 import { Agent } from 'node:http';
 import { Duplex } from 'node:stream';
-import { environmentFor } from '../../../host/environment.ts';
-import { singleQuote } from '../../../util/shell-quote.ts';
+import { environmentFor } from '../../../../util/environment.ts';
+import { singleQuote } from '../../../../util/shell-quote.ts';
 
 function argumentsOf({ username, port, hostname, pathname }: URL): string[] {
   return [

@@ -6,7 +6,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { UserError } from '../../../model/errors.ts';
+import { UserError } from '../../../../util/errors.ts';
 import { configDirectoryOf, type DockerContext } from './contexts.ts';
 
 export interface EngineTlsOptions {

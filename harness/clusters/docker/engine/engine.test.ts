@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { UserError } from '../../../../util/errors.ts';
 import { thrownBy } from '../../../cli/wording.testkit.ts';
-import { UserError } from '../../../model/errors.ts';
 import { engineAt, reasonOf } from './engine.ts';
 import { tlsHint } from './engine-tls.ts';
 

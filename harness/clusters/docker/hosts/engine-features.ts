@@ -4,10 +4,10 @@
  */
 
 import type Docker from 'dockerode';
+import type { Capability } from '../../../../nemesis/contract/capabilities.ts';
 import { clockShifterOf } from '../../../../nemesis/linux/process-clock.ts';
 import type { NamespaceShell } from '../../../../nemesis/linux/shell.ts';
 import { TCP_FEATURE, whyNoTcpFaults } from '../../../../nemesis/linux/tcp-probe.ts';
-import type { Capability } from '../../../model/support/capabilities.ts';
 import { quotaUpdate } from '../container-cpu.ts';
 import { reasonOf, statusOf, supportsCpuQuotas } from '../engine/engine.ts';
 import { clockShifterIn, type Helper } from '../engine/sidecar.ts';

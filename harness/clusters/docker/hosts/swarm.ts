@@ -1,6 +1,6 @@
 /** Validates that several engines form one Swarm, whose overlay network then connects the members on all of them. */
 import type Docker from 'dockerode';
-import { UnavailableError, UserError } from '../../../model/errors.ts';
+import { UnavailableError, UserError } from '../../../../util/errors.ts';
 import { reasonOf } from '../engine/engine.ts';
 
 export interface SwarmEngine {

@@ -4,7 +4,7 @@
  */
 import type Docker from 'dockerode';
 import manifest from '../../../../package.json' with { type: 'json' };
-import { UnavailableError } from '../../../model/errors.ts';
+import { UnavailableError } from '../../../../util/errors.ts';
 import { NODE_PATH, PROGRAM_DIRECTORY } from '../../common/image-layout.ts';
 import { reasonOf, statusOf } from '../engine/engine.ts';
 import { labelsOf } from '../engine/labels.ts';

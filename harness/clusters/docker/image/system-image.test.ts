@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { expect, test } from 'vitest';
+import type { Plan } from '../../../../domain/model/plan.ts';
+import { installationOf } from '../../../../domain/model/systems/system-capabilities.ts';
 import { settingsOf } from '../../../../impl/protocol.ts';
 import { serf } from '../../../app/subjects/builtin-systems.testkit.ts';
 import { rejectionOf } from '../../../cli/wording.testkit.ts';
-import type { Plan } from '../../../model/plan.ts';
-import { installationOf } from '../../../model/systems/system-capabilities.ts';
 import { ensureSystemImage } from './system-image.ts';
 
 test.skipIf(process.platform !== 'linux')(

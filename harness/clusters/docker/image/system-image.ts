@@ -5,10 +5,10 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, isAbsolute, join, posix } from 'node:path';
 import type Docker from 'dockerode';
-import { UnavailableError, UserError } from '../../../model/errors.ts';
-import type { Plan } from '../../../model/plan.ts';
-import { sampleMember } from '../../../model/systems/sample-member.ts';
-import type { Installation } from '../../../model/systems/system-capabilities.ts';
+import type { Plan } from '../../../../domain/model/plan.ts';
+import { sampleMember } from '../../../../domain/model/systems/sample-member.ts';
+import type { Installation } from '../../../../domain/model/systems/system-capabilities.ts';
+import { UnavailableError, UserError } from '../../../../util/errors.ts';
 import type { SystemPackage } from '../../common/backend.ts';
 import { type EnvironmentVariables, findProgram } from '../../requirements.ts';
 import { throwStartFailure } from '../engine/engine.ts';

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { PassThrough } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import type { Installation } from '../../../model/systems/system-capabilities.ts';
+import type { Installation } from '../../../../domain/model/systems/system-capabilities.ts';
 import { connectEngine } from '../engine/engine.ts';
 import { labelsOf } from '../engine/labels.ts';
 import { findProgramInImage } from './system-image.ts';

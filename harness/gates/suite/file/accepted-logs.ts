@@ -1,6 +1,7 @@
 /** Reads `acceptLogs`: the new log messages that are no regression. */
-import { UserError } from '../../../model/errors.ts';
-import type { AcceptedLogs } from '../../../model/recorded/run-logs.ts';
+
+import type { AcceptedLogs } from '../../../../domain/model/recorded/run-logs.ts';
+import { UserError } from '../../../../util/errors.ts';
 import { type Entry, entriesOf, isOff, textOf } from './yaml-tree.ts';
 
 const [MAX_ENTRIES, MAX_LENGTH] = [200, 1000];

@@ -2,10 +2,10 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
+import { attempt } from '../../../../util/attempt.ts';
+import { UserError } from '../../../../util/errors.ts';
 import { isDirectory, readText } from '../../../app/execution/files.ts';
 import { findUp } from '../../../host/find-up.ts';
-import { UserError } from '../../../model/errors.ts';
-import { attempt } from '../../../util/attempt.ts';
 import { SUITE_FILE } from '../suite.ts';
 
 /** Enough for the most scenarios that limits.ts allows, at 1 KiB each. */

@@ -1,9 +1,10 @@
 /** Reads the keys `primary`, `noEffect`, `sloBudget` and `timeLimit`. */
+
+import { PRIMARY_CHOICES } from '../../../../domain/slo/decision/primary.ts';
+import { PLAN_LIMITS } from '../../../../nemesis/contract/plan-limits.ts';
+import { UserError, unknownName } from '../../../../util/errors.ts';
+import { parseDuration } from '../../../../util/units.ts';
 import { parseTimeLimit } from '../../../app/options/parse-options.ts';
-import { UserError, unknownName } from '../../../model/errors.ts';
-import { PLAN_LIMITS } from '../../../model/plans/plan-limits.ts';
-import { parseDuration } from '../../../model/units.ts';
-import { PRIMARY_CHOICES } from '../../../slo/decision/primary.ts';
 import { atEntry } from './key-errors.ts';
 import { type Entry, isEmpty, isOff, textOf } from './yaml-tree.ts';
 

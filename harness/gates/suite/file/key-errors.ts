@@ -1,10 +1,10 @@
 /** Errors in the terms of hearsay.yaml: with a line, and with keys in place of flags. */
 
+import { metricSpec } from '../../../../domain/facts/metrics/catalogue.ts';
+import { outOfScope } from '../../../../domain/model/support/out-of-scope.ts';
+import { didYouMean } from '../../../../util/did-you-mean.ts';
+import { UserError } from '../../../../util/errors.ts';
 import { flagOf, optionKeyOf, synonymsOf } from '../../../app/options/flag-names.ts';
-import { metricSpec } from '../../../facts/metrics/catalogue.ts';
-import { UserError } from '../../../model/errors.ts';
-import { outOfScope } from '../../../model/support/out-of-scope.ts';
-import { didYouMean } from '../../../util/did-you-mean.ts';
 import { keysOf, PLACES, type Place } from './keys.ts';
 import type { Entry } from './yaml-tree.ts';
 

@@ -2,7 +2,7 @@
  * Bounds the work that a small hearsay.yaml can cause: every scenario is planned before the first runs, with all that
  * it inherits.
  */
-import { UserError } from '../../../model/errors.ts';
+import { UserError } from '../../../../util/errors.ts';
 import type { Scenario } from '../suite.ts';
 import type { Entry } from './yaml-tree.ts';
 

@@ -1,10 +1,10 @@
 /** Reads the options of one mapping of hearsay.yaml, on top of those that it inherits. */
 
+import { excerpt, UserError } from '../../../../util/errors.ts';
 import { FIXED_BY_PLAN } from '../../../app/options/plan-from-options.ts';
 import { canonicalSettingName } from '../../../app/options/setting-name.ts';
 import { ITEM_LINES, parseSteps } from '../../../app/options/steps/parse-steps.ts';
 import { REPLACED_BY_STEPS } from '../../../library/read-options.ts';
-import { excerpt, UserError } from '../../../model/errors.ts';
 import { atStep } from '../../../plan/steps/requested-steps.ts';
 import { atEntry, unknownKeyError } from './key-errors.ts';
 import { canonicalValue, type OptionKey, type Place, QUOTED_INTEGER } from './keys.ts';

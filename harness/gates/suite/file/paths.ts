@@ -2,10 +2,10 @@
 
 import { existsSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
+import { shellQuote } from '../../../../util/shell-quote.ts';
 import { isProtocolFile } from '../../../app/load-custom-protocols.ts';
 import { isSetting } from '../../../app/options/parse-upgrade.ts';
 import { builtinSystems } from '../../../app/subjects/builtin-systems.ts';
-import { shellQuote } from '../../../util/shell-quote.ts';
 import type { Options } from './options.ts';
 
 const isExplicit = (path: string): boolean => /^\.\.?(\/|$)/.test(path);

@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { UserError } from '../../../../util/errors.ts';
 import { thrownBy } from '../../../cli/wording.testkit.ts';
-import { UserError } from '../../../model/errors.ts';
 import { planScenario } from '../plan-scenario.ts';
 import type { Scenario } from '../suite.ts';
 import { atTop, OTHER_MISTAKES, STRUCTURAL_MISTAKES } from './mistakes.testkit.ts';

@@ -2,11 +2,11 @@
 
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import type { Expectation, ScopedExpectation } from '../../../../domain/model/results/expectation.ts';
+import { formsOf, parseExpectations } from '../../../../domain/model/results/violation-forms.ts';
+import { type Slo, UNKNOWN_RUNS } from '../../../../domain/slo/slo-file.ts';
+import { UserError } from '../../../../util/errors.ts';
 import { readFaults } from '../../../library/read-options.ts';
-import { UserError } from '../../../model/errors.ts';
-import type { Expectation, ScopedExpectation } from '../../../model/results/expectation.ts';
-import { formsOf, parseExpectations } from '../../../model/results/violation-forms.ts';
-import { type Slo, UNKNOWN_RUNS } from '../../../slo/slo-file.ts';
 import type { Scenario, Suite } from '../suite.ts';
 import { acceptedLogsOf } from './accepted-logs.ts';
 import { readSuiteText } from './find-file.ts';

@@ -7,7 +7,7 @@ import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { UserError } from '../../../model/errors.ts';
+import { UserError } from '../../../../util/errors.ts';
 import { code, expectGenerated, table, wrapped } from '../../../test/manual/generated.testkit.ts';
 import { keysOf, PLACES, type Place } from './keys.ts';
 import { STRUCTURAL_MISTAKES } from './mistakes.testkit.ts';

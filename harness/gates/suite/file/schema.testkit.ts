@@ -3,17 +3,17 @@
  * reader accepts. The reader also knows the syntax and the range of each value.
  */
 
+import { PHASE_NAMES } from '../../../../domain/model/plans/upgrade-phases.ts';
+import { definitionOf } from '../../../../domain/model/properties/catalogue.ts';
+import { VIOLABLE_PROPERTIES } from '../../../../domain/model/results/violation-forms.ts';
+import { PRIMARY_CHOICES } from '../../../../domain/slo/decision/primary.ts';
+import { anyCase, sloSchema } from '../../../../domain/slo/slo-schema.testkit.ts';
+import { UserError } from '../../../../util/errors.ts';
 import { checkedProperties } from '../../../../workloads/registry.ts';
 import { scenarios } from '../../../../workloads/scenarios/registry.ts';
 import { CLUSTERS } from '../../../app/cluster-registry.ts';
 import { optionKeyOf } from '../../../app/options/flag-names.ts';
 import { helpOf } from '../../../app/options/option-kinds.ts';
-import { UserError } from '../../../model/errors.ts';
-import { PHASE_NAMES } from '../../../model/plans/upgrade-phases.ts';
-import { definitionOf } from '../../../model/properties/catalogue.ts';
-import { VIOLABLE_PROPERTIES } from '../../../model/results/violation-forms.ts';
-import { PRIMARY_CHOICES } from '../../../slo/decision/primary.ts';
-import { anyCase, sloSchema } from '../../../slo/slo-schema.testkit.ts';
 import { ROLLBACKS } from '../upgrade/policy.ts';
 import {
   EXTENSION_KEY,

@@ -1,10 +1,16 @@
 /** Reads the key `slo` of hearsay.yaml: thresholds as in an SLO file, or the path of one. */
 import { resolve } from 'node:path';
+import { parseScope } from '../../../../domain/slo/scope.ts';
+import {
+  canonicalSloName,
+  checkedList,
+  notComparisonError,
+  parseSlo,
+  type Slo,
+} from '../../../../domain/slo/slo-file.ts';
+import { UserError, unknownName } from '../../../../util/errors.ts';
 import { readSloText } from '../../../app/options/read-slo.ts';
 import { createRegistry } from '../../../app/registry.ts';
-import { UserError, unknownName } from '../../../model/errors.ts';
-import { parseScope } from '../../../slo/scope.ts';
-import { canonicalSloName, checkedList, notComparisonError, parseSlo, type Slo } from '../../../slo/slo-file.ts';
 import { atEntry } from './key-errors.ts';
 import { checkValueLength } from './limits.ts';
 import { pathFrom } from './paths.ts';

@@ -1,8 +1,9 @@
 /** Generates the definitions of `steps` for the JSON Schema of hearsay.yaml. */
+
+import { TIMEOUT_ACTIONS } from '../../../../domain/model/plans/steps.ts';
+import { anyCase } from '../../../../domain/slo/slo-schema.testkit.ts';
 import { PARTITION_SHAPES } from '../../../../nemesis/partition.ts';
 import { LINK_KEYS, MODIFIERS, type Modifier, STEP_KINDS } from '../../../app/options/steps/step-kinds.ts';
-import { TIMEOUT_ACTIONS } from '../../../model/plans/steps.ts';
-import { anyCase } from '../../../slo/slo-schema.testkit.ts';
 
 const ref = (name: string) => ({ $ref: `#/definitions/${name}` });
 const mapping = (properties: object) => ({ type: 'object', additionalProperties: false, properties });

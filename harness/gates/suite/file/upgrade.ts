@@ -1,9 +1,10 @@
 /** Reads `upgradePaths` and `upgradePolicy`. */
+
+import { PHASE_NAMES } from '../../../../domain/model/plans/upgrade-phases.ts';
+import { UserError, unknownName } from '../../../../util/errors.ts';
 import { parseSteps } from '../../../app/options/steps/parse-steps.ts';
 import { choiceOf, flagOf } from '../../../app/options/steps/step-values.ts';
 import type { Step } from '../../../library/types.ts';
-import { UserError, unknownName } from '../../../model/errors.ts';
-import { PHASE_NAMES } from '../../../model/plans/upgrade-phases.ts';
 import { changesVersions } from '../../../plan/steps/requested-steps.ts';
 import type { UpgradeScenario } from '../suite.ts';
 import { type IntendedBreak, ROLLBACKS, type UpgradePolicy } from '../upgrade/policy.ts';

@@ -12,8 +12,8 @@ import {
   type YAMLError,
   type YAMLMap,
 } from 'yaml';
-import { excerpt, UserError } from '../../../model/errors.ts';
-import { unquotedError } from '../../../slo/slo-file.ts';
+import { unquotedError } from '../../../../domain/slo/slo-file.ts';
+import { excerpt, UserError } from '../../../../util/errors.ts';
 
 export type Tree =
   /** `text` is the value as written, without quotes: `007` for the number 7. */

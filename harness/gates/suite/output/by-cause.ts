@@ -1,7 +1,8 @@
 /** Groups the findings of a gate by their cause, for its screen and its last line. */
+
+import { specOfName } from '../../../../domain/facts/metrics/format-metric.ts';
+import { splitStatistic } from '../../../../domain/model/results/measurements.ts';
 import type { Finding } from '../../../../reports/summary/model.ts';
-import { specOfName } from '../../../facts/metrics/format-metric.ts';
-import { splitStatistic } from '../../../model/results/measurements.ts';
 import type { SeriesSummary } from '../../multi-run/series-summary.ts';
 import type { UpgradeResult } from '../upgrade/result.ts';
 

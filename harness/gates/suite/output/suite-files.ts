@@ -1,13 +1,13 @@
 /** The files that tell the result of a suite. All of them agree with its exit code. */
 
+import { exitCodeFor } from '../../../../domain/model/results/exit-code.ts';
+import { HEARSAY_VERSION } from '../../../../domain/model/version.ts';
 import { loadCharts } from '../../../../reports/chart.ts';
 import { suiteJunit } from '../../../../reports/junit.ts';
 import { suiteMetrics } from '../../../../reports/open-metrics.ts';
 import type { Outcome } from '../../../../reports/summary/model.ts';
 import { withHighestPeaks } from '../../../../reports/summary/runs.ts';
 import { SUITE_RESULT_FILE } from '../../../app/execution/suite-directory.ts';
-import { exitCodeFor } from '../../../model/results/exit-code.ts';
-import { HEARSAY_VERSION } from '../../../model/version.ts';
 import { FILES, writeAllAtomically } from '../../../run/store/store.ts';
 import { eventsJson } from '../../multi-run/event-findings.ts';
 import { screenMarkdown } from '../screen/markdown.ts';

@@ -8,8 +8,8 @@ import { brief, findingItem, navigation, noteList } from '../../../../reports/se
 import { stepsTable } from '../../../../reports/sections/steps.ts';
 import { bandwidthTable, latencyTable, mark, sloTable } from '../../../../reports/sections/summary-tables.ts';
 import { setupFacts } from '../../../../reports/summary/setup.ts';
+import { plural } from '../../../../util/format.ts';
 import { formatCommand } from '../../../app/execution/artifacts.ts';
-import { plural } from '../../../util/format.ts';
 import { htmlOtherChanges, htmlRows } from '../../multi-run/comparison-table.ts';
 import { setupChanges } from '../../multi-run/comparison-text.ts';
 import { regressionCharts } from '../../multi-run/metric-charts.ts';

@@ -1,6 +1,10 @@
 /** What every format says about a suite. */
 
 import { relative } from 'node:path';
+import { expectedPhrase } from '../../../../domain/model/results/expectation.ts';
+import { configPhrase } from '../../../../domain/model/systems/omitted-keys.ts';
+import type { ComparedRow } from '../../../../domain/slo/compare.ts';
+import { MAX_RUNS } from '../../../../domain/slo/run-counts.ts';
 import { shorten } from '../../../../reports/html.ts';
 import { inOrder } from '../../../../reports/summary/findings.ts';
 import { discardedPhrase } from '../../../../reports/summary/host.ts';
@@ -17,15 +21,11 @@ import {
   wordOf,
 } from '../../../../reports/summary/result.ts';
 import { sloDetail } from '../../../../reports/summary/slos.ts';
+import { EXIT } from '../../../../util/exit-codes.ts';
+import { plural } from '../../../../util/format.ts';
+import { shellQuote } from '../../../../util/shell-quote.ts';
+import { sumOf } from '../../../../util/statistics.ts';
 import { formatCommand } from '../../../app/execution/artifacts.ts';
-import { expectedPhrase } from '../../../model/results/expectation.ts';
-import { configPhrase } from '../../../model/systems/omitted-keys.ts';
-import type { ComparedRow } from '../../../slo/compare.ts';
-import { MAX_RUNS } from '../../../slo/run-counts.ts';
-import { EXIT } from '../../../util/exit-codes.ts';
-import { plural } from '../../../util/format.ts';
-import { shellQuote } from '../../../util/shell-quote.ts';
-import { sumOf } from '../../../util/statistics.ts';
 import { timeLimitText } from '../../budget/shared-budget.ts';
 import { farWorseText, passText, undecidedText } from '../../multi-run/comparison-text.ts';
 import { outcomeOf, type SeriesSummary } from '../../multi-run/series-summary.ts';

@@ -1,8 +1,9 @@
 /** What every format says about an upgrade scenario. */
+
+import { PHASES } from '../../../../domain/model/plans/upgrade-phases.ts';
 import type { Change, Finding } from '../../../../reports/summary/model.ts';
 import type { Table } from '../../../../reports/table.ts';
-import { PHASES } from '../../../model/plans/upgrade-phases.ts';
-import { capitalize, formatNumber, plural } from '../../../util/format.ts';
+import { capitalize, formatNumber, plural } from '../../../../util/format.ts';
 import type { PhaseResult, UpgradeResult } from '../upgrade/result.ts';
 import { formatBandwidth } from '../upgrade/while-mixed.ts';
 

@@ -1,11 +1,11 @@
 /** A standard scenario has alternatives, the hardest first. Its runs decide which one the subject and this host take. */
 import { availableParallelism } from 'node:os';
-import { CPU, MEMORY } from '../../../facts/metrics/declarations/resources.ts';
-import { formatMetric } from '../../../facts/metrics/format-metric.ts';
-import { readMetric } from '../../../model/results/measurements.ts';
-import { sawNoTcp } from '../../../model/results/no-tcp.ts';
-import type { RunVerdict } from '../../../model/verdict.ts';
-import { formatNumber, plural } from '../../../util/format.ts';
+import { CPU, MEMORY } from '../../../../domain/facts/metrics/declarations/resources.ts';
+import { formatMetric } from '../../../../domain/facts/metrics/format-metric.ts';
+import { readMetric } from '../../../../domain/model/results/measurements.ts';
+import { sawNoTcp } from '../../../../domain/model/results/no-tcp.ts';
+import type { RunVerdict } from '../../../../domain/model/verdict.ts';
+import { formatNumber, plural } from '../../../../util/format.ts';
 import { hostMemory } from '../../runner/admission.ts';
 import type { Scenario } from '../suite.ts';
 import { describeRuns, type MeasuredScenario, REVIEW } from './propose.ts';

@@ -2,11 +2,11 @@
 import { statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { CPU, MEMORY } from '../../../facts/metrics/declarations/resources.ts';
-import { readMetric } from '../../../model/results/measurements.ts';
-import type { RunVerdict } from '../../../model/verdict.ts';
+import { CPU, MEMORY } from '../../../../domain/facts/metrics/declarations/resources.ts';
+import { readMetric } from '../../../../domain/model/results/measurements.ts';
+import type { RunVerdict } from '../../../../domain/model/verdict.ts';
+import { sumOf } from '../../../../util/statistics.ts';
 import { FILES } from '../../../run/store/store.ts';
-import { sumOf } from '../../../util/statistics.ts';
 import { hostMemory } from '../../runner/admission.ts';
 import type { Scenario } from '../suite.ts';
 import type { Cost } from './fit.ts';

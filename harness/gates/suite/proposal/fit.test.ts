@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { RunVerdict } from '../../../model/verdict.ts';
+import type { RunVerdict } from '../../../../domain/model/verdict.ts';
 import { timesOf } from './costs.ts';
 import { type Cost, fitToLimit } from './fit.ts';
 

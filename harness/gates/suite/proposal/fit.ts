@@ -1,6 +1,6 @@
 /** Fits the repetitions and SLOs of measured scenarios to a time limit. Pure. */
-import { RUNS } from '../../../slo/decision/levels.ts';
-import { sumOf } from '../../../util/statistics.ts';
+import { RUNS } from '../../../../domain/slo/decision/levels.ts';
+import { sumOf } from '../../../../util/statistics.ts';
 
 export const DEFAULT_LIMIT_MS = 600_000;
 const LIMIT_STEP_MS = 300_000;

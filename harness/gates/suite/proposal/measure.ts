@@ -1,14 +1,14 @@
 /** Runs a suite without its SLOs, and makes a proposal for each scenario. Upgrades need two builds, and do not run. */
 
+import type { Plan } from '../../../../domain/model/plan.ts';
+import { checksIn, repeatsFault } from '../../../../domain/model/plans/steps.ts';
+import type { RunVerdict } from '../../../../domain/model/verdict.ts';
+import { InterruptedError } from '../../../../util/errors.ts';
+import { EXIT } from '../../../../util/exit-codes.ts';
+import { sumOf } from '../../../../util/statistics.ts';
 import { ownCpuMs } from '../../../host/process-stat.ts';
-import { InterruptedError } from '../../../model/errors.ts';
-import type { Plan } from '../../../model/plan.ts';
-import { checksIn, repeatsFault } from '../../../model/plans/steps.ts';
-import type { RunVerdict } from '../../../model/verdict.ts';
 import { withDefaultReadBack } from '../../../plan/read-back.ts';
 import { VARIANT_COUNT } from '../../../plan/variants.ts';
-import { EXIT } from '../../../util/exit-codes.ts';
-import { sumOf } from '../../../util/statistics.ts';
 import { concurrencyOf } from '../../runner/arm.ts';
 import type { PlannedScenario } from '../plan-scenario.ts';
 import { runSuite, type SuiteOptions } from '../run-suite.ts';

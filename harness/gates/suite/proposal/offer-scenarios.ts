@@ -1,7 +1,8 @@
 /** Chooses the standard scenarios that `init` offers to an existing file. */
+
+import { UserError } from '../../../../util/errors.ts';
 import { targetableServers } from '../../../app/options/plan-from-options.ts';
 import { resolveOptions } from '../../../library/resolve-options.ts';
-import { UserError } from '../../../model/errors.ts';
 import type { Scenario } from '../suite.ts';
 import type { Alternatives } from './alternatives.ts';
 import { type Options, outageScenario, standardScenarios } from './standard-scenarios.ts';

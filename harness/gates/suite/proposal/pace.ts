@@ -1,12 +1,13 @@
 /** What the standard steps need to know about a subject to go as fast as it does. */
+
+import { checkedChannels, MAX_RETENTION_MS } from '../../../../domain/model/claims/channel-claims.ts';
+import { conditionsOf } from '../../../../domain/model/claims/conditions.ts';
+import { declarationOf } from '../../../../domain/model/claims/declarations.ts';
 import type { Bounds } from '../../../../impl/protocol.ts';
+import { median, sumOf } from '../../../../util/statistics.ts';
 import { hasLeave } from '../../../adapters/client-methods.ts';
 import { isAdapter } from '../../../app/subjects/builtin-systems.ts';
-import { checkedChannels, MAX_RETENTION_MS } from '../../../model/claims/channel-claims.ts';
-import { conditionsOf } from '../../../model/claims/conditions.ts';
-import { declarationOf } from '../../../model/claims/declarations.ts';
 import { timersOf } from '../../../plan/fault-shift.ts';
-import { median, sumOf } from '../../../util/statistics.ts';
 import type { PlannedScenario } from '../plan-scenario.ts';
 
 type Side = PlannedScenario['after'];

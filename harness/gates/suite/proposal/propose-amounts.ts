@@ -1,7 +1,7 @@
 /** Derives thresholds for the counts of lost data. `test --against` compares all counts of failures without any. */
-import type { AmountName } from '../../../facts/metrics/declarations/amounts.ts';
-import type { Measurements } from '../../../model/results/measurements.ts';
-import { plural } from '../../../util/format.ts';
+import type { AmountName } from '../../../../domain/facts/metrics/declarations/amounts.ts';
+import type { Measurements } from '../../../../domain/model/results/measurements.ts';
+import { plural } from '../../../../util/format.ts';
 import type { ProposedSlo } from './propose-slos.ts';
 
 /** Missed deliveries are not among them: a member that goes down often takes a broadcast with it. */

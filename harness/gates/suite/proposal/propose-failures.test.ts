@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Plan } from '../../../model/plan.ts';
-import type { PropertyName } from '../../../model/properties/catalogue.ts';
-import type { PropertyResult, RunVerdict } from '../../../model/verdict.ts';
-import { sampled } from '../../../slo/measured.testkit.ts';
+import type { Plan } from '../../../../domain/model/plan.ts';
+import type { PropertyName } from '../../../../domain/model/properties/catalogue.ts';
+import type { PropertyResult, RunVerdict } from '../../../../domain/model/verdict.ts';
+import { sampled } from '../../../../domain/slo/measured.testkit.ts';
 import { evaluateProposed, propose } from './propose.ts';
 
 const PLAN = {

@@ -1,7 +1,8 @@
 /** Derives the SLOs of a scenario that repeats its fault. */
+
+import type { Measurements } from '../../../../domain/model/results/measurements.ts';
+import type { RecoveryMetric } from '../../../../domain/model/results/recoveries.ts';
 import type { Bounds } from '../../../../impl/protocol.ts';
-import type { Measurements } from '../../../model/results/measurements.ts';
-import type { RecoveryMetric } from '../../../model/results/recoveries.ts';
 import type { SloPercent } from './fit.ts';
 import { MIN_RECOVERY_MS, type OmittedSlo, type ProposedSlo, rangeOf, roundUp, timeText } from './propose-slos.ts';
 

@@ -3,14 +3,14 @@
  * not.
  */
 
+import { CPU, MEMORY } from '../../../../domain/facts/metrics/declarations/resources.ts';
+import { formatReading, specOfName } from '../../../../domain/facts/metrics/format-metric.ts';
+import { nominalTimes, type Plan } from '../../../../domain/model/plan.ts';
+import { type Measurements, type Reading, readMetric } from '../../../../domain/model/results/measurements.ts';
+import { HOST_SPEED_FACTOR } from '../../../../domain/slo/compare.ts';
 import type { Bounds } from '../../../../impl/protocol.ts';
-import { CPU, MEMORY } from '../../../facts/metrics/declarations/resources.ts';
-import { formatReading, specOfName } from '../../../facts/metrics/format-metric.ts';
-import { nominalTimes, type Plan } from '../../../model/plan.ts';
-import { type Measurements, type Reading, readMetric } from '../../../model/results/measurements.ts';
-import { HOST_SPEED_FACTOR } from '../../../slo/compare.ts';
-import { plural } from '../../../util/format.ts';
-import { median } from '../../../util/statistics.ts';
+import { plural } from '../../../../util/format.ts';
+import { median } from '../../../../util/statistics.ts';
 import { TIGHT_MS } from '../../runner/arm.ts';
 
 /** Fewer runs say nothing about the spread. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { Plan } from '../../../model/plan.ts';
-import type { PropertyResult, RunVerdict } from '../../../model/verdict.ts';
-import { sampled } from '../../../slo/measured.testkit.ts';
+import type { Plan } from '../../../../domain/model/plan.ts';
+import type { PropertyResult, RunVerdict } from '../../../../domain/model/verdict.ts';
+import { sampled } from '../../../../domain/slo/measured.testkit.ts';
 import { TIGHT_MS } from '../../runner/arm.ts';
 import { parseSuite } from '../file/read-suite.ts';
 import { evaluateProposed, propose, proposeShared } from './propose.ts';

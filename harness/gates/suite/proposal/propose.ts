@@ -1,16 +1,16 @@
 /** What the measured runs of a scenario suggest for its entry in hearsay.yaml. Pure. */
 
+import type { Plan } from '../../../../domain/model/plan.ts';
+import { repeatsFault } from '../../../../domain/model/plans/steps.ts';
+import { type Expectation, expectationLabel } from '../../../../domain/model/results/expectation.ts';
+import { causesFirst, evidenceOf } from '../../../../domain/model/results/harm.ts';
+import type { RunVerdict } from '../../../../domain/model/verdict.ts';
+import { prepareSlos } from '../../../../domain/slo/evaluate.ts';
+import { expectableViolationsOf, verdictExpecting } from '../../../../domain/slo/expectations.ts';
+import { MultiRunEvaluator, type SloOverRuns } from '../../../../domain/slo/over-runs.ts';
+import { parseSlo, type Slo, UNKNOWN_RUNS } from '../../../../domain/slo/slo-file.ts';
 import type { Bounds } from '../../../../impl/protocol.ts';
-import type { Plan } from '../../../model/plan.ts';
-import { repeatsFault } from '../../../model/plans/steps.ts';
-import { type Expectation, expectationLabel } from '../../../model/results/expectation.ts';
-import { causesFirst, evidenceOf } from '../../../model/results/harm.ts';
-import type { RunVerdict } from '../../../model/verdict.ts';
-import { prepareSlos } from '../../../slo/evaluate.ts';
-import { expectableViolationsOf, verdictExpecting } from '../../../slo/expectations.ts';
-import { MultiRunEvaluator, type SloOverRuns } from '../../../slo/over-runs.ts';
-import { parseSlo, type Slo, UNKNOWN_RUNS } from '../../../slo/slo-file.ts';
-import { plural } from '../../../util/format.ts';
+import { plural } from '../../../../util/format.ts';
 import type { SloPercent } from './fit.ts';
 import { proposeZeros } from './propose-amounts.ts';
 import { proposeRecoveries } from './propose-recoveries.ts';

@@ -1,5 +1,6 @@
 /** Chooses the standard scenarios that a subject and this host support. No member is started. */
 
+import { UserError } from '../../../../util/errors.ts';
 import { AdapterSupport, whyUnsupported } from '../../../adapters/adapter-support.ts';
 import { clusterOf } from '../../../app/cluster-registry.ts';
 import { targetableServers } from '../../../app/options/plan-from-options.ts';
@@ -9,7 +10,6 @@ import type { Subject } from '../../../app/subjects/subject.ts';
 import type { Requirement } from '../../../clusters/requirements.ts';
 import { resolveOptions } from '../../../library/resolve-options.ts';
 import type { Step } from '../../../library/types.ts';
-import { UserError } from '../../../model/errors.ts';
 import { withoutTiming } from '../file/options.ts';
 import { type PlannedScenario, planScenario } from '../plan-scenario.ts';
 import { type Scenario, SUITE_FILE } from '../suite.ts';

@@ -1,10 +1,10 @@
 /** Writes the text of hearsay.yaml. */
 
 import { Document, isMap, isScalar, Pair, parseDocument, Scalar, YAMLMap } from 'yaml';
+import { thresholdsByName } from '../../../../domain/slo/slo-file.ts';
 import { shorten } from '../../../../reports/html.ts';
 import { installedPrefix } from '../../../app/execution/self-command.ts';
 import { wrapped } from '../../../app/text/terminal-text.ts';
-import { thresholdsByName } from '../../../slo/slo-file.ts';
 import { USUAL_NO_EFFECT } from '../no-effect.ts';
 import type { Scenario, Suite } from '../suite.ts';
 import { type StandardScenarios, supportedOf } from './alternatives.ts';

@@ -1,10 +1,11 @@
 /** What a gate has found, and lets pass. */
+
+import { uncheckedName } from '../../../../domain/model/properties/catalogue.ts';
+import { describeExpectation } from '../../../../domain/model/results/expectation.ts';
+import { describeViolation } from '../../../../domain/model/results/verdict-display.ts';
+import type { JudgedFailure } from '../../../../domain/slo/summary.ts';
 import { frequenciesText, ownExpectations } from '../../../../reports/summary/recurrence.ts';
-import { uncheckedName } from '../../../model/properties/catalogue.ts';
-import { describeExpectation } from '../../../model/results/expectation.ts';
-import { describeViolation } from '../../../model/results/verdict-display.ts';
-import type { JudgedFailure } from '../../../slo/summary.ts';
-import { names, plural } from '../../../util/format.ts';
+import { names, plural } from '../../../../util/format.ts';
 import { byCause } from '../output/by-cause.ts';
 import type { ScenarioRow, SuiteFinding } from '../output/suite-summary.ts';
 import { type Item, inSentence, MAX_NAMED, plainItem, scenariosOf } from './item.ts';

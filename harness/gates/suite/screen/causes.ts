@@ -1,7 +1,8 @@
 /** What keeps a gate from passing, with one item for each cause. */
+
+import { specOfName } from '../../../../domain/facts/metrics/format-metric.ts';
 import { frequenciesText } from '../../../../reports/summary/recurrence.ts';
-import { specOfName } from '../../../facts/metrics/format-metric.ts';
-import { names } from '../../../util/format.ts';
+import { names } from '../../../../util/format.ts';
 import { byCause, clearestFirst } from '../output/by-cause.ts';
 import type { SuiteFinding } from '../output/suite-summary.ts';
 import { type Item, inSentence, MAX_NAMED, scenariosOf } from './item.ts';

@@ -1,11 +1,17 @@
 /** The primary metrics of both builds beside their SLOs, and one row each for the other SLOs and for an upgrade. */
+
+import { formatReading } from '../../../../domain/facts/metrics/format-metric.ts';
+import { splitStatistic } from '../../../../domain/model/results/measurements.ts';
+import {
+  DEFAULT_PRIMARY,
+  mayHaveDoubled,
+  type PrimaryResult,
+  primaryTitle,
+} from '../../../../domain/slo/decision/primary.ts';
+import { sloKey } from '../../../../domain/slo/run-totals.ts';
 import type { SloRow } from '../../../../reports/summary/model.ts';
 import type { Status, Table, TableRow } from '../../../../reports/table.ts';
-import { formatReading } from '../../../facts/metrics/format-metric.ts';
-import { splitStatistic } from '../../../model/results/measurements.ts';
-import { DEFAULT_PRIMARY, mayHaveDoubled, type PrimaryResult, primaryTitle } from '../../../slo/decision/primary.ts';
-import { sloKey } from '../../../slo/run-totals.ts';
-import { percent } from '../../../util/format.ts';
+import { percent } from '../../../../util/format.ts';
 import { boundText } from '../../multi-run/comparison-text.ts';
 import type { ScenarioRow } from '../output/suite-summary.ts';
 import { isDue, reasonOf } from '../output/upgrade-summary.ts';

@@ -4,8 +4,8 @@
  */
 import { shorten } from '../../../../reports/html.ts';
 import { MAX_COLUMNS } from '../../../../reports/summary/result.ts';
-import { EXIT } from '../../../util/exit-codes.ts';
-import { names } from '../../../util/format.ts';
+import { EXIT } from '../../../../util/exit-codes.ts';
+import { names } from '../../../../util/format.ts';
 import { setupChanges } from '../../multi-run/comparison-text.ts';
 import { changedFirst, findingsOf, missedText, type SuiteSummary } from '../output/suite-summary.ts';
 import type { SuiteResult } from '../suite.ts';

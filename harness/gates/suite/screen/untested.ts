@@ -1,6 +1,6 @@
 /** What a gate did not test, or not well enough to say anything. */
-import { RUNS } from '../../../slo/decision/levels.ts';
-import { names } from '../../../util/format.ts';
+import { RUNS } from '../../../../domain/slo/decision/levels.ts';
+import { names } from '../../../../util/format.ts';
 import { type ScenarioRow, type SuiteFinding, sameBuildPhrase } from '../output/suite-summary.ts';
 import type { SuiteResult } from '../suite.ts';
 import { MAX_NAMED, scenariosOf } from './item.ts';

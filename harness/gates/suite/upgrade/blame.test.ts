@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Phase } from '../../../model/plans/upgrade-phases.ts';
-import { split } from '../../../util/rng.ts';
+import type { Phase } from '../../../../domain/model/plans/upgrade-phases.ts';
+import { split } from '../../../../util/rng.ts';
 import { priorityOf } from './blame.ts';
 import type { Failure, PathRun } from './failure.ts';
 import { resultOfPath } from './phase-results.ts';

@@ -2,8 +2,8 @@
  * Counts the upgrades and the controls that have each failure of a path, for the rule on recurrence. The controls run
  * the same plans from the old build to itself.
  */
-import { PRIORITIES, type Priority, RUNS } from '../../../slo/decision/levels.ts';
-import { judgeRecurrence, type Recurrence } from '../../../slo/decision/recurrence.ts';
+import { PRIORITIES, type Priority, RUNS } from '../../../../domain/slo/decision/levels.ts';
+import { judgeRecurrence, type Recurrence } from '../../../../domain/slo/decision/recurrence.ts';
 import { type Failure, isAboutMetric, isFatal, type PathRun, type PathRuns } from './failure.ts';
 import { hasMeasured, medianBandwidth, missesOf } from './while-mixed.ts';
 

@@ -1,6 +1,6 @@
 /** One run of a path, in a form that can be compared with another. */
-import type { Phase } from '../../../model/plans/upgrade-phases.ts';
-import type { RunLogs } from '../../../model/recorded/run-logs.ts';
+import type { Phase } from '../../../../domain/model/plans/upgrade-phases.ts';
+import type { RunLogs } from '../../../../domain/model/recorded/run-logs.ts';
 
 export interface Failure {
   /** A checkpoint, `no-crash`, another property, the step that ended the run, or a metric while mixed. */

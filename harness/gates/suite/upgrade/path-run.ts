@@ -1,13 +1,13 @@
 /** Reduces one run of a path to its failures and measurements. */
 
-import { fieldsOf } from '../../../facts/data-fields.ts';
-import type { StepRun } from '../../../facts/steps.ts';
-import { isAboutSteps, stepOfWitness } from '../../../facts/violation-step.ts';
-import { describeStep, phaseOf } from '../../../model/plans/steps.ts';
-import { PHASES, type Phase } from '../../../model/plans/upgrade-phases.ts';
-import { evidenceOf, titleOf } from '../../../model/results/harm.ts';
-import type { Witness } from '../../../model/verdict.ts';
-import type { Slo } from '../../../slo/slo-file.ts';
+import { fieldsOf } from '../../../../domain/facts/data-fields.ts';
+import type { StepRun } from '../../../../domain/facts/steps.ts';
+import { isAboutSteps, stepOfWitness } from '../../../../domain/facts/violation-step.ts';
+import { describeStep, phaseOf } from '../../../../domain/model/plans/steps.ts';
+import { PHASES, type Phase } from '../../../../domain/model/plans/upgrade-phases.ts';
+import { evidenceOf, titleOf } from '../../../../domain/model/results/harm.ts';
+import type { Witness } from '../../../../domain/model/verdict.ts';
+import type { Slo } from '../../../../domain/slo/slo-file.ts';
 import type { CheckedRun } from '../../runner/arm.ts';
 import type { Failure, PathRun, PhaseCounts } from './failure.ts';
 import { measureWhileMixed } from './while-mixed.ts';

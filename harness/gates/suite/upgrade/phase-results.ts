@@ -1,9 +1,9 @@
 /** Gives each phase of a path its result, with the evidence. */
-import { PHASES, type Phase } from '../../../model/plans/upgrade-phases.ts';
-import { kindKey, LOG_LEVELS, type LogMessage } from '../../../model/recorded/run-logs.ts';
+import { PHASES, type Phase } from '../../../../domain/model/plans/upgrade-phases.ts';
+import { kindKey, LOG_LEVELS, type LogMessage } from '../../../../domain/model/recorded/run-logs.ts';
+import { RUNS } from '../../../../domain/slo/decision/levels.ts';
+import { listed, names, plural } from '../../../../util/format.ts';
 import { FILES } from '../../../run/store/store.ts';
-import { RUNS } from '../../../slo/decision/levels.ts';
-import { listed, names, plural } from '../../../util/format.ts';
 import { type Judged, judge } from './blame.ts';
 import { type Failure, isAboutMetric, isFatal, type PathRun, type PathRuns } from './failure.ts';
 import type { PlannedPath } from './plan-paths.ts';

@@ -1,6 +1,8 @@
 /** Plans each path of an upgrade twice: from the old build to the new one, and from the old build to itself. */
 
 import { dirname, isAbsolute } from 'node:path';
+import { PHASES, type Phase } from '../../../../domain/model/plans/upgrade-phases.ts';
+import { shellQuote } from '../../../../util/shell-quote.ts';
 import { formatCommand } from '../../../app/execution/artifacts.ts';
 import { planForSlos } from '../../../app/execution/execute.ts';
 import { resolvePlacement } from '../../../app/options/plan-from-options.ts';
@@ -11,11 +13,9 @@ import type { SystemSubject } from '../../../app/subjects/subject.ts';
 import { planSupportedRuns } from '../../../app/support/plan-supported-runs.ts';
 import { resolveOptions } from '../../../library/resolve-options.ts';
 import type { Step } from '../../../library/types.ts';
-import { PHASES, type Phase } from '../../../model/plans/upgrade-phases.ts';
 import { VARIANT_COUNT } from '../../../plan/variants.ts';
 import { repositoryOf } from '../../../revisions/git.ts';
 import type { Builds } from '../../../revisions/suite/builds.ts';
-import { shellQuote } from '../../../util/shell-quote.ts';
 import type { GateSide } from '../../multi-run/plan-gate.ts';
 import { checkSubjectIsNamed, loadedSlos, type PlannedScenario, type ScenarioFlags } from '../plan-scenario.ts';
 import type { Scenario, UpgradeScenario } from '../suite.ts';

@@ -1,8 +1,8 @@
 /** What a team does not promise of its upgrades. */
 
-import type { Plan } from '../../../model/plan.ts';
-import { type PlannedStep, phaseOf, stepsByFault } from '../../../model/plans/steps.ts';
-import { PHASES, type Phase } from '../../../model/plans/upgrade-phases.ts';
+import type { Plan } from '../../../../domain/model/plan.ts';
+import { type PlannedStep, phaseOf, stepsByFault } from '../../../../domain/model/plans/steps.ts';
+import { PHASES, type Phase } from '../../../../domain/model/plans/upgrade-phases.ts';
 import { commitOf, type Repository, tryGit } from '../../../revisions/git.ts';
 
 export const ROLLBACKS = ['always', 'mixed', 'never'] as const;

@@ -1,8 +1,8 @@
 /** The result of an upgrade scenario, as suite.json stores it. */
 
 import * as z from 'zod';
-import { PHASE_NAMES } from '../../../model/plans/upgrade-phases.ts';
-import { exitCodeFor } from '../../../model/results/exit-code.ts';
+import { PHASE_NAMES } from '../../../../domain/model/plans/upgrade-phases.ts';
+import { exitCodeFor } from '../../../../domain/model/results/exit-code.ts';
 
 /** Relative to the scenario's directory. */
 const report = z.string().regex(/^\w[\w.-]*\/(upgrade|control)\/run-\d+\/report\.html$/);

@@ -1,16 +1,16 @@
 /** Runs each path of an upgrade beside its control, and repeats the pair while a failure is open. */
 
 import { join } from 'node:path';
+import { PHASES } from '../../../../domain/model/plans/upgrade-phases.ts';
+import { runLabel, scenarioLabel } from '../../../../domain/model/recorded/run-label.ts';
+import { exitCodeFor } from '../../../../domain/model/results/exit-code.ts';
+import { RUNS } from '../../../../domain/slo/decision/levels.ts';
+import { GATE_DEFAULTS } from '../../../../domain/slo/run-counts.ts';
+import { InterruptedError, isMemberStartFailure, isStartFailure } from '../../../../util/errors.ts';
+import { EXIT } from '../../../../util/exit-codes.ts';
+import { sumOf } from '../../../../util/statistics.ts';
 import { identifyBuild } from '../../../app/subjects/build-identity.ts';
 import { makeDirectories } from '../../../host/directories.ts';
-import { InterruptedError, isMemberStartFailure, isStartFailure } from '../../../model/errors.ts';
-import { PHASES } from '../../../model/plans/upgrade-phases.ts';
-import { runLabel, scenarioLabel } from '../../../model/recorded/run-label.ts';
-import { exitCodeFor } from '../../../model/results/exit-code.ts';
-import { RUNS } from '../../../slo/decision/levels.ts';
-import { GATE_DEFAULTS } from '../../../slo/run-counts.ts';
-import { EXIT } from '../../../util/exit-codes.ts';
-import { sumOf } from '../../../util/statistics.ts';
 import { StoredTrackRuns } from '../../budget/stored-track-runs.ts';
 import type { Track, Want } from '../../budget/track.ts';
 import { readLogs } from '../../multi-run/read-logs.ts';

@@ -1,6 +1,7 @@
 /** The standard scenario `upgrade`. */
+
+import { UserError } from '../../../../util/errors.ts';
 import type { Step } from '../../../library/types.ts';
-import { UserError } from '../../../model/errors.ts';
 import type { Scenario } from '../suite.ts';
 import { planPath, sideOf } from './plan-paths.ts';
 

@@ -1,13 +1,13 @@
 /** The file's SLOs and the bandwidth, over all the time in which a run's members have both versions. */
-import { meanKey } from '../../../facts/metrics/declarations/bandwidth.ts';
-import { formatReading } from '../../../facts/metrics/format-metric.ts';
-import { MIXED } from '../../../facts/named-steps.ts';
-import { readMetric } from '../../../model/results/measurements.ts';
-import type { SloInput } from '../../../model/verdict.ts';
-import { judgeSlo } from '../../../slo/evaluate.ts';
-import { type Slo, UNKNOWN_RUNS } from '../../../slo/slo-file.ts';
-import { sloText } from '../../../slo/slo-text.ts';
-import { median } from '../../../util/statistics.ts';
+import { meanKey } from '../../../../domain/facts/metrics/declarations/bandwidth.ts';
+import { formatReading } from '../../../../domain/facts/metrics/format-metric.ts';
+import { MIXED } from '../../../../domain/facts/named-steps.ts';
+import { readMetric } from '../../../../domain/model/results/measurements.ts';
+import type { SloInput } from '../../../../domain/model/verdict.ts';
+import { judgeSlo } from '../../../../domain/slo/evaluate.ts';
+import { type Slo, UNKNOWN_RUNS } from '../../../../domain/slo/slo-file.ts';
+import { sloText } from '../../../../domain/slo/slo-text.ts';
+import { median } from '../../../../util/statistics.ts';
 import type { Failure, PathRun, PathRuns, WhileMixed } from './failure.ts';
 
 const BANDWIDTH = meanKey('bytes');

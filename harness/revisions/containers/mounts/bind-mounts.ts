@@ -6,8 +6,8 @@ import { existsSync, mkdirSync, readdirSync, renameSync, statSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import type Docker from 'dockerode';
+import { attempt } from '../../../../util/attempt.ts';
 import { removeDirectory } from '../../../host/directories.ts';
-import { attempt } from '../../../util/attempt.ts';
 import type { Overlay } from '../../isolation/overlay.ts';
 import { entriesBelow, realPathOf, statsOf, textOf } from '../../paths.ts';
 import { inOldTree, isInside, type Trees } from '../../trees.ts';

@@ -2,7 +2,7 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { environmentFor } from '../../../host/environment.ts';
+import { environmentFor } from '../../../../util/environment.ts';
 import type { Overlay } from '../../isolation/overlay.ts';
 import { textOf } from '../../paths.ts';
 

@@ -2,8 +2,8 @@
 import { chmodSync, chownSync, cpSync, mkdirSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { execa } from 'execa';
-import { environmentFor } from '../../../host/environment.ts';
-import { attempt } from '../../../util/attempt.ts';
+import { attempt } from '../../../../util/attempt.ts';
+import { environmentFor } from '../../../../util/environment.ts';
 import { isSettingName, isSmallText } from '../../local-settings.ts';
 import { entriesUpTo, statsOf } from '../../paths.ts';
 

@@ -3,8 +3,8 @@
  * are its own, so no name that it gives can mean one of the user's.
  */
 import type Docker from 'dockerode';
+import { sharedAttempt } from '../../../../util/shared-attempt.ts';
 import { connectEngine, statusOf } from '../../../clusters/docker/engine/engine.ts';
-import { sharedAttempt } from '../../../util/shared-attempt.ts';
 import type { Cleanup } from '../../cleanup.ts';
 import type { BindMounts } from '../mounts/bind-mounts.ts';
 import type { Call, Forward } from '../proxy/server.ts';

@@ -2,10 +2,10 @@
 // @module-tag slow
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { wasAffected } from '../../../../domain/model/recorded/connections.ts';
 import { SystemTestRunner } from '../../../adapters/driver/system-runs.testkit.ts';
 import { skipLoudly, startTestEngine } from '../../../clusters/docker/engine.testkit.ts';
 import { netnsSkipReason } from '../../../clusters/netns/requirements.testkit.ts';
-import { wasAffected } from '../../../model/recorded/connections.ts';
 
 const ADAPTER = fileURLToPath(new URL('adapter.mjs', import.meta.url));
 

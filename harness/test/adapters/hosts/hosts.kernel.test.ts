@@ -6,13 +6,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import type { RunVerdict } from '../../../../domain/model/verdict.ts';
+import { EXIT } from '../../../../util/exit-codes.ts';
 import { TestController } from '../../../clusters/common/controller.testkit.ts';
 import { skipLoudly, startTestEngine } from '../../../clusters/docker/engine.testkit.ts';
 import { whySystemCannotRun } from '../../../clusters/netns/requirements.testkit.ts';
 import { addressOf, spareAddressOf } from '../../../clusters/netns/star-topology.ts';
 import { programPath } from '../../../host/program-path.ts';
-import type { RunVerdict } from '../../../model/verdict.ts';
-import { EXIT } from '../../../util/exit-codes.ts';
 
 const skipReason = await whySystemCannotRun('ss', 'apt-get install iproute2');
 const GROUP = '239.255.77.1:7000';

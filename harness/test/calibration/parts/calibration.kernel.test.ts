@@ -1,10 +1,10 @@
 /** Each part of a real service's recovery is measured within 100 ms or 10%, whatever steps follow the heal. */
 // @module-tag slow
 import { describe, it } from 'vitest';
+import { partMetric, RECOVERY_PARTS, type RecoveryPart } from '../../../../domain/model/results/recoveries.ts';
 import { startTestEngine, whyNoEngine } from '../../../clusters/docker/engine.testkit.ts';
 import { whySystemCannotRun } from '../../../clusters/netns/requirements.testkit.ts';
 import type { Step } from '../../../library/types.ts';
-import { partMetric, RECOVERY_PARTS, type RecoveryPart } from '../../../model/results/recoveries.ts';
 import { watchHostLoad } from '../../e2e/host-load.testkit.ts';
 import { retryIfOverloaded } from '../../e2e/overload.testkit.ts';
 import { BEAT_MS, PARTITION, runParts } from './parts.testkit.ts';

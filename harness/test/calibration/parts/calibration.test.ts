@@ -1,11 +1,11 @@
 /** In the simulator, each part of a recovery ends exactly with the last event for which it had to wait. */
 import { expect, it } from 'vitest';
+import type { HistoryLine } from '../../../../domain/model/history.ts';
+import { partMetric } from '../../../../domain/model/results/recoveries.ts';
 import { loadProtocols } from '../../../app/load-custom-protocols.ts';
 import { parseSteps } from '../../../app/options/steps/parse-steps.ts';
 import { createOpenSim } from '../../../clusters/sim/sim.ts';
 import type { Step } from '../../../library/types.ts';
-import type { HistoryLine } from '../../../model/history.ts';
-import { partMetric } from '../../../model/results/recoveries.ts';
 import { makePlan } from '../../../plan/make-plan.ts';
 import { runPlanSync } from '../../../run/run-plan.ts';
 import { requestOf } from '../../e2e/scenario.testkit.ts';

@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { RunVerdict } from '../../../../domain/model/verdict.ts';
 import { enterProject } from '../../../app/subjects/project.testkit.ts';
 import { run } from '../../../library/client.ts';
 import type { RunOptions, Step } from '../../../library/types.ts';
-import type { RunVerdict } from '../../../model/verdict.ts';
 
 export const PARTITION: Step = { partition: 'one', for: '1s' };
 /** The service hears a peer up to this long after the heal, and counts from then. */

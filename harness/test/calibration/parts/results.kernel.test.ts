@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { READ_REPAIR, type RecoveryMetric } from '../../../../domain/model/results/recoveries.ts';
+import type { RunVerdict } from '../../../../domain/model/verdict.ts';
 import { whySystemCannotRun } from '../../../clusters/netns/requirements.testkit.ts';
 import type { Step } from '../../../library/types.ts';
-import { READ_REPAIR, type RecoveryMetric } from '../../../model/results/recoveries.ts';
-import type { RunVerdict } from '../../../model/verdict.ts';
 import { PARTITION, runParts } from './parts.testkit.ts';
 
 const steps: readonly Step[] = [PARTITION, 'check'];

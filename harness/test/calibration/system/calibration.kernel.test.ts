@@ -3,13 +3,13 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'vitest';
+import { metricSpec } from '../../../../domain/facts/metrics/catalogue.ts';
+import { planText } from '../../../../domain/model/plan.ts';
+import { type Reading, readMetric } from '../../../../domain/model/results/measurements.ts';
 import { SystemTestRunner } from '../../../adapters/driver/system-runs.testkit.ts';
 import { samplePlan } from '../../../app/options/plan-from-options.ts';
 import { whySystemCannotRun } from '../../../clusters/netns/requirements.testkit.ts';
-import { metricSpec } from '../../../facts/metrics/catalogue.ts';
 import { resolveOptions } from '../../../library/resolve-options.ts';
-import { planText } from '../../../model/plan.ts';
-import { type Reading, readMetric } from '../../../model/results/measurements.ts';
 import { watchHostLoad } from '../../e2e/host-load.testkit.ts';
 import { retryIfOverloaded } from '../../e2e/overload.testkit.ts';
 import { metricOf } from '../calibration.testkit.ts';

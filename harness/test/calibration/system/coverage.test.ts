@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { METRICS } from '../../../facts/metrics/catalogue.ts';
-import { partMetric, RECOVERY_PARTS } from '../../../model/results/recoveries.ts';
+import { METRICS } from '../../../../domain/facts/metrics/catalogue.ts';
+import { partMetric, RECOVERY_PARTS } from '../../../../domain/model/results/recoveries.ts';
 import { metricOf } from '../calibration.testkit.ts';
 import { PROTOCOL_ONLY, SYSTEM_CALIBRATIONS } from './cases.testkit.ts';
 

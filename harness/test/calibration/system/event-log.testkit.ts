@@ -4,8 +4,8 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { HistoryLine, InvokeLine } from '../../../../domain/model/history.ts';
 import { UNREAD_KEYS } from '../../../adapters/driver/read-repair.ts';
-import type { HistoryLine, InvokeLine } from '../../../model/history.ts';
 
 export const MEMBERS = ['n1', 'n2', 'n3'];
 export const MS = 1e6;

@@ -1,5 +1,5 @@
 /** The true traffic: the datagrams that members logged. */
-import type { TrafficLine } from '../../../model/history.ts';
+import type { TrafficLine } from '../../../../domain/model/history.ts';
 import { type EventLog, MEMBERS, MS, sum, type Truths } from './event-log.testkit.ts';
 
 const UDP_HEADERS = 28;

@@ -3,10 +3,10 @@
  * adapter-sandbox.ts.
  */
 
+import type { AnySystem } from '../../../../../domain/model/system.ts';
 import type { PreloadCommand } from '../../../../../harness/adapters/driver/preload.ts';
 import { type DriverCommand, RunDriver } from '../../../../../harness/adapters/driver/run-driver.ts';
 import { flattenAdapter } from '../../../../../harness/adapters/flat-adapter.ts';
-import type { AnySystem } from '../../../../../harness/model/system.ts';
 import { alertmanager } from '../../../../systems/adapters/alertmanager/alertmanager.ts';
 import { VirtualAbortController, VirtualAbortSignal } from './abort.ts';
 import type { StartGuest } from './contract.ts';

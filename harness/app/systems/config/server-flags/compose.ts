@@ -3,7 +3,7 @@
  * manifest.
  */
 import { posix } from 'node:path';
-import { NOT_FOUND, type ServerFiles } from '../../../../model/systems/command-line.ts';
+import { NOT_FOUND, type ServerFiles } from '../../../../../domain/model/systems/command-line.ts';
 import { mountVolume } from './docker.ts';
 import { expandReferences } from './kubernetes.ts';
 import { type Container, HOOK, loadEnvironment, newState, noteLimit, noteStopSignal } from './process-state.ts';

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of the shell, systemd and Compose
 import { expect, it } from 'vitest';
 import { stringify } from 'yaml';
-import { configCaveats } from '../../../../model/systems/omitted-keys.ts';
+import { configCaveats } from '../../../../../domain/model/systems/omitted-keys.ts';
 import { type Files, manifestOf, readConfigOf } from './read-config.testkit.ts';
 
 const CONF = 'cluster-node-timeout 9000\nhz 20\n';

@@ -1,5 +1,5 @@
 /** Reads the container of `docker run`. */
-import { isUnresolved, type ServerFiles, strayArguments } from '../../../../model/systems/command-line.ts';
+import { isUnresolved, type ServerFiles, strayArguments } from '../../../../../domain/model/systems/command-line.ts';
 import {
   type Container,
   filesOf,

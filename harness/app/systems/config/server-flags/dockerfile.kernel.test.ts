@@ -2,12 +2,12 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of Dockerfiles
 /** Compares the reader with the engine's own builder, on seeded, generated Dockerfiles. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { split } from '../../../../../util/rng.ts';
 import { engineAt } from '../../../../clusters/docker/engine/engine.ts';
 import { skipLoudly, startTestEngine, type TestEngine } from '../../../../clusters/docker/engine.testkit.ts';
 import { build } from '../../../../clusters/docker/image/built-image.ts';
 import { awaitProgress } from '../../../../clusters/docker/image/image.ts';
 import { seedCount } from '../../../../test/e2e/scenario.testkit.ts';
-import { split } from '../../../../util/rng.ts';
 import { containerOfDockerfile } from './dockerfile.ts';
 import { NO_FILES } from './server-files.ts';
 

@@ -1,5 +1,5 @@
 /** Reads the container of a Dockerfile, by the rules of BuildKit's parser. */
-import type { ServerFiles } from '../../../../model/systems/command-line.ts';
+import type { ServerFiles } from '../../../../../domain/model/systems/command-line.ts';
 import { refusingIgnored } from './dockerignore.ts';
 import { followFileCommand } from './file-commands.ts';
 import { type Container, forkState, newState, noteStopSignal, pathIn } from './process-state.ts';

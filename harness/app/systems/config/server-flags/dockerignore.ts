@@ -1,6 +1,6 @@
 /** The patterns of a `.dockerignore`, by the rules of moby/patternmatcher. */
 import { posix } from 'node:path';
-import type { ServerFiles } from '../../../../model/systems/command-line.ts';
+import type { ServerFiles } from '../../../../../domain/model/systems/command-line.ts';
 
 const WILDCARDS: Readonly<Record<string, string>> = { '**/': '(.*/)?', '**': '.*', '*': '[^/]*', '?': '[^/]' };
 

@@ -1,6 +1,11 @@
 /** Finds the starts of a server, also behind a shell, a container engine or a wrapper such as `sudo`. */
 import { basename } from 'node:path';
-import { type CommandLine, isUnresolved, NOT_FOUND, type ServerStart } from '../../../../model/systems/command-line.ts';
+import {
+  type CommandLine,
+  isUnresolved,
+  NOT_FOUND,
+  type ServerStart,
+} from '../../../../../domain/model/systems/command-line.ts';
 import { containerOfRun } from './docker.ts';
 import { followFileCommand } from './file-commands.ts';
 import { type Container, filesOf, forkState, noteLimit, type ProcessState, type Words } from './process-state.ts';

@@ -1,5 +1,5 @@
 /** Finds the starts of a server in the pods of a manifest. Secrets are never read. */
-import { type CommandLine, type ServerFiles, unresolved } from '../../../../model/systems/command-line.ts';
+import { type CommandLine, type ServerFiles, unresolved } from '../../../../../domain/model/systems/command-line.ts';
 import { type Invocation, InvocationFinder } from './invocations.ts';
 import { HOOK, newState, noteLimit, type ProcessState } from './process-state.ts';
 import { Reconfiguration } from './reconfiguration.ts';

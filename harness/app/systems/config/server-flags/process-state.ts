@@ -1,7 +1,7 @@
 /** What is known about a process on the way to the server's start. */
 import { posix } from 'node:path';
 import type { AndOr, CompoundList, PipelineNode, Statement } from 'unbash';
-import { NOT_FOUND, type ServerFiles } from '../../../../model/systems/command-line.ts';
+import { NOT_FOUND, type ServerFiles } from '../../../../../domain/model/systems/command-line.ts';
 import { type EnvironmentDialect, parseEnvironmentFile, type Variables } from './variables.ts';
 
 /** A part of a shell script that can run. */

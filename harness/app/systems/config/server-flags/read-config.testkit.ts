@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { stringify } from 'yaml';
-import type { PlannedConfig } from '../../../../model/plan.ts';
+import type { PlannedConfig } from '../../../../../domain/model/plan.ts';
 import { readSystemConfig } from '../../../options/system-config.ts';
 import { alertmanager, consul, redis, serf } from '../../../subjects/builtin-systems.testkit.ts';
 import type { Subject } from '../../../subjects/subject.ts';

@@ -2,7 +2,7 @@
  * Finds the commands with which a client changes a running server's configuration. hearsay does not send them, so they
  * are caveats.
  */
-import type { CommandLine } from '../../../../model/systems/command-line.ts';
+import type { CommandLine } from '../../../../../domain/model/systems/command-line.ts';
 import type { ProcessState } from './process-state.ts';
 
 export class Reconfiguration {

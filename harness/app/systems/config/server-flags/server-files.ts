@@ -1,7 +1,7 @@
 /** The files that a server would see. Their paths are those of its machine or container, which may not be this one. */
 import { readdirSync, statSync } from 'node:fs';
 import { posix, resolve } from 'node:path';
-import type { ServerFiles } from '../../../../model/systems/command-line.ts';
+import type { ServerFiles } from '../../../../../domain/model/systems/command-line.ts';
 import { readText } from '../../../execution/files.ts';
 
 export const MAX_FILE_BYTES = 1_000_000;

@@ -8,7 +8,7 @@ import {
   isUnresolved,
   type ServerFiles,
   strayArguments,
-} from '../../../../model/systems/command-line.ts';
+} from '../../../../../domain/model/systems/command-line.ts';
 import { containersOfYaml, NOT_MERGED } from './compose.ts';
 import { containerOfDockerfile, isDockerfile } from './dockerfile.ts';
 import { type Invocation, InvocationFinder } from './invocations.ts';

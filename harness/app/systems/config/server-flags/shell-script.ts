@@ -3,7 +3,7 @@
  * decides by itself.
  */
 import { type Assignment, type Command, type If, parse } from 'unbash';
-import { isUnresolved, unresolved } from '../../../../model/systems/command-line.ts';
+import { isUnresolved, unresolved } from '../../../../../domain/model/systems/command-line.ts';
 import { followFileCommand, followOutput } from './file-commands.ts';
 import { filesOf, forkState, type Node, type ProcessState, pathIn, type Words } from './process-state.ts';
 import { arrayOf, expandFields, expandValue, isArray, setArguments, type Variables } from './variables.ts';

@@ -1,7 +1,7 @@
 /**
  * Reads a unit as systemd.service(5) and systemd.exec(5) describe it. The programs of supervisord have a similar form.
  */
-import { unresolved } from '../../../../model/systems/command-line.ts';
+import { unresolved } from '../../../../../domain/model/systems/command-line.ts';
 import { HOOK, loadEnvironment, noteLimit, noteStopSignal, type ProcessState, type Words } from './process-state.ts';
 import { parseAssignment, splitWords, substitute, type Variables, variableValue, withoutEscapes } from './variables.ts';
 

@@ -1,7 +1,7 @@
 /** Expands variables as the shell and Compose do. What is unknown or secret becomes a placeholder. */
 
+import { isUnresolved, unresolved } from '../../../../../domain/model/systems/command-line.ts';
 import { isSecretName } from '../../../../adapters/config-rules.ts';
-import { isUnresolved, unresolved } from '../../../../model/systems/command-line.ts';
 
 export type Variables = Map<string, string>;
 

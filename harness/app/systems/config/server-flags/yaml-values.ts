@@ -1,6 +1,6 @@
 /** Reads YAML whose shape is not known in advance. */
 import { type Document, parseDocument, visit } from 'yaml';
-import { unresolved } from '../../../../model/systems/command-line.ts';
+import { unresolved } from '../../../../../domain/model/systems/command-line.ts';
 import { splitWords } from './variables.ts';
 
 /**
