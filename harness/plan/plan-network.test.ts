@@ -115,7 +115,10 @@ describe('the sides of a comparison', () => {
     expect(() => checkSameConditions(sideOf({}), sideOf({ seed: 'other' }))).not.toThrow();
     const side = sideOf(capped());
     expect(() =>
-      checkSameConditions({ ...side, conditions: { load: 'membership 1/s', 'link latency': '40 ms' } }, side),
+      checkSameConditions(
+        { ...side, definitions: 1, conditions: { load: 'membership 1/s', 'link latency': '40 ms' } },
+        side,
+      ),
     ).not.toThrow();
   });
 });
