@@ -49,7 +49,8 @@ export function printable(text: string): string {
 export function wrap(prefix: string, text: string, terminal: Terminal, indent = prefix.length): string[] {
   const lines: string[] = [];
   for (const paragraph of printable(text).split('\n')) {
-    const [first = '', ...words] = paragraph.split(' ');
+    // A percent sign stays with its number.
+    const [first = '', ...words] = paragraph.split(/ (?!%)/);
     let line = (lines.length === 0 ? printable(prefix) : ' '.repeat(indent)) + first;
     for (const word of words) {
       if (line.length + 1 + word.length <= widthOf(terminal)) line += ` ${word}`;
