@@ -18,6 +18,10 @@ export class PendingCalls<Result> {
     }
   }
 
+  get isWaiting(): boolean {
+    return this.#calls.size > 0;
+  }
+
   resolve(id: number, result: Result): void {
     this.#calls.get(id)?.resolve(result);
   }

@@ -68,7 +68,8 @@ export class CallWorker<Result> {
   #exited(code: number): Result {
     this.#isEnding = true;
     this.#outcome ??= { error: new Error(`the run ended with exit code ${code}; does your code call process.exit()?`) };
-    this.#steps.close(this.#endedError());
+    // Creating the error would leave the list of secrets in the caller's process.
+    if (this.#steps.isWaiting) this.#steps.close(this.#endedError());
     if ('error' in this.#outcome) throw this.#outcome.error;
     return this.#outcome.result;
   }
