@@ -122,7 +122,7 @@ describe('explore', () => {
     const controller = new AbortController();
     let batches = 0;
     const run = (task: BatchTask): Promise<SearchTally> => {
-      if (++batches === 3) controller.abort();
+      if (++batches === 3) setImmediate(() => controller.abort());
       return batches < 3 ? runInProcess(task) : new Promise(() => undefined);
     };
     const { tally, complete } = await search({ run, signal: controller.signal });
