@@ -9,6 +9,7 @@ import { SUITE } from '../../impl/suite.ts';
 import { median } from '../../util/statistics.ts';
 import { faultLatenessMs } from './fault-lateness.ts';
 import { costOfRun, cpuRatio, growth, latencyRatio, sentPerAnswered } from './load.ts';
+import { maskingRatio } from './masking.ts';
 import {
   checkLongRun,
   GO_SEARCH,
@@ -161,6 +162,14 @@ export const BENCHMARKS: readonly PerfBenchmark[] = [
       await checkLongRun(isTiny);
       return (process.resourceUsage().maxRSS * 1024) / 1e6;
     },
+  },
+  {
+    name: 'masking',
+    nodeFlags: [],
+    unit: 'times writing',
+    wanted: 1,
+    what: '50 MB of JSON log lines masked with 50 known secrets; CPU time, relative to formatting those lines',
+    measure: maskingRatio,
   },
   {
     name: 'start',
