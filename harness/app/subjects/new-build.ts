@@ -6,7 +6,7 @@ import type { Upgradable } from '../../../domain/model/plans/upgrade.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { UserError } from '../../../util/errors.ts';
 import type { NewBuild } from '../../clusters/common/backend.ts';
-import { findProgram } from '../../clusters/requirements.ts';
+import { findBuild, findProgram } from '../../clusters/requirements.ts';
 import { isProgramProtocol } from '../../clusters/sim/program-environment.ts';
 import { withProtocolFiles } from '../load-custom-protocols.ts';
 import { isModule } from '../options/parse-options.ts';
@@ -29,7 +29,7 @@ export function resolveNewBuild(given: string, program: string, image: string | 
     if (given === image) throw sameBuildError(given);
     return { image: given };
   }
-  const found = findProgram(process.env, resolve(given)) ?? findProgram(process.env, given);
+  const found = findBuild(given);
   if (found === undefined) {
     const hint =
       !isPath && /[:/]/.test(given)

@@ -6,7 +6,7 @@ import { isSystem } from '../../../domain/model/claims/declarations.ts';
 import type { Plan } from '../../../domain/model/plan.ts';
 import type { GoSource } from '../../../domain/model/systems/go-source.ts';
 import { UserError } from '../../../util/errors.ts';
-import { findProgram } from '../../clusters/requirements.ts';
+import { findBuild } from '../../clusters/requirements.ts';
 import { goProtocolsAmong } from '../../clusters/sim/program-environment.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 import { isProgramSource } from '../declaration-points.ts';
@@ -192,7 +192,7 @@ function buildFlags(build: string, { request, go, flag }: CurrentSide): SubjectF
     throw new UserError(`${flag} is neither a setting nor an existing module`, build, hint);
   }
   if (cluster === 'sim') return { binary: existsSync(build) ? resolve(build) : build };
-  const binary = findProgram(process.env, resolve(build)) ?? findProgram(process.env, build);
+  const binary = findBuild(build);
   if (binary !== undefined) return { binary };
   const hint = build.includes(':')
     ? IMAGE_HINTS[flag]

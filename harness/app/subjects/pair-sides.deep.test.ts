@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { checkedChannels } from '../../../domain/model/claims/channel-claims.ts';
 import { conditionsOf } from '../../../domain/model/claims/conditions.ts';
 import { planText } from '../../../domain/model/plan.ts';
@@ -132,7 +132,10 @@ test.each<[RunOptions, string]>([
   [{ ...APP, upgradeTo: 'new', image: 'app:1', cluster: 'kubernetes' }, 'kubernetes'],
   [{ program: './server', upgradeTo: 'new' }, '--program'],
 ])('%j is refused', async (options, named) => {
-  commit(enterCheckouts());
+  const root = enterCheckouts();
+  commit(root, { 'bin/HEAD': '#!/bin/sh\n# libwww-perl installs a program of this name.\n' });
+  vi.stubEnv('PATH', `${root}/bin:${process.env.PATH}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
   expect(
     await sideOf(options)
       .then(planOf)

@@ -20,7 +20,7 @@ import { withOverrides } from '../../adapters/flat-adapter.ts';
 import { runsKind } from '../../clusters/capabilities.ts';
 import type { NewBuild } from '../../clusters/common/backend.ts';
 import { pinnedImages } from '../../clusters/docker/image/image-ids.ts';
-import { findProgram } from '../../clusters/requirements.ts';
+import { findBuild } from '../../clusters/requirements.ts';
 import { sizeOfGroups } from '../../plan/plan-groups.ts';
 import { clusterOf, clustersFor, SYSTEMS_CLUSTER } from '../cluster-registry.ts';
 import { DEPLOYMENTS, GO_SERVICES } from '../extension-points.ts';
@@ -117,9 +117,9 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
   return managedSystem(adapter, systemSpec, flags, { image, host: dockerHost?.[0], idOf: pinnedImages() }, newBuild);
 }
 
-/** Resolves `--binary`. A file in the working directory takes precedence over a program on the PATH. */
+/** Resolves `--binary`. */
 function findBinary(binary: string): string {
-  const program = findProgram(process.env, resolve(binary)) ?? findProgram(process.env, binary);
+  const program = findBuild(binary);
   if (program !== undefined) return program;
   throw new UserError('--binary is not an executable', binary, 'pass an executable file, or a program on the PATH');
 }

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { UserError, unknownName } from '../../../util/errors.ts';
 import { imageIdOf } from '../../clusters/docker/image/image-ids.ts';
-import { findProgram } from '../../clusters/requirements.ts';
+import { findBuild } from '../../clusters/requirements.ts';
 import type { Scenario, Suite } from '../../gates/suite/suite.ts';
 import { commitOf, type Repository, tryGit } from '../git.ts';
 
@@ -38,5 +38,5 @@ async function namesPart(text: string, { system, image, cluster, dockerHost }: S
   if (/[=:,#\s]|@v|^\.{0,2}\//.test(text) || existsSync(text)) return true;
   if (image !== undefined) return imageIdOf({ name: text, host: [dockerHost].flat()[0] }).then(Boolean, () => false);
   if (system === undefined) return false;
-  return cluster === 'sim' ? /^v\d+\.\d+\.\d/.test(text) : findProgram(process.env, text) !== undefined;
+  return cluster === 'sim' ? /^v\d+\.\d+\.\d/.test(text) : findBuild(text) !== undefined;
 }
