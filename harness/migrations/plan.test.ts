@@ -15,14 +15,16 @@ test("today's plan stays as it is", async () => {
 
 test('the switches of earlier releases are dropped, and other unknown keys are refused', async () => {
   const probes = { everyMs: 100, members: 1, channels: [{ channel: 'consul', keys: 1 }] };
+  const idle = { timeoutMs: 1000, baseline: { fromMs: 0, untilMs: 500, retentionMs: 0 } };
   const stored = {
     ...today,
     tracksRetention: true,
     checksRecoveries: true,
     closing: { ...today.closing, awaitsCompleteEpoch: true },
+    idle: { ...idle, baseline: { ...idle.baseline, isAmongLive: true } },
     probes: { ...probes, channels: [{ ...probes.channels[0], writesOneKey: true }] },
   };
-  expect(await read(stored)).toEqual({ ...today, probes });
+  expect(await read(stored)).toEqual({ ...today, probes, idle });
   await expect(read({ ...stored, tracksNothing: true })).rejects.toThrow('tracksNothing');
 });
 

@@ -33,7 +33,7 @@ const isOfCapacity = (plan: Fields): boolean =>
 
 /** Replaces the fields that today's schema lacks. Call it before validation: it leaves anything malformed as it is. */
 export function migratePlanFields(stored: object): object {
-  const { closing, probes } = stored as Fields;
+  const { closing, probes, idle } = stored as Fields;
   const probed = isFields(probes) &&
     Array.isArray(probes.channels) && {
       ...probes,
@@ -43,6 +43,9 @@ export function migratePlanFields(stored: object): object {
     ...without(stored as Fields, SWITCHES),
     ...(isFields(closing) && { closing: without(closing, ['awaitsCompleteEpoch']) }),
     ...(probed && { probes: probed }),
+    // A run without this switch did not wait for datagrams to fall. An excess is no violation until it is overdue.
+    ...(isFields(idle) &&
+      isFields(idle.baseline) && { idle: { ...idle, baseline: without(idle.baseline, ['isAmongLive']) } }),
     ...(isOfCapacity(stored as Fields) && { mayOverload: true }),
   };
 }

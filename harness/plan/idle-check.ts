@@ -32,6 +32,6 @@ export function idleTimeoutMs({ channels, closing }: Plan, protocols: readonly A
 export function withLoadedBaseline(plan: Plan, protocols: readonly AnyDeclaration[]): Plan {
   if (plan.hasFormed === true || plan.channels.some(({ protocol }) => protocol === MAELSTROM_PROTOCOL)) return plan;
   const untilMs = Math.min(firstDisruptionMs(plan), Math.floor(plan.closing.healAtMs / (plan.steps ? 1 : 4)));
-  const baseline = { fromMs: 0, untilMs, isAmongLive: true, retentionMs: 0 } as const;
+  const baseline = { fromMs: 0, untilMs, retentionMs: 0 } as const;
   return { ...plan, idle: { timeoutMs: idleTimeoutMs(plan, protocols), baseline } };
 }

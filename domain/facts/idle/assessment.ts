@@ -69,7 +69,6 @@ export function baselineOf(context: CheckContext): IdleBaseline | string {
   if (plan.closing.healAtMs < baseline.untilMs) return 'the load ended before the idle level was measured';
   if (conditions.n > 1 && conditions.n - (conditions.added?.length ?? 0) < 2)
     return 'the cluster began with one member';
-  if (plan.closing.core !== undefined && !baseline.isAmongLive) return 'the plan does not heal all members';
   if (conditions.byzantine.length > 0) return 'Byzantine members can keep the others busy';
   if (formedAtMs(context, baseline) > baseline.untilMs - 1000)
     return 'the formed cluster did not run for a second before the first fault';

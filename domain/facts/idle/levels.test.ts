@@ -17,7 +17,7 @@ import {
 import { assessLocks, assessUsage } from './resource-levels.ts';
 import { assessTraffic } from './traffic-level.ts';
 
-const BASELINE: IdleBaseline = { fromMs: 1000, untilMs: 5000, isQuiet: true, isAmongLive: true, retentionMs: 0 };
+const BASELINE: IdleBaseline = { fromMs: 1000, untilMs: 5000, isQuiet: true, retentionMs: 0 };
 const idleWith = (change: Partial<IdleBaseline>) => ({
   idle: { timeoutMs: 4000, baseline: { ...BASELINE, ...change } },
 });
@@ -51,7 +51,6 @@ describe('the baseline', () => {
     [idleWith({ untilMs: 10_000 }), undefined],
     [idleWith({ untilMs: 10_001 }), 'the load ended before'],
     [{ core: ['n1', 'n2'] }, undefined],
-    [{ core: ['n1', 'n2'], ...idleWith({ isAmongLive: undefined }) }, 'does not heal all members'],
     [{ conditions: { byzantine: ['n1'] } }, 'Byzantine members'],
     [{ conditions: adding('n3') }, undefined],
     [{ conditions: adding('n2', 'n3') }, 'began with one member'],

@@ -3,7 +3,6 @@
  * timeout at 15 s.
  */
 import { describe, expect, it } from 'vitest';
-import { plannedEffects } from '../../../impl/protocol.testkit.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { TrafficLine } from '../../model/history.ts';
 import type { IdleBaseline, PlannedUpgrade } from '../../model/plan.ts';
@@ -41,7 +40,6 @@ function contextOf(run: Run): CheckContext {
     fromMs: 1000,
     untilMs: 5000,
     isQuiet: true,
-    isAmongLive: true,
     retentionMs: 0,
     ...run.baseline,
   };
@@ -78,7 +76,6 @@ function outcomeOf(run: Run, latest?: readonly [number, number]): string {
   return whyUnchecked ?? (excesses.length > 0 ? 'excess' : 'idle');
 }
 
-const OLDER_PLAN = { baseline: { isAmongLive: undefined } };
 const crash = (history: TestHistory) => history.member('n3', 6000, 'crash');
 const leave = (history: TestHistory) => history.member('n3', 6000, 'leave');
 
@@ -114,10 +111,9 @@ describe('the final windows', () => {
     expect(finalWindows(contextOf(run), width, coverage)).toEqual(firsts.map((first) => [first, first + width]));
   });
 
-  it('are covered only by live members, unless all count', () => {
+  it('are covered only by live members', () => {
     const context = contextOf({ write: leave });
     expect([finalWindows(context, 7, 1), finalWindows(context, 7, 1.5)]).toEqual([[[8, 15]], []]);
-    expect(finalWindows(context, 7, 1.5, false)).toEqual([[8, 15]]);
   });
 });
 
@@ -156,10 +152,8 @@ describe('the limit', () => {
     ['leaves out no datagrams', { final: { 'c.ping': [24, BULK] } }, 'excess'],
     ['includes the bulk of the idle level', { idle: { 'c.tcp': [30, BULK] }, final: { 'c.tcp': [63, 0] } }, 'idle'],
     ['applies to datagrams alone', hidden, 'excess'],
-    ['applies only to the total in an older plan', { ...hidden, ...OLDER_PLAN }, 'idle'],
     ['applies to what live members received', { received: pings(10) }, 'idle'],
     ['is based on all that was sent, received or not', { idle: { 'c.join': [50, 0] }, received: pings(100) }, 'idle'],
-    ['applies to all that was sent in an older plan', { received: pings(10), ...OLDER_PLAN }, 'excess'],
     ['applies to the rate of live members', { final: pings(24), write: leave }, 'excess'],
   ])('%s', (_, run, expected) => {
     expect(outcomeOf(run)).toBe(expected);
@@ -220,31 +214,6 @@ describe('exemptions', () => {
     ['they are datagrams', { write: crash }, 'excess'],
   ])('for extra packets if %s', (_, run, expected) => {
     expect(outcomeOf(run)).toBe(expected);
-  });
-
-  const GONE = 'members may keep contacting those that are gone';
-  const CHANGED = 'an upgrade or an operator step may have changed the idle level';
-  const lostLife = { conditions: { livesLost: ['n3'] } };
-
-  it.each<[string, Run, string]>([
-    ['a member is gone', { write: crash }, GONE],
-    [
-      'a permanent crash is planned',
-      { faults: [...faults, { id: 'k', type: 'kill', restart: 'never', ...window }] },
-      GONE,
-    ],
-    [
-      'a real system lost state',
-      { ...lostLife, channel: { isSystem: true } },
-      'members may keep contacting earlier incarnations',
-    ],
-    ['a real system lost no state', { channel: { isSystem: true } }, 'excess'],
-    ['a protocol lost state', lostLife, 'excess'],
-    ['there is an upgrade', { upgrade: { settings: {} } }, CHANGED],
-    ['there is an operator step', { conditions: { effects: plannedEffects({}, { operatorStep: 'forget' }) } }, CHANGED],
-    ['there is another fault', { conditions: { effects: plannedEffects({}) } }, 'excess'],
-  ])('in an older plan if %s', (_, run, expected) => {
-    expect(outcomeOf({ ...run, ...OLDER_PLAN })).toBe(expected);
   });
 
   /** n1 has an entry that matches no member, and an old one of `subject`. n3 has crashed. */

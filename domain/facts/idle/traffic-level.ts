@@ -2,7 +2,7 @@
  * Whether each protocol's traffic has returned to its idle level. One window within the limit is enough, so that a
  * periodic full sync does not count. The level is in messages: their size grows with the data that members store.
  */
-import { changesAddress, isPermanent } from '../../../nemesis/registry.ts';
+import { changesAddress } from '../../../nemesis/registry.ts';
 import { formatNumber, seconds } from '../../../util/format.ts';
 import type { CheckedChannel } from '../../model/claims/channel-claims.ts';
 import { segmentsOf } from '../../model/recorded/packet-headers.ts';
@@ -41,24 +41,28 @@ type Buckets = readonly [first: number, end: number];
 /** Per member and second. */
 type Rate = TrafficTotal & { readonly kind: string };
 
-/**
- * Returns the rate of each kind of a protocol's messages. Without `countsBulk`, full TCP segments and their
- * acknowledgements are left out.
- */
-function ratesOf(
-  traffic: Traffic,
-  channel: string,
-  buckets: Buckets,
-  { countsBulk = false, isAmongLive = false },
-): Rate[] {
-  const seconds = isAmongLive ? traffic.liveSeconds(buckets) : traffic.upSeconds(buckets);
-  return [...traffic.kinds.keys()]
-    .filter((kind) => channelOf(kind) === channel)
-    .map((kind) => {
-      const { messages, bytes } = isAmongLive ? traffic.amongLive(kind, buckets) : traffic.sentByAll(kind, buckets);
-      const bulk = countsBulk || !TCP_PACKETS.test(kind) ? 0 : 2 * (segmentsOf(bytes) - 1);
-      return { kind, messages: Math.max(0, messages - bulk) / seconds, bytes: bytes / seconds };
-    });
+const perSecond = (kind: string, { messages, bytes }: TrafficTotal, seconds: number): Rate => ({
+  kind,
+  messages: messages / seconds,
+  bytes: bytes / seconds,
+});
+
+const kindsOf = (traffic: Traffic, channel: string): string[] =>
+  [...traffic.kinds.keys()].filter((kind) => channelOf(kind) === channel);
+
+/** Returns the rate of each kind of a protocol's messages, of all that was sent. */
+const idleRates = (traffic: Traffic, channel: string, buckets: Buckets): Rate[] =>
+  kindsOf(traffic, channel).map((kind) =>
+    perSecond(kind, traffic.sentByAll(kind, buckets), traffic.upSeconds(buckets)),
+  );
+
+/** As `idleRates`, but only among live members, and without full TCP segments and their acknowledgements. */
+function finalRates(traffic: Traffic, channel: string, buckets: Buckets): Rate[] {
+  return kindsOf(traffic, channel).map((kind) => {
+    const { messages, bytes } = traffic.amongLive(kind, buckets);
+    const bulk = TCP_PACKETS.test(kind) ? 2 * (segmentsOf(bytes) - 1) : 0;
+    return perSecond(kind, { messages: Math.max(0, messages - bulk), bytes }, traffic.liveSeconds(buckets));
+  });
 }
 
 type Level = (rates: readonly Rate[]) => number;
@@ -77,14 +81,11 @@ export function finalWindows(
   context: CheckContext,
   width: number,
   coverage: number,
-  isAmongLive = true,
   traffic = context.facts.traffic,
 ): Buckets[] {
   const { timeline } = context;
   const bucketOf = (time: number): number => Math.floor(time / traffic.bucketNs);
   const minSeconds = (coverage * Math.max(1, upAtEnd(timeline).size) * width * traffic.bucketNs) / 1e9;
-  const secondsOf = (window: Buckets): number =>
-    isAmongLive ? traffic.liveSeconds(window) : traffic.upSeconds(window);
   const last = bucketOf(Math.min(timeline.finalProbesAt ?? timeline.lastTime, overdueAt(context) - traffic.bucketNs));
   // A real system's last second is never counted. Traffic that is low even under the last of the load will do instead.
   const faultsEnd = Math.max(0, ...timeline.faults.map(({ until }) => until));
@@ -99,7 +100,8 @@ export function finalWindows(
     first + width - 1 <= last;
     first++
   )
-    if (secondsOf([first, first + width]) >= minSeconds && !isStalled(first)) windows.push([first, first + width]);
+    if (traffic.liveSeconds([first, first + width]) >= minSeconds && !isStalled(first))
+      windows.push([first, first + width]);
   return windows;
 }
 
@@ -107,20 +109,6 @@ export function finalWindows(
 const hasVacantAddress = ({ plan, timeline }: CheckContext): boolean =>
   upAtEnd(timeline).size < plan.members.length ||
   plan.faults.some((one) => changesAddress(one) && timeline.faults.some(({ id }) => id === one.id));
-
-/**
- * Returns the exemption of a plan without `isAmongLive`. Its run did not wait for such traffic to fall, and must keep
- * its history.
- */
-function whyExemptInOlderPlan(context: CheckContext, { isSystem, plan }: CheckedChannel): string | undefined {
-  const { livesLost, effects } = context.conditions;
-  if (hasVacantAddress(context) || context.plan.faults.some(isPermanent))
-    return 'members may keep contacting those that are gone';
-  if (livesLost.length > 0 && isSystem === true) return 'members may keep contacting earlier incarnations';
-  if (plan.upgrade !== undefined || effects.some(({ operatorStep }) => operatorStep !== undefined))
-    return 'an upgrade or an operator step may have changed the idle level';
-  return undefined;
-}
 
 /** Returns why the live members of a correct protocol may permanently send each other more than before. */
 function whyBusier(context: CheckContext, channel: CheckedChannel, idle: number): string | undefined {
@@ -158,31 +146,26 @@ export function assessTraffic(context: CheckContext, latest?: Buckets): Assessme
   ];
   if (traffic.upSeconds(before) === 0 || traffic.kinds.size === 0)
     return unchecked('no traffic was measured before the first fault');
-  const { isQuiet = false, isAmongLive = false } = baseline;
-  const windows = finalWindows(context, isQuiet ? QUIET_WINDOW : 1, 0.5, isAmongLive, traffic);
-  const latestSeconds = latest && (isAmongLive ? traffic.liveSeconds(latest) : traffic.upSeconds(latest));
-  if (windows.length === 0 && latest !== undefined && latestSeconds) windows.push(latest);
+  const windows = finalWindows(context, baseline.isQuiet ? QUIET_WINDOW : 1, 0.5, traffic);
+  if (windows.length === 0 && latest !== undefined && traffic.liveSeconds(latest) > 0) windows.push(latest);
   if (windows.length === 0) return unchecked('the run ended too soon after the heal');
   const excesses: Excess[] = [];
   const reasons: string[] = [];
   const channels = idlingChannels(context);
   for (const channel of channels) {
-    const idle = ratesOf(traffic, channel.name, before, { countsBulk: true });
-    const final = windows.map((window) => ratesOf(traffic, channel.name, window, { isAmongLive }));
+    const idle = idleRates(traffic, channel.name, before);
+    const final = windows.map((window) => finalRates(traffic, channel.name, window));
     const lowest = (level: Level): number => Math.min(...final.map(level));
     const isHigh = (level: Level, slack = SLACK): boolean =>
       lowest(level) > FACTOR * peerGrowth(context) * level(idle) + slack;
     // Frequent full syncs over TCP would hide gossip that never ends.
-    const level = isAmongLive && isHigh(datagramsOf) ? datagramsOf : messagesOf;
+    const level = isHigh(datagramsOf) ? datagramsOf : messagesOf;
     if (!isHigh(level)) continue;
     // The host of a member that is gone refuses connections. Its resets count as received, but have no payload.
     const mayBeResets = level === messagesOf && hasVacantAddress(context) && !isHigh(tcpBytesOf, SLACK_BYTES);
-    const reason =
-      (isAmongLive ? undefined : whyExemptInOlderPlan(context, channel)) ??
-      (mayBeResets
-        ? 'the extra TCP packets had no payload, like refused connections to members that are gone'
-        : undefined) ??
-      whyBusier(context, channel, messagesOf(idle));
+    const reason = mayBeResets
+      ? 'the extra TCP packets had no payload, like refused connections to members that are gone'
+      : whyBusier(context, channel, messagesOf(idle));
     if (reason !== undefined) {
       reasons.push(reason);
       continue;

@@ -269,10 +269,6 @@ const idleBaseline = z.strictObject({
    * of the idle level.
    */
   isQuiet: flag,
-  /**
-   * The final traffic is that among live members. Plans that predate this count all that is sent, and so excuse more.
-   */
-  isAmongLive: flag,
   /** The final levels are measured no sooner than this after the heal. */
   retentionMs: timeMs,
   /** The size of all that the operations write, which members may still store at the end. */

@@ -64,7 +64,7 @@ export function withQuietLead(plan: Plan, context: IdleContext): Plan {
   // What outlasts any run counts as stored data.
   const retentionMs = MIN_TAIL_MS + (retainedMs <= MAX_RETENTION_MS ? retainedMs : 0);
   const dataBytes = plan.operations.reduce((sum, operation) => sum + bytesOf(operation), 0);
-  const baseline = { ...LEAD, isQuiet: true, isAmongLive: true, retentionMs, dataBytes } as const;
+  const baseline = { ...LEAD, isQuiet: true, retentionMs, dataBytes } as const;
   const deadlineMs = Math.max(plan.closing.deadlineMs, retainedMs === 0 ? 0 : deadlineOf(delayed, context.subjects));
   return {
     ...delayed,

@@ -24,7 +24,7 @@ function historyOf(later: (second: number) => MessageCount, options: Partial<Tes
     if (second === 13) history.phase(13_000, 'final');
     const sent = { 'gossip.tcp': second < 5 ? IDLE : later(second) };
     const line = { since: second * 1e9, time: (second + 1) * 1e9, life: 1, wallAheadMs: 0, monotonicMs: 1000 };
-    for (const member of MEMBERS) history.add({ type: 'traffic', ...line, member, sent, received: {}, dropped: {} });
+    for (const member of MEMBERS) history.add({ type: 'traffic', ...line, member, sent, received: sent, dropped: {} });
   }
   return history;
 }
@@ -76,11 +76,7 @@ describe('traffic', () => {
     expect(verdictOf(historyOf(() => BUSY, {}, 20))).toBe('not-applicable');
   });
 
-  it('may stay high while a member is down', () => {
-    expect(verdictOf(historyOf(() => BUSY).member('n3', 9000, 'crash'))).toBe('not-applicable');
-  });
-
-  it('has no result in an older plan, or if the subject opts out', () => {
+  it('has no result in a plan without the check, or if the subject opts out', () => {
     const channels = [{ ...channel, claims: [claim('return-to-idle', { strength: 'none' })] }];
     expect(verdictOf(historyOf(() => BUSY, { channels }))).toBeUndefined();
     expect(verdictOf(historyOf(() => BUSY, { idle: undefined }))).toBeUndefined();
@@ -89,7 +85,6 @@ describe('traffic', () => {
 
 describe('traffic among live members', () => {
   type Counts = Record<string, MessageCount>;
-  const amongLive = { ...idle, baseline: { ...idle.baseline, isAmongLive: true } } as const;
   const QUIET: Counts = { 'gossip.udp': IDLE, 'gossip.tcp': [40, 4000] };
   // All messages together stay below twice the idle level.
   const GOSSIPING: Counts = { ...QUIET, 'gossip.udp': BUSY };
@@ -98,7 +93,7 @@ describe('traffic among live members', () => {
    * After the baseline, each member that runs sends and receives so much in a second. At 9 s, `event` happens to n3.
    */
   function runOf(sent: Counts, received: Counts, event?: 'crash' | 'leave', options: Partial<TestOptions> = {}) {
-    const history = new TestHistory({ channels: [channel], idle: amongLive, ...options });
+    const history = new TestHistory({ channels: [channel], idle, ...options });
     for (let second = 0; second < 33; second++) {
       if (second === 9 && event !== undefined) history.member('n3', 9000, event);
       if (second === 10) history.phase(10_000, 'heal');
@@ -126,7 +121,7 @@ describe('traffic among live members', () => {
     expect(verdictOf(runOf(QUIET, GOSSIPING, event))).toBe('valid');
   });
 
-  it('is checked after an operator step, except in an older plan', () => {
+  it('is checked after an operator step', () => {
     const faults = [
       { id: 'step', type: 'operator', step: 'force-leave', targets: ['n3'], atMs: 6000, untilMs: 8000 },
     ] as const;
@@ -134,7 +129,11 @@ describe('traffic among live members', () => {
     const busy: Counts = { ...QUIET, 'gossip.udp': [200, 20_000] };
     expect(verdictOf(runOf(busy, busy, undefined, { faults, conditions }))).toBe('invalid');
     expect(verdictOf(runOf(QUIET, QUIET, undefined, { faults, conditions }))).toBe('valid');
-    expect(verdictOf(runOf(busy, busy, undefined, { faults, conditions, idle }))).toBe('not-applicable');
+  });
+
+  it('is no violation in a run that did not wait for it to fall', () => {
+    const waitingLonger = { ...idle, timeoutMs: 150_000 };
+    expect(verdictOf(runOf(GOSSIPING, GOSSIPING, 'crash', { idle: waitingLonger }))).toBe('not-applicable');
   });
 
   it('tells refused connections from messages over TCP', () => {
@@ -249,7 +248,7 @@ describe('the result', () => {
 
   it('counts the protocols whose traffic was not checked', () => {
     const channels = [channel, { ...channel, name: 'quiet' }, { ...channel, name: 'silent' }];
-    expect(resultOf(historyOf(() => BUSY, { channels }).member('n3', 9000, 'crash'))).toMatchObject({
+    expect(resultOf(historyOf(() => [50, 1000], { channels }).member('n3', 9000, 'crash'))).toMatchObject({
       verdict: 'valid',
       judged: 2,
       reason: expect.stringMatching(
