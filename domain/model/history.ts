@@ -108,13 +108,8 @@ export interface StepLine extends Omit<StepLabel, 'text'> {
   readonly kind: SingleStep['type'];
   readonly event: 'start' | 'end' | 'timeout' | 'abort';
   readonly reason?: string | undefined;
-  /**
-   * Only in version 6, from the start of a check: when the cluster was first seen recovered, when the last poll began in
-   * which members differed, and when the next one ended.
-   */
-  readonly recoveryMs?: number | undefined;
-  readonly differedMs?: number | undefined;
-  readonly agreedMs?: number | undefined;
+  /** When members served clients again, if the history has no requests of this check. Only a migration sets it. */
+  readonly servedAt?: number | undefined;
   readonly checkpoint?: CheckpointResult | undefined;
 }
 
@@ -239,9 +234,7 @@ export interface TrafficLine {
   /** By `channel.kind`. Bytes are those of the encoded datagrams or stream payloads. */
   readonly sent: { readonly [kind: string]: MessageCount };
   readonly received: { readonly [kind: string]: MessageCount };
-  /**
-   * Those of `sent` and `received` that went over TCP. Undefined if none did, for real systems, and in older histories.
-   */
+  /** Those of `sent` and `received` that went over TCP. Undefined if none did, and for real systems. */
   readonly streamed?: Readonly<Record<'sent' | 'received', { readonly [kind: string]: StreamCount }>> | undefined;
   /** How many of a real system's UDP packets were IP fragments other than a datagram's first. Undefined if none was. */
   readonly fragments?: Readonly<Record<'sent' | 'received', number>> | undefined;
@@ -282,7 +275,7 @@ export interface LatenessLine {
   readonly member?: string | undefined;
   /** How far the host's wall clock jumped in the interval. Negative means back. Undefined if it did not. */
   readonly wallStepMs?: number | undefined;
-  /** Undefined outside Linux, if the members run on another host, and in older histories. */
+  /** Undefined outside Linux, and if the members run on another host. */
   readonly cpu?: HostCpu | undefined;
 }
 

@@ -7,9 +7,13 @@
  * - 5: `hosts`, `non-member`, `final-probe`, `redeliver`, `relist` and the faults that copy members
  * - 6: `step` and `applied`
  * - 7: `comparison`, `isCheck` and `read-repair`
+ *
+ * `streamed` in traffic and `cpu` in lateness came without a new version. Today's runs may lack them too.
  */
 
-import { HISTORY_VERSION, type HistoryLine } from '../../domain/model/history.ts';
+import { type ComparisonLine, HISTORY_VERSION, type HistoryLine, type StepLine } from '../../domain/model/history.ts';
+import { stepKey } from '../../domain/model/plans/steps.ts';
+import { NS_PER_MS } from '../../util/time-units.ts';
 
 export const READABLE_HISTORY_VERSIONS: readonly number[] = [2, 3, 4, 5, 6, 7, HISTORY_VERSION];
 
@@ -21,4 +25,37 @@ export function historyMigration(storedPlanText: string): (line: HistoryLine) =>
   const askedForRemovals = /"tracksRetention":\s*true/.test(storedPlanText);
   return (line) =>
     line.type === 'environment' && line.version < 8 && !askedForRemovals ? { ...line, omitsRemovals: true } : line;
+}
+
+/**
+ * In version 6, the end of a check had these times since its start: when the last unequal round began, when the next one
+ * ended, and when the cluster was first seen recovered.
+ */
+type StoredStep = StepLine & { readonly [Key in 'differedMs' | 'agreedMs' | 'recoveryMs']?: unknown };
+
+/**
+ * Returns the conversion of one history's step lines, which turns those rounds into `comparison` lines. `parts` says by
+ * protocol what differed if members did.
+ */
+export function stepMigration(parts: ReadonlyMap<string, ComparisonLine['differs'][number]>) {
+  const starts = new Map<string, number>();
+  return ({ differedMs, agreedMs, recoveryMs, ...line }: StoredStep): HistoryLine[] => {
+    if (line.kind !== 'check') return [line];
+    const key = stepKey(line.kind, line);
+    if (line.event === 'start') starts.set(key, line.time);
+    const asOf = starts.get(key) ?? line.time;
+    const [differedAt, agreedAt, servedAt = 0] = [differedMs, agreedMs, recoveryMs].map((ms) =>
+      typeof ms === 'number' ? asOf + ms * NS_PER_MS : undefined,
+    );
+    const round = (channel: string, time: number | undefined, differs: ComparisonLine['differs']): ComparisonLine[] =>
+      time === undefined ? [] : [{ type: 'comparison', time, since: time, channel, keys: 'all', asOf, differs }];
+    return [
+      ...[...parts].flatMap(([channel, part]) => [
+        ...round(channel, differedAt, [part]),
+        ...round(channel, agreedAt, []),
+      ]),
+      // A recovery that took longer than agreement has waited for the service.
+      servedAt > (agreedAt ?? Infinity) ? { ...line, servedAt } : line,
+    ];
+  };
 }

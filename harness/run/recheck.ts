@@ -2,13 +2,14 @@
 
 import { join } from 'node:path';
 import type { CheckContext } from '../../domain/facts/checker.ts';
+import { hasData } from '../../domain/facts/recovery/guarantees.ts';
 import type { HistoryLine } from '../../domain/model/history.ts';
 import type { Plan } from '../../domain/model/plan.ts';
 import { executedPlan, hasOpenDecisions, isDecision } from '../../domain/model/plans/executed-plan.ts';
 import type { RunAttachments } from '../../domain/model/recorded/run-attachments.ts';
 import type { RunVerdict } from '../../domain/model/verdict.ts';
 import { UserError } from '../../util/errors.ts';
-import { historyMigration } from '../migrations/history.ts';
+import { historyMigration, stepMigration } from '../migrations/history.ts';
 import { type AnalyzerDependencies, createAnalyzer } from './analyzer.ts';
 import { type ArtifactWriters, guardDraft, verdictOf } from './run-and-store.ts';
 import { type ReadHistoryOptions, readHistory } from './store/history-file.ts';
@@ -39,16 +40,20 @@ export async function recheck(options: ReanalysisOptions): Promise<RunVerdict> {
     await loadRun(options),
   );
   const attachments = options.write ? await options.loadAttachments() : {};
-  const { plan, cluster } = analyzer.context;
+  const { plan, cluster, channels } = analyzer.context;
+  const migrateStep = stepMigration(
+    new Map(channels.map((one) => [one.name, hasData(analyzer.context, one) ? 'data' : 'views'])),
+  );
   const roster = new Set(plan.members.map((member) => member.name));
   let interrupted = false;
-  const visit = (stored: HistoryLine): void => {
-    const line = migrate(stored);
+  const take = (line: HistoryLine): void => {
     checkMember(line, roster, path);
     analyzer.line(line);
     report?.draft.line(line);
     if (line.type === 'end') interrupted = line.outcome === 'interrupted';
   };
+  const visit = (line: HistoryLine): void =>
+    line.type === 'step' ? migrateStep(line).forEach(take) : take(migrate(line));
   const historyHash = readHistory(path, visit, options);
   const analysis = analyzer.end();
   const slos = slosOf(analysis);

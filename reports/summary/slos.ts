@@ -46,10 +46,10 @@ function sloRow(slo: Omit<SloResult, 'status'> & Pick<SloOverRuns, 'status'>): S
 const requiredOf = (threshold: string): string =>
   (RUNS_CLAUSE.exec(threshold)?.[1] ?? 'all').replace(/ of (the|all)$| of$/, '');
 
-/** Returns `on 12 clusters; at least 77 %`. Older files have no bound. */
+/** Returns `on 12 clusters; at least 77 %`. */
 function shownText({ clusters, atLeast, hasConfidence }: NonNullable<SloResult['recoveries']>): string {
   const confidence = hasConfidence ? `; ${percent(CONFIDENCE)} confidence if clusters are alike` : '';
-  return `on ${plural(clusters, 'cluster')}${atLeast === undefined ? '' : `; at least ${percent(atLeast)}`}${confidence}`;
+  return `on ${plural(clusters, 'cluster')}; at least ${percent(atLeast)}${confidence}`;
 }
 
 function recoveryCounts({ recoveries, count: due = 0, threshold }: Omit<SloResult, 'status'>): Partial<SloRow> {

@@ -69,7 +69,7 @@ interface ComparisonSpec {
   readonly isBetterWhenHigher?: true;
   /** The minimum change that counts, in the metric's unit. Smaller ones are ignored. */
   readonly least: number;
-  /** Earlier versions did not measure it for every subject, so a baseline without any value does not hold up a gate. */
+  /** Not every history has the lines that it needs, so a baseline without any value does not hold up a gate. */
   readonly mayLackBaseline?: true;
   /** The same build gives another value while the host is faster or slower, so a change must be larger to count. */
   readonly dependsOnSpeed?: true;

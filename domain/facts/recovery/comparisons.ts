@@ -1,7 +1,7 @@
 /** The rounds in which steps compared the members of one protocol. Times are in ns. */
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { NS_PER_MS } from '../../../util/time-units.ts';
-import type { ComparisonLine, StepLine } from '../../model/history.ts';
+import type { ComparisonLine } from '../../model/history.ts';
 import type { PartTime, Window } from './parts.ts';
 
 /** A comparison that is as of this much after the load went on still sees none of its new writes. */
@@ -14,14 +14,6 @@ export class Comparisons {
 
   add(comparison: Comparison): void {
     this.#all.push(comparison);
-  }
-
-  /** A history before version 7 has only the last unequal round of each check, and the next one. */
-  addEarlierCheck(from: number, { differedMs, agreedMs }: StepLine, part: 'views' | 'data'): void {
-    const roundAt = (ms: number) =>
-      ({ since: from + ms * NS_PER_MS, time: from + ms * NS_PER_MS, asOf: from, keys: 'all' }) as const;
-    if (differedMs !== undefined) this.add({ ...roundAt(differedMs), differs: [part] });
-    if (agreedMs !== undefined) this.add({ ...roundAt(agreedMs), differs: [] });
   }
 
   *within({ start, end }: Pick<Window, 'start' | 'end'>): Generator<Comparison> {

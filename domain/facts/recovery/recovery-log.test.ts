@@ -186,10 +186,10 @@ describe('data', () => {
     expect(repaired.recovery()).toMatchObject({ data: [400, Infinity], whole: [400, Infinity] });
   });
 
-  it('comes from the end of the check in a history of version 6, as does a late service', () => {
-    const history = new Recovering().request('write', -1500, 'ok');
-    history.step('check', 0, 3000, { differedMs: 400, agreedMs: 500, recoveryMs: 2000 });
-    expect(history.recovery()).toMatchObject({ data: [400, 500], service: [2000, 2000] });
+  it('does not hide a late service that only the end of the check states', () => {
+    const history = differing().compare(440, 'all');
+    history.step('check', 0, 3000, { servedAt: (HEAL_MS + 2000) * MS });
+    expect(history.recovery()).toMatchObject({ data: [400, 445], service: [2000, 2000] });
   });
 });
 

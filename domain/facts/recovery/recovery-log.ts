@@ -51,7 +51,7 @@ export class RecoveryLog {
   #hasProcessLines = false;
   readonly #timeline: Timeline;
   readonly #tracked: ReadonlyMap<string, Tracked>;
-  /** By the end of a check of a history before version 7: when it was served, if that took longer than agreement. */
+  /** The `servedAt` of checks, by their ends. */
   readonly #servedAt = new Map<number, number>();
 
   /** The caller keeps `timeline` and `views`, which is by protocol, up to date. */
@@ -110,13 +110,10 @@ export class RecoveryLog {
   }
 
   #step(line: StepLine): void {
-    const from = this.schedule.step(line);
+    this.schedule.step(line);
     if (line.kind !== 'check' || line.event === 'start') return;
     this.service.endCheck();
-    for (const { comparisons, hasData } of this.#tracked.values())
-      comparisons.addEarlierCheck(from, line, hasData ? 'data' : 'views');
-    const { recoveryMs = 0, agreedMs = Infinity } = line;
-    if (recoveryMs > agreedMs) this.#servedAt.set(line.time, from + recoveryMs * NS_PER_MS);
+    if (line.servedAt !== undefined) this.#servedAt.set(line.time, line.servedAt);
   }
 
   /** Returns when each part of a protocol's recovery was right and stayed right. A finished history has `indirect`. */

@@ -55,20 +55,18 @@ export class Schedule {
     if (wasQuiet !== (this.#active.size === 0)) this.#toggles.push(time);
   }
 
-  /** Returns when the step began. */
-  step(line: StepLine): number {
+  step(line: StepLine): void {
     const { kind, event, time: until } = line;
     const key = stepKey(kind, line);
     const from = this.#running.get(key) ?? until;
     if (event === 'start') this.#running.set(key, until);
     else this.#running.delete(key);
     if (event !== 'start' && (kind === 'sleep' || kind === 'wait')) this.#pauses.push({ from, until });
-    if (event === 'start' || kind !== 'check') return from;
+    if (event === 'start' || kind !== 'check') return;
     const hasPassed = event === 'end';
     const verifiedAt = hasPassed && !this.isBlocked ? from : (this.#checks.at(-1)?.verifiedAt ?? -Infinity);
     this.#checks.push({ from, until, hasPassed, verifiedAt });
     this.changedAt = undefined;
-    return from;
   }
 
   get isBlocked(): boolean {

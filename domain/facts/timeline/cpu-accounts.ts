@@ -44,7 +44,7 @@ class Samples {
 }
 
 export class CpuAccounts {
-  /** Undefined if the host's use is unknown: in older histories, outside Linux, and if the members run elsewhere. */
+  /** Undefined if the host's use is unknown, as outside Linux and if the members run elsewhere. */
   cores: number | undefined;
   readonly #busy = new Samples();
   /** What the controller lost without waiting for a CPU. It was stopped, or the whole machine was. */

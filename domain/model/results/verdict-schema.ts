@@ -115,7 +115,7 @@ const sloResult = z.strictObject({
       clusters: count,
       furtherClusters: count,
       /** The 95% lower bound of the fraction, however much clusters differ. */
-      atLeast: z.number().optional(),
+      atLeast: z.number(),
       /** The SLO's own fraction is shown with 95% confidence, if clusters are alike. */
       hasConfidence: flag,
     })

@@ -30,8 +30,15 @@ test.each(RUNS)('%s gets the same verdicts, and its report and JUnit file are re
     [was, was.replace(/not-applicable$/, 'valid')].some((now) => verdictsOf(current).includes(now));
   expect(verdictsOf(stored).filter((was) => !isKept(was))).toEqual([]);
   expect([code, current.historyHash]).toEqual([stored.exitCode, stored.historyHash]);
-  // A measured value changes if the definition of its metric is corrected.
-  expect(current.slos).toMatchObject(stored.slos.map((slo) => ({ ...slo, measured: expect.any(Number) })));
+  // A measured value changes if the definition of its metric is corrected, and 0.9.0 stored no lower bound.
+  const [measured, atLeast] = [expect.any(Number), expect.any(Number)];
+  expect(current.slos).toMatchObject(
+    stored.slos.map((slo) => ({
+      ...slo,
+      measured,
+      ...(slo.recoveries && { recoveries: { ...slo.recoveries, atLeast } }),
+    })),
+  );
   const cases = (xml: string) => xml.match(/<test(suite|case) [^>]*?(?=( tests="[^>]*)?>)/g);
   const junit = readFileSync('stored/junit.xml', 'utf8');
   expect(cases(junit)).toEqual(expect.arrayContaining(cases(fixtureText(`${run}/junit.xml`)) ?? ['none']));
