@@ -98,6 +98,10 @@ export const isMemberStartFailure = (error: unknown): error is Error =>
 export const isStartFailure = (error: unknown): boolean =>
   error instanceof UnavailableError || error instanceof StartError;
 
+/** If a clean-up fails too, the language wraps both errors in one without a message. The first is the cause. */
+export const firstError = (error: unknown): unknown =>
+  error instanceof SuppressedError ? firstError(error.suppressed) : error;
+
 export function invariant(condition: unknown, message: string): asserts condition {
   if (!condition) throw new InvariantError(message);
 }

@@ -1,4 +1,5 @@
 /** Carries errors between threads. Structured cloning would drop `name` and `exitCode`. */
+import { firstError } from '../../util/errors.ts';
 import { mask } from '../../util/mask.ts';
 
 export interface SerializedError {
@@ -9,7 +10,8 @@ export interface SerializedError {
   readonly code?: string;
 }
 
-export function serializeError(error: unknown): SerializedError {
+export function serializeError(thrown: unknown): SerializedError {
+  const error = firstError(thrown);
   // Avoids `instanceof Error`: under Jest, errors from Node's built-in modules belong to another realm.
   const { name = 'Error', message = String(error), stack, exitCode, code }: Partial<SerializedError> = Object(error);
   return {

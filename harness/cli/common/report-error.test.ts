@@ -33,3 +33,9 @@ test('HEARSAY_DEBUG shows the stack, unless it is empty or 0', () => {
   expect(['1', 'true', 'yes', '', '0'].map(shows)).toEqual([true, true, true, false, false]);
   expect(report('a text that was thrown').code).toBe(70);
 });
+
+test('reports the first error if the clean-up after it fails too', () => {
+  const first = new UnavailableError('a port is in use', '9000', 'take another');
+  const both = new SuppressedError(new Error('last'), new SuppressedError(new Error('second'), first));
+  expect(report(both)).toEqual(report(first));
+});

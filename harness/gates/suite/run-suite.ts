@@ -5,7 +5,7 @@ import { asDiskFull } from '../../../domain/model/disk-full.ts';
 import { exitCodeFor, exitCodeOfSuite } from '../../../domain/model/results/exit-code.ts';
 import { UNKNOWN_RUNS } from '../../../domain/slo/slo-file.ts';
 import type { Summary } from '../../../domain/slo/summary.ts';
-import { InterruptedError, StartError, UserError } from '../../../util/errors.ts';
+import { firstError, InterruptedError, StartError, UserError } from '../../../util/errors.ts';
 import { EXIT } from '../../../util/exit-codes.ts';
 import { mask } from '../../../util/mask.ts';
 import { generateSeed } from '../../app/options/parse-options.ts';
@@ -155,7 +155,8 @@ async function runAll(
     log: (line) => options.log(`${name}: ${line}`),
     logDetail: (line) => (options.logDetail ?? options.log)(`${name}: ${line}`),
   });
-  const asOutcome = (name: string, error: unknown): Outcome => {
+  const asOutcome = (name: string, thrown: unknown): Outcome => {
+    const error = firstError(thrown);
     if (error instanceof InterruptedError || (error instanceof StartError && interrupt.wasInterrupted()))
       return { name, error: 'interrupted before it had a result', exitCode: EXIT.interrupted };
     const exitCode = error instanceof StartError ? EXIT.unavailable : (error as Partial<UserError>).exitCode;
