@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { onTestFinished } from 'vitest';
+import { onTestFinished, type TestContext } from 'vitest';
 
 const EXAMPLE = readFileSync(new URL('../../../examples/my-protocol.mjs', import.meta.url), 'utf8');
 
@@ -44,15 +44,22 @@ export function commit(root: string, files: Readonly<Record<string, string>> = {
   return git(root, 'rev-parse', 'HEAD');
 }
 
+/** Returns a new directory with these files, which lasts until the test ends. Concurrent tests can use it. */
+export function createProject(
+  test: Pick<TestContext, 'onTestFinished'>,
+  files: Readonly<Record<string, string>> = {},
+): string {
+  const root = realpathSync(mkdtempSync(join(tmpdir(), 'hearsay-project-')));
+  writeFiles(root, files);
+  test.onTestFinished(() => rmSync(root, { recursive: true, force: true }));
+  return root;
+}
+
 /** Makes a new directory with these files the working directory, until the test ends. */
 export function enterProject(files: Readonly<Record<string, string>>): string {
-  const [root, previous] = [realpathSync(mkdtempSync(join(tmpdir(), 'hearsay-project-'))), process.cwd()];
-  writeFiles(root, files);
+  const [root, previous] = [createProject({ onTestFinished }, files), process.cwd()];
   process.chdir(root);
-  onTestFinished(() => {
-    process.chdir(previous);
-    rmSync(root, { recursive: true, force: true });
-  });
+  onTestFinished(() => process.chdir(previous));
   return root;
 }
 

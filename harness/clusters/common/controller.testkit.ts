@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { WITHOUT_CHARTS } from '../../cli/without-charts.testkit.ts';
 import { childrenOf, hearsayProcesses, ROOT, until } from './context.testkit.ts';
 
 export interface ControllerSpawnOptions {
@@ -29,7 +30,7 @@ export class TestController {
     this.run = run;
     // A plan file has its own seed.
     const seed = flags.includes('--plan') ? [] : ['--seed', 'interrupt'];
-    const cli = [process.execPath, join(ROOT, 'dist', 'cli.js'), 'nemesis', ...seed, '--out', run];
+    const cli = [process.execPath, ...WITHOUT_CHARTS, join(ROOT, 'dist', 'cli.js'), 'nemesis', ...seed, '--out', run];
     const [file = '', ...args] = [...(options.prefix ?? []), ...cli, ...flags];
     // A separate process group, like a shell's foreground job.
     this.process = spawn(file, args, {

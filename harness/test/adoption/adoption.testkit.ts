@@ -9,13 +9,20 @@ import { afterAll, aroundEach } from 'vitest';
 import type { HistoryLine } from '../../../domain/model/history.ts';
 import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
+import { WITHOUT_CHARTS } from '../../cli/without-charts.testkit.ts';
 import { watchHostLoad } from '../e2e/host-load.testkit.ts';
 import { retryIfOverloaded } from '../e2e/overload.testkit.ts';
 
 /** The path of a file in this directory, such as `adapter.mjs`. */
 export const fixture = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
-const NO_TIMEOUT = 0;
+interface CommandOptions {
+  readonly cwd?: string;
+  /** Interrupts the command at this deadline, so that a test can still tell an overloaded host from a defect. */
+  readonly timeout?: number;
+  /** Rendering them dominates a short run. */
+  readonly hasCharts?: boolean;
+}
 
 interface CommandResult {
   readonly code: number | undefined;
@@ -24,15 +31,14 @@ interface CommandResult {
 }
 
 /** Runs the CLI in a process of its own, so that tests can be concurrent. */
-export const hearsay = (...args: readonly string[]): Promise<CommandResult> => hearsayWithin(NO_TIMEOUT, ...args);
+export const hearsay = (...args: readonly string[]): Promise<CommandResult> => hearsayWith({}, ...args);
 
-/** Interrupts the command at the deadline, so that a test can still tell an overloaded host from a defect. */
-export async function hearsayWithin(timeout: number, ...args: readonly string[]): Promise<CommandResult> {
-  const { exitCode, all } = await execa(process.execPath, [fixture('../../../dist/cli.js'), ...args], {
-    all: true,
-    reject: false,
-    timeout,
-  });
+export async function hearsayWith(
+  { hasCharts, ...options }: CommandOptions,
+  ...args: readonly string[]
+): Promise<CommandResult> {
+  const cli = [...(hasCharts ? [] : WITHOUT_CHARTS), fixture('../../../dist/cli.js')];
+  const { exitCode, all } = await execa(process.execPath, [...cli, ...args], { ...options, all: true, reject: false });
   return { code: exitCode, output: all };
 }
 
@@ -47,7 +53,9 @@ interface StoredRun extends CommandResult {
  * top level of a test file. A run is repeated if a stall of the host made a violation unknown. If that happens every
  * time on an overloaded host, the test skips, and `.ci/run` repeats it alone.
  */
-export function useNemesis(): (adapter: string, ...flags: readonly string[]) => Promise<StoredRun> {
+export function useNemesis(
+  options: CommandOptions = {},
+): (adapter: string, ...flags: readonly string[]) => Promise<StoredRun> {
   const directories: string[] = [];
   afterAll(() => {
     for (const directory of directories) rmSync(directory, { recursive: true, force: true });
@@ -59,7 +67,8 @@ export function useNemesis(): (adapter: string, ...flags: readonly string[]) => 
     directories.push(directory);
     const out = join(directory, 'run');
     return {
-      ...(await hearsay(
+      ...(await hearsayWith(
+        options,
         'nemesis',
         '--system',
         adapter.endsWith('.mjs') ? fixture(adapter) : adapter,

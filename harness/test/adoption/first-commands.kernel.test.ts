@@ -1,12 +1,13 @@
 /** `doctor`, `init` and `capacity` measure a real service, through the command line and a user's adapter. */
 import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { describe, type TestContext, test } from 'vitest';
 import { parse } from 'yaml';
-import { commit, enterProject } from '../../app/subjects/project.testkit.ts';
+import { commit, createProject } from '../../app/subjects/project.testkit.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
 import { watchHostLoad } from '../e2e/host-load.testkit.ts';
-import { hearsay, hearsayWithin } from './adoption.testkit.ts';
+import { hearsayWith } from './adoption.testkit.ts';
 
 const fixture = (name: string): string => readFileSync(new URL(`../recoveries/${name}`, import.meta.url), 'utf8');
 const RELAY = fileURLToPath(new URL('../load/adapter.mjs', import.meta.url));
@@ -15,42 +16,52 @@ const SYSTEM = ['--system', './adapter.mjs'];
 const INIT_DEADLINE_MS = 480_000;
 
 /** Returns the first heading of the report that a command's output names. */
-const headingIn = (output: string): string | undefined =>
-  /<h1.*?<\/h1>/.exec(readFileSync(/^report:? +(\S+\.html)/m.exec(output)?.[1] ?? '', 'utf8'))?.[0];
+const headingIn = (cwd: string, output: string): string | undefined =>
+  /<h1.*?<\/h1>/.exec(readFileSync(resolve(cwd, /^report:? +(\S+\.html)/m.exec(output)?.[1] ?? ''), 'utf8'))?.[0];
 
-describe.skipIf(await netnsSkipReason('root'))('with a small real service', () => {
-  beforeEach(() => {
-    commit(enterProject({ 'adapter.mjs': fixture('adapter.mjs'), 'member.mjs': fixture('member.mjs') }));
-  });
+function projectOf(context: TestContext): string {
+  const root = createProject(context);
+  commit(root, { 'adapter.mjs': fixture('adapter.mjs'), 'member.mjs': fixture('member.mjs') });
+  return root;
+}
 
+describe.skipIf(await netnsSkipReason('root')).concurrent('with a small real service', () => {
   test('doctor passes the adapter and the service', async (context) => {
-    const skipIfOverloaded = watchHostLoad(context);
-    const { code, output } = await hearsay('doctor', ...SYSTEM);
+    const [{ expect }, cwd, skipIfOverloaded] = [context, projectOf(context), watchHostLoad(context)];
+    const { code, output } = await hearsayWith({ cwd }, 'doctor', ...SYSTEM);
     skipIfOverloaded(code !== 0);
-    expect([code, headingIn(output)], output).toEqual([0, expect.stringMatching(/>VALID<.* checks of doctor passed/)]);
+    expect([code, headingIn(cwd, output)], output).toEqual([
+      0,
+      expect.stringMatching(/>VALID<.* checks of doctor passed/),
+    ]);
     expect(output).toMatch(/^ok +views show a partition.*^ok +detects a crash/ms);
   });
 
   test('init writes a file that the gate accepts, with an SLO that it measured', async (context) => {
-    const skipIfOverloaded = watchHostLoad(context);
-    const { code, output } = await hearsayWithin(INIT_DEADLINE_MS, 'init', ...SYSTEM, '--runs', '3', '--seed', '1');
+    const [{ expect }, cwd, skipIfOverloaded] = [context, projectOf(context), watchHostLoad(context)];
+    // Without these members and this workload, it would also try a larger cluster and large values.
+    const flags = '--members 3 --workload membership --runs 3 --seed 1'.split(' ');
+    const { code, output } = await hearsayWith({ cwd, timeout: INIT_DEADLINE_MS }, 'init', ...SYSTEM, ...flags);
     skipIfOverloaded(code !== 0);
-    expect([code, headingIn(output)], output).toEqual([0, expect.not.stringContaining('INVALID')]);
-    const { timeLimit, scenarios } = parse(readFileSync('hearsay.yaml', 'utf8'));
+    expect([code, headingIn(cwd, output)], output).toEqual([0, expect.not.stringContaining('INVALID')]);
+    const { timeLimit, scenarios } = parse(readFileSync(resolve(cwd, 'hearsay.yaml'), 'utf8'));
     skipIfOverloaded(scenarios.steady?.slo === undefined);
     expect([timeLimit, Object.keys(scenarios.steady.slo).join()]).toEqual([
       expect.stringMatching(/^\d+m$/),
       expect.stringContaining('bytes_per_member_second'),
     ]);
-    expect(await hearsay('test', '--list')).toMatchObject({ code: 0, output: expect.stringContaining('crash') });
+    expect(await hearsayWith({ cwd }, 'test', '--list')).toMatchObject({
+      code: 0,
+      output: expect.stringContaining('crash'),
+    });
   });
 
   test('capacity measures an idle member and an operation, within its time limit', async (context) => {
-    const skipIfOverloaded = watchHostLoad(context);
+    const [{ expect }, cwd, skipIfOverloaded] = [context, projectOf(context), watchHostLoad(context)];
     const flags = '--members 3 --rate 20/s --message-size 1kB --runs 1 --time 5s --time-limit 5m';
-    const { code, output } = await hearsay('capacity', '--system', RELAY, ...flags.split(' '));
+    const { code, output } = await hearsayWith({ cwd }, 'capacity', '--system', RELAY, ...flags.split(' '));
     skipIfOverloaded(code !== 0);
-    expect([code, headingIn(output)], output).toEqual([0, expect.stringContaining('MEASURED')]);
+    expect([code, headingIn(cwd, output)], output).toEqual([0, expect.stringContaining('MEASURED')]);
     expect(output).toContain('at most 5 min left');
     const [, idle, kilobytes] = /idle member sends ([\d.]+) B\/s.*?whole cluster\s+([\d.]+)\s+kB/s.exec(output) ?? [];
     // A message of 1,025 bytes goes to two peers, each time with 52 bytes of headers and an acknowledgement.

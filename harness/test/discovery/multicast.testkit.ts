@@ -13,6 +13,7 @@ import type { HistoryLine } from '../../../domain/model/history.ts';
 import type { Plan } from '../../../domain/model/plan.ts';
 import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { WITHOUT_CHARTS } from '../../cli/without-charts.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
 import { expectBinomial } from '../lab/effects.testkit.ts';
 import { sum } from '../lab/member-logs.testkit.ts';
@@ -54,7 +55,7 @@ export async function observeMesh(flags: string, prefix: readonly string[] = [])
   for (const file of ['adapter.mjs', 'service.mjs'])
     copyFileSync(new URL(file, import.meta.url), join(directory, file));
   const args = `nemesis --system ./adapter.mjs --seed 1 --out run --capture --set mesh.logsArrivals=true ${flags}`;
-  const command = [...prefix, process.execPath, programPath('cli.js'), ...args.split(' ')];
+  const command = [...prefix, process.execPath, ...WITHOUT_CHARTS, programPath('cli.js'), ...args.split(' ')];
   const child = spawn('env', [`HOME=${directory}`, `TMPDIR=${directory}`, ...command], { cwd: directory });
   onTestFinished(() => void child.kill());
   const [stdout, stderr, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);

@@ -1,10 +1,10 @@
 /** Groups, dependencies and ports as the targets of steps, on each backend that has them. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, type TestContext, vi } from 'vitest';
 import type { HistoryLine } from '../../../domain/model/history.ts';
 import type { RunVerdict } from '../../../domain/model/verdict.ts';
-import { enterProject } from '../../app/subjects/project.testkit.ts';
+import { createProject } from '../../app/subjects/project.testkit.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import { engineAt } from '../../clusters/docker/engine/engine.ts';
 import { skipLoudly, startTestEngine, type TestEngine } from '../../clusters/docker/engine.testkit.ts';
@@ -16,8 +16,8 @@ import { adapterAt, expectViolated } from './discovery.testkit.ts';
 
 const SLOW = { tags: ['slow'] };
 
-async function runSteps(options: RunOptions, ...steps: Step[]) {
-  const out = join(enterProject({}), 'run');
+async function runSteps(context: TestContext, options: RunOptions, ...steps: Step[]) {
+  const out = join(createProject(context), 'run');
   await run({ ...options, steps, seed: 1, out });
   const read = (file: string): string => readFileSync(join(out, file), 'utf8');
   return { verdict: JSON.parse(read('verdict.json')) as RunVerdict, lines: readHistoryLines(out), read };
@@ -39,9 +39,10 @@ function marksDuring(lines: readonly HistoryLine[], fault: string): string[] {
 const ALL_OF_N1 = ['n1>n2', 'n1>n3', 'n2>n1', 'n3>n1'];
 
 function testSteps(backend: () => RunOptions, options: { tags?: string[] } = {}): void {
-  it('a partition of one port cuts gossip while replication flows, and the reverse', options, async () => {
+  it('a partition of one port cuts gossip while replication flows, and the reverse', options, async (context) => {
     const cluster = { ...backend(), system: adapterAt('adapter'), members: 3, workload: 'register' };
     const { verdict, lines } = await runSteps(
+      context,
       cluster,
       { partition: 'n1', port: 7000, for: '4s' },
       'check',
@@ -54,16 +55,18 @@ function testSteps(backend: () => RunOptions, options: { tags?: string[] } = {})
     expect(slowest('partition')).toBeLessThan(slowest('loss') / 2);
   });
 
-  it('a port that carries nothing leaves the run unknown', SLOW, async () => {
+  it('a port that carries nothing leaves the run unknown', SLOW, async (context) => {
     const { verdict } = await runSteps(
+      context,
       { ...backend(), system: adapterAt('adapter'), members: 3 },
       { partition: 'n1', port: 7946, for: '2s' },
     );
     expect(verdict.properties).toContainEqual(expect.objectContaining({ name: 'fault-effect', verdict: 'unknown' }));
   });
 
-  it('a dependency is crashed, paused, slowed and cut off from one member', options, async () => {
+  it('a dependency is crashed, paused, slowed and cut off from one member', options, async (context) => {
     const { verdict, lines, read } = await runSteps(
+      context,
       { ...backend(), system: adapterAt('database') },
       ...[
         { kill: 'database' },
@@ -79,8 +82,9 @@ function testSteps(backend: () => RunOptions, options: { tags?: string[] } = {})
     expect(read('members/database.log').match(/database starts/g)).toHaveLength(2);
   });
 
-  it('groups are crashed, added to and upgraded in order, and each has its cost', options, async () => {
+  it('groups are crashed, added to and upgraded in order, and each has its cost', options, async (context) => {
     const { verdict, lines } = await runSteps(
+      context,
       {
         ...backend(),
         system: adapterAt('groups'),
@@ -107,10 +111,10 @@ function testSteps(backend: () => RunOptions, options: { tags?: string[] } = {})
 }
 
 describe.skipIf(await netnsSkipReason('root'))('on netns', () => {
-  testSteps(() => ({ cluster: 'netns' }));
+  describe.concurrent('side by side', () => testSteps(() => ({ cluster: 'netns' })));
 
-  it('capacity grows the last group, and gives the cost of each', SLOW, async () => {
-    const out = join(enterProject({}), 'capacity');
+  it('capacity grows the last group, and gives the cost of each', SLOW, async (context) => {
+    const out = join(createProject(context), 'capacity');
     const options = {
       system: adapterAt('groups'),
       groups: 'server:1',

@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { EXIT } from '../../../util/exit-codes.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
+import { WITHOUT_CHARTS } from '../../cli/without-charts.testkit.ts';
 import { engineAt } from '../../clusters/docker/engine/engine.ts';
 import { skipLoudly, startTestEngine, type TestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { ensureImage } from '../../clusters/docker/image/image.ts';
@@ -25,7 +26,11 @@ function nemesis(settings: Record<string, number>, ...flags: string[]) {
   const out = join(mkdtempSync(join(root, 'test-')), 'run');
   const overrides = Object.entries(settings).map(([key, value]) => `--set=regional.${key}=${value}`);
   const args = ['nemesis', '--system', ADAPTER, '--regions', 'us,eu', '--rtt', '20ms', '--seed', '1', '--out', out];
-  const child = execaNode(programPath('cli.js'), [...args, ...overrides, ...flags], { all: true, reject: false });
+  const child = execaNode(programPath('cli.js'), [...args, ...overrides, ...flags], {
+    nodeOptions: WITHOUT_CHARTS,
+    all: true,
+    reject: false,
+  });
   return { out, child, traffic: () => readHistoryLines(out).filter((line) => line.type === 'traffic') };
 }
 

@@ -25,4 +25,5 @@ export default {
   settings: { bug: { default: 'none', unit: 'text', doc: 'none, data, service or view', source: 'own' } },
   bounds: () => ({ detectionMs: 2000, convergenceMs: 2000 }),
   usualMembers: 3,
+  usualTimeMs: 12_000,
 };

@@ -7,6 +7,7 @@ import { expect, it } from 'vitest';
 import type { RunVerdict } from '../../../domain/model/verdict.ts';
 import { kill, pause } from '../../../workloads/checkers/common/scenario.testkit.ts';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
+import { WITHOUT_CHARTS } from '../../cli/without-charts.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
 
 const ADAPTER = fileURLToPath(new URL('adapter.mjs', import.meta.url));
@@ -18,10 +19,14 @@ for (const [bug, violated] of Object.entries(VIOLATED))
   }, async () => {
     const cwd = enterProject({});
     const nemesis = (flags: string) =>
-      execa(process.execPath, [programPath('cli.js'), 'nemesis', '--system', ADAPTER, ...flags.split(' ')], {
-        cwd,
-        reject: false,
-      });
+      execa(
+        process.execPath,
+        [...WITHOUT_CHARTS, programPath('cli.js'), 'nemesis', '--system', ADAPTER, ...flags.split(' ')],
+        {
+          cwd,
+          reject: false,
+        },
+      );
     await nemesis(`--set masked.bug=${bug} --pause n1 --time 28s --seed 1 --plan-only --out base`);
     const plan = JSON.parse(readFileSync(join(cwd, 'base/plan.json'), 'utf8'));
     const faults = [pause('n1', 2000, 5000), kill(['n1'], 24_000, 24_500)];

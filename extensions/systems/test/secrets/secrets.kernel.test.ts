@@ -11,7 +11,7 @@ import { whySystemCannotRun } from '../../../../harness/clusters/netns/requireme
 import { useNemesis } from '../../../../harness/test/adoption/adoption.testkit.ts';
 import { formatsOf, markersIn, markersInFiles, PLANTED } from './places.testkit.ts';
 
-const nemesis = useNemesis();
+const nemesis = useNemesis({ hasCharts: true });
 const root = mkdtempSync(join(tmpdir(), 'hearsay-secrets-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
