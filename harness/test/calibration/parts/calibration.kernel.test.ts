@@ -1,6 +1,6 @@
 /** Each part of a real service's recovery is measured within 100 ms or 10%, whatever steps follow the heal. */
 // @module-tag slow
-import { describe, it } from 'vitest';
+import { describe, it, type TestContext } from 'vitest';
 import { partMetric, RECOVERY_PARTS, type RecoveryPart } from '../../../../domain/model/results/recoveries.ts';
 import { startTestEngine, whyNoEngine } from '../../../clusters/docker/engine.testkit.ts';
 import { whySystemCannotRun } from '../../../clusters/netns/requirements.testkit.ts';
@@ -17,8 +17,19 @@ const ENDINGS: readonly (readonly Step[])[] = [
 ];
 const STEPS = ENDINGS.map((ending): Step => ({ repeat: DELAYS.length, steps: [PARTITION, ...ending] }));
 
-async function calibrate(part: RecoveryPart, cluster: 'netns' | 'docker', dockerHost: string | undefined) {
-  const verdict = await runParts(part, DELAYS, { steps: STEPS, cluster, dockerHost }, { broadcast: 'reliable' });
+async function calibrate(
+  context: TestContext,
+  part: RecoveryPart,
+  cluster: 'netns' | 'docker',
+  dockerHost: string | undefined,
+) {
+  const verdict = await runParts(
+    context,
+    part,
+    DELAYS,
+    { steps: STEPS, cluster, dockerHost },
+    { broadcast: 'reliable' },
+  );
   const rows = (verdict.recoveries ?? []).flatMap(({ times }, index) =>
     (['convergence_ms', partMetric(part)] as const).map((metric) => {
       const [ms = 0, bounds = []] = [DELAYS[index % DELAYS.length], times[metric]];
@@ -41,7 +52,7 @@ for (const cluster of ['netns', 'docker'] as const) {
       context.onTestFinished(() => engine?.stop());
       const skipIfOverloaded = watchHostLoad(context);
       const { rows, errors, steps } = await retryIfOverloaded(
-        () => calibrate(part, cluster, engine?.host),
+        () => calibrate(context, part, cluster, engine?.host),
         (result) => result.errors.length === 0,
       );
 

@@ -2,8 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { TestContext } from 'vitest';
 import type { RunVerdict } from '../../../../domain/model/verdict.ts';
-import { enterProject } from '../../../app/subjects/project.testkit.ts';
+import { createProject } from '../../../app/subjects/project.testkit.ts';
 import { run } from '../../../library/client.ts';
 import type { RunOptions, Step } from '../../../library/types.ts';
 
@@ -13,6 +14,7 @@ export const BEAT_MS = 10;
 
 /** `options.slo` is the text of the file. */
 export async function runParts(
+  context: TestContext,
   part: string,
   delays: readonly number[],
   options: RunOptions,
@@ -21,7 +23,7 @@ export async function runParts(
   const [source, ...args] = [fileURLToPath(new URL('./adapter.mjs', import.meta.url)), part, delays, declared].map(
     (each) => JSON.stringify(each),
   );
-  const root = enterProject({
+  const root = createProject(context, {
     'adapter.mjs': `import { adapterOf } from ${source};\nexport default adapterOf(${args.join()});\n`,
     'slo.yaml': `${options.slo}`,
   });
