@@ -65,17 +65,24 @@ async function calibrate({ flags, steps, isFlawed, truths }: SystemCalibration) 
   }
 }
 
-describe.skipIf(await whySystemCannotRun('node', 'install Node.js')).concurrent('the reference service', () => {
-  it.for(SYSTEM_CALIBRATIONS)('is measured as it logged, with the flags $flags', async (calibration, context) => {
-    const { expect } = context;
-    const skipIfOverloaded = watchHostLoad(context);
-    const { errors, metrics } = await retryIfOverloaded(
-      () => calibrate(calibration),
-      (result) => result.errors.length === 0,
-    );
-    // On an overloaded host, a request can time out before the service has logged it.
-    skipIfOverloaded(errors.length > 0);
-    expect(errors, errors.join('; ')).toEqual([]);
-    expect(Object.keys(metrics).filter((key) => metricOf(key) in PROTOCOL_ONLY)).toEqual([]);
-  });
-});
+/** More would overload two cores by themselves, and their runs would be repeated. */
+const AT_ONCE = 3;
+const ROUNDS = [...Map.groupBy(SYSTEM_CALIBRATIONS, (_, index) => 1 + Math.floor(index / AT_ONCE))];
+
+describe.skipIf(await whySystemCannotRun('node', 'install Node.js')).for(ROUNDS)(
+  'the reference service, round %i,',
+  ([, calibrations]) => {
+    it.concurrent.for(calibrations)('is measured as it logged, with the flags $flags', async (calibration, context) => {
+      const { expect } = context;
+      const skipIfOverloaded = watchHostLoad(context);
+      const { errors, metrics } = await retryIfOverloaded(
+        () => calibrate(calibration),
+        (result) => result.errors.length === 0,
+      );
+      // On an overloaded host, a request can time out before the service has logged it.
+      skipIfOverloaded(errors.length > 0);
+      expect(errors, errors.join('; ')).toEqual([]);
+      expect(Object.keys(metrics).filter((key) => metricOf(key) in PROTOCOL_ONLY)).toEqual([]);
+    });
+  },
+);
