@@ -9,22 +9,21 @@ const fixture = (name: string): string => readFileSync(new URL(`../recoveries/${
 
 const WARNING = "console.log('WARN the clock has jumped');";
 
-/** Every build logs the warning once at its start, so only its rate can differ. */
-const memberWith = (timeoutMs: number, afterPause: string): string =>
-  `${WARNING}\n${fixture('member.mjs')}`
-    .replace('Date.now() - at < 1000', `Date.now() - at < ${timeoutMs}`)
-    .replace("console.log('was paused');", afterPause);
+/** Every build logs the warning at its first start, so only its rate can differ. */
+const memberWith = (timeoutMs: number, afterRestart: string): string =>
+  `${fixture('member.mjs').replace('Date.now() - at < 1000', `Date.now() - at < ${timeoutMs}`)}
+if (existsSync('started')) { ${afterRestart} } else { ${WARNING} }
+writeFileSync('started', '');`;
 
 const FILE = `system: ./adapter.mjs
 cluster: netns
 workload: membership
 scenarios:
-  pause: { steps: [{ repeat: 3, steps: [{ pause: one, for: 2s }, check] }] }
   crash: { steps: [{ repeat: 3, steps: [{ kill: one }, { until: detected }, heal, check] }] }
 `;
 
 test.skipIf(await netnsSkipReason('root'))(
-  'a build that detects crashes later, and logs a known warning after each pause, fails for both',
+  'a build that detects crashes later, and logs a known warning after each restart, fails for both',
   { timeout: 600_000 },
   async () => {
     const adapter = fixture('adapter.mjs').replace('detectionMs: 2000', 'detectionMs: 5000');
@@ -34,11 +33,11 @@ test.skipIf(await netnsSkipReason('root'))(
     const { code, stdout, stderr } = await callCli(
       ...'test --against HEAD --seed 1 --runs 6 --json --out out'.split(' '),
     );
-    const [pause, crash] = JSON.parse(stdout).scenarios;
+    const [crash] = JSON.parse(stdout).scenarios;
     const worse = (name: RegExp) => expect.objectContaining({ name: expect.stringMatching(name), status: 'worse' });
-    expect([code, pause.exitCode, crash.exitCode], stderr).toEqual([3, 3, 3]);
+    expect([code, crash.exitCode], stderr).toEqual([3, 3]);
     expect(crash.changes).toContainEqual(worse(/^detection_ms/));
-    expect(pause.changes).toContainEqual(worse(/^more frequent warning/));
+    expect(crash.changes).toContainEqual(worse(/^more frequent warning/));
     expect(stderr).toContain('the clock has jumped');
   },
 );

@@ -32,10 +32,10 @@ const skipReason = await whySystemCannotRun('node', 'install Node.js');
 describe.skipIf(skipReason !== undefined)('an upgrade of a store', () => {
   async function expectLostFile(options: object): Promise<void> {
     const upgradePaths = { stop: ['checkpoint', { upgrade: 'all', atOnce: true }, 'checkpoint'] };
-    release(FILES, { system: './adapter.mjs', upgradePaths, ...options });
+    release(FILES, { system: './adapter.mjs', members: 2, upgradePaths, ...options });
     edit([...RENAMED_API, MOVED_FILE]);
     const { code, text } = await gate();
-    expect(text).toMatch(/after the full stop, n1, n2 and n3 \(new\) returned 0 of \d+ earlier writes/);
+    expect(text).toMatch(/after the full stop, n1 and n2 \(new\) returned 0 of \d+ earlier writes/);
     expect(code).toBe(1);
   }
 
