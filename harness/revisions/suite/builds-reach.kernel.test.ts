@@ -5,7 +5,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { writeFiles } from '../../app/subjects/project.testkit.ts';
 import { skipLoudly } from '../../clusters/docker/engine.testkit.ts';
 import { findProgram } from '../../clusters/requirements.ts';
-import { shell, useEngine, userState, whyNoClients } from '../../test/repository/engine-user.testkit.ts';
+import { addUserState, shell, useEngine, userState, whyNoClients } from '../../test/repository/engine-user.testkit.ts';
 import { type Files, oldSide, script, suiteOf, unknownFor } from './builds.testkit.ts';
 
 const DOCKER = findProgram(process.env, 'docker');
@@ -37,20 +37,23 @@ const database = (volume: string, top = ''): Files => ({
         command: sh -c 'test ! -e /data/db.pid && echo started >> /data/log && sleep 600' }
 ${top}`,
 });
+const ARCHIVE = database('archive', 'volumes: { archive: { external: true } }');
 const UP = 'docker compose up -d db; docker compose exec -T db sleep 0.2';
 const PUBLISH = 'docker network create n; docker run -d --network n -p 5432:80 tools sleep 9';
 const CREATE = `curl -fsS --unix-socket SOCKET -H 'Content-Type: application/json' engine/containers/create?name=x -d`;
 
-/** The first of each kind runs in every CI run. */
+const ON_NETWORK = `docker run -d --name web --network backend tools busybox httpd -f -h /bin
+docker run --rm --network backend tools sh -c 'busybox ping -c 1 web && ! busybox ip address | busybox grep 198.18.242'`;
+const TAG = 'docker build -q -t shop . && docker tag shop shop:old';
+const AT_SOCKET = `${CREATE} '{"Image":"tools","Cmd":["sh","-c","echo old >> /data/log"],"HostConfig":{"Binds":["archive:/data"]}}'; docker start -a x`;
+const BUILDX = 'unset DOCKER_BUILDKIT; docker buildx build -q';
+
+/** The first of each list runs in every CI run. */
 const STAND_INS: [name: string, build: string, files?: Files][] = [
   ["a running database's directory", UP, database('@/rows')],
-  ["a stopped database's volume", UP, database('archive', 'volumes: { archive: { external: true } }')],
-  [
-    "a network of the user's",
-    `docker run -d --name web --network backend tools busybox httpd -f -h /bin
-docker run --rm --network backend tools sh -c 'busybox ping -c 1 web && ! busybox ip address | busybox grep 198.18.242'`,
-  ],
-  ['a tag', 'docker build -q -t shop . && docker tag shop shop:old', IMAGE],
+  ["a stopped database's volume", UP, ARCHIVE],
+  ["a network of the user's", ON_NETWORK],
+  ['a tag', TAG, IMAGE],
   [
     'a volume that is a directory',
     UP,
@@ -117,6 +120,7 @@ describe.skipIf(whyNoClients !== undefined && skipLoudly('builds in containers',
 
   async function expectUnchanged(build: string, files: Files | undefined): Promise<void> {
     await enter(`${build}\n${INSTALL}`, files);
+    await addUserState();
     if (build.includes('shop.tar'))
       await shell('tar -c source | docker import - shop; docker save -o ../shop.tar shop; docker tag tools shop');
     const before = await userState();
@@ -124,9 +128,15 @@ describe.skipIf(whyNoClients !== undefined && skipLoudly('builds in containers',
     expect(await userState()).toBe(before);
   }
 
+  test("gets stand-ins for a volume, a network and tags, also at the engine's own socket and through Buildx", () =>
+    expectUnchanged([UP, ON_NETWORK, TAG, AT_SOCKET, `${BUILDX} -t shop --load .`].join('\n'), {
+      ...ARCHIVE,
+      ...IMAGE,
+    }));
+
   for (const [mode, select] of Object.entries(MODES))
     for (const [index, [name, build, files]] of STAND_INS.entries())
-      test(`gets a stand-in for ${name}, ${mode}`, index < (mode === 'in an overlay' ? 4 : 1) ? {} : SLOW, () => {
+      test(`gets a stand-in for ${name}, ${mode}`, index === 0 ? {} : SLOW, () => {
         select();
         return expectUnchanged(build, files);
       });
@@ -134,6 +144,7 @@ describe.skipIf(whyNoClients !== undefined && skipLoudly('builds in containers',
   for (const [index, [named, build, files]] of REFUSED.entries())
     test(`is refused ${named} (${index})`, index === 0 ? {} : SLOW, async () => {
       await enter(`${build}\n${INSTALL}`, files);
+      await addUserState();
       const before = await userState();
       const error = await compare().catch((each) => each);
       expect(error).toMatchObject(unknownFor(named));
@@ -147,13 +158,10 @@ describe.skipIf(whyNoClients !== undefined && skipLoudly('builds in containers',
     await expectUnchanged(`docker run -d --network host --cap-add SYS_ADMIN tools sleep 600; ${reach}`, {});
   });
 
-  for (const mode of ['in an overlay', 'in a mount namespace'] as const)
-    test(`reaches the proxy at the engine's own socket, ${mode}`, mode === 'in an overlay' ? {} : SLOW, () => {
-      MODES[mode]();
-      const settings =
-        '{"Image":"tools","Cmd":["sh","-c","echo old >> /data/log"],"HostConfig":{"Binds":["archive:/data"]}}';
-      return expectUnchanged(`${CREATE} '${settings}'; docker start -a x`, {});
-    });
+  test("reaches the proxy at the engine's own socket, in a mount namespace", SLOW, () => {
+    MODES['in a mount namespace']();
+    return expectUnchanged(AT_SOCKET, {});
+  });
 
   test('gives a container the proxy for the socket of the engine', SLOW, () =>
     expectUnchanged(
@@ -210,6 +218,7 @@ describe.skipIf(whyNoClients !== undefined && skipLoudly('builds in containers',
     const wait =
       'docker tag tools other; docker run --name wait --network none tools sh -c "until [ -e /go ]; do sleep 0.1; done"';
     await enter(`if grep -q OLD source; then ${wait}; fi; ${INSTALL}`);
+    await addUserState();
     const compared = compare();
     let id = '';
     for (; id === '' && (await Promise.race([compared, sleep(100)])) === undefined;)
@@ -221,17 +230,15 @@ describe.skipIf(whyNoClients !== undefined && skipLoudly('builds in containers',
 
   test('is told what it did not get, if it fails', SLOW, async () => {
     await enter(`docker exec db cat /data/log; ${INSTALL}`);
+    await addUserState();
     await expect(compare()).rejects.toMatchObject(unknownFor('the container db'));
   });
 
   test.for([
-    ['docker buildx build -q -t shop --load .', undefined],
-    ['docker buildx build -q --network host .', "host's network"],
-    ['docker buildx build -q -t 127.0.0.1:9/shop --push .', 'push of'],
-  ] as const)('is checked through Buildx: %s', async ([build, named]) => {
-    const steps = `unset DOCKER_BUILDKIT; ${build}`;
-    if (named === undefined) return expectUnchanged(steps, IMAGE);
-    await enter(steps, IMAGE);
+    ['--network host', "host's network"],
+    ['-t 127.0.0.1:9/shop --push', 'push of'],
+  ] as const)('is refused %s through Buildx', async ([flags, named]) => {
+    await enter(`${BUILDX} ${flags} .`, IMAGE);
     await expect(compare()).rejects.toMatchObject(unknownFor(named));
   });
 

@@ -25,6 +25,9 @@ timeout 60 sh -c 'until [ -e ../rows/db.pid ]; do sleep 0.05; done'`;
 const RESET = `docker ps -aq | xargs -r docker rm -f; docker volume ls -q | xargs -r docker volume rm; docker network prune -f
 docker images --format '{{.Repository}}:{{.Tag}}' | grep -vE '^(tools|<none>)' | xargs -r docker rmi`;
 
+/** Gives the project's engine the user's databases, network and image. */
+export const addUserState = (): Promise<string> => shell(SET_UP);
+
 export const userState = (): Promise<string> =>
   shell(`docker ps --all --format '{{.ID}} {{.Names}} {{.State}}'; docker volume ls -q; docker network ls -q
 docker images --format '{{.Repository}}:{{.Tag}} {{.ID}}' | grep -v none | sort
@@ -45,6 +48,6 @@ export function useEngine(name: string): (build: string, files?: Files) => Promi
     for (const [key, value] of Object.entries({ ...env, DOCKER_BUILDKIT: '0' })) vi.stubEnv(key, value);
     onTestFinished(async () => void (await execa('sh', ['-c', RESET], { env })));
     const plugins = PLUGINS.map((each) => findProgram(process.env, each)).join(' ');
-    await shell(`mkdir -p ../docker/cli-plugins; ln -s ${plugins} ../docker/cli-plugins\n${SET_UP}`);
+    await shell(`mkdir -p ../docker/cli-plugins; ln -s ${plugins} ../docker/cli-plugins`);
   };
 }
