@@ -12,13 +12,23 @@ import { memberFaultConformance } from './member-faults.testkit.ts';
 import { memberConformance } from './members.testkit.ts';
 import type { Precision, RunScenario } from './plans.testkit.ts';
 
-export function clusterConformance(name: string, open: OpenCluster, precision: Precision = 'rough'): void {
+/** The tags of the scenarios that start and stop members, and of those that inject faults. */
+type Tags = Partial<Record<'members' | 'faults', string[]>>;
+
+export function clusterConformance(
+  name: string,
+  open: OpenCluster,
+  precision: Precision = 'rough',
+  { members = [], faults = [] }: Tags = {},
+): void {
   const runScenario: RunScenario = (scenario) => ClusterFixture.run(open, scenario);
   describe.concurrent(`cluster ${name}`, () => {
     // The slowest scenarios come first.
-    resourceConformance(runScenario);
-    memberFaultConformance(runScenario, precision);
-    memberConformance(runScenario);
-    linkConformance(runScenario, precision);
+    describe('faults', { tags: faults }, () => {
+      resourceConformance(runScenario);
+      memberFaultConformance(runScenario, precision);
+      linkConformance(runScenario, precision);
+    });
+    describe('members', { tags: members }, () => memberConformance(runScenario));
   });
 }

@@ -36,15 +36,16 @@ describe.skipIf(skipReason !== undefined).concurrent('a service that claims reli
 });
 
 describe.skipIf(skipReason !== undefined).concurrent('a bus without views or claims', () => {
-  it.for([
-    ['drop', ['coverage']],
-    ['duplicate', ['delivery']],
-    ['garble', ['delivery', 'coverage']],
-  ] as const)('fails with the flaw %s', async ([flaw, violated], { expect }) => {
-    const { code, output, verdict } = await nemesis('bus-adapter.mjs', '--time', '4s', '--set', `bus.flaw=${flaw}`);
-    expect(code, output).toBe(EXIT.invalid);
-    expect(namesOf(verdict(), 'invalid')).toEqual(violated);
-  });
+  for (const [flaw, violated] of Object.entries({
+    drop: ['coverage'],
+    duplicate: ['delivery'],
+    garble: ['delivery', 'coverage'],
+  }))
+    it(`fails with the flaw ${flaw}`, { tags: flaw === 'garble' ? [] : ['slow'] }, async ({ expect }) => {
+      const { code, output, verdict } = await nemesis('bus-adapter.mjs', '--time', '4s', '--set', `bus.flaw=${flaw}`);
+      expect(code, output).toBe(EXIT.invalid);
+      expect(namesOf(verdict(), 'invalid')).toEqual(violated);
+    });
 
   it('fails for what it loses to a twin only with --strict', { tags: ['slow'] }, async ({ expect }) => {
     const withTwin = (...flags: string[]) => nemesis('bus-adapter.mjs', '--time', '8s', '--byzantine', '1', ...flags);
