@@ -17,8 +17,8 @@ import {
 } from './multicast.testkit.ts';
 
 const SLOW = { tags: ['slow'] };
-const using = (discovery: string): string =>
-  `--members 4 --time 16s --set mesh.discovery=${discovery} --set mesh.beats=10`;
+const using = (discovery: string, time = '16s'): string =>
+  `--members 4 --time ${time} --set mesh.discovery=${discovery} --set mesh.beats=10`;
 const FAULTS = '--partition --loss 0.1';
 const AS_NOBODY = ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups'];
 
@@ -110,8 +110,19 @@ describe.skipIf(skipLoudly('multicast in containers'))('on docker', () => {
   });
 
   // A container's device shows a packet before the faults act on it.
-  it('two clusters at once equal their logs, and do not reach each other', async ({ annotate }) => {
-    await annotate((await expectIsolatedClusters(`${flags} ${using('multicast')} ${FAULTS}`, [], 'logged')).join('\n'));
+  it('a cluster equals its logs', async ({ annotate }) => {
+    // Faults take longer to apply here, and the loss must still meet a thousand heartbeats at each member.
+    const run = await observeMesh(`${flags} ${using('multicast', '20s')} --set mesh.padding=200 ${FAULTS}`);
+    await annotate(
+      [...expectPartitionAndLoss(run, (to) => run.logged(to)), ...expectBandwidthOfCapture(run)].join('\n'),
+    );
+    expect(await leftoversOf(engine.host)).toEqual([]);
+  });
+
+  it('two clusters at once equal their logs, and do not reach each other', SLOW, async ({ annotate }) => {
+    await annotate(
+      (await expectIsolatedClusters(`${flags} ${using('multicast', '20s')} ${FAULTS}`, [], 'logged')).join('\n'),
+    );
     expect(await leftoversOf(engine.host)).toEqual([]);
   });
 
