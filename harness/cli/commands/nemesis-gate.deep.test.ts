@@ -7,6 +7,7 @@ import { execaNode } from 'execa';
 import { afterAll, expect, test, vi } from 'vitest';
 import { programPath } from '../../host/program-path.ts';
 import { callCli } from '../call-cli.testkit.ts';
+import { WITHOUT_CHARTS } from '../without-charts.testkit.ts';
 import { lastLine } from '../wording.testkit.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-gate-'));
@@ -14,7 +15,8 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 const SMALL = ['nemesis', '--cluster', 'sim', '--members', '4', '--time', '2s'];
 const SWIM = [...SMALL, '--protocol', 'swim'];
-const hearsay = (...args: string[]) => execaNode(programPath('cli.js'), args, { reject: false, cwd: root });
+const hearsay = (...args: string[]) =>
+  execaNode(programPath('cli.js'), args, { nodeOptions: WITHOUT_CHARTS, reject: false, cwd: root });
 const summaryIn = (dir: string) => JSON.parse(readFileSync(join(dir, 'summary.json'), 'utf8'));
 
 /**
@@ -28,7 +30,10 @@ function finishedRuns(out: string): Record<string, string> {
 
 /** Starts the command, and kills it once three runs have finished. Meanwhile it is paused, and `meanwhile` runs. */
 async function killHalfway(args: readonly string[], out: string, meanwhile?: () => Promise<void>) {
-  const child = spawn(process.execPath, [programPath('cli.js'), ...args], { cwd: root, stdio: 'ignore' });
+  const child = spawn(process.execPath, [...WITHOUT_CHARTS, programPath('cli.js'), ...args], {
+    cwd: root,
+    stdio: 'ignore',
+  });
   const exited = once(child, 'exit');
   try {
     await vi.waitUntil(() => Object.keys(finishedRuns(out)).length >= 3, { timeout: 60_000, interval: 5 });

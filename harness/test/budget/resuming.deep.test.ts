@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { execaNode } from 'execa';
 import { expect, test, vi } from 'vitest';
+import { WITHOUT_CHARTS } from '../../cli/without-charts.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
 import { MARKERS } from '../../run/store/store.ts';
 import { enterChange, hearsay, jsonIn, runNumbersIn } from './projects.testkit.ts';
@@ -11,7 +12,7 @@ const GATE = ['test', '--against', 'HEAD', '--seed', '1', '--runs', '6', '--max-
 test('a gate that was interrupted while it repeated a plan keeps those runs', async () => {
   enterChange(VARIED, 0, 0.08);
   const [list, dir] = [`out/only/${MARKERS.repeats}`, 'out/only/after'];
-  const child = execaNode(programPath('cli.js'), GATE, { reject: false });
+  const child = execaNode(programPath('cli.js'), GATE, { nodeOptions: WITHOUT_CHARTS, reject: false });
   await vi.waitUntil(() => existsSync(`${dir}/run-7/${MARKERS.finished}`), { timeout: 120_000, interval: 5 });
   child.kill('SIGINT');
   expect((await child).exitCode).toBe(130);

@@ -9,6 +9,7 @@ import { expect, onTestFinished, vi } from 'vitest';
 import type { HistoryLine } from '../../../domain/model/history.ts';
 import type { Plan } from '../../../domain/model/plan.ts';
 import type { RunVerdict } from '../../../domain/model/verdict.ts';
+import { WITHOUT_CHARTS } from '../../cli/without-charts.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
 import { MemberLogs } from './member-logs.testkit.ts';
 import {
@@ -44,7 +45,8 @@ export function startNemesis(flags: string, prefix: readonly string[]) {
   for (const file of ['adapter.mjs', 'beacon.mjs']) copyFileSync(new URL(file, import.meta.url), join(directory, file));
   const out = join(directory, 'run');
   const args = `nemesis --system ./adapter.mjs --time ${LOAD_MS}ms --seed 1 --out ${out} ${flags}`.split(' ');
-  const child = spawn('env', [`HOME=${directory}`, ...prefix, process.execPath, programPath('cli.js'), ...args], {
+  const hearsay = [process.execPath, ...WITHOUT_CHARTS, programPath('cli.js')];
+  const child = spawn('env', [`HOME=${directory}`, ...prefix, ...hearsay, ...args], {
     cwd: directory,
     stdio: ['ignore', 'pipe', 'pipe'],
   });

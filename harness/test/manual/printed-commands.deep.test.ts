@@ -1,22 +1,11 @@
 /** Runs hearsay from its packed files in a user's project, and then the commands that it prints. */
 // @module-tag slow
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import manifest from '../../../package.json' with { type: 'json' };
-import { EMPTY_VEGA } from '../../../reports/stub-renderer.testkit.ts';
 import { EXIT } from '../../../util/exit-codes.ts';
 import { protocolWithFanout, writeFiles } from '../../app/subjects/project.testkit.ts';
 import { ROOT } from '../../clusters/common/context.testkit.ts';
@@ -35,7 +24,7 @@ beforeAll(async () => {
   };
   for (const name of [...Object.keys(manifest.dependencies), '@esbuild']) link(join(ROOT, 'node_modules', name), name);
   link(`../hearsay/${manifest.bin.hearsay}`, '.bin/hearsay');
-  writeFileSync(join(modules, 'hearsay/dist/vega.js'), EMPTY_VEGA);
+  cpSync(join(ROOT, 'reports/empty-vega.mjs'), join(modules, 'hearsay/dist/vega.js'));
   writeFiles(project, {
     'package.json': '{}',
     'my protocol.mjs': protocolWithFanout(1),

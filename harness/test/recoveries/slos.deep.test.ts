@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { execa } from 'execa';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
+import { WITHOUT_CHARTS } from '../../cli/without-charts.testkit.ts';
 import { parseSuite } from '../../gates/suite/file/read-suite.ts';
 import { planScenario } from '../../gates/suite/plan-scenario.ts';
 import { runAlone } from '../../gates/suite/run-scenario.testkit.ts';
@@ -23,7 +24,8 @@ function enter(fields: string, oneWayMs: number): string {
   return text;
 }
 
-const hearsay = (...args: string[]) => execa(process.execPath, [programPath('cli.js'), ...args], { reject: false });
+const hearsay = (...args: string[]) =>
+  execa(process.execPath, [...WITHOUT_CHARTS, programPath('cli.js'), ...args], { reject: false });
 
 function testWith(fields: string, oneWayMs: number) {
   enter(fields, oneWayMs);
