@@ -6,6 +6,7 @@ import { unsupportedFaults } from '../../../nemesis/linux/unsupported.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { GuardianClient } from '../../host/guardian-client.ts';
 import { programPath } from '../../host/program-path.ts';
+import { HubMulticast } from '../netns/hub-multicast.ts';
 import { NamespaceHolder } from '../netns/namespace-holder.ts';
 import { type DatagramArrival, SocketPeer } from '../netns/requirements.testkit.ts';
 import { addressOf, DEVICE, HUB } from '../netns/star-topology.ts';
@@ -23,6 +24,8 @@ interface StarOptions {
   /** Applies everything in the members' own namespaces, as in containers. Only n2 counts traffic then. */
   readonly asContainers?: boolean;
   readonly without?: KernelFeature;
+  /** The hub copies multicast, as for a real system. */
+  readonly hasMulticast?: boolean;
 }
 
 export async function openStar({ rootless, faults = [], without, asContainers, ...options }: StarOptions) {
@@ -35,10 +38,12 @@ export async function openStar({ rootless, faults = [], without, asContainers, .
   const features = new Set([...probed.features].filter((feature) => feature !== without));
   const capabilities = { ...probed, features, ...(asContainers ? {} : { hub: { hosts: peers.length } }) };
   const network = kernelNetworkOf({ faults, network: { latencyMs: 0, jitterMs: 0, ...options.network } }, true);
+  const copies = new HubMulticast(hub, NAMES, (name) => addressOf(NAMES.indexOf(name)));
   const kernel = new KernelFaults({
     addresses: new Map(NAMES.map((name, index) => [name, [addressOf(index)]])),
     capabilities,
     network,
+    multicast: options.hasMulticast ? await copies.open(capabilities) : undefined,
     seed: 'network',
     expected: faults,
     queueCommand: [process.execPath, programPath('queue.js')],

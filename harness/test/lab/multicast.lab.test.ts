@@ -1,4 +1,5 @@
 /** Multicast on a distribution's kernel, where netem and nftables take over the faults of unicast. */
+// @module-tag slow
 import { it } from 'vitest';
 import { expectDelays, expectIsolatedClusters, ON_WATCHED_HOST, observeMesh } from '../discovery/multicast.testkit.ts';
 import { asOrdinaryAccount, inSession } from './hosts.testkit.ts';
@@ -10,7 +11,7 @@ it('two clusters at once equal their captures, and reach neither each other nor 
   console.log((await expectIsolatedClusters(flags, [...inSession(), ...ON_WATCHED_HOST])).join('\n'));
 });
 
-it('delays each copy without root', { tags: ['slow'] }, async () => {
+it('delays each copy without root', async () => {
   const run = await observeMesh(`${MULTICAST} --time 10s --delay 200ms`, asOrdinaryAccount());
   expectDelays(run, run.fault('delay').during, () => 200);
 });

@@ -1,15 +1,14 @@
-/** Concurrent clusters on bridges, as on `docker`, with the default limits of the kernel's neighbour table. */
+/** Concurrent clusters on bridges, as on `docker`, which need more entries than the kernel's neighbour table takes. */
 import { spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
 import { macAddressOf, type RunNetwork } from '../../clusters/docker/hosts/network.ts';
 import { Neighbours, watchNeighbourTables } from '../../clusters/docker/neighbours.ts';
 
-const [CLUSTERS, MEMBERS] = [3, 20];
-/** Each member exchanges datagrams with the others and with the driver. */
-const PAIRS = CLUSTERS * MEMBERS * (MEMBERS + 1);
+const thresholdFile = (level: number): string => `/proc/sys/net/ipv4/neigh/default/gc_thresh${level}`;
+const threshold = (level: number): number => Number(readFileSync(thresholdFile(level), 'utf8'));
 
 /** A new network namespace. One shell runs all its commands, because starting a program is slow under emulation. */
 async function createHost() {
@@ -31,13 +30,13 @@ async function createHost() {
   return { pid: child.pid, bash, shell, received, ip: (batch: string) => run(['ip', '-batch', '-'], batch) };
 }
 
-async function createCluster(bridges: Awaited<ReturnType<typeof createHost>>, cluster: number) {
+async function createCluster(bridges: Awaited<ReturnType<typeof createHost>>, cluster: number, size: number) {
   const at = (last: number): string => `198.18.${cluster}.${last}`;
   const network: RunNetwork = {
     ...{ name: `b${cluster}`, addressOf: (index) => at(10 + index) },
     ...{ driver: at(254), gateway: at(1), broadcast: at(255) },
   };
-  const members = Array.from({ length: MEMBERS }, (_, index) => network.addressOf(index));
+  const members = Array.from({ length: size }, (_, index) => network.addressOf(index));
   const hosts = await Promise.all(
     [...members, network.driver].map(async (address) => ({ address, ...(await createHost()) })),
   );
@@ -48,28 +47,28 @@ async function createCluster(bridges: Awaited<ReturnType<typeof createHost>>, cl
   await bridges.ip([`link add ${network.name} up type bridge`, ...links].join('\n'));
   for (const { ip, address } of hosts) await ip(`addr add ${address}/24 dev eth0\nlink set eth0 up\nlink set lo up`);
   const slots = hosts
-    .slice(0, MEMBERS)
+    .slice(0, size)
     .map(({ address, shell }, index) => [`n${index + 1}`, { address, spareAddress: at(110 + index), shell }] as const);
   const neighbours = new Neighbours(new Map(slots), network, true);
   for (const { address, shell } of hosts) await neighbours.open(address, shell);
   return { hosts, neighbours };
 }
 
-it("the clusters of a real system lose no datagram, and leave the table's room to others", async () => {
-  const limit = Number(readFileSync('/proc/sys/net/ipv4/neigh/default/gc_thresh3', 'utf8'));
-  expect(limit).toBe(1024);
-  expect(PAIRS).toBeGreaterThan(limit);
+async function expectRoomFor(count: number, size: number): Promise<void> {
+  // Each member exchanges datagrams with the others and with the driver.
+  const pairs = count * size * (size + 1);
+  expect(pairs).toBeGreaterThan(threshold(3));
   const bridges = await createHost();
   const countTableFulls = await watchNeighbourTables([bridges.shell]);
   const clusters = [];
-  for (let cluster = 0; cluster < CLUSTERS; cluster++) clusters.push(await createCluster(bridges, cluster));
+  for (let cluster = 0; cluster < count; cluster++) clusters.push(await createCluster(bridges, cluster, size));
   const send = (addresses: readonly string[]) =>
     `for to in ${addresses.join(' ')}; do echo > /dev/udp/$to/7946; done 2> /dev/null; true`;
   for (const { hosts } of clusters)
     for (const { bash, address } of hosts)
       await bash(send(hosts.map((peer) => peer.address).filter((peer) => peer !== address)));
   const received = clusters.flatMap(({ hosts }) => hosts).map((host) => host.received);
-  await expect.poll(() => received.reduce((sum, read) => sum + read(), 0), { timeout: 10_000 }).toBe(PAIRS);
+  await expect.poll(() => received.reduce((sum, read) => sum + read(), 0), { timeout: 10_000 }).toBe(pairs);
   expect(await countTableFulls()).toBeUndefined();
 
   // A killed member is unreachable, whereas a failed host is silent until it recovers.
@@ -85,8 +84,24 @@ it("the clusters of a real system lose no datagram, and leave the table's room t
 
   // Another program fills the table.
   await bridges.ip('link add other up type bridge\naddr add 198.19.0.1/16 dev other');
-  await bridges.bash(send(['198.19.{1..5}.{1..250}']));
+  await bridges.bash(send([`198.19.{1..${Math.ceil(pairs / 250)}}.{1..250}`]));
   // The kernel removes a namespace only later, and the next test may need the room.
   await bridges.ip('link delete other');
   expect(await countTableFulls()).toBeGreaterThan(0);
+}
+
+describe("the clusters of a real system lose no datagram, and leave the table's room to others", () => {
+  it('with a sixteenth of the default limits', async () => {
+    for (const level of [1, 2, 3]) {
+      const usual = threshold(level);
+      writeFileSync(thresholdFile(level), String(usual / 16));
+      onTestFinished(() => writeFileSync(thresholdFile(level), String(usual)));
+    }
+    await expectRoomFor(2, 6);
+  });
+
+  it('with the default limits', { tags: ['slow'] }, async () => {
+    expect(threshold(3)).toBe(1024);
+    await expectRoomFor(3, 20);
+  });
 });
