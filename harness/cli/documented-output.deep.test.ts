@@ -1,6 +1,7 @@
 /** Runs the deterministic commands of the guide, and checks that the output shown there is real. */
 import { expect, test } from 'vitest';
 import { guidePage, readerProject } from '../test/manual/reader.testkit.ts';
+import { WITHOUT_CHARTS } from './without-charts.testkit.ts';
 
 /** Matches an indented command that is seeded or prepares such a command, or a block of output. */
 const STEP = /^ {4}((?:npx --no hearsay .*--seed|echo|git) .*)$|^```text\n(.*?(?:\n.*?)*?)\n```$/gm;
@@ -12,12 +13,8 @@ const linesOf = (text: string): string[] =>
     .map((line) => line.trim().replace(/\s+/g, ' '))
     .filter((line) => line !== '');
 
-test.each([
-  ['inject-faults', [0, 0, 1, 0]],
-  ['gate-a-release', [0, 0, 0, 0, 3]],
-  ['plan-capacity', [0, 0]],
-])('%s shows real output', async (page, expectedCodes) => {
-  const { run } = await readerProject();
+async function expectRealOutput(page: string, expectedCodes: readonly number[]): Promise<void> {
+  const { run } = await readerProject({ NODE_OPTIONS: WITHOUT_CHARTS.join(' ') });
   const codes: (number | undefined)[] = [];
   let printed = '';
   for (const [, command, shown = ''] of guidePage(page).matchAll(STEP)) {
@@ -31,4 +28,11 @@ test.each([
     printed = stdout;
   }
   expect(codes).toEqual(expectedCodes);
-});
+}
+
+test('inject-faults shows real output', () => expectRealOutput('inject-faults', [0, 0, 1, 0]));
+
+test.each([
+  ['gate-a-release', [0, 0, 0, 0, 3]],
+  ['plan-capacity', [0, 0]],
+])('%s shows real output', { tags: ['slow'] }, expectRealOutput);
