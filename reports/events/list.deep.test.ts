@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import type { Browser } from 'playwright-core';
 import { expect, onTestFinished, test } from 'vitest';
 import { NO_BROWSER, seriousViolations, startBrowser, watchedPage } from '../../harness/cli/chromium.testkit.ts';
 import { failedRun, VIOLATION_MS } from './events.testkit.ts';
@@ -13,7 +14,7 @@ function* flood(last: string) {
   for (let ms = 0; ms < 20_000; ms += 10) yield [ms, ms === VIOLATION_MS - 10 ? last : lines.trimEnd()] as const;
 }
 
-test.skipIf(NO_BROWSER).for([420, 1300])('filters, searches and selects a range at %i px', async (width) => {
+test.skipIf(NO_BROWSER)('filters, searches and selects a range, on a phone and on a wide screen', async () => {
   const run = failedRun({ n1: flood('WARN slow disk'), n2: flood(HOSTILE) });
   expect(run.logs.logs.map(({ bytes }) => bytes > 1e8)).toEqual([true, true]);
   const [path, text] = [join(run.path, 'report.html'), run.page()];
@@ -21,6 +22,10 @@ test.skipIf(NO_BROWSER).for([420, 1300])('filters, searches and selects a range 
   writeFileSync(path, text);
   const browser = await startBrowser();
   onTestFinished(() => browser.close());
+  for (const width of [420, 1300]) await expectUsable(browser, path, width);
+});
+
+async function expectUsable(browser: Browser, path: string, width: number): Promise<void> {
   const { page, complaints } = await watchedPage(browser, { viewport: { width, height: 900 } });
   await page.goto(`${pathToFileURL(path).href}#events`);
   const column = (index: number, rows = 'tr') =>
@@ -72,4 +77,5 @@ test.skipIf(NO_BROWSER).for([420, 1300])('filters, searches and selects a range 
 
   expect(complaints).toEqual([]);
   expect(await seriousViolations(page)).toEqual([]);
-});
+  await page.close();
+}

@@ -6,7 +6,8 @@ import { callCli } from '../../cli/call-cli.testkit.ts';
 import { lastLine } from '../../cli/wording.testkit.ts';
 import { jsonIn } from './projects.testkit.ts';
 
-const FILE = 'protocol: ./out/protocol.mjs\ncluster: sim\nmembers: 3\ntime: 3s\ntimeLimit: 10m\nslo: slo.yaml\n';
+const FILE =
+  'protocol: ./out/protocol.mjs\ncluster: sim\nmembers: 3\ntime: 3s\nruns: 4\ntimeLimit: 10m\nslo: slo.yaml\n';
 const ONE = 'scenarios: { steady: {} }\n';
 const SLO = 'bytes_per_member_second: "< 1 MB/s"\n';
 const CACHED = 'build: cp "$APP_CACHE/protocol.mjs" out\n';
