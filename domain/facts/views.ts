@@ -198,12 +198,17 @@ export class ViewHistory {
     return found;
   }
 
-  /**
-   * Returns all crashes. If status lines do not name lives, any restart ends the downtime, even one without state,
-   * which other members may see just before the member counts as up.
-   */
+  /** Returns the crashes that members have to detect. */
   crashes(): Crash[] {
-    const all = crashesOf(this.#timeline).filter(({ isMaintenance }) => isMaintenance !== true);
+    return this.crashesAndRestarts().filter(({ isMaintenance }) => isMaintenance !== true);
+  }
+
+  /**
+   * If status lines do not name lives, any restart ends the downtime, even one without state, which other members may
+   * see just before the member counts as up.
+   */
+  crashesAndRestarts(): Crash[] {
+    const all = crashesOf(this.#timeline);
     if (this.#reportsLives) return all;
     return all.map((crash) => {
       const next = this.#timeline.uptimes.get(crash.member)?.find(({ from }) => from >= crash.at);
