@@ -206,56 +206,6 @@ describe('crashes', () => {
   );
 });
 
-describe('detectionResults', () => {
-  const crashes = (test: ViewFixture) => test.marks(10, 'alive').member('n1', 100, 'crash');
-  const hostReturns = (test: ViewFixture) =>
-    crashes(test.fault(100, 'host', 'host-failure', 'start'))
-      .fault(400, 'host', 'host-failure', 'end')
-      .up('n1', 500);
-  const resultsOf = (scenario: Scenario) => scenario(new ViewFixture()).end(1000).views().detectionResults();
-  const byN2 = { crash: { member: 'n1', at: 100 * MS }, observer: 'n2' };
-
-  it.each<[string, Scenario, number]>([
-    ['the first dead status', (test) => crashes(test).marks(200, 'suspect').marks(300, 'dead').marks(350, 'dead'), 300],
-    ['a later life', (test) => crashes(test).up('n1', 200, 2).marks(300, 'alive', 2), 300],
-    ['a dead status after an earlier false positive', (test) => crashes(test.marks(5, 'dead')).marks(300, 'dead'), 300],
-    ['a dead status just before the restart', (test) => crashes(test).marks(399, 'dead').up('n1', 400), 399],
-    ["a dead status just before the host's return", (test) => hostReturns(test).marks(399, 'dead'), 399],
-    [
-      'the status of an observer that has just recalled the member',
-      (test) => test.restarts('n2', 50, 100).recalls(100).member('n1', 100, 'crash').marks(300, 'dead'),
-      300,
-    ],
-  ])('count %s as a detection', (_, scenario, atMs) => {
-    expect(resultsOf(scenario)).toMatchObject({ detected: [{ ...byN2, at: atMs * MS }], undetected: [] });
-  });
-
-  it.each<[string, Scenario, number]>([
-    ['the end of the run', (test) => crashes(test).marks(200, 'suspect'), 900],
-    ['the restart', (test) => crashes(test).up('n1', 400).marks(400, 'dead'), 300],
-    ["the observer's crash", (test) => crashes(test).member('n2', 600, 'crash'), 500],
-  ])('count a crash as undetected until %s', (_, scenario, forMs) => {
-    expect(resultsOf(scenario)).toMatchObject({ detected: [], undetected: [{ ...byN2, forNs: forMs * MS }] });
-  });
-
-  it("do not count a dead status from the host's return on as a detection", () => {
-    expect(resultsOf((test) => hostReturns(test).marks(400, 'dead'))).toMatchObject({
-      detected: [],
-      undetected: [byN2],
-    });
-  });
-
-  it.each<[string, Scenario]>([
-    ['did not know the member yet', (test) => test.member('n1', 100, 'crash').marks(300, 'dead')],
-    ['had already marked it dead', (test) => test.marks(10, 'dead').member('n1', 100, 'crash')],
-    ['knew only an earlier life', (test) => crashes(test.restarts('n1', 2, 4, 2))],
-    ['crashed at the same time', (test) => crashes(test).member('n2', 100, 'crash')],
-    ['is the member itself', (test) => test.restarts('n1', 100, 100).marks(100, 'alive', 1, 'n1')],
-  ])('skip an observer that %s', (_, scenario) => {
-    expect(resultsOf(scenario)).toEqual({ detected: [], undetected: [] });
-  });
-});
-
 describe('isAboutEarlierBoot', () => {
   it.each([
     [200, 50, 2, false],

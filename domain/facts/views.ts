@@ -65,22 +65,6 @@ export interface SuspicionPeriod {
   readonly end: ViewEntry | undefined;
 }
 
-/** A crash, detected by an observer that knew the crashed member. */
-export interface Detection {
-  readonly crash: Crash;
-  readonly observer: string;
-  /** ns */
-  readonly at: number;
-}
-
-/** A crash that an observer never detected, although it knew the crashed member. */
-export interface Undetected {
-  readonly crash: Crash;
-  readonly observer: string;
-  /** How long the member was down while the observer was up, in ns. */
-  readonly forNs: number;
-}
-
 export class ViewHistory {
   /** In order of creation. */
   readonly logs: ViewLog[] = [];
@@ -224,34 +208,6 @@ export class ViewHistory {
     return (
       entry.life >= crash.life || (!this.#reportsLives && (entry.status === 'alive' || entry.status === 'suspect'))
     );
-  }
-
-  /**
-   * Returns which observers learned of each crash, and when, even if they were separated from the member. Only
-   * observers that were up and knew the member at the time of the crash count. Seeing `dead`, `left` or a later life of
-   * the member all count.
-   */
-  detectionResults(): { readonly detected: Detection[]; readonly undetected: Undetected[] } {
-    const detected: Detection[] = [];
-    const undetected: Undetected[] = [];
-    for (const crash of this.crashes()) {
-      for (const [observer, uptimes] of this.#timeline.uptimes) {
-        if (observer === crash.member) continue;
-        const index = uptimes.findIndex((uptime) => uptime.from <= crash.at && uptime.until > crash.at);
-        const log = index < 0 ? undefined : this.of(observer, crash.member, index);
-        const known = log === undefined ? undefined : (entryAt(log.entries, crash.since) ?? log.recalled);
-        if (log === undefined || known === undefined || known.life !== crash.life || showsCrash(known, crash)) continue;
-        const detection = log.entries.find((entry) => entry.time >= crash.since && showsCrash(entry, crash));
-        const at = detection?.time;
-        if (at !== undefined && at < Math.min(crash.until, crash.hostBackAt ?? Infinity))
-          detected.push({ crash, observer, at });
-        else {
-          const until = Math.min(crash.until, uptimes[index]?.until ?? 0, this.#timeline.lastTime);
-          undetected.push({ crash, observer, forNs: until - crash.at });
-        }
-      }
-    }
-    return { detected, undetected };
   }
 
   /**

@@ -162,10 +162,10 @@ function wrongWithin(
   while ((entries[at]?.time ?? from) > from && !isRight(truth, entries[at], reportsLives)) at--;
   let found: WrongView[] | undefined;
   let [wrongFrom, first]: [number | undefined, ViewEntry | undefined] = [undefined, undefined];
-  for (let time = from; time < until && time <= asOf && at < entries.length; time = entries[++at]?.time ?? Infinity) {
+  for (let time = from; time <= until && time <= asOf && at < entries.length; time = entries[++at]?.time ?? Infinity) {
     const entry = at < 0 ? log?.recalled : entries[at];
     if (!isRight(truth, entry, reportsLives)) {
-      if (wrongFrom === undefined) [wrongFrom, first] = [time, entry];
+      if (wrongFrom === undefined && time < until) [wrongFrom, first] = [time, entry];
     } else if (wrongFrom !== undefined) {
       if (time > since) {
         found ??= [];

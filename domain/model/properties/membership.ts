@@ -16,7 +16,7 @@ export const MEMBERSHIP = {
     violated: 'views did not converge in time',
     forms: {
       diverged: 'the final views differed, other than in the members that they list',
-      late: 'the views became equal, but after the bound',
+      late: 'the views became equal and right, but after the bound',
       flapping: 'the views became equal, but kept diverging again for longer than the bound',
       'missing-member': 'a final view lacked a running member that had been restarted, paused or added',
       'missing-bystander': 'a final view lacked a member that ran throughout',
@@ -36,12 +36,14 @@ export const MEMBERSHIP = {
     isMain: true,
   },
   detection: {
-    doc: 'every correct member marks a crashed member dead within a bound',
+    doc: 'every correct member marks a crashed or cut-off member dead within a bound, and keeps it so',
     violated: 'a crash was not detected in time',
     forms: {
       never: 'an observer kept a crashed member alive in its view',
       'suspected-only': 'an observer suspected a crashed member, but did not mark it dead while it was down',
       late: 'an observer marked a crashed member dead, but after the bound',
+      relapse: 'an observer marked a crashed member dead, and then listed it again beyond the bound',
+      'cut-off': 'an observer that could reach a majority kept a member alive that a partition had cut off',
     },
     workloads: ['membership'],
     adapterNeeds: ['membership'],

@@ -27,6 +27,8 @@ export interface RecoveryGroup {
   readonly statedMs: number;
   readonly boundMs: number;
   readonly isFaultFree: boolean;
+  /** The faults of other members were left out. */
+  readonly isOfBystanders?: boolean;
   /** The members of which nothing is required. */
   readonly exempt: readonly string[];
 }
@@ -38,6 +40,13 @@ export interface RecoveryIntervals {
   readonly tooShort: Intervals;
 }
 
+export interface RecoveryScope {
+  /** Also covers the time from the heal until the final read, and a run without faults. */
+  readonly isWholeRun?: boolean;
+  /** Leaves out a fault, by its id, or the downtime of a member, by its name, that begins and ends at these times. */
+  readonly ignores?: (cause: string, from: number, until: number) => boolean;
+}
+
 /** Stands for the factor of a time without any fault. */
 const FAULT_FREE = 0;
 
@@ -46,14 +55,15 @@ export function recoveryIntervals(
   boundBefore: BoundBefore,
   exemptions: Exemptions,
   widening: Widening,
+  scope: RecoveryScope = {},
 ): RecoveryIntervals {
   const { plan, timeline } = context;
-  if (plan.mayOverload || timeline.healedAt === undefined || timeline.faults.length === 0)
+  if (plan.mayOverload || timeline.healedAt === undefined || (timeline.faults.length === 0 && !scope.isWholeRun))
     return { groups: [], tooShort: [] };
-  const spans = spansOf(faultsOf(context)).map((span) => ({ ...span, factor: widening(span.effects) }));
+  const spans = spansOf(faultsOf(context, scope)).map((span) => ({ ...span, factor: widening(span.effects) }));
   const mild = spans.map(({ factor }) => factor).filter(Number.isFinite);
   const factors = [...new Set([FAULT_FREE, ...mild])].sort((a, b) => a - b);
-  const changes = changesOf(context);
+  const changes = changesOf(context, scope);
   const gapsUpTo = (factor: number, exempted: Intervals): Intervals => {
     const worse = spans.filter((span) => span.factor > factor).map(({ from, until }) => [from, until] as const);
     return gapsBetween(context, [...changes, ...exempted, ...worse]);
@@ -85,16 +95,18 @@ export function recoveryIntervals(
 }
 
 /** Completes a sentence about a missed bound. */
-export function describeBound({ statedMs, boundMs, isFaultFree }: RecoveryGroup): string {
+export function describeBound({ statedMs, boundMs, isFaultFree, isOfBystanders }: RecoveryGroup): string {
+  if (isOfBystanders)
+    return `while severe faults hit only other members; bound, widened for them: ${formatDuration(boundMs)}`;
   const widened = boundMs > statedMs ? `, widened to ${formatDuration(boundMs)}` : '';
   return `while ${isFaultFree ? 'no fault was' : 'only mild faults were'} active; bound: ${formatDuration(statedMs)}${widened}`;
 }
 
-function faultsOf({ plan, timeline, facts }: CheckContext): Impairment[] {
+function faultsOf({ plan, timeline, facts }: CheckContext, { ignores }: RecoveryScope): Impairment[] {
   const planned = new Map(plan.faults.map((fault) => [fault.id, fault]));
   return timeline.faults.flatMap((window) => {
     const [fault, extent] = [planned.get(window.id), timeline.extentOf(window.id)];
-    if (fault === undefined) return [];
+    if (fault === undefined || ignores?.(window.id, window.from, window.until)) return [];
     const from = Math.max(window.from, extent.from);
     // A fault without a duration still interrupts.
     const until = Math.min(Math.max(window.from + 1, window.until + drainMs(fault) * NS_PER_MS), extent.until);
@@ -110,16 +122,18 @@ function faultsOf({ plan, timeline, facts }: CheckContext): Impairment[] {
 }
 
 /** Returns the times outside the load, and those at which members came or went. */
-function changesOf(context: CheckContext): Intervals {
+function changesOf(context: CheckContext, { isWholeRun, ignores }: RecoveryScope): Intervals {
   const { plan, timeline } = context;
   const { healedAt = Infinity } = timeline;
   const firstFaultAt = timeline.faults.reduce((first, { from }) => Math.min(first, from), healedAt);
   return [
     // Bounds do not allow for the spread of preloaded keys.
     [0, plan.preload === undefined ? 0 : firstFaultAt],
-    ...plan.members.flatMap(({ name, startAtMs }) => absencesOf(context, name, startAtMs * NS_PER_MS)),
+    ...plan.members.flatMap(({ name, startAtMs }) =>
+      absencesOf(context, name, startAtMs * NS_PER_MS).filter((absence) => !ignores?.(name, ...absence)),
+    ),
     ...plan.members.flatMap(({ name }) => maintenanceOf(context, name)),
-    [healedAt, Infinity],
+    [isWholeRun ? (timeline.finalAt ?? healedAt) : healedAt, Infinity],
   ];
 }
 

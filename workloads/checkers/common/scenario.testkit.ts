@@ -107,3 +107,20 @@ export const loss = (atMs: number, untilMs: number, probability = 0.5): PlannedF
   atMs,
   untilMs,
 });
+
+export const partition = (
+  side: readonly string[],
+  rest: readonly string[],
+  atMs: number,
+  untilMs: number,
+): PlannedFault => ({
+  id: `partition-${atMs}`,
+  type: 'partition',
+  shape: 'chosen',
+  cuts: [
+    { from: side, to: rest },
+    { from: rest, to: side },
+  ],
+  atMs,
+  untilMs,
+});

@@ -17,7 +17,7 @@ import type { Exemptions } from '../common/exemptions.ts';
 import type { ExpectedView } from './final-views.ts';
 import { unequalWitness } from './view-difference.ts';
 
-const MIN_FLAPS = 3;
+export const MIN_FLAPS = 3;
 /** Each takes up to two of a witness's ten lines. */
 const MAX_CITED_FLAPS = 5;
 

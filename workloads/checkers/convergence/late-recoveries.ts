@@ -1,4 +1,4 @@
-/** Finds views and data that stayed wrong beyond the bound before the heal. Times are in ns. */
+/** Finds views and data that stayed wrong beyond the bound, although they may be right at the end. Times are in ns. */
 
 import type { CheckContext } from '../../../domain/facts/checker.ts';
 import { groupByForm, mergeForms } from '../../../domain/facts/violations.ts';
@@ -17,7 +17,7 @@ import type { LagFinder } from './lag.ts';
 import { missedWrites } from './missed-writes.ts';
 import { OldVersions } from './old-versions.ts';
 import { UnequalDigests } from './unequal-digests.ts';
-import { WrongViews } from './wrong-views.ts';
+import { type ViewLag, WrongViews } from './wrong-views.ts';
 
 const boundOf = (context: CheckContext, channel: CheckedChannel): BoundBefore =>
   boundBefore(context, convergingInTurn(context, channel), 'convergenceMs');
@@ -48,24 +48,36 @@ export function withLateRecoveries(
   final: Findings,
 ): Findings {
   const widening = recoveryWidening(context, channel, 'convergence', 'convergenceMs');
-  const { groups, tooShort } = recoveryIntervals(context, boundOf(context, channel), exemptions, widening);
-  if (groups.length + tooShort.length === 0) return final;
-  const views = new WrongViews(context, channel, final);
+  const bound = boundOf(context, channel);
+  const { groups, tooShort } = recoveryIntervals(context, bound, exemptions, widening);
+  const views = new WrongViews(
+    context,
+    channel,
+    final,
+    (scope, factor) => recoveryIntervals(context, (time) => factor * bound(time), exemptions, widening, scope).groups,
+  );
   const hasFailed = final.violations > 0 && final.witness?.stall === undefined;
-  const late = groups
-    .flatMap((group) => [views, ...finders].flatMap((finder) => finder.within(group).map((lag) => ({ ...lag, group }))))
+  const ofData = groups.flatMap((group) =>
+    finders.flatMap((finder) => finder.within(group).map((lag): ViewLag => ({ ...lag, group }))),
+  );
+  const late = [...views.lags(bound(0) * NS_PER_MS), ...ofData]
     .filter(({ from, until, group }) => until - from > group.boundMs * NS_PER_MS)
     // What is wrong at the end was usually wrong before, and is one failure.
     .filter(({ isData }) => !hasFailed || isData !== (final.details?.isData === true))
-    .sort((a, b) => b.until - b.from - (a.until - a.from));
-  const stallOf = ({ from, until, group }: (typeof late)[number]) =>
-    context.timeline.delays.explainDelay(from, until, group.boundMs);
+    .sort((a, b) => rankOf(a) - rankOf(b) || b.until - b.from - (a.until - a.from));
+  const { delays } = context.timeline;
+  const { detectionMs = 0 } = channel.bounds;
+  const causeOf = (time: number) =>
+    delays.explainSuspicion(time) ?? delays.explainEvent(time - detectionMs * NS_PER_MS, time, detectionMs);
+  const stallOf = ({ from, until, group, relapses = [] }: ViewLag) =>
+    delays.explainDelay(from, until, group.boundMs) ?? relapses.map(causeOf).find(Boolean);
   const shown = late.find((lag) => stallOf(lag) === undefined) ?? late[0];
-  const [checked, unjudged] = [groups.flatMap(({ intervals }) => intervals).length, views.countUnrecovered(tooShort)];
+  const unjudgedRecoveries = views.unjudged(tooShort);
+  const [checked, unjudged] = [groups.flatMap(({ intervals }) => intervals).length, unjudgedRecoveries.length];
   const details = {
     ...final.details,
     ...(checked > 0 && { recoveryIntervals: checked }),
-    ...(unjudged > 0 && { unjudged }),
+    ...(unjudged > 0 && { unjudged, unjudgedRecoveries }),
   };
   if (shown === undefined) {
     const skipped = `; ${plural(unjudged, 'recovery', 'recoveries')} not checked, because the next fault came before the bound expired`;
@@ -76,7 +88,7 @@ export function withLateRecoveries(
   const [what, lines] = shown.describe();
   const forms = groupByForm(
     [shown],
-    () => 'late',
+    ({ relapses = [] }) => (relapses.length > 1 ? 'flapping' : 'late'),
     () => ({ summary: `At ${seconds(shown.until)}, ${what}.`, lines }),
     stallOf,
   );
@@ -87,7 +99,17 @@ export function withLateRecoveries(
     checked: Math.max(1, final.checked),
     isLate: true,
     witness: forms[0]?.witness,
-    invalidReason: `${shown.isData ? 'data differed' : 'views were wrong'} from ${seconds(shown.from)} to ${seconds(shown.until)}, ${describeBound(shown.group)}`,
+    invalidReason: `${describeLag(shown)}, ${describeBound(shown.group)}`,
     details: { ...details, isData: shown.isData },
   };
+}
+
+/** The plainest evidence is shown. */
+const rankOf = ({ group }: ViewLag): number => Number(group.isOfBystanders === true);
+
+function describeLag({ from, until, isData, relapses: [first, second] = [] }: ViewLag): string {
+  const period = `from ${seconds(first ?? from)} to ${seconds(until)}`;
+  if (first === undefined) return `${isData ? 'data differed' : 'views were wrong'} ${period}`;
+  if (second !== undefined) return `a view kept flapping ${period}`;
+  return `views were wrong again ${period}, after a recovery that began at ${seconds(from)}`;
 }

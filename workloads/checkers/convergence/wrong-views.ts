@@ -1,91 +1,190 @@
-/** Finds lags in the statuses that members report. Times are in ns. */
+/**
+ * Finds the views that were wrong beyond the bound of convergence, from the start of a run until its final read. Times
+ * are in ns.
+ */
 
 import type { CheckContext } from '../../../domain/facts/checker.ts';
+import {
+  entriesOf,
+  type ViewPeriod,
+  type ViewSource,
+  viewPeriods,
+  type WrongView,
+} from '../../../domain/facts/membership/view-periods.ts';
 import type { Intervals } from '../../../domain/facts/timeline/intervals.ts';
-import { type WrongEntry, wrongEntries, wrongViewIntervals } from '../../../domain/facts/view-errors.ts';
-import { statusLineOf, type ViewHistory } from '../../../domain/facts/views.ts';
+import { wrongViewIntervals } from '../../../domain/facts/view-errors.ts';
+import { statusLineOf } from '../../../domain/facts/views.ts';
 import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
-import { byzantineOn } from '../../../nemesis/registry.ts';
+import { seconds } from '../../../util/format.ts';
 import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { Findings } from '../common/claims.ts';
-import type { RecoveryGroup } from '../common/recovery-intervals.ts';
+import type { RecoveryGroup, RecoveryScope } from '../common/recovery-intervals.ts';
+import { Bystanders } from './bystanders.ts';
+import { MIN_FLAPS } from './divergences.ts';
 import { type Lag, partsWithin } from './lag.ts';
 
 const MAX_CITED = 5;
 /** Faults that follow each other more closely are one episode. */
 const MIN_RECOVERY_NS = 1e9;
+/** While a minority is away, up to half of all messages go to members that do not get them. */
+const BYSTANDER_FACTOR = 2;
+
+export interface ViewLag extends Lag {
+  readonly group: RecoveryGroup;
+  /** When views that had been right went wrong again. */
+  readonly relapses?: readonly number[];
+}
+
+/** Returns the intervals in which views must recover, with the bound multiplied by `factor`. */
+export type GroupsOf = (scope: RecoveryScope, factor: number) => readonly RecoveryGroup[];
 
 export class WrongViews {
   readonly #context: CheckContext;
-  readonly #byzantine: ReadonlySet<string>;
   /** Undefined if the statuses show nothing. */
-  readonly #views: ViewHistory | undefined;
+  readonly #source: ViewSource | undefined;
   /** When any view was wrong. */
   readonly #wrong: Intervals = [];
+  readonly #groupsOf: GroupsOf;
+  readonly #bystanderGroups = new Map<string, readonly RecoveryGroup[]>();
+  #bystanders: Bystanders | undefined;
 
-  constructor(context: CheckContext, { name, isSystem }: CheckedChannel, final: Findings) {
+  constructor(context: CheckContext, { name, isSystem }: CheckedChannel, final: Findings, groupsOf: GroupsOf) {
     const { facts, timeline, plan } = context;
-    const views = facts.views.get(name);
+    const source = facts.detectors.get(name)?.source;
     this.#context = context;
-    this.#byzantine = byzantineOn(plan.faults, name);
-    if (views === undefined || views.logs.length === 0) return;
-    const wrong = wrongViewIntervals(views, timeline, plan.members, this.#byzantine, 0);
+    this.#groupsOf = groupsOf;
+    if (source === undefined || source.views.logs.length === 0) return;
+    const wrong = wrongViewIntervals(source.views, timeline, plan.members, source.byzantine, 0);
     // If a protocol's final views are right although its statuses are not, it does not report every change.
     const endsRight = final.checked === facts.correctAtEnd(name).size && final.violations === 0 && !final.missing;
     const [wrongFrom = 0, wrongUntil = 0] = wrong.at(-1) ?? [];
     if (!isSystem && endsRight && wrongFrom < (timeline.finalAt ?? 0) && wrongUntil >= timeline.lastTime) return;
-    this.#views = views;
+    this.#source = source;
     this.#wrong = wrong;
   }
 
-  within({ intervals, boundMs, isFaultFree, exempt }: RecoveryGroup): Lag[] {
-    const lagOf = ([from, until]: Intervals[number], only?: WrongEntry): Lag => ({
+  /** `minBoundNs` is the shortest that the bound can be. */
+  lags(minBoundNs: number): ViewLag[] {
+    const groups = this.#source ? this.#groupsOf({ isWholeRun: true }, 1) : [];
+    const calm = groups.filter(({ isFaultFree, exempt }) => isFaultFree && exempt.length === 0);
+    const found: ViewLag[] = calm.flatMap((group) =>
+      this.#wrong.flatMap((wrong) => partsWithin(group.intervals, ...wrong)).map((part) => this.#lagOf(part, group)),
+    );
+    // Most runs end here, without a second pass over all pairs.
+    const isLong = ([from, until]: Intervals[number]): boolean => until - from > minBoundNs;
+    const recurs = calm.some(({ intervals }) =>
+      intervals.some(([from, until]) => this.#isWrongWithin(from + minBoundNs, until)),
+    );
+    if (!recurs && !this.#wrong.some(isLong)) return found;
+    for (const period of this.#periods()) {
+      for (const group of calm) found.push(...this.#relapsesIn(period, group));
+      // A mild fault may cause one brief suspicion after another, so only an entry that stays wrong is late.
+      for (const wrong of period.wrong.filter(({ from, until }) => isLong([from, until]))) {
+        for (const group of [...groups, ...this.#groupsOfBystanders(period, wrong)]) {
+          if (group.exempt.includes(period.observer) || group.exempt.includes(period.subject)) continue;
+          for (const part of partsWithin(group.intervals, wrong.from, wrong.until).filter(isLong))
+            found.push(this.#lagOf(part, group, period));
+        }
+      }
+    }
+    return found;
+  }
+
+  #isWrongWithin(from: number, until: number): boolean {
+    return from < until && partsWithin(this.#wrong, from, until).length > 0;
+  }
+
+  /**
+   * Without a fault, a relapse within the bound after the last one must end within it too, and so must a series of
+   * relapses. A suspicion is no relapse: it has the bound of refutation.
+   */
+  #relapsesIn(period: ViewPeriod, group: RecoveryGroup): ViewLag[] {
+    const boundNs = group.boundMs * NS_PER_MS;
+    const relapses = period.wrong.filter(
+      (wrong) => wrong.from > period.from && entriesOf(period, wrong).some(({ status }) => status !== 'suspect'),
+    );
+    if (relapses.length === 0) return [];
+    const found: ViewLag[] = [];
+    for (const [start, end] of group.intervals) {
+      let series: WrongView[] = [];
+      for (const wrong of relapses.filter(({ from }) => start < from && from < end)) {
+        series = wrong.from - (series.at(-1)?.until ?? -Infinity) < boundNs ? [...series, wrong] : [wrong];
+        const isEarly = wrong.from - start < boundNs;
+        if (!isEarly && series.length < MIN_FLAPS) continue;
+        const since = isEarly ? start : (series[0] as WrongView).from;
+        const lag = this.#lagOf([since, Math.min(wrong.until, end)], group, period);
+        found.push({ ...lag, relapses: (isEarly ? [wrong] : series).map(({ from }) => from) });
+      }
+    }
+    return found;
+  }
+
+  /** A member that joins may have to wait until all others are back, so the observer must have listed this process. */
+  #groupsOfBystanders({ observer, subject, truth, log }: ViewPeriod, { from }: WrongView): readonly RecoveryGroup[] {
+    const wasListed = log?.entries.some(({ time, status }) => status === 'alive' && truth.from <= time && time < from);
+    if (truth.state !== 'reachable' || !wasListed || this.#source === undefined) return [];
+    this.#bystanders ??= new Bystanders(this.#context, this.#source);
+    const involved = this.#bystanders.involvedIn(observer, subject);
+    const ignores = this.#bystanders.ignoredBy(involved);
+    return this.#bystanderGroups.getOrInsertComputed(involved.join(), () =>
+      this.#groupsOf({ isWholeRun: true, ignores }, BYSTANDER_FACTOR).map((group) => ({
+        ...group,
+        isOfBystanders: true,
+      })),
+    );
+  }
+
+  /** Names the recoveries throughout which an entry stayed wrong, of those that were shorter than the bound. */
+  unjudged(tooShort: Intervals): string[] {
+    const open = new Set(
+      tooShort.filter(
+        ([from, until]) => until - from > MIN_RECOVERY_NS && partsWithin(this.#wrong, from, until).at(-1)?.[0] === from,
+      ),
+    );
+    const found: number[] = [];
+    for (const { wrong } of open.size === 0 ? [] : this.#periods()) {
+      for (const gap of open)
+        if (wrong.some(({ from, until }) => from <= gap[0] && gap[1] <= until) && open.delete(gap)) found.push(gap[0]);
+      if (open.size === 0) break;
+    }
+    const faults = this.#context.timeline.faults.toSorted((a, b) => a.until - b.until);
+    return found
+      .sort((a, b) => a - b)
+      .map((time) => faults.findLast(({ until }) => until <= time))
+      .map((fault) => (fault ? `${fault.kind} that ended at ${seconds(fault.until)}` : 'start of the cluster'));
+  }
+
+  /** A member that returns is left to detection while it is down. */
+  *#periods(): Generator<ViewPeriod> {
+    const source = this.#source;
+    for (const periods of source ? viewPeriods(source, ['reachable', 'down']) : [])
+      for (const period of periods) {
+        const { state, until } = period.truth;
+        if ((state === 'reachable' || until === Infinity) && !source?.byzantine.has(period.subject)) yield period;
+      }
+  }
+
+  #lagOf([from, until]: Intervals[number], group: RecoveryGroup, only?: ViewPeriod): ViewLag {
+    return {
       from,
       until,
+      group,
       isData: false,
-      describe: () => this.#describeAt(until - 1, only),
-    });
-    const parts = this.#wrong.flatMap(([from, until]) => partsWithin(intervals, from, until));
-    if (isFaultFree && exempt.length === 0) return parts.map((part) => lagOf(part));
-    // A mild fault may cause one brief suspicion after another, so only an entry that stays wrong is late.
-    const boundNs = boundMs * NS_PER_MS;
-    if (parts.every(([from, until]) => until - from <= boundNs)) return [];
-    return this.#entries(boundNs, exempt).flatMap((entry) =>
-      partsWithin(intervals, entry.from, entry.until).map((part) => lagOf(part, entry)),
-    );
+      describe: () => describeAt(until - 1, only ? [only] : this.#periods()),
+    };
   }
+}
 
-  /** Counts the intervals throughout which an entry stayed wrong. */
-  countUnrecovered(intervals: Intervals): number {
-    const candidates = intervals.filter(
-      ([from, until]) => until - from > MIN_RECOVERY_NS && partsWithin(this.#wrong, from, until).at(-1)?.[0] === from,
-    );
-    const entries = candidates.length === 0 ? [] : this.#entries(MIN_RECOVERY_NS, []);
-    return candidates.filter(([from, until]) => entries.some((one) => one.from < from && until <= one.until)).length;
-  }
-
-  #entries(minNs: number, exempt: readonly string[]): WrongEntry[] {
-    const ignored = new Set([...this.#byzantine, ...exempt]);
-    return this.#views === undefined ? [] : wrongEntries(this.#views, this.#context.timeline, ignored, minNs);
-  }
-
-  #describeAt(time: number, only: WrongEntry | undefined): ReturnType<Lag['describe']> {
-    const { timeline } = this.#context;
-    const runs = (member: string): boolean => timeline.upThroughout(member, time, time);
-    const errors = (this.#views?.logs ?? []).flatMap(({ observer, subject, entries }) => {
-      if (only !== undefined && (observer !== only.observer || subject !== only.subject)) return [];
-      const entry = entries.findLast((one) => one.time <= time);
-      if (entry === undefined || !timeline.upThroughout(observer, entry.time, time)) return [];
-      const isRight = entry.status !== 'suspect' && (entry.status === 'alive') === runs(subject);
-      return isRight ? [] : { observer, subject, entry };
-    });
-    const [first] = errors;
-    const example = first
-      ? `${first.observer} listed ${first.subject} as ${first.entry.status}`
-      : 'a view lacked a running member';
-    const lines = errors
-      .slice(0, MAX_CITED)
-      .map(({ observer, subject, entry }) => statusLineOf(observer, subject, entry));
-    return [example, lines];
-  }
+function describeAt(time: number, periods: Iterable<ViewPeriod>): ReturnType<Lag['describe']> {
+  const errors = Iterator.from(periods).flatMap((period) => {
+    const wrong = period.wrong.find(({ from, until }) => from <= time && time < until);
+    const entry = wrong && entriesOf(period, wrong).findLast((one) => one.time <= time);
+    return entry === undefined ? [] : [{ ...period, entry }];
+  });
+  const cited = errors.take(MAX_CITED).toArray();
+  const [first] = cited;
+  return [
+    first ? `${first.observer} listed ${first.subject} as ${first.entry.status}` : 'a view lacked a running member',
+    cited.map(({ observer, subject, entry }) => statusLineOf(observer, subject, entry)),
+  ];
 }

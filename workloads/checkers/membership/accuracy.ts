@@ -8,11 +8,10 @@
 import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
 import { uptimeAt } from '../../../domain/facts/timeline/uptimes.ts';
 import type { Timeline } from '../../../domain/facts/timeline.ts';
-import { statusLineOf, type ViewEntry, type ViewHistory } from '../../../domain/facts/views.ts';
+import { statusLineOf, type ViewEntry } from '../../../domain/facts/views.ts';
 import { Violations } from '../../../domain/facts/violations.ts';
 import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import { listedPairs } from '../../../domain/model/plans/groups.ts';
-import { byzantineOn } from '../../../nemesis/registry.ts';
 import { formatDuration, formatTimestamp, plural } from '../../../util/format.ts';
 import { NS_PER_MS } from '../../../util/time-units.ts';
 import { claimOf, concludeInModel, type Findings, whyIncomplete } from '../common/claims.ts';
@@ -27,26 +26,21 @@ import {
 } from '../common/fault-free-intervals.ts';
 import { formByMember } from '../common/forms.ts';
 import { falsePositiveScaleMs, isMild, observedImpairments, severeIntervals } from '../common/mild-faults.ts';
+import { falseMarksOf } from './corrections.ts';
 
 export function createAccuracyChecker(context: CheckContext): Checker {
   return {
     end: () =>
       context.channels.flatMap((channel) => {
-        const views = context.facts.views.get(channel.name);
-        const claimed = views === undefined ? undefined : claimOf(context, channel, 'accuracy');
-        if (views === undefined || claimed === undefined) return [];
-        return concludeInModel(context, claimed, (exemptions) => checkAccuracy(context, channel, views, exemptions));
+        const claimed = context.facts.views.has(channel.name) ? claimOf(context, channel, 'accuracy') : undefined;
+        if (claimed === undefined) return [];
+        return concludeInModel(context, claimed, (exemptions) => checkAccuracy(context, channel, exemptions));
       }),
   };
 }
 
 /** Finds false positives outside the exemptions. */
-function checkAccuracy(
-  context: CheckContext,
-  channel: CheckedChannel,
-  views: ViewHistory,
-  exemptions: Exemptions,
-): Findings {
+function checkAccuracy(context: CheckContext, channel: CheckedChannel, exemptions: Exemptions): Findings {
   const { plan, timeline } = context;
   const { refutationMs } = channel.bounds;
   if (refutationMs === undefined) {
@@ -59,12 +53,13 @@ function checkAccuracy(
   const disturbedBy = (some: typeof faults): Intervals =>
     extendBy(mergeIntervals([...severeIntervals(some, scaleMs), ...exemptions.of()]), graceNs);
   const disturbed = disturbedBy(faults);
-  const byzantineMembers = byzantineOn(plan.faults, channel.name);
   const violations = new Violations();
-  const deadMarks = views.suspicionPeriods().flatMap(({ log, dead }) => (dead === undefined ? [] : [{ ...log, dead }]));
-  for (const { observer: member, subject, entries, dead } of deadMarks) {
+  const deadMarks = [...falseMarksOf(context, channel.name)].flatMap(({ log, wrong, entries }) => {
+    const dead = entries.find(({ status }) => status === 'dead');
+    return dead === undefined || dead.time < wrong.from ? [] : { ...log, dead };
+  });
+  for (const { observer: member, subject, entries, dead } of deadMarks.sort((a, b) => a.dead.time - b.dead.time)) {
     const { time } = dead;
-    if (byzantineMembers.has(member) || byzantineMembers.has(subject)) continue;
     if (exemptions.covers([member, subject], time - graceNs, time)) continue;
     // The cluster had evicted the subject, and its process was about to exit. survival.ts checks that case.
     const uptime = uptimeAt(timeline, subject, time);

@@ -20,7 +20,15 @@ import { claimOf, concludeInModel, type Findings, type ResolvedClaim } from '../
 import { type BoundBefore, boundBefore } from '../common/earlier-bounds.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import { observedImpairments } from '../common/mild-faults.ts';
-import { CheckTally, correctionOf, describeLateCorrection, pairsAtEnd, type SubjectFilter } from './corrections.ts';
+import {
+  CheckTally,
+  correctionOf,
+  describeLateCorrection,
+  type FalseMark,
+  falseMarksOf,
+  pairsAtEnd,
+  type SubjectFilter,
+} from './corrections.ts';
 
 /** The protocol-specific rules for correcting false positives. */
 interface CorrectionRules {
@@ -157,24 +165,15 @@ export class CorrectionChecker {
     const widening = wideningOf(this.context.conditions, this.channel, this.#property, 'refutationMs');
     const clockOf = clocksOf(observedImpairments(this.context), widening, this.exemptions);
     const before = boundBefore(this.context, [this.channel], 'refutationMs');
-    for (const { log, first, end } of this.views.suspicionPeriods()) {
-      if (this.isChecked(log))
-        this.#checkSuspicion(log, first, end?.time, clockOf(log.observer, log.subject), before, rules);
-    }
+    for (const mark of falseMarksOf(this.context, this.channel.name))
+      this.#checkSuspicion(mark, clockOf(mark.log.observer, mark.log.subject), before, rules);
     // Without any status observation, the members' views are unknown.
     if (this.statuses > 0) this.#checkKnown(clockOf, Math.max(refutationMs, convergenceMs), rules);
   }
 
-  #checkSuspicion(
-    log: ViewLog,
-    suspicion: ViewEntry,
-    retractedAt: number | undefined,
-    clock: BoundClock,
-    before: BoundBefore,
-    { isUnresolved }: CorrectionRules,
-  ): void {
-    const correction = correctionOf(this.context.timeline, log, suspicion, retractedAt, clock, before);
-    if (correction.type === 'accurate') return;
+  #checkSuspicion(mark: FalseMark, clock: BoundClock, before: BoundBefore, { isUnresolved }: CorrectionRules): void {
+    const [{ log }, retractedAt] = [mark, mark.wrong.end?.time];
+    const correction = correctionOf(this.context.timeline, mark, clock, before);
     const isExempt = this.exemptions.covers([log.observer, log.subject], retractedAt ?? this.context.timeline.lastTime);
     if (isExempt && correction.type !== 'late') return;
     if (correction.type === 'pending') {
@@ -186,7 +185,7 @@ export class CorrectionChecker {
     if (correction.type === 'corrected') return;
     this.corrected.add(
       retractedAt === undefined ? 'never' : 'late',
-      () => describeLateCorrection(log, suspicion, retractedAt, correction),
+      () => describeLateCorrection(mark, correction),
       () => staleViewLines(log, correction.deadline),
       undefined,
       correction.stall,

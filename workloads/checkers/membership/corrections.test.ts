@@ -1,20 +1,25 @@
 import { describe, expect, it } from 'vitest';
-import type { ViewEntry, ViewLog } from '../../../domain/facts/views.ts';
 import { BoundClock } from '../common/bound-clock.ts';
 import { Scenario } from '../common/scenario.testkit.ts';
-import { type Correction, correctionOf, describeLateCorrection, finalUptime, pairsAtEnd } from './corrections.ts';
+import {
+  type Correction,
+  correctionOf,
+  describeLateCorrection,
+  type FalseMark,
+  falseMarksOf,
+  finalUptime,
+  pairsAtEnd,
+} from './corrections.ts';
 
 const MS = 1e6;
-const LOG: ViewLog = {
-  observer: 'n1',
-  subject: 'n2',
-  uptimeIndex: 0,
-  before: undefined,
-  entries: [],
-  recalled: undefined,
-};
-const dead = (atMs: number): ViewEntry => ({ time: atMs * MS, life: 1, status: 'dead', incarnation: 0 });
-const cluster = () => new Scenario({ channels: [] });
+const cluster = () => new Scenario({ channels: [{ name: 'swim', role: 'membership' }] });
+
+function marksIn(run: Scenario, atMs: number, retractedMs?: number) {
+  run.mark(atMs, 'n1', 'n2', 'dead');
+  if (retractedMs !== undefined) run.mark(retractedMs, 'n1', 'n2', 'alive');
+  const context = run.finish(11_000).replay();
+  return { timeline: context.timeline, marks: [...falseMarksOf(context, 'swim')] };
+}
 
 describe('if n1 marks n2 dead, with a bound of 2 s', () => {
   const clock = new BoundClock([], () => 1);
@@ -25,11 +30,19 @@ describe('if n1 marks n2 dead, with a bound of 2 s', () => {
     deadline: (startMs + 2000) * MS,
   });
   const pending = (atEnd: boolean): Correction => ({ type: 'pending', atEnd });
-  const [accurate, corrected] = [{ type: 'accurate' }, { type: 'corrected' }] as const;
+  const [accurate, corrected] = [undefined, { type: 'corrected' }] as const;
   const restarted = (life: number) => cluster().member('n2', 1000, 'crash').up('n2', 5000, life);
 
   // The heal is at 10 s, and the run ends at 11 s.
-  it.each<readonly [name: string, atMs: number, retractedMs: number | undefined, Correction, build: () => Scenario]>([
+  it.each<
+    readonly [
+      name: string,
+      atMs: number,
+      retractedMs: number | undefined,
+      Correction | undefined,
+      build: () => Scenario,
+    ]
+  >([
     ['a retraction at the deadline is in time', 3000, 5000, corrected, cluster],
     ['a later one is late', 3000, 5001, late(3000), cluster],
     ['an immediate one is in time', 3000, 3000, corrected, cluster],
@@ -65,26 +78,18 @@ describe('if n1 marks n2 dead, with a bound of 2 s', () => {
       () => cluster().member('n1', 4999, 'crash').up('n1', 6000),
     ],
   ])('%s', (_, atMs, retractedMs, expected, build) => {
-    const { timeline } = build().finish(11_000).replay();
-    expect(correctionOf(timeline, LOG, dead(atMs), retractedMs && retractedMs * MS, clock, () => 2000)).toEqual(
-      expected,
-    );
-  });
-
-  it('a mark from before its first boot is ignored', () => {
-    const { timeline } = cluster().finish().replay();
-    expect(correctionOf(timeline, { ...LOG, uptimeIndex: -1 }, dead(3000), undefined, clock, () => 2000)).toEqual(
-      accurate,
-    );
+    const { timeline, marks } = marksIn(build(), atMs, retractedMs);
+    expect(marks.map((mark) => correctionOf(timeline, mark, clock, () => 2000))).toEqual(expected ? [expected] : []);
   });
 });
 
 it('describes a late correction, and says if the member came up or its bound started later', () => {
   const late = { type: 'late', falseAt: 3e9, start: 4e9, deadline: 6e9 } as const;
-  expect(describeLateCorrection(LOG, dead(3000), undefined, { ...late, falseAt: 4e9 })).toBe(
+  const markOf = (retractedMs?: number) => marksIn(cluster(), 3000, retractedMs).marks[0] as FalseMark;
+  expect(describeLateCorrection(markOf(), { ...late, falseAt: 4e9 })).toBe(
     'n1 marked n2 dead at 3.000 s, and n2 came up at 4.000 s; by 6.000 s n1 had to correct this, and never did.',
   );
-  expect(describeLateCorrection(LOG, dead(3000), 9e9, late)).toBe(
+  expect(describeLateCorrection(markOf(9000), late)).toBe(
     'n1 marked n2 dead at 3.000 s, but n2 was up; by 6.000 s n1 had to correct this, and did so only at 9.000 s. The bound started at 4.000 s, after the faults had ended.',
   );
 });

@@ -3,7 +3,13 @@
  * reinstate the member. Faults widen or restart the time bound (bound-clock.ts).
  */
 
-import { downAt } from '../../../domain/facts/membership/durations.ts';
+import type { CheckContext } from '../../../domain/facts/checker.ts';
+import {
+  entriesOf,
+  type ViewPeriod,
+  viewPeriods,
+  type WrongView,
+} from '../../../domain/facts/membership/view-periods.ts';
 import type { UptimeInterval } from '../../../domain/facts/timeline/uptimes.ts';
 import type { Timeline } from '../../../domain/facts/timeline.ts';
 import type { ViewEntry, ViewLog } from '../../../domain/facts/views.ts';
@@ -17,9 +23,33 @@ export class CheckTally extends Violations {
   checked = 0;
 }
 
+/** An observer suspected a running member, or marked it dead or left. */
+export interface FalseMark {
+  readonly period: ViewPeriod;
+  readonly log: ViewLog;
+  readonly wrong: WrongView;
+  /** The marks of the subject's current life, in order. */
+  readonly entries: readonly [ViewEntry, ...ViewEntry[]];
+}
+
+/** Includes the marks that a partition or a pause caused. */
+export function* falseMarksOf({ facts }: CheckContext, channel: string): Generator<FalseMark> {
+  const source = facts.detectors.get(channel)?.source;
+  if (source === undefined) return;
+  for (const periods of viewPeriods({ ...source, separations: undefined }, ['reachable'])) {
+    for (const period of periods) {
+      const { log, truth } = period;
+      const isMark = (entry: ViewEntry): boolean =>
+        entry.status !== 'alive' && entry.life === truth.uptime.life && entry !== log?.recalled;
+      for (const wrong of period.wrong) {
+        const [first, ...later] = entriesOf(period, wrong).filter(isMark);
+        if (log !== undefined && first !== undefined) yield { period, log, wrong, entries: [first, ...later] };
+      }
+    }
+  }
+}
+
 /**
- * The outcome of a member being marked suspect or dead:
- * - `accurate`: no false positive; the subject was not up in that life while the mark lasted.
  * - `corrected`: retracted within the bound, or while faults were still active.
  * - `late`: not retracted within the bound, which began at `start`. The mark was false from `falseAt` on. `stall` can
  *   explain the delay.
@@ -27,10 +57,7 @@ export class CheckTally extends Violations {
  *   predates the heal.
  */
 export type Correction =
-  | { readonly type: 'accurate' }
-  | { readonly type: 'corrected' }
-  | LateCorrection
-  | { readonly type: 'pending'; readonly atEnd: boolean };
+  { readonly type: 'corrected' } | LateCorrection | { readonly type: 'pending'; readonly atEnd: boolean };
 
 interface LateCorrection extends BoundWindow {
   readonly type: 'late';
@@ -38,61 +65,31 @@ interface LateCorrection extends BoundWindow {
   readonly stall?: string;
 }
 
-/**
- * Classifies a view entry that marks a member suspect or dead. `retractedAt` is when the observer retracted it, if
- * ever.
- */
 export function correctionOf(
   timeline: Timeline,
-  { observer, subject, uptimeIndex: index }: ViewLog,
-  entry: ViewEntry,
-  retractedAt: number | undefined,
+  { period, wrong, entries: [entry] }: FalseMark,
   clock: BoundClock,
   before: BoundBefore,
 ): Correction {
-  const observerUptime = timeline.uptimes.get(observer)?.[index];
-  if (observerUptime === undefined) return { type: 'accurate' };
-  const observerEnd = Math.min(downAt(observerUptime), timeline.lastTime);
-  let wasLive = false;
-  for (const uptime of timeline.uptimes.get(subject) ?? []) {
-    const subjectEnd = Math.min(uptime.until, timeline.lastTime, uptime.leftAt ?? Number.POSITIVE_INFINITY);
-    const from = Math.max(entry.time, uptime.from);
-    // Skip if the entry is about another life, was true for this whole uptime interval, or was retracted before it
-    // began.
-    if (uptime.life !== entry.life || subjectEnd <= from || (retractedAt ?? from) < from) continue;
-    wasLive = true;
-    const boundMs = boundUntilDeadline(before, (ms) => clock.windowFrom(from, ms).deadline);
-    const { start, deadline } = clock.windowFrom(from, boundMs);
-    if (deadline > Math.min(subjectEnd, observerEnd)) continue;
-    if (retractedAt !== undefined && retractedAt <= deadline) break;
-    const stall = clock.explainMiss(
-      timeline.delays,
-      from,
-      Math.min(retractedAt ?? Infinity, subjectEnd, observerEnd),
-      boundMs,
-    );
-    return { type: 'late', falseAt: from, start, deadline, ...(stall && { stall }) };
+  const falseAt = Math.max(entry.time, period.from);
+  const until = Math.min(wrong.until, period.truth.uptime.until, timeline.lastTime);
+  const boundMs = boundUntilDeadline(before, (ms) => clock.windowFrom(falseAt, ms).deadline);
+  const { start, deadline } = clock.windowFrom(falseAt, boundMs);
+  if (wrong.end ? deadline < until : deadline <= until) {
+    const stall = clock.explainMiss(timeline.delays, falseAt, until, boundMs);
+    return { type: 'late', falseAt, start, deadline, ...(stall && { stall }) };
   }
-  if (!wasLive) return { type: 'accurate' };
-  if (retractedAt !== undefined) return { type: 'corrected' };
-  const healed = timeline.healedAt ?? Number.POSITIVE_INFINITY;
-  const areUp =
-    finalUptime(timeline, subject)?.life === entry.life && finalUptime(timeline, observer) === observerUptime;
-  return { type: 'pending', atEnd: areUp && entry.time <= healed };
+  if (wrong.end !== undefined) return { type: 'corrected' };
+  return { type: 'pending', atEnd: wrong.until === Infinity && entry.time <= (timeline.healedAt ?? Infinity) };
 }
 
-/**
- * Describes a false positive that was retracted too late or never. `start` is when the bound began; all times are in
- * ns.
- */
+/** Describes a false positive that was retracted too late or never. */
 export function describeLateCorrection(
-  { observer, subject }: ViewLog,
-  { status, time }: ViewEntry,
-  retractedAt: number | undefined,
+  { log: { observer, subject }, wrong, entries: [{ status, time }] }: FalseMark,
   { falseAt, start, deadline }: LateCorrection,
 ): string {
   const marked = status === 'suspect' ? `suspected ${subject}` : `marked ${subject} ${status}`;
-  const outcome = retractedAt === undefined ? 'never did' : `did so only at ${formatTimestamp(retractedAt)}`;
+  const outcome = wrong.end === undefined ? 'never did' : `did so only at ${formatTimestamp(wrong.until)}`;
   const truth = falseAt > time ? `and ${subject} came up at ${formatTimestamp(falseAt)}` : `but ${subject} was up`;
   const since = start > falseAt ? ` The bound started at ${formatTimestamp(start)}, after the faults had ended.` : '';
   return (

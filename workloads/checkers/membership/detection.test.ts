@@ -504,7 +504,7 @@ describe('required observers', () => {
     ['stops at the deadline', 2, 1, 0, () => detectedByN1().member('n2', 3000, 'stop')],
     ['leaves before the deadline', 1, 0, 1, () => detectedByN1().member('n2', 2999, 'leave')],
     ['starts as the member crashes', 2, 1, 0, () => restartN2(1000)],
-    ['starts after the crash', 1, 0, 0, () => restartN2(1001)],
+    ['starts after the crash', 2, 1, 0, () => restartN2(1001)],
     ['is Byzantine', 1, 0, 0, () => detectedByN1({ faults: [KILL, byzantine('n2')] })],
     [
       'stays exempt',
@@ -514,10 +514,10 @@ describe('required observers', () => {
       () => detectedByN1({ exempt: [{ members: ['n2'], fromMs: 500 }] }).mark(2000, 'n2', 'n3', 'dead'),
     ],
     [
-      'knows only an earlier life',
+      'lists only an earlier life',
+      2,
       1,
       0,
-      1,
       () =>
         crashed()
           .member('n3', 500, 'stop')

@@ -6,7 +6,7 @@
  */
 
 import type { CheckContext, Checker, EvidenceWatch } from '../../../domain/facts/checker.ts';
-import { type SuspicionPeriod, staleViewLines, type ViewLog } from '../../../domain/facts/views.ts';
+import { staleViewLines, type ViewLog } from '../../../domain/facts/views.ts';
 import { mergeForms } from '../../../domain/facts/violations.ts';
 import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import { isDerived } from '../../../domain/model/claims/refutation-claim.ts';
@@ -30,7 +30,14 @@ import {
 import { Exemptions } from '../common/exemptions.ts';
 import { downtimes } from '../common/fault-free-intervals.ts';
 import { observedImpairments } from '../common/mild-faults.ts';
-import { CheckTally, correctionOf, describeLateCorrection, pairsAtEnd } from './corrections.ts';
+import {
+  CheckTally,
+  correctionOf,
+  describeLateCorrection,
+  type FalseMark,
+  falseMarksOf,
+  pairsAtEnd,
+} from './corrections.ts';
 import { checkIncarnations } from './polled-incarnations.ts';
 
 type Bound = 'refutationMs' | 'convergenceMs';
@@ -121,8 +128,7 @@ class PolledChecker implements Checker {
     const byzantine = byzantineOn(context.plan.faults, channel.name);
     const isCorrect = ({ observer, subject }: ViewLog): boolean => !byzantine.has(observer) && !byzantine.has(subject);
     const views = context.facts.views.get(channel.name);
-    const periods = views?.suspicionPeriods().filter(({ log }) => isCorrect(log)) ?? [];
-    const { cleared, unchecked, unresolved } = this.#checkSuspicions(periods, exemptions);
+    const { cleared, unchecked, unresolved } = this.#checkSuspicions(exemptions);
     const order = checkIncarnations(context.timeline, views?.logs.filter(isCorrect) ?? [], {
       exemptions,
       mustRaise: claim.property === 'refutation' && !isDerived(claim),
@@ -161,27 +167,26 @@ class PolledChecker implements Checker {
     };
   }
 
-  #checkSuspicions(periods: readonly SuspicionPeriod[], exemptions: Exemptions) {
+  #checkSuspicions(exemptions: Exemptions) {
     const { plan, timeline } = this.#context;
     const steps = plan.faults.filter(isOperatorFault);
     const clocks = new Map<Bound, ClockOf>();
     const found = { cleared: new CheckTally(), unchecked: 0, unresolved: 0 };
-    for (const period of periods) {
-      const { log, first, end } = period;
+    for (const mark of falseMarksOf(this.#context, this.#channel.name)) {
+      const [{ log }, [first], { end }] = [mark, mark.entries, mark.wrong];
       // Members are stopped one by one after the final reads.
       if (first.time >= (timeline.finalAt ?? Infinity) && end === undefined) continue;
       const until = end?.time ?? timeline.lastTime;
       // An operator's removal of a member is no false suspicion.
       if (steps.some(({ targets, atMs }) => targets.includes(log.subject) && atMs * NS_PER_MS <= until)) continue;
-      const bound = this.#boundOf(period);
+      const bound = this.#boundOf(mark);
       const clock = clocks.getOrInsertComputed(bound, () => this.#clocksOf(bound, exemptions))(
         log.observer,
         log.subject,
       );
       // A change shows only in the next read of the view.
       const boundMs = (this.#channel.bounds[bound] ?? 0) + (plan.viewEveryMs ?? VIEW_EVERY_MS);
-      const correction = correctionOf(timeline, log, first, end?.time, clock, () => boundMs);
-      if (correction.type === 'accurate') continue;
+      const correction = correctionOf(timeline, mark, clock, () => boundMs);
       if (correction.type !== 'late' && exemptions.covers([log.observer, log.subject], until)) continue;
       if (correction.type === 'pending') {
         found.unchecked++;
@@ -192,7 +197,7 @@ class PolledChecker implements Checker {
       if (correction.type === 'corrected') continue;
       found.cleared.add(
         end === undefined ? 'never' : 'late',
-        () => describeLateCorrection(log, first, end?.time, correction),
+        () => describeLateCorrection(mark, correction),
         () => staleViewLines(log, correction.deadline),
         first.time,
         correction.stall,
@@ -202,7 +207,7 @@ class PolledChecker implements Checker {
   }
 
   /** A process that has just started must first join, which may take as long as convergence. */
-  #boundOf({ log, first, end }: SuspicionPeriod): Bound {
+  #boundOf({ log, entries: [first], wrong: { end } }: FalseMark): Bound {
     const { convergenceMs = 0, refutationMs = 0 } = this.#channel.bounds;
     const hasRestarted = (member: string): boolean =>
       (this.#context.timeline.uptimes.get(member) ?? [])
