@@ -3,6 +3,7 @@ import { enterProject } from '../../../app/subjects/project.testkit.ts';
 import { parseSuite } from '../file/read-suite.ts';
 import { type StandardScenarios, supportedOf, whyNotCarried } from './alternatives.ts';
 import { measureSuite } from './measure.ts';
+import { standardScenarios } from './standard-scenarios.ts';
 
 const LIGHT = { cpu_cores: 0.02, memory_bytes: 50e6 };
 
@@ -41,11 +42,53 @@ test('each scenario gets its first alternative that works, and only a violation 
   const { chosen, proposals } = await measureSuite(standard, suiteWith, options);
   expect(chosen).toEqual({
     works: TIMED,
-    undetected: TIMED,
+    undetected: { steps: [UNDETECTED.steps[0], { sleep: '1.2s..1.5s' }] },
     broken: PLAIN,
     optional: expect.stringMatching(/^REVIEW.*luck.*convergence/),
   });
   expect([...proposals].filter(([, { notes }]) => notes.join().includes('REVIEW'))).toMatchObject([['broken', {}]]);
+});
+
+test('only the wait that times out becomes a sleep, which outlasts the detection that the others measured', async () => {
+  enterProject({});
+  const detected = { until: 'detected', within: '60s', onTimeout: 'continue' } as const;
+  const stepsWith = <Wait>(wait: Wait) => [
+    {
+      repeat: 2,
+      steps: [
+        { inTurn: [[{ kill: 'one' }, detected] as const, [{ delay: '1ms at n1' }, wait] as const] },
+        'heal' as const,
+        'check' as const,
+      ],
+    },
+  ];
+  const suiteWith = (scenarios: StandardScenarios) =>
+    parseSuite(JSON.stringify({ protocol: 'swim', cluster: 'sim', members: 3, scenarios }), 'hearsay.yaml');
+  const waitsMs: number[] = [];
+  const { chosen, proposals } = await measureSuite(
+    { mixed: [{ options: { steps: stepsWith(detected) } }] },
+    suiteWith,
+    {
+      runs: 1,
+      seed: '1',
+      log: () => undefined,
+      onRun: ({ steps }) => void waitsMs.push(steps?.totals.find(({ step }) => step === '1.1.1.2')?.maxMs ?? 0),
+    },
+  );
+  expect(chosen).toEqual({ mixed: { steps: stepsWith({ sleep: expect.any(String) }) } });
+  const sleepMs = 1000 * Number(/"sleep":"([\d.]+)s/.exec(JSON.stringify(chosen))?.[1]);
+  expect(sleepMs / (waitsMs[0] ?? 0)).toBeCloseTo(1.2, 1);
+  expect(proposals.get('mixed')?.notes).toEqual([expect.stringContaining('step 1.1.2.2')]);
+});
+
+test.each([
+  ['', true],
+  ['hasFixedMembers: true', false],
+])('for an adapter with { %s }, a standard scenario adds a member: %s', async (field, addsMember) => {
+  const adapter = `export default { name: 'fixed', program: 'node', command: () => ({ args: [] }), workloads: ['membership'],
+    connect: () => ({ view: () => ({}), close() {} }), bounds: () => ({ detectionMs: 3000, convergenceMs: 5000 }), ${field} };`;
+  enterProject({ 'adapter.mjs': adapter });
+  expect(JSON.stringify(await standardScenarios({ system: './adapter.mjs' })).includes('"add":')).toBe(addsMember);
 });
 
 test('scenarios that measure the same metric each get its threshold', async () => {

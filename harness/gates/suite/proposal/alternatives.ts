@@ -2,13 +2,17 @@
 import { availableParallelism } from 'node:os';
 import { CPU, MEMORY } from '../../../../domain/facts/metrics/declarations/resources.ts';
 import { formatMetric } from '../../../../domain/facts/metrics/format-metric.ts';
+import { singleSteps } from '../../../../domain/model/plans/steps.ts';
 import { readMetric } from '../../../../domain/model/results/measurements.ts';
 import { sawNoTcp } from '../../../../domain/model/results/no-tcp.ts';
+import { sumByStep } from '../../../../domain/model/results/step-totals.ts';
 import type { RunVerdict } from '../../../../domain/model/verdict.ts';
 import { formatNumber, plural } from '../../../../util/format.ts';
 import { hostMemory } from '../../runner/admission.ts';
 import type { Scenario } from '../suite.ts';
+import { MIN_PERIOD_MS } from './pace.ts';
 import { describeRuns, type MeasuredScenario, REVIEW } from './propose.ts';
+import { withSleeps } from './standard-steps.ts';
 
 /** A gate runs two clusters side by side, and needs as much again for their recoveries and for hearsay. */
 const MAX_HOST_FRACTION = 0.25;
@@ -60,21 +64,48 @@ export function rejectionOf(
   if (needsTcp && runs.some(({ properties }) => sawNoTcp(properties)))
     return { reason: 'members had no TCP connection to break', rest: [] };
   const invalid = describeRuns('invalid', runs);
+  const withoutWaits = withoutFutileWaits(first, rest, { runs, plan });
   if (needs !== undefined) {
     const host = { cores: availableParallelism(), bytes: hostMemory() };
     const cost = isExpensive && runs.map((run) => whyNotCarried(run, plan.members.length, host)).find(Boolean);
     const why = error ?? cost ?? invalid ?? describeRuns('unknown', runs);
     // The mark comes first, because a long reason is cut.
     return why === undefined
-      ? undefined
+      ? withoutWaits
       : { reason: `${why === invalid ? `${REVIEW}: ` : ''}with ${needs}, ${why}`, rest };
   }
   // Steps that end early leave a run unknown, even if the failure is expected.
   const stopped = runs.filter(({ steps, isOverloaded }) => steps?.stop !== undefined && !isOverloaded);
-  if (stopped.length === 0) return undefined;
-  if (invalid === undefined) return { reason: `with steps, ${describeRuns('unknown', stopped)}`, rest };
+  if (stopped.length === 0) return withoutWaits;
+  if (invalid === undefined) return withoutWaits ?? { reason: `with steps, ${describeRuns('unknown', stopped)}`, rest };
   const plain = rest.filter(({ options }) => options.steps === undefined);
   return { reason: `${REVIEW}: with steps, ${invalid}`, rest: plain };
+}
+
+/** A wait that mostly times out only costs time. A sleep takes its place, which outlasts the waits that work. */
+function withoutFutileWaits(
+  first: Alternative,
+  rest: readonly Alternative[],
+  { runs, plan }: MeasuredScenario,
+): Rejection | undefined {
+  const totals = sumByStep(runs.flatMap(({ steps, isOverloaded }) => (isOverloaded ? [] : (steps?.totals ?? []))));
+  const waits = totals.flatMap((total) => {
+    const step = singleSteps(plan.steps).find((one) => one.step === total.step);
+    return step?.type === 'wait' && step.onTimeout === 'continue' ? { ...step, ...total } : [];
+  });
+  const futile = waits.filter(({ timeouts, completed }) => timeouts > completed);
+  if (futile.length === 0) return undefined;
+  const measured = waits.filter(({ until, completed }) => until === 'detected' && completed > 0);
+  // The deadline of a wait for detection is twice its bound.
+  const boundMs = Math.min(...futile.map(({ withinMs = 0 }) => withinMs / 2));
+  const ms = Math.max(MIN_PERIOD_MS, ...(measured.length > 0 ? measured.map(({ maxMs }) => maxMs) : [boundMs]));
+  const positions = futile.map(({ step }) => step);
+  const options = { ...first.options, steps: withSleeps(first.options.steps ?? [], positions, ms) };
+  const reasons = futile.map(
+    ({ step, text, timeouts, begun }) =>
+      `step ${step} (${text}) timed out in ${timeouts} of ${plural(begun, 'repetition')}, and is now a sleep`,
+  );
+  return { reason: reasons.join('; '), rest: [{ ...first, options }, ...rest] };
 }
 
 export function whyNotCarried(

@@ -114,7 +114,7 @@ export async function measureSuite(
       runs: count,
       adjust(planned) {
         const attempt = attempts.find((each) => labelOf(each) === planned.scenario.name) as Attempt;
-        const adjusted = withTimedWrites(attempt.alternatives.length > 0 ? withStrictWaits(planned) : planned);
+        const adjusted = withTimedWrites(planned);
         const runs = runsOf(attempt, planned.after.planOf(1), count);
         return { ...adjusted, runs, maxRuns: runs };
       },
@@ -207,15 +207,6 @@ function runsOf(attempt: Attempt, plan: Plan, count: number): number {
   // One cluster is spare, since a run that is overloaded or unknown does not count.
   const forRecoveries = Math.min(MAX_CLUSTERS, Math.ceil(MIN_RECOVERIES / Math.max(1, checksIn(plan))) + 1);
   return Math.max(2, Math.ceil(count / 3), forRecoveries);
-}
-
-/** Ends a run at the first fault that the subject does not detect, instead of waiting in vain in each repetition. */
-function withStrictWaits(planned: PlannedScenario): PlannedScenario {
-  const strict = (plan: Plan): Plan =>
-    plan.steps === undefined
-      ? plan
-      : { ...plan, steps: plan.steps.map((step) => (step.type === 'wait' ? { ...step, onTimeout: 'stop' } : step)) };
-  return { ...planned, after: { ...planned.after, planOf: (run) => strict(planned.after.planOf(run)) } };
 }
 
 /** A simulated store is read back only for an SLO on write propagation, which is yet to be proposed. */

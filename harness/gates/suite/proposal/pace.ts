@@ -30,6 +30,7 @@ export interface Pace {
   /** The seed of the other members. */
   readonly firstMember: string;
   readonly canLeave: boolean;
+  readonly canGrow: boolean;
   /** A run would wait long for the entry of a removed member to expire. */
   readonly expiresSlowly: boolean;
 }
@@ -74,6 +75,7 @@ export function paceOf(side: Side): Pace {
     mainTarget: role ?? groups?.[0]?.name,
     firstMember: members[0]?.name ?? 'n1',
     canLeave: protocols.every((each) => !each.cannotLeave) && (!isAdapter(only) || hasLeave(only)),
+    canGrow: protocols.every((each) => !each.hasFixedMembers),
     expiresSlowly: cluster !== 'sim' && retentions.some((ms) => ms > closing.healAtMs && ms <= MAX_RETENTION_MS),
   };
 }

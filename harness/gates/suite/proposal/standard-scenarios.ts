@@ -157,7 +157,10 @@ function alternativesFor(
     ],
     'join-leave': [
       // Without a failure detector, a member that was only stopped stays in the views.
-      ...onlyIf(detects && !pace.expiresSlowly, { ...repeated(steps.resizes(pace), grace), needs: 'an added member' }),
+      ...onlyIf(pace.canGrow && detects && !pace.expiresSlowly, {
+        ...repeated(steps.resizes(pace), grace),
+        needs: 'an added member',
+      }),
       ...onlyIf(pace.canLeave, { ...repeated(steps.rejoins(pace)), needs: 'a member that rejoins' }),
     ],
     ...Object.fromEntries(

@@ -47,6 +47,18 @@ const noticed = ({ detectionMs, periodMs }: Pace): Step =>
     ? { sleep: range(periodMs, 1.5, 2.5) }
     : { until: 'detected', within: `${Math.ceil((2 * detectionMs) / 1000)}s`, onTimeout: 'continue' };
 
+/** Replaces the waits at these positions by a sleep that outlasts `ms`. */
+export function withSleeps(steps: readonly Step[], positions: readonly string[], ms: number, outer = ''): Step[] {
+  return steps.map((step, index) => {
+    const position = `${outer}${index + 1}`;
+    const inner = (list: readonly Step[]): Step[] => withSleeps(list, positions, ms, `${position}.`);
+    if (positions.includes(position)) return { sleep: range(ms, 1.2, 1.5) };
+    if (Array.isArray(step)) return inner(step);
+    if (isRepeat(step)) return { ...step, steps: inner(step.steps) };
+    return typeof step === 'object' && 'inTurn' in step ? inTurn(...inner(step.inTurn)) : step;
+  });
+}
+
 export function partitions(pace: Pace): Step[] {
   const shapes = inTurn(
     [{ partition: 'one' }, noticed(pace)],
