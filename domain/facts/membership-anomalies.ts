@@ -4,7 +4,7 @@ import { NS_PER_MS } from '../../util/time-units.ts';
 import type { LongestFalsePositive, MembershipAnomalies, UndetectedCrash } from '../model/verdict.ts';
 import type { CheckContext } from './checker.ts';
 import type { DetectorQuality } from './membership/detector-quality.ts';
-import { isRunning, uptimeAt } from './timeline/uptimes.ts';
+import { deliberateExitOf, isRunning, uptimeAt } from './timeline/uptimes.ts';
 import type { Timeline } from './timeline.ts';
 
 /** Shorter anomalies are not reported. This also covers the delay with which real clusters switch faults off. */
@@ -31,7 +31,9 @@ export function membershipAnomalies(context: CheckContext): MembershipAnomalies 
   const { apartDeaths, ...falsePositiveCounts } = counts;
   const { running, afterRestart, paused } = marked;
   const uptimesByMember = [...timeline.actualUptimes.values()];
-  const shutDown = uptimesByMember.filter((uptimes) => uptimes.some(({ isDeliberate }) => isDeliberate)).length;
+  const shutDown = uptimesByMember.filter((uptimes) =>
+    uptimes.some((uptime) => deliberateExitOf(uptime) !== undefined),
+  ).length;
   const anomalies: MembershipAnomalies = {
     ...(falsePositive === undefined ? {} : { wronglyDead: falsePositive }),
     ...(missedCrash === undefined ? {} : { undeclared: missedCrash }),

@@ -4,6 +4,7 @@ import { mask } from '../../util/mask.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import type { RunVerdict } from '../model/verdict.ts';
 import type { CheckContext } from './checker.ts';
+import { deliberateExitOf } from './timeline/uptimes.ts';
 
 export function optOutsOf({ plan, channels, timeline }: CheckContext): Pick<RunVerdict, 'exemptions'> {
   const exemptions: NonNullable<RunVerdict['exemptions']>[number][] = [];
@@ -15,8 +16,9 @@ export function optOutsOf({ plan, channels, timeline }: CheckContext): Pick<RunV
       exemptions.push({ property: 'convergence', ...unclaimed, why: 'members may return different data' });
   }
   for (const [member, uptimes] of timeline.uptimes) {
-    for (const [index, { isDeliberate, until }] of uptimes.entries()) {
-      if (isDeliberate !== true) continue;
+    for (const [index, uptime] of uptimes.entries()) {
+      const until = deliberateExitOf(uptime);
+      if (until === undefined) continue;
       const next = uptimes[index + 1];
       const interval = { fromMs: until / NS_PER_MS, ...(next && { untilMs: next.from / NS_PER_MS }) };
       exemptions.push({

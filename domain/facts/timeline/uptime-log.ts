@@ -56,7 +56,11 @@ export class UptimeLog {
       return;
     }
     const uptime = uptimes.at(-1);
-    if (uptime?.endedBy !== 'running') return;
+    const isDeliberate = parseExitReason(line.reason).cause === 'downed';
+    if (uptime?.endedBy !== 'running') {
+      if (uptime !== undefined && isDeliberate) uptime.declinedAt = line.time;
+      return;
+    }
     const pause = uptime.pauses.at(-1);
     if (line.event === 'leave' || line.event === 'terminate') uptime.leftAt ??= line.time;
     else if (line.event === 'unready') uptime.unreadySince = line.time;
@@ -73,7 +77,7 @@ export class UptimeLog {
       uptime.until = line.time;
       // A stop without a leave means that the run is over.
       uptime.endedBy = line.event === 'crash' ? 'crash' : uptime.leftAt === undefined ? 'end' : 'stop';
-      if (parseExitReason(line.reason).cause === 'downed') uptime.isDeliberate = true;
+      if (isDeliberate) uptime.isDeliberate = true;
       if (pause !== undefined) pause.until = Math.min(pause.until, line.time);
     }
   }

@@ -11,6 +11,8 @@ export interface UptimeInterval {
   endedBy: 'running' | 'crash' | 'stop' | 'end';
   /** The system shut the member down on purpose. */
   isDeliberate?: true | undefined;
+  /** When the member's next process exited on purpose, before it had responded. */
+  declinedAt?: number | undefined;
   /** When the member was told to leave, or was sent SIGTERM, on which it may leave. */
   leftAt: number | undefined;
   /** A deployment started the process, which became ready at `readyAt`. */
@@ -108,6 +110,10 @@ export function crashesOf(timeline: HasUptimes): Crash[] {
   }
   return crashes;
 }
+
+/** Returns when the member exited on purpose after this boot: in it, or at the start of the next one. */
+export const deliberateExitOf = ({ isDeliberate, until, declinedAt }: UptimeInterval): number | undefined =>
+  isDeliberate ? until : declinedAt;
 
 /** Returns the end of an uptime interval, or Infinity if it lasted until the end of the run. */
 export function endOf(uptime: UptimeInterval): number {

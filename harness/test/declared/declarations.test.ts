@@ -15,8 +15,10 @@ import { CAPABILITY_FIELDS } from '../../../domain/model/systems/system-capabili
 import type { Bounds } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { completeAdapter } from '../../adapters/custom-adapter.ts';
+import { parseSteps } from '../../app/options/steps/parse-steps.ts';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../app/registry.testkit.ts';
 import { checkAdapterGaps } from '../../app/support/adapter-gaps.ts';
+import type { Step } from '../../library/types.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
 import { requestOf } from '../e2e/scenario.testkit.ts';
@@ -31,6 +33,7 @@ interface Case {
   readonly crash?: 'restart' | 'permanent';
   /** These restart near the end, which clears their views. */
   readonly restartedLater?: readonly string[];
+  readonly steps?: readonly Step[];
 }
 
 const [STORE, BUS] = [['register'], ['broadcast']] as const;
@@ -81,7 +84,7 @@ const CHECKS = { ...WORKLOAD_CHECKS, ...BOUND_CHECKS, ...GUARANTEE_CHECKS };
 const HARMLESS = { claims: [claim('no-crash')] };
 
 function run(
-  { workloads = [], bounds, fields, crash, restartedLater = [] }: Omit<Case, 'defect'>,
+  { workloads = [], bounds, fields, crash, restartedLater = [], steps }: Omit<Case, 'defect'>,
   defect: Defect | undefined,
   more = {},
 ) {
@@ -106,13 +109,14 @@ function run(
     return { id: `kill-${member}`, type: 'kill', targets: [member], restart: 'with-state', ...window } as PlannedFault;
   });
   const options = { nodes: MEMBERS.length, timeMs: 13_000, protocols: [CHANNEL], ratePerSecond: 10 };
-  const request = requestOf('1', {}, { ...options, plannedFaults: [...(crash ? [kill] : []), ...later] });
+  const faults = steps ? { steps: parseSteps(steps) } : { plannedFaults: [...(crash ? [kill] : []), ...later] };
+  const request = requestOf('1', {}, { ...options, ...faults });
   const { probes: _, idle: __, ...plan } = makePlan(request, { ...PLAN_CATALOG, protocols: [system] });
   checkAdapterGaps(system, plan);
   const { properties } = runPlanSync({
     plan,
     cluster: 'netns',
-    open: ({ events }) => openService(events, defect, workloads),
+    open: ({ events }) => openService(events, defect, workloads, system),
     deps: { ...ANALYZER_DEPENDENCIES, protocols: [system] },
   });
   // This service counts neither its traffic nor the effects of faults.
@@ -158,6 +162,25 @@ it.each<[string, Case]>([
 ])('a later restart hides no violation of %s', (property, declared) => {
   expect(run(declared, undefined).invalid).toEqual([]);
   expect(run(declared, declared.defect).invalid).toContain(property);
+});
+
+describe.each(['exits-at-restart', 'exits-after-restart'] as const)('a member that %s', (defect) => {
+  const service = {
+    workloads: [...STORE, ...BUS],
+    fields: { broadcast: 'total-order' },
+    bounds: { detectionMs: BOUND_MS },
+  };
+  const steps: Step[] = [{ kill: 'n1', for: '2s' }, { sleep: '2s' }, 'check', { sleep: '2s' }, 'check'];
+
+  it.each([{ crash: 'restart' } as const, { steps }])('is down if endsOnPurpose matches, with %j', (faults) => {
+    const { valid, failures } = run({ ...service, ...faults }, defect, { endsOnPurpose: /too old/ });
+    expect(failures).toEqual([]);
+    expect(valid).toEqual(expect.arrayContaining(['convergence', 'broadcast-safety']));
+  });
+
+  it('has crashed otherwise', () => {
+    expect(run({ ...service, crash: 'restart' }, defect, { endsOnPurpose: /evicted/ }).invalid).toEqual(['no-crash']);
+  });
 });
 
 it("lets a claim with strength 'none' opt out of what a workload implies", () => {

@@ -4,6 +4,7 @@ import { fieldsOf } from '../../../domain/facts/data-fields.ts';
 import type { Cluster, ClusterEvents } from '../../../domain/model/cluster.ts';
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
 import { NS_PER_MS } from '../../../util/time-units.ts';
+import { explainExit } from '../../adapters/driver/system-members.ts';
 
 export const CHANNEL = 'service';
 export const MEMBERS = ['n1', 'n2', 'n3'];
@@ -31,7 +32,11 @@ export type Defect =
   | 'slow-broadcasts'
   | 'no-catch-up'
   | 'drops-first-broadcast'
-  | 'swaps-broadcasts';
+  | 'swaps-broadcasts'
+  | 'exits-at-restart'
+  | 'exits-after-restart';
+
+type Declared = Parameters<typeof explainExit>[0];
 
 interface Broadcast {
   readonly origin: string;
@@ -47,6 +52,7 @@ class Service {
   readonly numbers: number[] = [];
   readonly #events: ClusterEvents;
   readonly #defect: Defect | undefined;
+  readonly #declared: Declared;
   readonly #queue: { readonly time: number; readonly callback: () => void }[] = [];
   readonly #previous: Record<string, Data> = {};
   readonly #logs = new Map<string, Data[]>();
@@ -57,7 +63,8 @@ class Service {
   #ids = 0;
   #refusesUntil = 0;
 
-  constructor(events: ClusterEvents, defect: Defect | undefined) {
+  constructor(events: ClusterEvents, defect: Defect | undefined, declared: Declared) {
+    this.#declared = declared;
     this.#events = events;
     this.#defect = defect;
     // Without faults, n1 briefly suspects n3.
@@ -103,12 +110,24 @@ class Service {
   }
 
   start(member: string, boot: number): void {
+    if (boot > 1 && this.#defect === 'exits-at-restart') {
+      this.#quit(member);
+      return;
+    }
+    if (boot > 1 && this.#defect === 'exits-after-restart') this.after(BOUND_MS, () => this.#quit(member));
     this.up.add(member);
     this.#events.up(member, 1, boot, this.now);
     for (const subject of this.listed) this.#status(member, subject, 'alive');
     this.#observe(member, { kind: 'owner', part: 'all', owner: this.#owner });
     if (boot === 1) this.#list(member, true);
     else this.#return(member);
+  }
+
+  /** Exits unasked, and logs why. */
+  #quit(member: string): void {
+    this.up.delete(member);
+    this.#events.down(member, 1, this.now, false, explainExit(this.#declared, 'exit code 1', 'my config is too old'));
+    this.after(BOUND_MS / 10, () => this.#list(member, false));
   }
 
   #return(member: string): void {
@@ -225,8 +244,13 @@ class Service {
   }
 }
 
-export function openService(events: ClusterEvents, defect: Defect | undefined, workloads: readonly string[]): Cluster {
-  const service = new Service(events, defect);
+export function openService(
+  events: ClusterEvents,
+  defect: Defect | undefined,
+  workloads: readonly string[],
+  declared: Declared,
+): Cluster {
+  const service = new Service(events, defect, declared);
   let isOver = false;
   const data = (): Record<string, Data> => ({
     ...(workloads.includes('register') && { values: { ...service.values } }),

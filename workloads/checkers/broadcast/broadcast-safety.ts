@@ -17,6 +17,7 @@ import type { BroadcastLog } from '../../../domain/facts/broadcasts.ts';
 import type { CheckContext, Checker } from '../../../domain/facts/checker.ts';
 import { requiresByzantineBroadcasts } from '../../../domain/facts/copies.ts';
 import { FAIL } from '../../../domain/facts/operations.ts';
+import { deliberateExitOf } from '../../../domain/facts/timeline/uptimes.ts';
 import { Violations } from '../../../domain/facts/violations.ts';
 import { UNKNOWN_ORIGIN } from '../../../domain/model/claims/broadcast-claims.ts';
 import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
@@ -84,7 +85,7 @@ class SafetyChecker {
   /** The broadcast instances that violated each sub-property. */
   readonly #violatedInstances = new Map<BroadcastProperty, Set<number>>();
   /** Whether each member is correct, by roster index. */
-  readonly #correct: readonly boolean[];
+  readonly #correct: boolean[];
   readonly #overdue: OverdueDeliveries;
 
   constructor(context: CheckContext, channel: CheckedChannel, log: BroadcastLog) {
@@ -154,6 +155,11 @@ class SafetyChecker {
     if (claimed === undefined) return [];
     const { log } = this;
     this.#checkDeliveries();
+    // A member that exited on purpose is down, like one that the plan kills permanently.
+    for (const [member, name] of log.roster.entries()) {
+      const last = context.timeline.uptimes.get(name)?.at(-1);
+      if (last !== undefined && deliberateExitOf(last) !== undefined) this.#correct[member] = false;
+    }
     const lost = unplannedLosses(context);
     const required = log.roster.map((_, i) => i).filter((i) => this.#correct[i] && !lost.includes(log.member(i)));
     const endAt = whyIncomplete(context) === undefined ? (context.timeline.finalAt ?? 0) : Number.NEGATIVE_INFINITY;

@@ -1,6 +1,7 @@
 /** Turns a checker's findings into a verdict, by rules that all properties share. */
 
 import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { deliberateExitOf } from '../../../domain/facts/timeline/uptimes.ts';
 import { explainedBy, groupByForm, type LocatedViolation } from '../../../domain/facts/violations.ts';
 import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import { copiedMembers } from '../../../domain/model/plans/copied-members.ts';
@@ -319,8 +320,9 @@ export function unplannedLosses(context: CheckContext): readonly string[] {
   const lost: string[] = [];
   for (const { name } of context.plan.members) {
     const uptimes = context.timeline.uptimes.get(name) ?? [];
-    const ended = uptimes.some(
-      (uptime) => uptime.isDeliberate !== true && context.timeline.lifeEndedAt(name, uptime.life) !== undefined,
+    const lastBoots = uptimes.filter(({ life }, index) => uptimes[index + 1]?.life !== life);
+    const ended = lastBoots.some(
+      (last) => deliberateExitOf(last) === undefined && context.timeline.lifeEndedAt(name, last.life) !== undefined,
     );
     if (context.timeline.silences.has(name)) continue;
     if (!planned.has(name) && (ended || (uptimes.length === 0 && !optional.has(name)))) lost.push(name);
