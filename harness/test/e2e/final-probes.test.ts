@@ -83,6 +83,20 @@ describe.each([[[]], [['n2']]])('with %j restarted', (killed) => {
   });
 });
 
+test.each<[string, Fails, string]>([
+  ['refuses all after its restart', stuck('fail', 0), 'invalid'],
+  ['is one of two followers', leader('n1', 0), 'valid'],
+])('a member that got no request before its crash, and %s', (_, fails, verdict) => {
+  const flaws = { killed: ['n2'], fails };
+  const plan = planFor(flaws);
+  const operations = plan.operations.filter(({ member, atMs }) => member !== 'n2' || atMs > KILL_MS);
+  expect(run(flaws, { ...plan, operations }).property(PROPERTY).verdict).toBe(verdict);
+});
+
+test('a restarted arbiter passes if it refused a request before its crash', () => {
+  expect(check({ killed: ['n3'], fails: arbiter }).verdict).toBe('valid');
+});
+
 test.each<[string, string, readonly string[], Fails]>([
   ['needs no probe', 'valid', ['n1'], () => false],
   ['does not excuse a member while another serves', 'invalid', ['n1'], stuck('fail')],

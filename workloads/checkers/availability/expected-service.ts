@@ -62,6 +62,16 @@ export function expectationOf(context: CheckContext, channel: string, answers: A
   );
   const hasServed = (member: string): boolean => Boolean(servedRoles.get(member)?.size);
   const added = addedBy(context.plan.faults);
+  /** A restart may have broken a member, so only its first process shows that it refuses by design. */
+  const mayRefuseByDesign = (member: string): boolean => {
+    const [first, second] = context.timeline.actualUptimes.get(member) ?? [];
+    const isByFirst = ({ from, until }: Answer): boolean =>
+      from < (first?.until ?? 0) &&
+      context.timeline.ranThroughout(member, from, Math.min(until, from + RESPONSE_TIMEOUT_NS));
+    return (
+      !hasServed(member) && !added.has(member) && (second === undefined || (answers.get(member) ?? []).some(isByFirst))
+    );
+  };
   const { servers, refusers } = beforeFaults(context, answers);
   return (serving, failing, at) => {
     if (serving.length === 0) return () => [...answers.keys()].some(hasServed);
@@ -71,8 +81,8 @@ export function expectationOf(context: CheckContext, channel: string, answers: A
         role !== undefined && !servedRoles.get(member)?.has(role) && serving.every((name) => roleAt(name, at) !== role)
       );
     };
-    const neverServed = failing.filter((member) => !hasServed(member) && !added.has(member));
-    const hasRoles = refusers.length + neverServed.length > 0 || Math.max(servers.length, serving.length) < 2;
+    const hasRoles =
+      refusers.length > 0 || failing.some(mayRefuseByDesign) || Math.max(servers.length, serving.length) < 2;
     if (arePeers || !hasRoles) return (member) => !hasOtherRole(member);
     const stopped = failing.filter((member) => servers.includes(member) && !hasOtherRole(member));
     const successors = serving.filter((member) => !servers.includes(member));
