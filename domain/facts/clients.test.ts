@@ -118,11 +118,11 @@ describe('client impact', () => {
     expect(faults[0]?.event).toMatchInlineSnapshot(`"n1 was killed"`);
   });
 
-  it('takes two timeouts of one key that are 20 s apart for two outages', () => {
+  it('takes two timeouts at one member, without a success between them, for one outage', () => {
     const fixture = new ClientFixture();
     for (const atMs of [1000, 21_000]) fixture.request(atMs, 'n2', 'write', 'a', 'info', 5000);
     fixture.request(30_000, 'n2', 'write', 'a', 'ok');
-    expect(fixture.end(31_000).writes).toMatchObject({ outageMs: 5000, boundsMs: [5000, 30_010] });
+    expect(fixture.end(31_000).writes).toMatchObject({ outageMs: 25_000, boundsMs: [25_000, 30_010] });
   });
 
   it('bounds an operation that waited while no probe was answered by the probes around it', () => {
@@ -512,12 +512,12 @@ describe('the summary of client impact', () => {
       [100, 'g-set', 'add', 100],
       [200, 'echo', 'echo', 200],
       [300, 'consensus', 'propose', 10],
-      [3000, 'consensus', 'propose', 10],
+      [310, 'consensus', 'propose', 10],
     ] as const;
     for (const [atMs, workload, f, tookMs] of failures)
       fixture.history.complete(atMs + tookMs, fixture.history.invoke(atMs, 'n2', workload, 'kv', f, null), 'fail');
     expect(fixture.end().asked?.map(({ workload, failed, outageMs }) => [workload, failed, outageMs])).toEqual([
-      ['consensus', 2, 10],
+      ['consensus', 2, 20],
       ['echo', 1, 200],
       ['g-set', 1, 100],
     ]);

@@ -17,9 +17,10 @@ import { formatClientError } from '../model/recorded/client-error.ts';
 import type { ClientSummary, Failures, FaultImpact, OperationImpact, Outage } from '../model/verdict.ts';
 import { isKeyValueWorkload, isMutation, operationLabel } from '../model/workload.ts';
 import type { CheckContext } from './checker.ts';
+import { DELIVERIES, deliveryGaps } from './delivery-outages.ts';
 import { OK, OPEN, type Operations } from './operations.ts';
 import { type Evidence, outagesOf } from './outage-paths.ts';
-import type { OutageTally } from './outages.ts';
+import { OutageTally } from './outages.ts';
 import type { FaultWindow } from './timeline/fault-windows.ts';
 import type { Timeline } from './timeline.ts';
 
@@ -111,9 +112,15 @@ export function clientsOf(context: CheckContext): ClientSummary | undefined {
   for (const line of probes) evidenceOf(typeOf('register', line.f), line.channel).probes.push(line);
   // A fault still targets its member at `until`.
   const boundaries = timeline.faults.flatMap(({ from, until }) => [from, until + 1]).sort((a, b) => a - b);
-  const outages: Outages = new Map(
-    [...types.values()].map((type) => [type, outagesOf(context, type.evidence.values(), { boundaries, causeOf })]),
+  const attribution = { boundaries, causeOf };
+  const outages = new Map(
+    [...types.values()].map((one) => [one, outagesOf(context, one.evidence.values(), attribution)]),
   );
+  for (const [gap, origin, workload] of channels.flatMap((channel) => [...deliveryGaps(context, channel)])) {
+    const create = (): RequestType => ({ what: DELIVERIES, workload, isRead: false, evidence: new Map() });
+    const type = types.getOrInsertComputed(`${DELIVERIES} ${workload}`, create);
+    outages.getOrInsertComputed(type, () => new OutageTally(attribution, timeline.stalls)).add(gap, origin);
+  }
   // Probes also see a fault during which no operation was sent.
   for (const [{ evidence }, { causes }] of outages) {
     if ([...evidence.values()].every((each) => each.probes.length === 0)) continue;

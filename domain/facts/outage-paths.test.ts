@@ -117,6 +117,43 @@ describe('without probes', () => {
     expect(outagesIn({ ops: each }).n1).toEqual(expected);
   });
 
+  describe('failures without a success between them', () => {
+    const refused = (...timesMs: number[]): Op[] => [
+      ['n1', 500, 500, 'ok'],
+      ...timesMs.map((ms): Op => ['n1', ms, ms, 'fail']),
+      ['n1', 9500, 9500, 'ok'],
+    ];
+    const faults =
+      (...times: readonly (readonly [number, 'start' | 'end'])[]) =>
+      (history: TestHistory) => {
+        for (const [index, [ms, event]] of times.entries()) history.fault(ms, `f${index >> 1}`, 'loss', event);
+      };
+
+    it('are one outage of their member, however sparse, but not of their key', () => {
+      expect(outagesIn({ ops: refused(1000, 3000, 8000) })).toEqual({
+        n1: outage(7000, 7000, 9000, 8000),
+        key: outage(0, 0, 9000, 1000),
+      });
+    });
+
+    it('stay apart if one fault ended and another began between them', () => {
+      const ops = refused(1000, 3000, 8000);
+      expect(outagesIn({ ops, write: faults([900, 'start'], [4000, 'end']) }).n1?.outageMs).toBe(7000);
+      const write = faults([900, 'start'], [4000, 'end'], [7000, 'start'], [9000, 'end']);
+      expect(outagesIn({ ops, write }).n1).toEqual(outage(2000, 2000, 9000, 3000));
+    });
+
+    it('stay apart if the member was down between them', () => {
+      const write = (history: TestHistory) => history.member('n1', 4000, 'crash').up('n1', 5000, 1, 2);
+      expect(outagesIn({ ops: refused(1000, 3000, 8000), write }).n1?.outageMs).toBe(2000);
+    });
+
+    it('leave out one that a stall explains', () => {
+      const write = (history: TestHistory) => history.add({ type: 'lateness', since: 7e9, time: 8e9, lateMs: 900 });
+      expect(outagesIn({ ops: refused(1000, 3000, 8000), write }).n1?.outageMs).toBe(2000);
+    });
+  });
+
   it('an operation does not wait before it is sent', () => {
     const write = ({ lines }: TestHistory) => {
       for (const line of lines) if (line.type === 'invoke') Object.assign(line, { planned: line.time - 217 * MS });

@@ -10,7 +10,7 @@ import { servingMembers } from '../model/plans/groups.ts';
 import { isKeyValueWorkload } from '../model/workload.ts';
 import type { CheckContext } from './checker.ts';
 import { OK } from './operations.ts';
-import { type Attribution, type Gap, gapsOf, OutageTally, runningIntervals } from './outages.ts';
+import { type Attribution, failureJoiner, type Gap, gapsOf, OutageTally, runningIntervals } from './outages.ts';
 import { RESPONSE_TIMEOUT_NS, type Streak, StreakEncoder } from './streaks.ts';
 
 /** The evidence on one type of request to one protocol. */
@@ -30,6 +30,7 @@ export function outagesOf<Cause>(
   const tally = new OutageTally(attribution, context.timeline.stalls);
   const planned = context.plan.probes;
   const start = planned === undefined ? 0 : probesStartMs(context.plan, planned) * NS_PER_MS;
+  const join = failureJoiner(context);
   for (const each of evidence) {
     const { channel, probes } = each;
     const { isSparse, keys = 1 } = planned?.channels.find((one) => one.channel === channel) ?? {};
@@ -46,7 +47,10 @@ export function outagesOf<Cause>(
     if (hasProbes && coversAll && start === 0) continue;
     const failedProbes = probes.filter(({ served }) => !served);
     const silences = probed.filter(([gap]) => !gap.isServed && gap.until - gap.from > RESPONSE_TIMEOUT_NS);
-    for (const [gap, member] of operationGaps(context, each, hasProbes ? failedProbes : [])) {
+    const probedMembers = new Set(hasProbes ? probes.map(({ member }) => member) : []);
+    for (const [apart, member] of operationGaps(context, each, hasProbes ? failedProbes : [])) {
+      // Between two failures of a key or of a probed member, requests on other paths may have shown that it served.
+      const gap = member === '' || probedMembers.has(member) ? apart : join(apart);
       if (!hasProbes) {
         // A rarely used key has long gaps that say nothing, so they count only around a failure.
         if (member !== '' || gap.failures.length > 0) tally.add(gap, member);

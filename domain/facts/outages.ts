@@ -6,6 +6,7 @@
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
 import type { Outage } from '../model/verdict.ts';
+import type { CheckContext } from './checker.ts';
 import { RESPONSE_TIMEOUT_NS, type Streak } from './streaks.ts';
 import type { Intervals } from './timeline/intervals.ts';
 import type { Stalls } from './timeline/stalls.ts';
@@ -65,6 +66,35 @@ export function gapsOf(streaks: readonly Streak[], watched: Intervals, end: numb
 export function isExplained({ from, until }: Streak, stalls: Stalls): boolean {
   const ns = stalls.shorten(from, until);
   return ns <= RESPONSE_TIMEOUT_NS && (ns < until - from || stalls.explainEvent(from, until) !== undefined);
+}
+
+/**
+ * Returns a function that joins the failures of a gap, since the path had no success between them. They stay apart if a
+ * fault or a check ended between them and a fault began: the path may have recovered unasked.
+ */
+export function failureJoiner({ facts, timeline: { faults, stalls } }: CheckContext): (gap: Gap) => Gap {
+  const anyBetween = (times: readonly number[]) => {
+    const sorted = Float64Array.from(times).sort();
+    return (from: number, until: number): boolean =>
+      (sorted[countBefore(sorted.length, (index) => (sorted[index] ?? 0) <= from)] ?? Infinity) <= until;
+  };
+  const checkEnds = facts.steps.checks.flatMap(({ end }) => end?.time ?? []);
+  const hasEnd = anyBetween([...faults.map(({ until }) => until), ...checkEnds]);
+  const hasStart = anyBetween(faults.map(({ from }) => from));
+  return (gap) => {
+    const failures: Streak[] = [];
+    let open: { from: number; until: number } | undefined;
+    for (const failure of gap.failures) {
+      const { from, until } = failure;
+      if (until < gap.from || from >= gap.until || isExplained(failure, stalls)) failures.push(failure);
+      else if (open === undefined || (hasEnd(open.until, from) && hasStart(open.until, from))) {
+        const streak = { ...failure };
+        failures.push(streak);
+        open = streak;
+      } else Object.assign(open, { from: Math.min(open.from, from), until: Math.max(open.until, until) });
+    }
+    return { ...gap, failures };
+  };
 }
 
 class LongestOutage {

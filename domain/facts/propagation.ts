@@ -32,6 +32,13 @@ export interface Propagated {
   readonly untilShares: readonly number[];
 }
 
+/** When the first receiver got an acknowledged item: after `after`, and by `at`. Both are Infinity if none did. */
+export interface FirstArrival {
+  readonly op: number;
+  readonly after: number;
+  readonly at: number;
+}
+
 export interface PropagationOptions {
   /** Whether the member that took the client's request is a receiver too. */
   readonly includesOrigin: boolean;
@@ -55,6 +62,8 @@ export class Propagation {
   readonly #caughtUp = new IntColumn();
   /** The waits so far of the receivers that stayed up, and their mean before the arrivals of the time `at`. */
   readonly #waits = { count: 0, sum: 0, at: 0, earlierMean: 0 };
+  readonly #firstAt = new NumberColumn();
+  readonly #firstAfter = new NumberColumn();
   readonly #lastAt = new NumberColumn();
   readonly #lastAfter = new NumberColumn();
   readonly #slowest = new NumberColumn();
@@ -110,6 +119,10 @@ export class Propagation {
     return this.#has.has(item, member);
   }
 
+  isCorrect(member: number): boolean {
+    return this.#receivers.isCorrect(member);
+  }
+
   #isReceiver(op: number, member: number): boolean {
     const isLeftOut = !this.#options.includesOrigin && member === this.#operations.member.get(op);
     return !isLeftOut && this.#receivers.includes(member, this.#operations.plannedAt.get(op));
@@ -117,6 +130,8 @@ export class Propagation {
 
   #count(item: number, op: number, member: number, time: number, earliest: number): void {
     if (this.#expected.get(item) < 0 || !this.#isReceiver(op, member)) return;
+    if (!(this.#firstAt.get(item) <= time)) this.#firstAt.set(item, time);
+    if (!(this.#firstAfter.get(item) <= earliest)) this.#firstAfter.set(item, earliest);
     if (!(this.#lastAt.get(item) >= time)) this.#lastAt.set(item, time);
     if (!(this.#lastAfter.get(item) >= earliest)) this.#lastAfter.set(item, earliest);
     if (time > this.#waits.at) this.#waits.earlierMean = this.#meanWait;
@@ -171,6 +186,15 @@ export class Propagation {
       if (!Number.isNaN(this.#acknowledgedAt.get(item)) && this.#lacking(item, remaining).length > 0) return true;
     }
     return false;
+  }
+
+  /** Leaves out the items that have no receiver. */
+  *firstArrivals(): Generator<FirstArrival> {
+    for (let item = 0; item < this.#items; item++) {
+      if (Number.isNaN(this.#acknowledgedAt.get(item)) || this.#expected.get(item) === 0) continue;
+      const [op, after, at] = [this.#op.get(item), this.#firstAfter.get(item), this.#firstAt.get(item)];
+      yield Number.isNaN(at) ? { op, after: Infinity, at: Infinity } : { op, after, at };
+    }
   }
 
   /** Yields the outcome of each acknowledged item, if the history ends here. */

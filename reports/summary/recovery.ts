@@ -1,8 +1,10 @@
 /** How long the cluster took to recover, each time with the words that define it. */
+import { DELIVERIES } from '../../domain/facts/delivery-outages.ts';
 import { specOfName } from '../../domain/facts/metrics/format-metric.ts';
 import { RESPONSE_TIMEOUT_NS } from '../../domain/facts/streaks.ts';
 import type { PlanWithoutOps } from '../../domain/model/plan.ts';
 import type { Measurements } from '../../domain/model/results/measurements.ts';
+import type { RunVerdict } from '../../domain/model/verdict.ts';
 import { formatNumber, plural } from '../../util/format.ts';
 import { latencyLabel, metricOf } from './latency.ts';
 import type { FirstScreen, Highlight, LatencyRow, Value } from './model.ts';
@@ -32,7 +34,7 @@ export function longestTime(row: LatencyRow): Highlight {
  */
 export function firstTimes(
   { faults, channels }: PlanWithoutOps,
-  run: Measurements,
+  run: Measurements & Pick<RunVerdict, 'clients'>,
   latency: readonly LatencyRow[],
   outages: readonly Value[],
 ): Pick<FirstScreen, 'recovery' | 'latency'> {
@@ -46,7 +48,7 @@ export function firstTimes(
   };
   if (channels.length === 1 || rows.length === 0)
     return {
-      recovery: [...rows.map(withParts), ...outages.map(outageTime)],
+      recovery: [...rows.map(withParts), ...outages.map((outage) => outageTime(outage, run))],
       latency: primary.filter((row) => !rows.includes(row)),
     };
   // A protocol's convergence includes its recovery from partitions.
@@ -54,16 +56,24 @@ export function firstTimes(
     rows.some((other) => other !== row && other.key === row.key.replace(/merge_ms$/, 'convergence_ms'));
   const ofData = outages.filter(({ name }) => name !== 'outage_ms');
   return {
-    recovery: [...rows.filter((row) => !isIncluded(row)).map(withParts), ...ofData.map(outageTime)],
+    recovery: [
+      ...rows.filter((row) => !isIncluded(row)).map(withParts),
+      ...ofData.map((outage) => outageTime(outage, run)),
+    ],
     latency: [],
   };
 }
 
-function outageTime({ name, text, high }: Value): Highlight {
+function outageTime({ name, text, high }: Value, { clients }: Pick<RunVerdict, 'clients'>): Highlight {
+  const longest = clients?.asked.toSorted((a, b) => b.boundsMs[0] - a.boundsMs[0])[0];
+  const isOfDelivery = name === 'outage_ms' && longest?.what === DELIVERIES;
+  const what = isOfDelivery
+    ? 'nobody received the broadcasts that a member accepted'
+    : `requests failed or took over ${RESPONSE_TIMEOUT_NS / 1e6} ms`;
   const open = Number.isFinite(high) ? '' : '; its end was not observed';
   return {
     title: specOfName(name)?.title ?? name,
     value: text,
-    detail: `in which requests failed or took over ${RESPONSE_TIMEOUT_NS / 1e6} ms${open}`,
+    detail: `in which ${what}${open}`,
   };
 }

@@ -14,17 +14,27 @@ const deliver = ({ origin, life, sequence, value }, ctx) =>
 const delayOf = ({ sequence }, { delayMs, lateEvery }) =>
   delayMs + (lateEvery > 0 && sequence % lateEvery === 0 ? 10_000 : 0);
 
+function spread(state, message, ctx) {
+  for (const name of ctx.roster) if (name !== ctx.self) ctx.send(name, message);
+  if (ctx.settings.catchesUp) state.sent.push(message);
+}
+
+function toggleOutage(state, ctx) {
+  state.isOut = !state.isOut;
+  if (state.isOut) ctx.setTimer(ctx.settings.outageMs, 'outage');
+  for (const message of state.held.splice(0)) spread(state, message, ctx);
+}
+
 function accept(state, { id: operation, value }, ctx) {
+  if (state.isOut && !ctx.settings.holds) return ctx.reply(operation, { type: 'fail', error: 'refused' });
   const { loseEvery, repeatEvery } = ctx.settings;
   const id = { origin: ctx.self, life: ctx.life, sequence: ++state.sequence };
   ctx.persist(id.sequence);
   ctx.emit({ kind: 'broadcast', operation, sequence: id.sequence });
   deliver({ ...id, value }, ctx);
   if (repeatEvery > 0 && operation % repeatEvery === 0) deliver({ ...id, value }, ctx);
-  if (loseEvery === 0 || operation % loseEvery !== 0) {
-    for (const name of ctx.roster) if (name !== ctx.self) ctx.send(name, { ...id, value });
-    if (ctx.settings.catchesUp) state.sent.push({ ...id, value });
-  }
+  if (state.isOut) state.held.push({ ...id, value });
+  else if (loseEvery === 0 || operation % loseEvery !== 0) spread(state, { ...id, value }, ctx);
   ctx.reply(operation, { type: 'ok', value: id });
 }
 
@@ -79,6 +89,8 @@ export default {
     ),
     catchesUp: setting(0, 'messages', '1: a restarted member asks the others for all that they have sent.'),
     deafMs: setting(0, 'ms', 'For how long a restarted member drops what it receives.'),
+    outageMs: setting(0, 'ms', 'For how long n3 refuses broadcasts, from 2 s on.'),
+    holds: setting(0, 'messages', '1: it accepts them instead, and sends them at the end of that time.'),
     fillPerSecond: setting(0, 'messages', 'Datagrams of 1,000 bytes that each member sends in a second.'),
     burst: setting(0, 'messages', 'n3 sends so many more of them, once.'),
     burstAtMs: setting(4500, 'ms', 'When it does.'),
@@ -92,17 +104,19 @@ export default {
     },
   ],
   bounds: ({ delayMs, lateEvery }) => ({ deliveryMs: delayMs + (lateEvery > 0 ? 11_000 : 1000) }),
-  init: () => ({ sequence: 0, sent: [], seen: [], isDeaf: false }),
+  init: () => ({ sequence: 0, sent: [], seen: [], isDeaf: false, isOut: false, held: [] }),
   handle(state, event, ctx) {
     const { fillPerSecond, burst, burstAtMs } = ctx.settings;
     if (event.type === 'start') {
       if (event.restored) restart(state, event.restored, ctx);
+      if (ctx.settings.outageMs > 0 && ctx.self === 'n3') ctx.setTimer(2000, 'outage');
       if (fillPerSecond > 0) ctx.setTimer(500, 'fill');
       if (burst > 0 && ctx.self === 'n3') ctx.setTimer(burstAtMs, 'burst');
     } else if (event.type === 'operation') accept(state, event, ctx);
     else if (event.type === 'message' && event.message.fill === undefined) receive(state, event, ctx);
     else if (event.type !== 'timer') return;
     else if (event.timer === 'listen') state.isDeaf = false;
+    else if (event.timer === 'outage') toggleOutage(state, ctx);
     else if (event.timer === 'burst') fill(burst, ctx);
     else if (event.timer !== 'fill') deliver(event.timer, ctx);
     else {

@@ -1,6 +1,6 @@
 /** Known truths for the metrics of outages. */
 import type { Plan } from '../../../domain/model/plan.ts';
-import type { Calibration } from './calibration.testkit.ts';
+import type { Calibration, Truth } from './calibration.testkit.ts';
 
 /**
  * The share of the planned operations that are due in [fromMs, untilMs) and use a key of the last of `shards` shards.
@@ -11,6 +11,15 @@ function shareHit({ operations }: Plan, fromMs: number, untilMs: number, shards:
     return shard === shards - 1 && atMs >= fromMs && atMs < untilMs;
   });
   return hit.length / operations.length;
+}
+
+/** When broadcasts are due at n3 between 2 and 13 s. */
+const sentInOutage = ({ operations }: Plan): number[] =>
+  operations.flatMap(({ member, atMs }) => (member === 'n3' && atMs >= 2000 && atMs < 13_000 ? atMs : []));
+
+function fromFirstSent(plan: Plan, untilMs: number, laterMs: number): Truth {
+  const ms = untilMs - Math.min(...sentInOutage(plan));
+  return [ms, ms + laterMs];
 }
 
 const all = <T>(truth: T) => ({ write_outage_ms: truth, read_outage_ms: truth, outage_ms: truth });
@@ -67,6 +76,29 @@ export const OUTAGES_CALIBRATIONS: readonly Calibration[] = [
     settings: { downForMs: 4000 },
     flags: ['--kill', 'n2', '--pause', 'n3'],
     truths: { ...all(4000), outage_share: 1 },
+  },
+  {
+    name: 'one member refuses its sparse broadcasts for 11 s',
+    protocol: 'exact-broadcast',
+    settings: { outageMs: 11_000 },
+    truths: { outage_ms: (plan) => fromFirstSent(plan, Math.max(...sentInOutage(plan)), 250) },
+  },
+  {
+    name: 'one member accepts broadcasts for 11 s before it sends them',
+    protocol: 'exact-broadcast',
+    settings: { outageMs: 11_000, holds: 1 },
+    // A member boots in 5 ms, and a delivery takes 200 ms.
+    truths: {
+      outage_ms: (plan) => fromFirstSent(plan, 13_205, 1),
+      failed_share: 0,
+    },
+  },
+  {
+    name: 'broadcasts that always take 3 s, and those of an isolated member, are no outage',
+    protocol: 'exact-broadcast',
+    settings: { delayMs: 3000 },
+    flags: ['--partition', 'one'],
+    truths: { outage_ms: 0 },
   },
   {
     name: 'a shard is refused from 8 s on, and never served again',

@@ -1,5 +1,7 @@
 /** Recounts the error rate and outages. */
 import type { ProbesLine } from '../../../domain/model/history.ts';
+import { cutsBetween } from './beliefs.testkit.ts';
+import { broadcastsOf, isExcepted } from './dissemination.testkit.ts';
 import { stayedUp, wasPaused } from './operations.testkit.ts';
 import {
   contains,
@@ -65,10 +67,84 @@ function streaksOf(operations: readonly Operation[], probes: readonly ProbesLine
   return streaks;
 }
 
-function silencesOf(run: Run, member: string | undefined, streaks: readonly Streak[], end: number): Silence[] {
-  const running = run.boots
+const runningOf = (run: Run, member: string, end: number): Span[] =>
+  run.boots
     .filter((boot) => boot.member === member)
-    .flatMap(({ from, until }) => without({ from, until: Math.min(until, end) }, run.pausesOf(member ?? '')));
+    .flatMap(({ from, until }) => without({ from, until: Math.min(until, end) }, run.pausesOf(member)));
+
+/** Adds each stretch from one failure to a later one in which the path cannot have recovered unasked. */
+function withStretches(run: Run, silence: Silence): Silence {
+  const certain = silence.failures
+    .filter((one) => one.until >= silence.from && one.from < silence.until && !afterStalls(run, one).isExplained)
+    .sort((a, b) => a.from - b.from);
+  const stretches: Span[] = [];
+  for (const { from, until } of certain) {
+    const last = stretches.at(-1) ?? { from, until };
+    const isBetween = (time: number): boolean => last.until < time && time <= from;
+    const isApart = run.faults.some((one) => isBetween(one.until)) && run.faults.some((one) => isBetween(one.from));
+    stretches.push(isApart ? { from, until } : { from: last.from, until: Math.max(last.until, until) });
+  }
+  const whole = stretches.filter(({ from }, index) => stretches[index + 1]?.from !== from);
+  return { ...silence, failures: [...silence.failures.filter((one) => !certain.includes(one)), ...whole] };
+}
+
+/** Returns the silences in which the accepted broadcasts of one protocol failed to arrive. */
+function silencesOfDelivery(run: Run, channel: string): Silence[] {
+  const all = broadcastsOf(run)
+    .filter((one) => one.channel === channel)
+    .map(({ member, time, arrivals, down }) => ({
+      member,
+      sent: time,
+      got: Math.min(...[...arrivals, ...down].map((arrival) => arrival.time)),
+    }))
+    .sort((a, b) => a.sent - b.sent);
+  const ownOf = (member: string) => all.filter((one) => one.member === member);
+  const waits = all
+    .filter((one) => one.got < Infinity)
+    .filter((one) => {
+      const own = ownOf(one.member);
+      const isFirst = own.find(({ got }) => got === one.got) === one;
+      return isFirst && !own.some(({ got }) => one.sent < got && got < one.got);
+    })
+    .map(({ sent, got }) => got - sent)
+    .sort((a, b) => a - b);
+  const median = ((waits[(waits.length - 1) >> 1] ?? 0) + (waits[waits.length >> 1] ?? 0)) / 2;
+  const { deliveryMs, boundMs = Infinity } = run.channels.find(({ name }) => name === channel) ?? {};
+  const overdue = Math.max(1000 * MS, Math.min((deliveryMs ?? boundMs) * MS, 10 * median));
+  const end = run.lines('phase').findLast(({ phase }) => phase === 'final')?.time ?? run.end;
+  return unique(all.map(({ member }) => member)).flatMap((member) => {
+    const own = ownOf(member);
+    const links = run.members
+      .filter((peer) => peer !== member && !isExcepted(run, channel, peer))
+      .flatMap((peer) => runningOf(run, peer, end).flatMap((span) => without(span, cutsBetween(run, member, peer))));
+    const alone = without({ from: 0, until: end }, links);
+    const successes = own.map(({ got }) => ({ from: got, until: got }));
+    return runningOf(run, member, end)
+      .flatMap((span) => without(span, alone))
+      .flatMap((span) => pieces(span, successes))
+      .map(({ from, until }): Silence => {
+        const nextAt = Math.min(...own.map(({ got }) => got).filter((got) => got >= until));
+        const endedBy = nextAt === until ? 'success' : until === end ? 'end' : 'down';
+        const lost = own.map(({ sent }) => sent).filter((sent) => from <= sent && until - sent > overdue);
+        const held = own
+          .filter(
+            ({ sent, got }) => got === nextAt && got < Infinity && !own.some((it) => it.sent > sent && it.got < got),
+          )
+          .map(({ sent }) => Math.max(from, sent))
+          .filter((since) => until - since > overdue);
+        const lasting = [...held, ...(endedBy === 'end' && lost.length >= 3 ? lost.slice(-1) : [])];
+        const failures = [
+          ...lost.map((at) => ({ from: at, until: at })),
+          ...lasting.map((at) => ({ from: at, until })),
+        ];
+        return withStretches(run, { member, from, until, endedBy, failures, isServed: false });
+      })
+      .filter(({ failures }) => failures.length > 0);
+  });
+}
+
+function silencesOf(run: Run, member: string | undefined, streaks: readonly Streak[], end: number): Silence[] {
+  const running = runningOf(run, member ?? '', end);
   const successes = streaks.filter(({ served }) => served);
   return (member === undefined ? [{ from: 0, until: end }] : running)
     .flatMap((watched) => pieces(watched, successes))
@@ -95,7 +171,9 @@ function silencesOfType(run: Run, operations: readonly Operation[], probes: read
   const keyed = operations.filter(({ workload }) => workload === 'register');
   const ofOperations = [
     ...groupBy(operations, ({ member }) => member).flatMap((of) =>
-      silencesOf(run, of[0]?.member, streaksOf(of, usable), end),
+      silencesOf(run, of[0]?.member, streaksOf(of, usable), end).map((silence) =>
+        usable.some(({ member }) => member === silence.member) ? silence : withStretches(run, silence),
+      ),
     ),
     ...groupBy(keyed, ({ value }) => fieldOf(value, 'key') ?? '')
       .flatMap((of) => silencesOf(run, undefined, streaksOf(of, usable), end))
@@ -230,11 +308,12 @@ export function recountOutages(run: Run, tally: Tally): void {
   const typeOf = ({ workload, f, channel }: Operation) => `${workload} ${f === 'read' ? 'read' : 'write'} ${channel}`;
   const isProbed = run.lines('probes').length > 0;
   for (const type of unique([...counted.map(typeOf), ...run.lines('probes').map(probeType)])) {
-    const [workload, f] = type.split(' ');
+    const [workload, f, channel = ''] = type.split(' ');
     const names = workload === 'register' ? ['outage_ms', `${f}_outage_ms`] : ['outage_ms'];
     const operations = counted.filter((op) => typeOf(op) === type);
     const probes = run.lines('probes').filter((line) => probeType(line) === type && !run.isByzantine(line.member));
-    for (const silence of silencesOfType(run, operations, probes)) {
+    const ofDelivery = operations[0]?.f === 'broadcast' ? silencesOfDelivery(run, channel) : [];
+    for (const silence of [...silencesOfType(run, operations, probes), ...ofDelivery]) {
       for (const key of [...names, `${workload}/outage_ms`]) raise(key, outageIn(run, silence, silence));
       for (const fault of run.faults.filter((each) => isProbed || countedFor(each).length > 0)) {
         const others = pieces(silence, run.faults).filter(({ from }) => !countsFor(run, fault, silence.member, from));

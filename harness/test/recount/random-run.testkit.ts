@@ -162,7 +162,7 @@ export function randomRun(seed: string): MeasuredRun & { readonly history: reado
   const { context } = createAnalyzer(executedPlan(plan, history), 'sim', protocols.analyzerDeps);
   const channels = context.channels.map(({ name, role, converges, bounds, claims, plan: { settings } }) => {
     const isReliable = role === 'reliable-broadcast' && claims[0]?.beyond?.(settings, context.conditions) === undefined;
-    return { name, role, converges, isReliable, boundMs: bounds.convergenceMs };
+    return { name, role, converges, isReliable, boundMs: bounds.convergenceMs, deliveryMs: bounds.deliveryMs };
   });
   return { run: readRun(plan, history, channels), measured, history };
 }

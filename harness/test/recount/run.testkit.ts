@@ -55,6 +55,7 @@ export interface Channel {
   readonly isReliable?: boolean;
   /** Of convergence. */
   readonly boundMs?: number | undefined;
+  readonly deliveryMs?: number | undefined;
 }
 
 export type Run = ReturnType<typeof readRun>;

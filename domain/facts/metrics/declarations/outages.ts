@@ -8,8 +8,9 @@ function outage(requests: string): Pick<MetricSpec, 'sample' | 'clock' | 'resolu
       'member, in one protocol. Without probes it is the operations at one member, or those of one key; with probes of only some members or shards, these ' +
       "also count where they failed and no probe did (within 250 ms), within the probes' gap if there is one (a failed operation that was " +
       'sent in a streak of failed probes longer than 250 ms, or up to 250 ms before it, ends with that streak). A request fails if it gets an ' +
-      'error, or if it gets a response or times out after it has waited more than 250 ms without a success on its path. A success ends a streak, ' +
-      'and so do more than 250 ms between two failed operations. Probes are watched until the last final reads begin. A path that has no success then, and ' +
+      'error, or if it gets a response or times out after it has waited more than 250 ms without a success on its path. A streak lasts from one success ' +
+      'to the next, unless between two failed operations a fault or a `check` ended and a fault began. On the path of a key, and at a member with probes, more than ' +
+      '250 ms between two failed operations end it too. Failures that a stall explains (see the resolution) join no others. Probes are watched until the last final reads begin. A path that has no success then, and ' +
       'began to fail more than 250 ms earlier, is watched until it recovers or the run ends; later failures do not count. Operations are watched until the end ' +
       'of the load or of the last one. During a fault: the part in the time that counts for it, as for `failed_share`; without probes, only ' +
       'if an operation counts for it',
@@ -35,6 +36,16 @@ function outage(requests: string): Pick<MetricSpec, 'sample' | 'clock' | 'resolu
     },
   };
 }
+
+const ANY_OUTAGE = outage('requests of one type');
+
+const DELIVERY_OUTAGE =
+  'The deliveries of a workload count as one more type. Their path is the broadcasts that one member accepted, and a success is the first arrival of one at ' +
+  'a receiver (see delivery_ms). It is watched until the final reads, while its member runs and has a link to a running receiver that no partition or loss ' +
+  'above 50% blocks. A broadcast is overdue after 10 times the median wait of those that were sent after one success and were the next; at most after ' +
+  "the subject's bound for delivery or else convergence, and at least after 1 s. It fails at its sending if the path is then watched for that long without a " +
+  'success. The broadcast of the next success fails for as long as it waits in a watched time, if that is overdue and no later one has arrived before. Three ' +
+  'or more failures without a success until the final reads last until then. A polled arrival ends a failure at its earliest time';
 
 export const OUTAGES_METRICS: readonly MetricSpec[] = [
   number('failed_share', 'share', ['during'], {
@@ -79,7 +90,8 @@ export const OUTAGES_METRICS: readonly MetricSpec[] = [
   number('outage_ms', 'ms', ['workload', 'during'], {
     title: 'longest outage',
     operations: 'any',
-    doc: 'The longest outage of any type of request: writes, reads, broadcasts, proposals. Only reads and writes of keys are probed.',
-    ...outage('requests of one type'),
+    doc: 'The longest time in which requests of one type failed, or no member received the broadcasts that another accepted.',
+    ...ANY_OUTAGE,
+    sample: `${ANY_OUTAGE.sample}. ${DELIVERY_OUTAGE}`,
   }),
 ];
