@@ -224,7 +224,7 @@ test.each([
     .member('n1', 2000, 'crash')
     .marks(3000, 'n2', 'n1', 'dead')
     .up('n1', 5000, 1, 2);
-  fixture.marks(atMs, 'n3', subject, 'suspect').marks(atMs + 100, 'n3', subject, 'alive');
+  fixture.marks(atMs, 'n3', subject, 'suspect').marks(atMs < 2000 ? 1100 : 5100, 'n3', subject, 'alive');
   expect(fixture.anomalies()?.undeclared).toEqual({
     channel: 'swim',
     member: 'n1',
@@ -274,4 +274,17 @@ test('counts a member that was shut down on purpose, also if it restarted', () =
     reason,
   });
   expect(fixture.up('n1', 3500, 1, 2).anomalies()).toEqual({ stopped: 1, of: 3 });
+});
+
+test.each<[string, number, MemberStatus, object | undefined]>([
+  ['names a partition that outlasts the bound', 5000, 'alive', { observer: 'n2', forMs: 3000, views: 2, unaware: 2 }],
+  ['does not name one within the bound', 3000, 'alive', undefined],
+  ['takes a suspicion for noticing it', 5000, 'suspect', { observer: 'n3', views: 2, unaware: 1 }],
+  ['names one that only some members miss', 5000, 'dead', { observer: 'n3', subject: 'n1', views: 2, unaware: 1 }],
+])('%s', (_, untilMs, status, expected) => {
+  const fixture = new MembershipFixture([{ ...PARTITION, untilMs, cuts: [{ from: ['n1'], to: ['n2', 'n3'] }] }])
+    .fault(2000, 'cut', 'partition', 'start')
+    .marks(2500, 'n2', 'n1', status)
+    .fault(untilMs, 'cut', 'partition', 'end');
+  expect(fixture.anomalies()?.missedPartition).toEqual(expected && expect.objectContaining(expected));
 });

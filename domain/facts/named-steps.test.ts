@@ -54,3 +54,21 @@ it('a step that never began has no time after it', () => {
   const { read } = measure([{ kill: 'one' }, wait, { pick: 'one', as: 'mark' }, { sleep: '3s' }], ['swim']);
   expect(read('after:mark/bytes_per_member_second')).toBeUndefined();
 });
+
+it('the metrics of views after a step count only what began after it', () => {
+  const faults = [{ kill: 'one', for: '12s' }, 'check', { partition: 'one', for: '12s' }, 'check'];
+  const { read } = measure([...faults, { pick: 'all', as: 'mark' }, ...faults], ['swim']);
+  for (const name of ['detection', 'partition_detection', 'return', 'merge', 'wrong_views', 'bystander_wrong_views'])
+    expect(2 * Number(read(`after:mark/${name}_ms.count`)), name).toBe(read(`${name}_ms.count`));
+  // The end of the load is in that time too.
+  expect([read('after:mark/views_convergence_ms.count'), read('views_convergence_ms.count')]).toEqual([3, 5]);
+  expect(read('after:mark/unnoticed_death_ms')).toBe(0);
+});
+
+it('a type of fault goes before a step of that name', () => {
+  const { read } = measure([{ pick: 'all', as: 'kill' }, { pause: 'one', for: '1s' }, 'check'], ['swim']);
+  expect([read('after:kill/wrong_views_ms.count'), read('after:kill/views_convergence_ms.count')]).toEqual([
+    1,
+    undefined,
+  ]);
+});

@@ -4,8 +4,13 @@
  */
 
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
+import { FAULT_KINDS } from '../../nemesis/registry.ts';
 
 export const stepScope = (name: string): string => `after:${name}`;
+
+/** For a metric that has the scopes `after:FAULT/` and `after:load/`, these name no step. */
+export const isAfterFault = (scope: string): boolean =>
+  scope === stepScope('load') || FAULT_KINDS.some(({ type }) => scope === stepScope(type));
 
 /** Members of both versions are running. */
 export const MIXED = 'during:mixed';
@@ -31,6 +36,22 @@ export class NamedSteps {
 
   get isEmpty(): boolean {
     return this.#periods.size === 0;
+  }
+
+  /** By scope, in order. */
+  get periods(): ReadonlyMap<string, readonly { readonly from: number; readonly until: number }[]> {
+    return this.#periods;
+  }
+
+  /** Returns a function that adds to `scopes` those of the parts in which an event occurred. Equal lists are one object. */
+  scopesWith(scopes: readonly string[], isPart = (_: string) => true): (time: number) => readonly string[] {
+    const lists = new Map<string, readonly string[]>();
+    return (time) => {
+      if (this.isEmpty) return scopes;
+      // A fault that follows a step may begin at the very moment at which that ends.
+      const parts = this.scopesOf(time, time + 1).filter(isPart);
+      return lists.getOrInsertComputed(parts.join(), () => [...scopes, ...parts, ...partsWhileMixed(scopes, parts)]);
+    };
   }
 
   /** Returns the scopes within which a span lies entirely. The moment at which a step ends is not yet after it. */

@@ -3,7 +3,7 @@ import { specOfName } from '../facts/metrics/format-metric.ts';
 import type { RunValues } from './run-values.ts';
 
 /** The revision of the definitions, stored beside the values. Raise it when the meaning of any value changes. */
-export const DEFINITIONS = 5;
+export const DEFINITIONS = 6;
 
 /** Whether the values of all these sources mean the same as those measured now. */
 export const areCurrent = (...sources: readonly { readonly definitions?: number | undefined }[]): boolean =>

@@ -48,6 +48,7 @@ const BOOTSTRAP = ['forming_ms', 'forming_bytes_per_member'];
 const OF_VIEWS = [...BOOTSTRAP, 'views_convergence_ms', 'remaining_ghosts', 'failed_leaves'];
 const firstDataMs = ({ operations }: Plan): number => operations.find(({ f }) => f !== 'members')?.atMs ?? Infinity;
 const isImpairment = named('impaired_ms', 'impaired_operations_share');
+const isWrongTime = named('wrong_views_ms', 'bystander_wrong_views_ms');
 const REAL_BACKEND = 'use another cluster than sim';
 
 const NEEDS: readonly Need[] = [
@@ -131,7 +132,7 @@ const NEEDS: readonly Need[] = [
     fix: 'add one after a fault',
   },
   {
-    of: (slo) => slo.threshold.recoveries !== undefined || isImpairment(slo),
+    of: (slo) => slo.threshold.recoveries !== undefined || isImpairment(slo) || isWrongTime(slo),
     isMet: ({ plan }) => plan.faults.length > 0,
     reason: 'no fault is planned',
     fix: 'add one',

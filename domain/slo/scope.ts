@@ -3,6 +3,7 @@
 import { NAME_PATTERN } from '../../nemesis/contract/plan-limits.ts';
 import { FAULT_KINDS } from '../../nemesis/registry.ts';
 import type { MetricSpec } from '../facts/metrics/declaration.ts';
+import { isAfterFault } from '../facts/named-steps.ts';
 import type { Plan } from '../model/plan.ts';
 import { groupInScope } from '../model/plans/groups.ts';
 
@@ -32,8 +33,9 @@ export function parseScope(text: string): Scope {
   return PHASES.includes(text) ? { kind: 'phase' } : { kind: 'part', name: text.split('.')[0] ?? text };
 }
 
-/** Returns the name in `after:STEP`. For the metrics of convergence, `after:` names a fault instead. */
+/** Returns the name in `after:STEP`. For the metrics of convergence, `after:` may name a fault instead. */
 export function stepOf({ scope, spec }: { readonly scope: string | undefined; readonly spec: MetricSpec }) {
+  if (spec.scopes.includes('after') && isAfterFault(scope ?? '')) return undefined;
   const name = spec.scopes.includes('step') ? /^after:(.*)/.exec(scope ?? '')?.[1] : undefined;
   return name !== undefined && NAME_PATTERN.test(name) ? name : undefined;
 }

@@ -202,7 +202,7 @@ it.each([
 });
 
 it('rejects a scope that the metric does not have, and a unit on a count', () => {
-  expect(() => parse('after:load/detection_ms.max: "< 2s"')).toThrow('unknown scope of detection_ms');
+  expect(() => parse('idle/detection_ms.max: "< 2s"')).toThrow('unknown scope of detection_ms');
   expect(() => parse('detection_ms.count: "< 2s"')).toThrow('write a bare number');
 });
 

@@ -7,9 +7,7 @@ import type { MemberStatus } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { TestHistory } from '../history.testkit.ts';
 import { ViewHistory } from '../views.ts';
-import { healedPartitions } from './accuracy.ts';
 import { DetectorQuality } from './detector-quality.ts';
-import { marksBySubject } from './suspicions.ts';
 
 const MS = 1e6;
 const END_MS = 20_000;
@@ -95,18 +93,36 @@ describe('the crash of n2 at 2 s', () => {
     crashed(...faults).marks('n1', 'n2', { 2200: 'suspect', 2500: 'dead' });
   const restarted = (atMs: number, ...faults: PlannedFault[]) => pair(...faults).restart('n2', 2000, atMs);
   const window = { id: 'f', targets: ['n2'], restart: 'with-state', untilMs: 4000 } as const;
-  const NONE = { detected: [], missedBy: [], watchedMs: 18_000, hasRestarted: false, acrossPartition: 0 };
+  const NONE = {
+    detected: [],
+    missedBy: [],
+    suspecting: 0,
+    watchedMs: 18_000,
+    hasRestarted: false,
+    acrossPartition: 0,
+  };
   const RESTARTED = { watchedMs: 3000, hasRestarted: true };
 
   it.each<[string, Cluster, object]>([
     ['is detected by the first dead mark', detected(), { detected: [500] }],
-    ['is missed by a suspicion', crashed().marks('n1', 'n2', { 2200: 'suspect' }), { missedBy: ['n1'] }],
+    ['is missed by a suspicion', crashed().marks('n1', 'n2', { 2200: 'suspect' }), { missedBy: ['n1'], suspecting: 1 }],
+    [
+      'is detected only after a relapse',
+      detected().marks('n1', 'n2', { 3000: 'alive', 14000: 'dead' }),
+      { detected: [12_000] },
+    ],
+    ['is missed after a relapse that lasts', detected().marks('n1', 'n2', { 3000: 'alive' }), { missedBy: ['n1'] }],
+    [
+      'stays detected if the observer sees the restart first',
+      restarted(5000).marks('n1', 'n2', { 2500: 'dead', 4900: 'alive' }),
+      { ...RESTARTED, detected: [500] },
+    ],
     [
       'is not detected by an earlier false positive',
       detected().marks('n1', 'n2', { 1000: 'dead', 1500: 'alive' }),
       { detected: [500] },
     ],
-    ['is not detected by a later life', crashed().marks('n1', 'n2', { 2500: 'dead' }, 2), { missedBy: ['n1'] }],
+    ['is not detected by a later life', crashed().marks('n1', 'n2', { 2500: 'alive' }, 2), { missedBy: ['n1'] }],
     [
       'is timed from the kill',
       detected({ ...window, type: 'kill', atMs: 1800 }),
@@ -114,15 +130,15 @@ describe('the crash of n2 at 2 s', () => {
     ],
     [
       'can be detected until the restart',
-      restarted(5000).marks('n1', 'n2', { 5000: 'dead' }),
-      { ...RESTARTED, detected: [3000] },
+      restarted(5000).marks('n1', 'n2', { 4999: 'dead' }),
+      { ...RESTARTED, detected: [2999] },
     ],
     [
       'is missed after the restart',
       restarted(5000).marks('n1', 'n2', { 5001: 'dead' }),
       { ...RESTARTED, missedBy: ['n1'] },
     ],
-    ['is not watched after an immediate restart', restarted(2000), { ...RESTARTED, watchedMs: 0, missedBy: ['n1'] }],
+    ['is not watched after an immediate restart', restarted(2000), { ...RESTARTED, watchedMs: 0 }],
     [
       'is missed once a failed host is back',
       restarted(5000, { ...window, type: 'host-failure', atMs: 2000 }).marks('n1', 'n2', { 4500: 'dead' }),
@@ -137,7 +153,7 @@ describe('the crash of n2 at 2 s', () => {
         .marks('n1', 'n2', { 2500: 'dead' }),
       { detected: [500] },
     ],
-    ['is detected by an observer that crashes afterwards', detected().member('n1', 2500, 'crash'), { detected: [500] }],
+    ['is detected by an observer that crashes afterwards', detected().member('n1', 2501, 'crash'), { detected: [500] }],
     [
       'is detected by an observer that is paused at other times',
       detected().pause('n1', 1000, 2000),
@@ -180,7 +196,15 @@ describe('a partition from 2 to 6 s', () => {
   it.each<[string, Cluster, number[], Record<number, number>]>([
     ['is detected by the first dead mark', marked(cut()), [500], {}],
     ['is detected in the other direction', pair(blocking('n1 > n2')).marks('n2', 'n1', { 2500: 'dead' }), [500], {}],
-    ['is detected at its end', cut().marks('n1', 'n2', { 6000: 'dead' }), [4000], {}],
+    ['is detected until its end', cut().marks('n1', 'n2', { 5999: 'dead' }), [3999], {}],
+    ['is detected only after a relapse', marked(cut()).marks('n1', 'n2', { 3000: 'alive', 4000: 'dead' }), [2000], {}],
+    ['is missed after a relapse that lasts', marked(cut()).marks('n1', 'n2', { 3000: 'alive' }), [], { 4000: 1 }],
+    [
+      'stays detected if the observer sees the heal first',
+      marked(cut()).marks('n1', 'n2', { 5900: 'alive' }),
+      [500],
+      {},
+    ],
     ['is missed after its end', cut().marks('n1', 'n2', { 6001: 'dead' }), [], { 4000: 1 }],
     ['that never heals is watched until the end', pair(partition(2000, 30_000, 'n2 > n1')), [], { 18000: 1 }],
     [
@@ -204,7 +228,7 @@ describe('a partition from 2 to 6 s', () => {
       {},
     ],
     ['leaves out an observer that never lists the member', cut().restart('n1', 500, 1000, 2), [], {}],
-    ['includes an observer that crashes afterwards', marked(cut()).member('n1', 2500, 'crash'), [500], {}],
+    ['includes an observer that crashes afterwards', marked(cut()).member('n1', 2501, 'crash'), [500], {}],
     ['leaves out an observer that crashes first', cut().member('n1', 5999, 'crash'), [], {}],
     ['includes an observer that is paused afterwards', marked(cut()).pause('n1', 2500, 3000), [500], {}],
     ['leaves out an observer that is paused first', marked(cut()).pause('n1', 2300, 2400), [], {}],
@@ -217,7 +241,7 @@ describe('a partition from 2 to 6 s', () => {
     ['leaves out Byzantine members', trio(isolating, byzantine('n2')), [], { 4000: 2 }],
     ['has no samples if a member bridges it', trio(blocking('n1 > n3', 'n3 > n1')), [], {}],
   ])('%s', (_, cluster, detectedMs, missedByMs) => {
-    const { detected, missed } = cluster.quality().partitionDetections;
+    const { detected = [], missed = [] } = cluster.quality().partitionDetections[0] ?? {};
     expect(toMs(detected)).toEqual(detectedMs);
     expect(Object.fromEntries([...missed].map(([ns, count]) => [ns / MS, count]))).toEqual(missedByMs);
   });
@@ -314,56 +338,55 @@ describe('the restart of n2 at 5 s', () => {
 });
 
 describe('suspicions of n3', () => {
-  /** Returns the observer, the time and the starts of the causes of each mark. */
-  function marksOf(cluster: Cluster): string[] {
-    const { source, rejoins } = cluster.quality();
-    return [...marksBySubject(source, rejoins)]
-      .flat()
-      .map(({ period, entry, causes }) =>
-        [period.log.observer, ...toMs([entry.time, ...causes.map(({ from }) => from)])].join(' '),
-      );
-  }
   const suspected = (cluster: Cluster, atMs = 3000, observer = 'n1') =>
     cluster.marks(observer, 'n3', { [atMs]: 'suspect' });
   const cut = (...blocks: string[]) => trio(partition(2000, 5000, ...blocks));
+  const restarted = () => trio().restart('n1', 1000, 2500, 2);
 
-  it.each<[string, Cluster, string[]]>([
+  it.each<[string, Cluster, number[], number[]]>([
     [
-      'have a mark at their start and at the first dead status',
-      suspected(trio()).marks('n1', 'n3', { 4000: 'dead' }).marks('n2', 'n3', { 3500: 'dead' }),
-      ['n1 3000', 'n2 3500', 'n1 4000'],
+      'are mistakes from their start, and from the first dead status',
+      suspected(trio()).marks('n1', 'n3', { 4000: 'dead' }),
+      [3000],
+      [4000],
     ],
     [
-      'have no mark once it has crashed',
-      suspected(trio())
-        .marks('n1', 'n3', { 4000: 'dead' })
-        .marks('n2', 'n3', { 4000: 'suspect' })
-        .member('n3', 4000, 'crash'),
-      ['n1 3000'],
+      'are none once it has crashed',
+      suspected(trio()).marks('n1', 'n3', { 4000: 'dead' }).member('n3', 4000, 'crash'),
+      [3000],
+      [],
     ],
-    ['have no mark once the observer is leaving', suspected(trio().member('n1', 2000, 'leave')), []],
-    ['have no mark for a leave', trio().marks('n1', 'n3', { 3000: 'left' }), []],
-    ['have no mark for another life', trio().marks('n1', 'n3', { 3000: 'dead' }, 2), []],
+    ['are none once the observer is leaving', suspected(trio().member('n1', 2000, 'leave')), [], []],
+    ['are none for a leave', trio().marks('n1', 'n3', { 3000: 'left' }), [], []],
+    ['are none for another life', trio().marks('n1', 'n3', { 3000: 'dead' }, 2), [], []],
     [
-      'have no mark within a second of its rejoin',
+      'are none within a second of its rejoin',
       suspected(suspected(trio().restart('n3', 1000, 2000), 2999), 3000, 'n2'),
-      ['n2 3000'],
+      [3000],
+      [],
     ],
-    ['have no mark if the observer is Byzantine', suspected(trio(byzantine('n1'))), []],
-    ['have no mark if it is Byzantine', suspected(trio(byzantine('n3'))), []],
+    ['are none if the observer is Byzantine', suspected(trio(byzantine('n1'))), [], []],
+    ['are none if it is Byzantine', suspected(trio(byzantine('n3'))), [], []],
     [
       'are explained for under a second after a partition',
       suspected(cut('n1 > n3'), 5999).marks('n1', 'n3', { 9000: 'dead' }),
-      ['n1 5999 2000', 'n1 9000 2000'],
+      [],
+      [],
     ],
-    ['are mistakes a second after a partition', suspected(cut('n1 > n3'), 6000), ['n1 6000']],
+    ['are mistakes a second after a partition', suspected(cut('n1 > n3'), 6000), [6000], []],
     [
       'are mistakes over a healthy link, although gossip from a separated member may have caused them',
       suspected(suspected(cut('n1 > n3')), 3500, 'n2'),
-      ['n1 3000 2000', 'n2 3500'],
+      [3500],
+      [],
     ],
-  ])('%s', (_, cluster, expected) => {
-    expect(marksOf(cluster)).toEqual(expected);
+    ['are explained by its pause', suspected(trio().pause('n3', 1000, 2500)), [], []],
+    ["are mistakes after the observer's pause", suspected(trio().pause('n1', 1000, 2500)), [3000], []],
+    ['are explained while a restarted observer has yet to hear of it', suspected(restarted()), [], []],
+    ['are mistakes once it has', suspected(restarted().marks('n1', 'n3', { 2600: 'alive' })), [3000], []],
+  ])('%s', (_, cluster, ...expected) => {
+    const { falseSuspicions, falsePositives } = cluster.quality().accuracy.episodes;
+    expect([falseSuspicions, falsePositives].map(toMs)).toEqual(expected);
   });
 });
 
@@ -448,22 +471,24 @@ describe('accuracy', () => {
       { ...SEPARATED, longest: 'n1 500', refuted: [200] },
     ],
     [
+      'counts what an observer marks after its own pause',
+      trio().pause('n1', 2000, 4000).marks('n1', 'n3', { 4001: 'dead', 4300: 'alive' }),
+      { ...mistakes(1, 1), longest: 'n1 299', refuted: [299] },
+    ],
+    [
       'does not count a paused member as running',
       trio().pause('n3', 2000, 4000).marks('n1', 'n3', { 3000: 'dead', 4300: 'alive' }),
       { markedDead: 1, refuted: [300] },
     ],
   ])('%s', (_, cluster, expected) => {
-    const { longestMarkedDead: longest, refutations, ...counts } = cluster.quality().accuracy;
+    const { longestMarkedDead: longest, refutations, episodes, marks } = cluster.quality().accuracy;
     expect({
-      ...counts,
-      longest: longest && `${longest.mark.period.log.observer} ${longest.forNs / MS}`,
+      ...Object.fromEntries(Object.entries(episodes).map(([kind, { length }]) => [kind, length])),
+      mistakenObservers: marks.mistaken,
+      separatedObservers: marks.separated,
+      longest: longest && `${longest.period.observer} ${longest.forNs / MS}`,
       refuted: toMs(refutations.completed),
       unrefuted: toMs(refutations.never),
     }).toEqual({ ...NONE, ...expected });
-  });
-
-  it('has a recovery only for partitions that end before the run does', () => {
-    const faults = [partition(2000, END_MS - 1, 'n1 > n2'), partition(3000, END_MS, 'n1 > n2'), byzantine('n1')];
-    expect(healedPartitions(pair(...faults).quality().source).map(({ id }) => id)).toEqual(['p2000']);
   });
 });

@@ -1,11 +1,10 @@
 /**
- * The quality of service of one membership protocol in a finished run. Metrics, anomalies, checkers and reports all
- * read it here. Each part is computed when it is first read.
+ * The quality of service of one membership protocol in a finished run, read from view-periods.ts. Metrics, anomalies,
+ * checkers and reports all read it here. Each part is computed when it is first read.
  */
 
-import { type Accuracy, accuracyOf } from './accuracy.ts';
-import { type CrashDetection, detectionsOf } from './detections.ts';
-import { type PartitionDetections, partitionDetectionsOf } from './partition-detections.ts';
+import { Accuracy } from './accuracy.ts';
+import { type CrashDetection, detectionsOf, type PartitionDetection, partitionDetectionsOf } from './detections.ts';
 import { type Rejoins, rejoinsOf } from './rejoins.ts';
 import type { MembershipSource } from './source.ts';
 
@@ -14,7 +13,7 @@ export class DetectorQuality {
   /** Whether any member reported a status of another. Without that, nothing can be measured. */
   readonly isObserved: boolean;
   #detections: readonly CrashDetection[] | undefined;
-  #partitionDetections: PartitionDetections | undefined;
+  #partitionDetections: readonly PartitionDetection[] | undefined;
   #rejoins: Rejoins | undefined;
   #accuracy: Accuracy | undefined;
 
@@ -29,7 +28,7 @@ export class DetectorQuality {
     return this.#detections;
   }
 
-  get partitionDetections(): PartitionDetections {
+  get partitionDetections(): readonly PartitionDetection[] {
     this.#partitionDetections ??= partitionDetectionsOf(this.source);
     return this.#partitionDetections;
   }
@@ -40,7 +39,7 @@ export class DetectorQuality {
   }
 
   get accuracy(): Accuracy {
-    this.#accuracy ??= accuracyOf(this.source, this.rejoins);
+    this.#accuracy ??= new Accuracy(this.source, this.rejoins);
     return this.#accuracy;
   }
 }

@@ -20,11 +20,11 @@ it.each([
   [[2e9, 3e9, 1e9], 6e9],
 ])('after waits of %j ns, an interrupted one counts only above %i ns', (completed, limit) => {
   const log = new DurationLog();
-  for (const ns of completed) log.add('completed', ns);
-  log.add('interrupted', limit);
-  log.add('interrupted', limit + 1);
-  log.add('never', 5);
-  expect(log.end()).toEqual({ completed, never: [5, limit + 1] });
+  for (const ns of completed) log.add('completed', ns, ns);
+  log.add('interrupted', limit, 1);
+  log.add('interrupted', limit + 1, 2);
+  log.add('never', 5, 3);
+  expect(log.end()).toEqual({ completed, never: [5, limit + 1], at: { completed, never: [3, 2] } });
 });
 
 it('the maximum has a lower bound', () => {

@@ -9,13 +9,17 @@ export type Outcome = 'completed' | 'never' | 'interrupted';
 export interface Durations {
   readonly completed: readonly number[];
   readonly never: readonly number[];
+  /** When the event of each sample occurred. */
+  readonly at: Omit<Durations, 'at'>;
 }
 
 export class DurationLog {
-  readonly #byOutcome: Record<Outcome, number[]> = { completed: [], never: [], interrupted: [] };
+  readonly #ns: Record<Outcome, number[]> = { completed: [], never: [], interrupted: [] };
+  readonly #at = structuredClone(this.#ns);
 
-  add(outcome: Outcome, ns: number): void {
-    this.#byOutcome[outcome].push(ns);
+  add(outcome: Outcome, ns: number, at: number): void {
+    this.#ns[outcome].push(ns);
+    this.#at[outcome].push(at);
   }
 
   /**
@@ -23,9 +27,12 @@ export class DurationLog {
    * by chance. So an interrupted wait counts only if it was already far slower than all that completed.
    */
   end(): Durations {
-    const { completed, never, interrupted } = this.#byOutcome;
-    const outlierNs = Math.max(GRACE_NS, 2 * maxOf(completed));
-    return { completed, never: [...never, ...interrupted.filter((ns) => ns > outlierNs)] };
+    const outlierNs = Math.max(GRACE_NS, 2 * maxOf(this.#ns.completed));
+    const counted = ({ completed, never, interrupted }: Record<Outcome, number[]>) => ({
+      completed,
+      never: [...never, ...interrupted.filter((_, index) => (this.#ns.interrupted[index] ?? 0) > outlierNs)],
+    });
+    return { ...counted(this.#ns), at: counted(this.#at) };
   }
 }
 

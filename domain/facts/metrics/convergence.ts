@@ -4,6 +4,7 @@ import { isPermanent } from '../../../nemesis/registry.ts';
 import { NS_PER_MS } from '../../../util/time-units.ts';
 import { partMetric, RECOVERY_PARTS, type RecoveryMetric } from '../../model/results/recoveries.ts';
 import type { CheckContext } from '../checker.ts';
+import { isAfterFault } from '../named-steps.ts';
 import { promisesDelivery } from '../recovery/guarantees.ts';
 import { type Between, isPending, isTimed, type Window } from '../recovery/parts.ts';
 import { type Clock, Recoveries, recoveriesOf } from '../recovery/recoveries.ts';
@@ -54,10 +55,13 @@ function measureConvergence(sink: MetricSink, context: CheckContext, recoveries:
   const due = new Set<string>();
   let [unconverged, isObserved] = [0, true];
   for (const channel of channels) {
-    const scopeLists = new Map<string, readonly string[]>();
+    const scopeLists = new Map<string, readonly [readonly string[], (time: number) => readonly string[]]>();
     for (const clock of clocks) {
       const [scope, { fault, window }] = [scopeOf(clock), clock];
-      const scopes = scopeLists.getOrInsertComputed(scope, () => [channel.name, scope]);
+      const [scopes, scopesAt] = scopeLists.getOrInsertComputed(scope, () => {
+        const own = [channel.name, scope];
+        return [own, facts.steps.named.scopesWith(own, (part) => !isAfterFault(part))];
+      });
       const { time: whole, parts } = recoveries.convergenceOf(channel, clock);
       const times: { [Metric in RecoveryMetric]?: Between } = {};
       for (const [metric, time] of [
@@ -65,7 +69,8 @@ function measureConvergence(sink: MetricSink, context: CheckContext, recoveries:
         ...RECOVERY_PARTS.map((part) => [partMetric(part), parts[part]] as const),
       ] as const) {
         if (time !== undefined) for (const prefix of ['', `${scope}/`, `${channel.name}/`]) due.add(prefix + metric);
-        if (isTimed(time)) times[metric] = record(sink, metric, scopes, time, window);
+        const all = metric === 'views_convergence_ms' ? scopesAt(window.start) : scopes;
+        if (isTimed(time)) times[metric] = record(sink, metric, all, time, window);
       }
       isObserved &&= whole !== 'unobserved';
       const unobserved = RECOVERY_PARTS.filter((part) => parts[part] === 'unobserved');
@@ -106,11 +111,11 @@ function measureChecks(sink: MetricSink, { facts: { steps } }: CheckContext, rec
 
 function measureMerges(sink: MetricSink, { facts }: CheckContext, recoveries: Recoveries): void {
   const bounds = [...facts.views.keys()].flatMap((channel) => {
-    const scopes = [channel];
+    const scopesAt = facts.steps.named.scopesWith([channel]);
     return recoveries
       .mergesOf(channel)
       .map(({ time: [earliest, latest], window, partitionedNs }) =>
-        record(sink, 'merge_ms', scopes, [earliest, latest - partitionedNs], window),
+        record(sink, 'merge_ms', scopesAt(window.start), [earliest, latest - partitionedNs], window),
       );
   });
   if (bounds.length > 0) sink.set('partitions_unmerged', bounds.filter(isPending).length);

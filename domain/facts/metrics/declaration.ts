@@ -11,7 +11,7 @@ import type { Statistic } from '../../model/results/measurements.ts';
  * `during`: operations that began during a fault of that type, `during:partition/delivery_ms`. `after`: what began at
  * the end of a fault of that type or of the load, `after:load/convergence_ms`. `phase`: the time without faults, with
  * or without client operations, `load/bytes_per_member_second` and `idle/bytes_per_member_second`. `step`: the time
- * after the step of that name, `after:grown/bytes_per_member_second`. No metric has both `after` and `step`.
+ * after the step of that name, `after:grown/bytes_per_member_second`. A type of fault goes before a step's name.
  * `group`: the members of one group of an adapter, `group:worker/cpu_cores`.
  */
 export type ScopeKind = 'workload' | 'channel' | 'kind' | 'during' | 'after' | 'phase' | 'step' | 'group';

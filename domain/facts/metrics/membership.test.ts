@@ -2,12 +2,9 @@ import { describe, expect, it } from 'vitest';
 import type { MemberStatus } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { type Measurements, notDueReason, readMetric } from '../../model/results/measurements.ts';
-import type { CheckContext } from '../checker.ts';
 import { TestHistory } from '../history.testkit.ts';
 import { MEMBERSHIP_METRICS } from './declarations/membership.ts';
-import { measureMembership } from './membership.ts';
 import { MetricRecorder } from './recorder.ts';
-import { reportedBy } from './sink.testkit.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3', 'n4'];
 
@@ -205,10 +202,10 @@ describe('mistakes', () => {
     expect(fixture.read('refutation_ms.max')).toMatchObject({ count: 2, value: 1700 });
   });
 
-  it('exclude the timeouts of an observer that has just resumed', () => {
+  it('include the timeouts of an observer that has just resumed', () => {
     const fixture = formed().member('n1', 2000, 'pause').member('n1', 5000, 'resume');
-    expect(fixture.marks('n1', 'n2', { 5001: 'dead', 5100: 'alive' }).mistakes()).toEqual([0, 0]);
-    expect(fixture.marks('n1', 'n3', { 6500: 'dead' }).mistakes()).toEqual([1, 1]);
+    expect(fixture.marks('n1', 'n2', { 5001: 'dead', 5100: 'alive' }).mistakes()).toEqual([1, 1]);
+    expect(fixture.marks('n3', 'n1', { 5001: 'dead' }).mistakes()).toEqual([1, 1]);
   });
 
   it.each([
@@ -272,148 +269,85 @@ it('does not count a mark as a detection once the failed host is back and resets
   expect(readMetric(history.measure(), 'detection_ms.min')).toMatchObject({ low: 2000, high: Infinity });
 });
 
-describe('the findings of failure detectors', () => {
-  const MS = 1e6;
-  const HOUR = 3.6e12;
-  const ns = (...ms: number[]): number[] => ms.map((each) => each * MS);
-  const NONE = { completed: [], never: [] };
-  const crash = (detectedMs: number[], missed = 0, watchedMs = 0, hasRestarted = true) => ({
-    detected: ns(...detectedMs),
-    missedBy: MEMBERS.slice(0, missed),
-    watchedNs: watchedMs * MS,
-    hasRestarted,
-  });
-  const sourceWith = (...partitionEnds: number[]) => ({
-    separations: { partitions: partitionEnds },
-    timeline: { lastTime: 10, faults: partitionEnds.map((until) => ({ kind: 'partition', until })) },
-  });
-  const accuracy = (falseSuspicions: number, falsePositives: number) => ({
-    refutations: NONE,
-    falseSuspicions,
-    falsePositives,
-    flaps: 1,
-  });
-  const QUIET = {
-    isObserved: true,
-    source: sourceWith(),
-    detections: [],
-    partitionDetections: { detected: [], slowest: new Map(), missed: [] },
-    rejoins: NONE,
-    accuracy: accuracy(0, 0),
-    recoveries: [],
-  };
+describe('the longest undetected crash', () => {
+  const crashed = () =>
+    formed().member('n4', 1000, 'crash').marks('n1', 'n4', { 1500: 'dead' }).marks('n2', 'n4', { 1600: 'dead' });
 
-  /**
-   * The protocols are named `a` and `b`. Each member has a list of uptimes in hours, and the load ends after 2 hours.
-   */
-  function measure(findings: object[], hours: [number, number][][] = []) {
-    const detectors = new Map(findings.map((each, index) => ['ab'[index], { ...QUIET, ...each }]));
-    const uptimes = new Map(
-      hours.map((all, member) => [
-        member,
-        all.map(([from, until]) => ({ from: from * HOUR, until: until * HOUR, endedBy: 'end' })),
-      ]),
-    );
-    const timeline = { uptimes, actualUptimes: uptimes, healedAt: 2 * HOUR, lastTime: 9 * HOUR };
-    return reportedBy((sink) => measureMembership(sink, { facts: { detectors }, timeline } as unknown as CheckContext));
+  it.each<[string, Fixture, object]>([
+    ['0 if all observers detected it', crashed().marks('n3', 'n4', { 1700: 'dead' }), { low: 0, high: 0 }],
+    ['the downtime if one missed it', crashed().up('n4', 3000, 1, 2), { low: 2000, high: 2000 }],
+    ['censored while the member is down', crashed(), { low: 11_000, high: Infinity }],
+  ])('is %s', (_, fixture, expected) => {
+    expect(fixture.read('unnoticed_death_ms')).toMatchObject(expected);
+    expect(fixture.read('swim/first_detection_ms.max')?.value).toBe(500);
+  });
+});
+
+describe('the time in which views were wrong', () => {
+  const ISOLATED = partition(['n1', 'n2', 'n3'], ['n4']);
+  /** The views across the partition are wrong for 600 ms after its start, and for 300 ms after its end. */
+  function isolated(...faults: PlannedFault[]): Fixture {
+    const fixture = formed(ISOLATED, ...faults);
+    for (const other of ['n1', 'n2', 'n3'])
+      fixture.marks(other, 'n4', { 2500: 'dead', 5300: 'alive' }).marks('n4', other, { 2600: 'dead', 5100: 'alive' });
+    return fixture;
   }
+  const timesOf = (fixture: Fixture, scope = '') =>
+    ['wrong_views_ms', 'bystander_wrong_views_ms'].map((name) => fixture.read(`${scope}${name}.max`)?.value);
 
-  it('become samples in ms, which are censored if the event never completed', () => {
-    const { samples, values } = measure([
-      {
-        source: sourceWith(5),
-        detections: [crash([30, 20], 2, 900), crash([], 1, 700), crash([40], 0, 5000), crash([], 0, 6000)],
-        partitionDetections: { detected: ns(50), slowest: new Map(), missed: [[60 * MS, 2]] },
-        rejoins: { completed: ns(70), never: ns(80) },
-        accuracy: { ...accuracy(0, 0), refutations: { completed: ns(90), never: ns(100) } },
-      },
-      { isObserved: false, detections: [crash([1])] },
-    ]);
-    const never = (ms: number) => [ms, Infinity];
-    expect(samples).toEqual({
-      'a/detection_ms': [30, 20, never(900), never(900), never(700), 40],
-      'a/first_detection_ms': [20, never(700), 40],
-      'a/partition_detection_ms': [50, never(60), never(60)],
-      'a/return_ms': [70, never(80)],
-      'a/refutation_ms': [90, never(100)],
-    });
-    expect(values).toEqual({ 'a/unnoticed_death_ms': 900, unnoticed_death_ms: 900 });
+  it.each<[string, Fixture, number[]]>([
+    ['is the detection and the recovery', isolated(), [900, 0]],
+    ['includes a relapse', isolated().marks('n1', 'n4', { 7000: 'dead', 8000: 'alive' }), [1900, 0]],
+    ['counts bystanders apart', isolated().marks('n1', 'n2', { 5200: 'suspect', 5600: 'alive' }), [1200, 400]],
+    ['leaves out what precedes the fault', isolated().marks('n1', 'n2', { 500: 'dead', 900: 'alive' }), [900, 0]],
+    ['is the whole partition if nobody notices it', formed(ISOLATED), [3000, 0]],
+  ])('%s', (_, fixture, expected) => {
+    expect(timesOf(fixture)).toEqual(expected);
   });
 
-  it.each<[string, object[], unknown]>([
-    ['0 if all observers detected the crash', [crash([30], 0, 900, false)], 0],
-    ['the downtime if one of two observers missed it', [crash([30], 1, 900)], 900],
-    ['censored while a missed member is down', [crash([], 1, 900), crash([], 1, 700, false)], [900, 900, null]],
-    ['absent without observers', [crash([], 0, 900)], undefined],
-  ])('the longest undetected crash is %s', (_, detections, expected) => {
-    expect(measure([{ detections }]).values.unnoticed_death_ms).toEqual(expected);
+  it('belongs to the fault that it follows', () => {
+    const fixture = isolated({ id: 'z', type: 'pause', targets: ['n1'], atMs: 7000, untilMs: 7200 });
+    fixture.member('n1', 7000, 'pause').member('n1', 7200, 'resume').marks('n2', 'n3', { 8000: 'dead', 8050: 'alive' });
+    expect(timesOf(fixture, 'during:partition/')).toEqual([900, 0]);
+    expect(timesOf(fixture, 'during:pause/')).toEqual([250, 50]);
   });
 
-  it('give rates of mistakes per member-hour of load', () => {
-    const hours: [number, number][][] = [
-      [[0, 9]],
-      [
-        [0.5, 1],
-        [1.5, 9],
-      ],
-      [[1, 9]],
-      [[3, 9]],
-    ];
-    expect(measure([{ accuracy: accuracy(8, 2) }, { accuracy: accuracy(12, 4) }], hours).values).toEqual({
-      'a/false_suspicions_per_member_hour': 2,
-      'a/false_deaths_per_member_hour': 0.5,
-      'b/false_suspicions_per_member_hour': 3,
-      'b/false_deaths_per_member_hour': 1,
-      false_suspicions_per_member_hour: 5,
-      false_deaths_per_member_hour: 1.5,
-      'a/flaps_per_member_hour': 0.25,
-      'b/flaps_per_member_hour': 0.25,
-      flaps_per_member_hour: 0.5,
-    });
+  it('is censored if a view stays wrong', () => {
+    const fixture = isolated().marks('n1', 'n2', { 9000: 'dead' });
+    expect(fixture.read('bystander_wrong_views_ms.max')).toMatchObject({ low: 3000, high: Infinity });
   });
+});
 
-  const NO_SUSPICION = 'no running, connected member was suspected during the load';
-
-  it('are not due if their events did not occur', () => {
-    const reasons = {
+it.each<[Fixture, Record<string, string>]>([
+  [
+    formed(),
+    {
       detection_ms: 'no member crashed',
-      first_detection_ms: 'no member crashed',
-      unnoticed_death_ms: 'no member crashed',
       partition_detection_ms: 'no partition was injected',
       return_ms: 'no member restarted',
-      refutation_ms: NO_SUSPICION,
       merge_ms: 'no partition healed',
-    };
-    expect(measure([{}], [[[0, 9]]]).notDue).toEqual({
-      ...reasons,
-      ...Object.fromEntries(Object.entries(reasons).map(([key, reason]) => [`a/${key}`, reason])),
-      partitions_unmerged: 'no partition healed',
-    });
-  });
-
-  it('are not due if the events occurred, but gave no sample', () => {
-    const { notDue } = measure(
-      [{ detections: [crash([])], source: sourceWith(5) }, {}],
-      [
-        [[0, 9]],
-        [
-          [0, 1],
-          [2, 9],
-        ],
-      ],
-    );
-    expect(Object.fromEntries(Object.entries(notDue).filter(([key]) => !key.includes('/')))).toEqual({
-      detection_ms: 'no running member that listed a crashed one as alive stayed connected to it',
-      first_detection_ms: notDue.detection_ms,
-      unnoticed_death_ms: notDue.detection_ms,
+      wrong_views_ms: 'no fault was injected',
+    },
+  ],
+  [
+    formed(partition(['n1'], ['n4'])),
+    {
+      detection_ms: 'no member crashed; see partition_detection_ms',
       partition_detection_ms: 'no partition made a listed member unreachable',
+    },
+  ],
+  [
+    formed({ id: 'l', type: 'loss', links: 'all', probability: 0.9, atMs: 500, untilMs: 11_000 })
+      .member('n4', 1000, 'crash')
+      .up('n4', 3000, 1, 2),
+    {
+      detection_ms: 'no running member that listed a crashed one as alive stayed connected to it',
       return_ms: 'no running member was connected to a restarted one',
-      refutation_ms: NO_SUSPICION,
-    });
-  });
-
-  it('point to partition detection if only a partition was injected', () => {
-    const { notDue, values } = measure([{ source: sourceWith(Infinity) }]);
-    expect([notDue.detection_ms, values]).toEqual(['no member crashed; see partition_detection_ms', {}]);
-  });
+      bystander_wrong_views_ms: 'no fault left two members untouched',
+    },
+  ],
+])('a metric that is not due says why (%#)', (fixture, reasons) => {
+  const measured = fixture.measure();
+  for (const [name, reason] of Object.entries(reasons))
+    expect([name, `swim/${name}`].map((key) => notDueReason(measured, key))).toEqual([reason, reason]);
 });

@@ -304,17 +304,32 @@ const undetectedCrash = z.strictObject({
   others: count.optional(),
 });
 
+/** A partition that was long enough to be noticed, at whose end `observer` listed the unreachable `subject` as alive. */
+export type MissedPartition = Inferred<typeof missedPartition>;
+const missedPartition = z.strictObject({
+  channel: z.string(),
+  observer: z.string(),
+  subject: z.string(),
+  forMs: z.number(),
+  /** The pairs of an observer and a member that it could not hear, and how many of them were like that one. */
+  views: count,
+  unaware: count,
+  /** Number of other such partitions. Undefined if there were none. */
+  others: count.optional(),
+});
+
 /**
  * Membership anomalies, whether or not a guarantee covers them: the longest false positive (`wronglyDead`), the longest
- * undetected crash (`undeclared`), and counts.
+ * undetected crash (`undeclared`), the longest missed partition, and counts.
  */
 export type MembershipAnomalies = Inferred<typeof membershipAnomalies>;
 const membershipAnomalies = z.strictObject({
   wronglyDead: falsePositive.optional(),
   undeclared: undetectedCrash.optional(),
+  missedPartition: missedPartition.optional(),
   /** Mistakes, as `false_deaths_per_member_hour` counts them. Undefined without `falseDeaths`. */
   falsePositives: count.optional(),
-  /** How often an observer marked a running member dead, whatever the cause. Undefined if never. */
+  /** How often a correct member marked a running, correct one dead, whatever the cause. Undefined if never. */
   falseDeaths: count.optional(),
   /** How many of `falseDeaths` were part of one of the `falsePositives`. */
   connectedDeaths: count.optional(),

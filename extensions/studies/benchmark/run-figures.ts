@@ -89,13 +89,13 @@ function longestOutage({ clients }: RunVerdict): Outage | undefined {
 function membershipFigures({ facts }: CheckContext): Figures {
   const detector = [...facts.detectors.values()].find(({ isObserved }) => isObserved);
   if (detector === undefined) return {};
-  const { falsePositives, markedDead } = detector.accuracy;
+  const { falsePositives, markedDead } = detector.accuracy.episodes;
   const { entries, alive, lastAliveNs, watchedNs } = finalViewsOf(detector.source);
   // Fewer than two members run at the end, so there is nothing to count.
   if (entries === 0) return {};
   return {
-    [FIGURES.falsePositives]: falsePositives,
-    [FIGURES.markedDead]: markedDead,
+    [FIGURES.falsePositives]: falsePositives.length,
+    [FIGURES.markedDead]: markedDead.length,
     [FIGURES.viewEntries]: entries,
     [FIGURES.aliveEntries]: alive,
     [FIGURES.lastAliveMs]: lastAliveNs / NS_PER_MS,

@@ -57,6 +57,7 @@ export const MEMBERSHIP_CALIBRATIONS: readonly Calibration[] = [
       'return_ms.max': 'not due',
       'refutation_ms.max': 'not due',
       'merge_ms.max': 'not due',
+      'wrong_views_ms.max': 'not due',
     },
   },
   {
@@ -112,6 +113,9 @@ export const MEMBERSHIP_CALIBRATIONS: readonly Calibration[] = [
       // Two members on one side and three on the other, in both directions.
       'refutation_ms.count': 12,
       'refutation_ms.p50': nextHeartbeatPlus(700),
+      'wrong_views_ms.count': 1,
+      'during:partition/wrong_views_ms.max': [2000 - BEAT_MS + 700, 2000 + 700 + BEAT_MS + 2 * MAX_LATENCY_MS],
+      'bystander_wrong_views_ms.max': 0,
     },
   },
   {
@@ -232,7 +236,15 @@ export const MEMBERSHIP_CALIBRATIONS: readonly Calibration[] = [
       false_deaths_per_member_hour: onePerMemberHour,
       'refutation_ms.max': 2000,
       'merge_ms.max': nextHeartbeatPlus(0),
+      'bystander_wrong_views_ms.max': 2000,
     },
+  },
+  {
+    name: 'a mistake within one side of a partition is never refuted',
+    protocol,
+    settings: { mistakeAtMs: 9000 },
+    flags: ['--partition', 'n4,n5'],
+    truths: { 'bystander_wrong_views_ms.max': (plan) => untilDeadline(plan, 9000 + BOOT_MS) },
   },
   {
     name: 'a partition never recovers',
@@ -242,6 +254,10 @@ export const MEMBERSHIP_CALIBRATIONS: readonly Calibration[] = [
     truths: {
       ...NO_MISTAKES,
       'merge_ms.max': (plan) => untilDeadline(plan, faultOf(plan).untilMs),
+      'wrong_views_ms.max': (plan) => {
+        const [low, high] = untilDeadline(plan, faultOf(plan).untilMs - TIMEOUT_MS).neverWithin;
+        return { neverWithin: [low - BEAT_MS, high + MAX_LATENCY_MS] };
+      },
       partitions_unmerged: 1,
     },
   },

@@ -32,3 +32,17 @@ export function separationsOf(run: Run, a: string, b: string): Span[] {
     .map(({ until, next }) => ({ from: until, until: next }));
   return [...cutsBetween(run, a, b), ...run.pausesOf(a), ...run.pausesOf(b), ...downs];
 }
+
+/** Whether a partition leaves no path for the messages of `subject` to `observer`. */
+export function isCutOff(run: Run, partition: Fault, subject: string, observer: string): boolean {
+  const reached = new Set([subject]);
+  for (const a of reached) for (const b of run.members) if (!blocks(partition, a, b)) reached.add(b);
+  return !reached.has(observer);
+}
+
+/** Returns when the process after this one was launched; Infinity if the history does not say. */
+export const launchOf = (run: Run, { member, exit, next }: Boot): number =>
+  run
+    .lines('process')
+    .findLast((line) => line.event === 'start' && line.member === member && exit <= line.time && line.time <= next)
+    ?.time ?? Infinity;

@@ -15,6 +15,7 @@ import type { Run } from './run.testkit.ts';
 import { recountSuspicions } from './suspicions.testkit.ts';
 import { isCensored, type Range, statisticOf, Tally, unique } from './tally.testkit.ts';
 import { recountViewSize } from './view-size.testkit.ts';
+import { recountWrongViews } from './wrong-views.testkit.ts';
 
 const FAMILIES = [
   recountAmounts,
@@ -31,6 +32,7 @@ const FAMILIES = [
   recountResources,
   recountSuspicions,
   recountViewSize,
+  recountWrongViews,
 ];
 
 export function recount(run: Run): Tally {

@@ -1,6 +1,16 @@
 /** Recounts failure detection and rejoin. */
-import { blocks, cutsBetween, isAliveIn, isListed, latest, separationsOf, statusesOf } from './beliefs.testkit.ts';
-import { type Boot, contains, type Fault, MS, type Run, touches } from './run.testkit.ts';
+import {
+  cutsBetween,
+  isAliveIn,
+  isCutOff,
+  isListed,
+  latest,
+  launchOf,
+  type Status,
+  separationsOf,
+  statusesOf,
+} from './beliefs.testkit.ts';
+import { type Boot, contains, MS, type Run, SECOND, touches } from './run.testkit.ts';
 import { atLeast, exactly, isCensored, longest, type Range, type Tally } from './tally.testkit.ts';
 
 /** A wait for an observer to list a member as alive, and how it ended. */
@@ -23,6 +33,15 @@ const observersAt = (run: Run, channel: string, subject: Boot, time: number): Bo
     (boot) => boot.member !== subject.member && contains(boot, time) && !run.isByzantine(boot.member, channel),
   );
 
+/** Returns the line that ended the last listing of a member, of those that began at `start` or before `relapsesUntil`. */
+function lastMark(lines: readonly Status[], start: number, relapsesUntil: number): Status | undefined {
+  const later = lines.filter(({ time }) => time > start);
+  const relapse = later.findLastIndex(
+    (line, index) => isListed(line) && index > 0 && !isListed(later[index - 1]) && line.time < relapsesUntil,
+  );
+  return later.slice(relapse + 1).find((line) => !isListed(line));
+}
+
 export function recountDetection(run: Run, tally: Tally): void {
   const all: Range[] = [];
   for (const { name } of run.channels.filter(({ role }) => role === 'membership')) {
@@ -38,9 +57,8 @@ export function recountDetection(run: Run, tally: Tally): void {
       const samples = observersAt(run, name, subject, crash).flatMap((observer) => {
         const lines = statuses(observer, subject.member);
         if (!isListed(latest(lines, crash))) return [];
-        const mark = lines.find(
-          (line) => line.time > crash && line.time < restart && !isListed(line) && line.subjectLife >= subject.life,
-        );
+        const whileDown = lines.filter(({ time }) => time < restart);
+        const mark = lastMark(whileDown, crash, Math.min(subject.next - SECOND, launchOf(run, subject)));
         const stop = mark?.time ?? Math.min(restart, run.end);
         const hindrances = [...run.pausesOf(observer.member), ...cutsBetween(run, observer.member, subject.member)];
         if (observer.until < stop || hindrances.some((span) => touches(span, crash, stop - 1))) return [];
@@ -59,13 +77,6 @@ export function recountDetection(run: Run, tally: Tally): void {
   if (all.length > 0) tally.set('unnoticed_death_ms', longest(all));
 }
 
-function isUnreachable(run: Run, partition: Fault, subject: string, observer: string): boolean {
-  const reached = new Set([subject]);
-  for (const a of reached)
-    for (const b of run.members) if (!blocks(partition, a, b) && !blocks(partition, b, a)) reached.add(b);
-  return blocks(partition, subject, observer) && !reached.has(observer);
-}
-
 export function recountPartitionDetection(run: Run, tally: Tally): void {
   for (const { name } of run.channels.filter(({ role }) => role === 'membership')) {
     const statuses = statusesOf(run, name);
@@ -75,13 +86,12 @@ export function recountPartitionDetection(run: Run, tally: Tally): void {
         const start = Math.min(partition.from, subject.until);
         for (const observer of observersAt(run, name, subject, start)) {
           const lines = statuses(observer, subject.member);
-          const mark = lines.find(
-            (line) => line.time > partition.from && line.time <= partition.until && !isListed(line),
-          );
+          const whileCut = lines.filter(({ time }) => time < partition.until);
+          const mark = lastMark(whileCut, partition.from, partition.until - SECOND);
           const stop = mark?.time ?? partition.until;
           const others = [...run.pausesOf(subject.member), ...cutsBetween(run, observer.member, subject.member)];
           const isSample =
-            isUnreachable(run, partition, subject.member, observer.member) &&
+            isCutOff(run, partition, subject.member, observer.member) &&
             isListed(latest(lines, partition.from)) &&
             observer.until >= stop &&
             !run.pausesOf(observer.member).some((pause) => touches(pause, start, stop - 1)) &&

@@ -1,5 +1,5 @@
 /** Recounts refutation, false positives and partition recovery. */
-import { separationsOf, statusesOf } from './beliefs.testkit.ts';
+import { cutsBetween, isAliveIn, separationsOf, statusesOf } from './beliefs.testkit.ts';
 import { addWaits, listingsOf, type Wait } from './detection.testkit.ts';
 import { MS, type Run, SECOND, type Span, touches } from './run.testkit.ts';
 import { byScope, sum, type Tally } from './tally.testkit.ts';
@@ -15,6 +15,8 @@ interface Suspicion extends Span {
   readonly subject: string;
   readonly outcome: Wait['outcome'];
   readonly separations: readonly Span[];
+  /** Those that can cause its marks. */
+  readonly excuses: readonly Span[];
   /** Its start and, if that is another line, its first "dead". */
   readonly marks: readonly Mark[];
 }
@@ -41,6 +43,17 @@ function suspicionsOf(run: Run, channel: string): Suspicion[] {
         const dead = lines.slice(index, previousEnd).find(({ status }) => status === 'dead');
         if (first.time < ignoredUntil) continue;
         const separations = separationsOf(run, observer.member, subject.member);
+        const hadListed = statuses(observer, subject.member).some(
+          (line) => line.time < first.time && isAliveIn(line, subject.life),
+        );
+        const startup = run.boots.filter(({ member, next }) => member === observer.member && next === observer.from);
+        const excuses = [
+          ...cutsBetween(run, observer.member, subject.member),
+          ...run.pausesOf(subject.member),
+          ...[...(hadListed ? [] : startup), ...run.boots.filter(({ member }) => member === subject.member)].map(
+            ({ until, next }) => ({ from: until, until: next }),
+          ),
+        ].filter(({ from }) => from < Infinity);
         found.push({
           observer: observer.member,
           subject: subject.member,
@@ -48,10 +61,11 @@ function suspicionsOf(run: Run, channel: string): Suspicion[] {
           until: alive?.time ?? Math.min(down, run.end),
           outcome: alive !== undefined ? 'alive' : down < Infinity ? 'down' : 'end of run',
           separations,
+          excuses,
           marks: [...new Set([first, dead ?? first])].map(({ time, status }) => ({
             time,
             status,
-            causes: separations.filter((span) => touches(span, first.time - SECOND, time)),
+            causes: excuses.filter((span) => touches(span, first.time - SECOND, time)),
           })),
         });
       }
@@ -80,10 +94,10 @@ const isFalseSuspicion = (mark: Mark, { marks }: Suspicion): boolean => mark ===
 
 const isFalseDeath = ({ status, causes }: Mark): boolean => status === 'dead' && causes.length === 0;
 
-const isFlap = ({ status }: Mark, { from, until, outcome, separations }: Suspicion): boolean =>
+const isFlap = ({ status }: Mark, { from, until, outcome, excuses }: Suspicion): boolean =>
   status === 'dead' &&
   outcome === 'alive' &&
-  !separations.some((span) => from - SECOND < span.until && span.until <= until + SECOND);
+  !excuses.some((span) => from - SECOND < span.until && span.until <= until + SECOND);
 
 function refutationOf({ from, until, outcome, marks, separations }: Suspicion): Wait[] {
   const overlapping = separations.filter((span) => touches(span, from, until - 1));

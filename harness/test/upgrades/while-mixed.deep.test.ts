@@ -96,3 +96,26 @@ it('passes a harmless change, and names the SLOs that the control misses too or 
   const expected = [/old build alone.*my-protocol/, /detection_ms.*not checked/, /memory_bytes.*not checked/];
   expect(notes).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
 });
+
+it('fails a release whose members flap only while mixed', async () => {
+  const rolling = ['checkpoint', { upgrade: 1 }, { sleep: '8s' }, { upgrade: 'all' }, { sleep: '4s' }, 'checkpoint'];
+  const slo = JSON.stringify({ false_deaths_per_member_hour: '< 1/h' });
+  release(
+    { 'p.mjs': sourceOf('../calibration/exact-detector.mjs') },
+    { protocol: './p.mjs', cluster: 'sim', members: 3, upgradePaths: { rolling } },
+    [['hearsay.yaml', '{"scenarios"', `{"slo":${slo},"scenarios"`]],
+  );
+  // The new version hears only every 35th heartbeat of the old one, which comes after its timeout.
+  edit([
+    ['p.mjs', '{ beat: true }', '{ beat: true, isNew: true }'],
+    ['p.mjs', "event.type === 'message')", "event.type === 'message' && (event.message.isNew || hears(state, event)))"],
+    [
+      'p.mjs',
+      'function mark(',
+      'const hears = (state, { from }) => (state[from] = (state[from] ?? -1) + 1) % 35 === 0;\nfunction mark(',
+    ],
+  ]);
+  const { code, statuses, text } = await gate();
+  expect([code, statuses]).toEqual([3, 'failed, passed']);
+  expect(text).toMatch(/hile mixed, false_deaths_per_member_hour measured/);
+});

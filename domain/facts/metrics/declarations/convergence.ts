@@ -7,7 +7,7 @@ const NEVER = 'censored at the end of the recovery';
 type PartDetails = Pick<MetricSpec, 'doc' | 'sample' | 'resolution'> & { readonly until: string };
 
 const part = (name: RecoveryPart, { until, ...details }: PartDetails): MetricSpec =>
-  distribution(partMetric(name), 'ms', ['channel', 'after'], {
+  distribution(partMetric(name), 'ms', name === 'views' ? ['channel', 'after', 'step'] : ['channel', 'after'], {
     title: `convergence of ${name}`,
     ...details,
     clock: { from: HEAL, until, never: NEVER },

@@ -59,6 +59,8 @@ export const MEMBERSHIP: Truths = {
 export const PARTITION: Truths = {
   ...distribution('partition_detection_ms', detections),
   'merge_ms.max': (log) => revivedAt(log) - log.fault[1],
+  'during:partition/wrong_views_ms.max': (log) => Math.max(...detections(log)) + revivedAt(log) - log.fault[1],
+  'during:partition/bystander_wrong_views_ms.max': () => 0,
   partitions_unmerged: (log) => Number(revivedAt(log) === Infinity),
   'after:partition/convergence_ms.max': (log) => convergenceFrom(log, log.fault[1]),
 };
