@@ -12,7 +12,7 @@ import { runLogsSchema } from '../model/recorded/run-logs-schema.ts';
 import { areExpectationResults, type ExpectationResult } from '../model/results/expectation.ts';
 import type { Lag } from '../model/results/lag.ts';
 import { bounds, measurements, stepTotals } from '../model/results/measurements-schema.ts';
-import type { Backlog, Contention, CpuWait, InjectorLimit } from '../model/verdict.ts';
+import type { Backlog, Contention, CpuWait, InjectorLimit, MissedPartition } from '../model/verdict.ts';
 import type { SloOverRuns } from './over-runs.ts';
 import type { RunTotals } from './run-totals.ts';
 
@@ -103,6 +103,10 @@ const summarizedRun = runValues.extend({
   amounts: byName(z.tuple([count, positive])).optional(),
   /** Anomalies that were observed but violate none of the system's guarantees (verdict-display.ts), if any. */
   harm: texts.optional(),
+  /** The longest partition that some members did not notice. */
+  missedPartition: part<MissedPartition>().optional(),
+  /** The recoveries whose views were still wrong, within their bound, when the next fault came. */
+  unjudgedRecoveries: texts.optional(),
   /** No guarantee was confirmed, because none was claimed or checked. */
   isUnpromised: flag,
   /** The caveats that the subjects declare, if any. */

@@ -21,6 +21,7 @@ import {
   isUnchecked,
   propertiesHeld,
   unclaimedAnomalies,
+  unjudgedRecoveries,
 } from '../model/results/verdict-display.ts';
 import type { PropertyResult, RunVerdict } from '../model/verdict.ts';
 import { completedRuns } from './interrupted-runs.ts';
@@ -49,6 +50,7 @@ type SummarySource = CaveatSource &
     | 'stall'
     | 'backlog'
     | 'steps'
+    | 'members'
     | 'congestionControl'
   >;
 
@@ -71,6 +73,7 @@ export function summarize(run: SummarySource & Partial<Pick<RunVerdict, 'exitCod
     properties.find((property) => property.isOpen === true && property.verdict === 'not-applicable'),
   );
   const expected = properties.flatMap((property) => property.expected ?? []);
+  const [missedPartition, unjudged] = [run.members?.missedPartition, unjudgedRecoveries(properties)];
   const loss = properties.find((property) => property.verdict !== 'invalid' && harmOf(property) === 'data');
   return {
     seed,
@@ -95,6 +98,8 @@ export function summarize(run: SummarySource & Partial<Pick<RunVerdict, 'exitCod
     }),
     ...(loss && { loss: withEvidence(loss, properties) }),
     ...(open && { open }),
+    ...(missedPartition && { missedPartition }),
+    ...(unjudged.length > 0 && { unjudgedRecoveries: unjudged }),
     checked: checkedIn(properties),
     ...(unchecked > 0 && { unchecked }),
     ...(excused > 0 && { excused, excusedBy: excusedByProperty(properties) }),

@@ -1,5 +1,6 @@
-/** Describes membership anomalies that no guarantee covers: unplanned exits, false positives and undetected crashes. */
-import type { RunVerdict, UndetectedCrash } from '../../domain/model/verdict.ts';
+/** Describes unplanned exits, false positives, what members did not detect, and recoveries that were not judged. */
+import type { MissedPartition, RunVerdict, UndetectedCrash } from '../../domain/model/verdict.ts';
+import type { SummarizedRun } from '../../domain/slo/summary.ts';
 import { formatDuration, formatNumber, plural } from '../../util/format.ts';
 
 type MemberSummaryInput = Pick<RunVerdict, 'properties' | 'members' | 'unpromised'>;
@@ -59,3 +60,42 @@ function longestText(crash: UndetectedCrash, { properties }: Pick<RunVerdict, 'p
 }
 
 const allOf = (count: number): string => (count === 1 ? 'the only other member' : `all ${formatNumber(count)} others`);
+
+/** `when` says in which runs. */
+export function missedPartitionText(missed: MissedPartition, when = ''): string {
+  const { observer, subject, forMs, views, unaware, others = 0 } = missed;
+  const who = unaware === views ? 'no member noticed' : 'members did not notice';
+  const more = others === 0 || when !== '' ? '' : `; ${plural(others, 'other partition')} went unnoticed too`;
+  const example = `${observer} still listed ${subject} as alive (${formatNumber(unaware)} of ${plural(views, 'view')} across it)`;
+  return `${who} a partition of ${formatDuration(forMs)}${when}: ${example}${more}`;
+}
+
+export function unjudgedText([first, ...others]: readonly string[], when = ''): string | undefined {
+  const more = others.length === 0 ? '' : ` and ${formatNumber(others.length)} more`;
+  return first && `the recovery from the ${first}${more}${when}: views were still wrong when the next fault came`;
+}
+
+const inRuns = (some: readonly unknown[], runs: readonly unknown[]): string =>
+  runs.length === 1 ? '' : ` in ${some.length} of ${plural(runs.length, 'run')}`;
+
+export function missedPartitionInRuns(runs: readonly SummarizedRun[]): string | undefined {
+  const all = runs.flatMap(({ missedPartition }) => missedPartition ?? []).sort((a, b) => b.forMs - a.forMs);
+  return all[0] && missedPartitionText(all[0], inRuns(all, runs));
+}
+
+export function evictionsInRuns(runs: readonly SummarizedRun[]): string | undefined {
+  const some = runs.filter(({ figures }) => figures.false_deaths_per_member_hour);
+  return some.length === 0 ? undefined : `running, reachable members were marked dead${inRuns(some, runs)}`;
+}
+
+/** If fewer runs have such a recovery, the others have judged it. */
+const UNJUDGED_FRACTION = 0.5;
+
+export function unjudgedInRuns(runs: readonly SummarizedRun[]): string | undefined {
+  const some = runs.filter(({ unjudgedRecoveries }) => unjudgedRecoveries !== undefined);
+  if (some.length < UNJUDGED_FRACTION * runs.length) return undefined;
+  return unjudgedText(
+    some[0]?.unjudgedRecoveries ?? [],
+    runs.length === 1 ? '' : `, and the like${inRuns(some, runs)}`,
+  );
+}

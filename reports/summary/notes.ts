@@ -10,7 +10,7 @@ import { MAELSTROM_PROTOCOL } from '../../domain/model/claims/declarations.ts';
 import type { Plan } from '../../domain/model/plan.ts';
 import { OVERLOADED } from '../../domain/model/recorded/overload.ts';
 import type { Measurements } from '../../domain/model/results/measurements.ts';
-import { unclaimedAnomalies } from '../../domain/model/results/verdict-display.ts';
+import { unclaimedAnomalies, unjudgedRecoveries } from '../../domain/model/results/verdict-display.ts';
 import type { RunVerdict } from '../../domain/model/verdict.ts';
 import { isPartitionFault, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import { formatDuration, formatNumber, listed, names, plural } from '../../util/format.ts';
@@ -19,7 +19,7 @@ import { clientsText, downMembersText, probesText, requestsText, type Workloads 
 import { partlyCheckedText, whyDetectionUnchecked } from './guarantees.ts';
 import { contentionText, injectorText } from './host.ts';
 import { ratesText } from './load.ts';
-import { memberAnomalyTexts, undetectedCrashText } from './members.ts';
+import { memberAnomalyTexts, missedPartitionText, undetectedCrashText, unjudgedText } from './members.ts';
 import type { Note, Value } from './model.ts';
 import { readValue } from './values.ts';
 
@@ -37,6 +37,7 @@ export function notesOf(
   const reported = properties.filter(({ violations }) => violations > 0).map(({ name }) => name);
   const isClientsNotable = clients !== undefined && (clients.failed > 0 || clients.operations === 0);
   const whyUnchecked = whyDetectionUnchecked(run);
+  const [missed, unjudged] = [run.members?.missedPartition, unjudgedText(unjudgedRecoveries(properties))];
   const isDisturbed = run.isOverloaded || run.stalledMs !== undefined;
   const disturbance = run.overrun ?? (isDisturbed ? (run.stall ?? OVERLOADED) : undefined);
   return [
@@ -51,7 +52,8 @@ export function notesOf(
     ),
     ...notes('clients', isClientsNotable ? clientsText(clients, workloads, isBrief) : downMembersText(run)),
     ...notes('membership', undetectedText(run), ...memberAnomalyTexts(run), falsePositivesText(run, faults, isBrief)),
-    ...notes('membership', ...assistanceTexts(run)),
+    ...notes('membership', missed && missedPartitionText(missed), ...assistanceTexts(run)),
+    ...notes('evidence', unjudged && `not judged: ${unjudged}`),
     ...notes('evidence', whyUnchecked && `failure detection was not checked: ${whyUnchecked}`, partlyCheckedText(run)),
     ...notes('evidence', ...properties.map(excusedDetectionsText)),
     ...notes('evidence', ...properties.map(({ details }) => details?.chanceNote?.toString())),

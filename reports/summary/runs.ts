@@ -23,6 +23,7 @@ import { countsAs, findingsOfRuns, reasonsOf } from './findings.ts';
 import { contentionText, discardedPhrase, discardFindings, injectorText } from './host.ts';
 import { latencyRows } from './latency.ts';
 import { backlogFindings } from './load.ts';
+import { missedPartitionInRuns, unjudgedInRuns } from './members.ts';
 import type { Finding, Note, Result, RunsSummary, SloRow } from './model.ts';
 import { amountsText, notes, outagesText } from './notes.ts';
 import { ownExpectations, recurrenceFindings, recurrencePhrases } from './recurrence.ts';
@@ -175,6 +176,7 @@ function notesOfRuns(
   const name = 'false_deaths_per_member_hour';
   const rate = totals && (totals.ranges[name]?.[1][0] ?? 0) > 0 ? readValue(totals, name) : undefined;
   const unguaranteed = runs.filter(({ isUnpromised }) => isUnpromised).length;
+  const unjudged = unjudgedInRuns(runs);
   const open = runs.every((run) => run.open !== undefined) ? runs[0]?.open : undefined;
   return [
     ...notes('expected', ...ownExpectations({ expectations, gate }).map((each) => describeExpectation(each))),
@@ -183,12 +185,14 @@ function notesOfRuns(
     ...notes('clients', totals && downMembersText(totals)),
     ...notes(
       'membership',
+      missedPartitionInRuns(runs),
       rate && `false positives per member: ${rate.text} (median; runs: ${rangeText(totals, name)})`,
     ),
     ...notes(
       'evidence',
       unguaranteed > 0 &&
         `only the default properties were checked in ${unguaranteed} of ${plural(runs.length, 'run')}, because the subject declares no claims`,
+      unjudged && `not judged: ${unjudged}`,
       open && `the ${open.name} property was not checked in any run: ${open.reason}`,
       totals === undefined && 'this summary has no pooled samples: hearsay check computes them from the runs',
     ),

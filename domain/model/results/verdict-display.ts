@@ -162,3 +162,9 @@ export const OUT_OF_MODEL = 'outside the fault model';
 export function outOfModelText(reason: string, [first]: PropertyResult['exemptions'] = []): string {
   return first?.cause === 'byzantine' || first?.cause === 'unclaimed' ? reason : `${OUT_OF_MODEL} (${reason})`;
 }
+
+/** Names the recoveries whose views were still wrong, within their bound, when the next fault came. */
+export function unjudgedRecoveries(properties: readonly PropertyResult[]): string[] {
+  const all = properties.flatMap(({ details }) => details?.unjudgedRecoveries ?? []);
+  return [...new Set(all.map(String))];
+}

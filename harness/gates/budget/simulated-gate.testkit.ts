@@ -28,6 +28,9 @@ export interface MadeUpRun {
   /** The properties that it violates, each in its first form. */
   readonly violated?: readonly string[];
   readonly isUnknown?: boolean;
+  readonly members?: RunVerdict['members'];
+  /** Of the property `convergence`. */
+  readonly details?: PropertyResult['details'];
 }
 
 /** `plan` is the number of the run whose plan it has. */
@@ -55,7 +58,7 @@ export async function planFile(text: string, against = true): Promise<PlannedFil
 const QUIET = logsOf({ n1: 'INFO up' });
 
 function verdictOf(
-  { metrics = {}, amounts = {}, recoveries, violated = [], isUnknown }: MadeUpRun,
+  { metrics = {}, amounts = {}, recoveries, violated = [], isUnknown, members, details }: MadeUpRun,
   seed: number,
   evaluate: ReturnType<typeof prepareSlos>,
 ) {
@@ -65,9 +68,9 @@ function verdictOf(
     const found = violated.includes(name)
       ? { verdict: 'invalid', violations: 1, forms, witness }
       : { verdict: isUnknown ? 'unknown' : 'valid', violations: 0 };
-    return { name, channel: 'swim', reason: '', judged: 1, ...found } as PropertyResult;
+    return { name, channel: 'swim', reason: '', judged: 1, details, ...found } as PropertyResult;
   });
-  const run = { seed: String(seed), metrics, recoveries, properties, amounts };
+  const run = { seed: String(seed), metrics, recoveries, properties, amounts, members };
   return {
     ...run,
     ...evaluate(run),

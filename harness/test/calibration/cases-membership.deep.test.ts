@@ -74,3 +74,10 @@ it('case f: paused observers are left out of detection', async () => {
   expect(statuses).toEqual(['met']);
   expect(readMetric(verdict, 'detection_ms.count')?.value).toBe(1);
 });
+
+it('the screen names a partition that some members did not notice', async () => {
+  const { stdout } = await run('blind', detector({ blind: 2 }, '--partition', 'n2'), { 'merge_ms.max': '< 1s' });
+  expect(stdout.replace(/\s+/g, ' ')).toMatch(
+    /did not notice a partition of .*n4 still listed n2 as alive \(2 of 8 views/,
+  );
+});

@@ -3,15 +3,13 @@
 import { uncheckedName } from '../../../../domain/model/properties/catalogue.ts';
 import { describeExpectation } from '../../../../domain/model/results/expectation.ts';
 import { describeViolation } from '../../../../domain/model/results/verdict-display.ts';
-import type { JudgedFailure } from '../../../../domain/slo/summary.ts';
+import type { JudgedFailure, SummarizedRun } from '../../../../domain/slo/summary.ts';
+import { evictionsInRuns, missedPartitionInRuns } from '../../../../reports/summary/members.ts';
 import { frequenciesText, ownExpectations } from '../../../../reports/summary/recurrence.ts';
 import { names, plural } from '../../../../util/format.ts';
 import { byCause } from '../output/by-cause.ts';
 import type { ScenarioRow, SuiteFinding } from '../output/suite-summary.ts';
-import { type Item, inSentence, MAX_NAMED, plainItem, scenariosOf } from './item.ts';
-
-const alsoIn = (scenarios: readonly string[]): string =>
-  scenarios.length === 0 ? '' : `; also in ${names(scenarios, MAX_NAMED)}`;
+import { alsoIn, type Item, inSentence, MAX_NAMED, plainItem, scenariosOf } from './item.ts';
 
 function failureItems(findings: readonly SuiteFinding[], status: JudgedFailure['status'], label: string): Item[] {
   const all = findings.filter(({ own }) => own.failure?.status === status);
@@ -65,6 +63,17 @@ function firstOf(label: string, all: readonly { readonly name: string; readonly 
   return [plainItem('allowed', `${label}in ${where}: ${first[0]}${more}`)];
 }
 
+/** One line for the scenarios that passed although their runs had this. */
+function anomalyItems(rows: readonly ScenarioRow[], textOf: (runs: readonly SummarizedRun[]) => string | undefined) {
+  const [first, ...others] = rows.flatMap(({ name, word, series }) => {
+    const text = word === 'valid' && series && textOf(series.runs.summary.runs);
+    return text ? { name, text } : [];
+  });
+  return first
+    ? [plainItem('allowed', `in ${first.name}: ${first.text}${alsoIn(others.map(({ name }) => name))}`)]
+    : [];
+}
+
 /** `findings` are those that do not fail the gate. The graver kinds come first. */
 export function acceptedItems(rows: readonly ScenarioRow[], findings: readonly SuiteFinding[]): Item[] {
   const others = findings.filter(({ own }) => own.failure === undefined);
@@ -101,6 +110,8 @@ export function acceptedItems(rows: readonly ScenarioRow[], findings: readonly S
     ...firstOf('suspected ', ofEvents('evidence')),
     ...firstOf('', ofUpgrades),
     ...firstOf('allowed anomaly ', losses),
+    ...anomalyItems(rows, missedPartitionInRuns),
+    ...anomalyItems(rows, evictionsInRuns),
     ...firstOf('only listed ', ofEvents('note')),
     ...firstOf('', unseen),
   ];

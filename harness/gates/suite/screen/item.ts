@@ -1,5 +1,6 @@
 /** One entry of a gate's screen. */
 import type { Status } from '../../../../reports/table.ts';
+import { names } from '../../../../util/format.ts';
 import type { SuiteFinding } from '../output/suite-summary.ts';
 
 /** A longer list ends with a count. */
@@ -23,3 +24,6 @@ export const scenariosOf = (findings: readonly SuiteFinding[]): string[] => [
 
 /** Lowers the first letter, unless it begins an abbreviation. */
 export const inSentence = (text: string): string => text.replace(/^[A-Z](?![A-Z])/, (first) => first.toLowerCase());
+
+export const alsoIn = (scenarios: readonly string[]): string =>
+  scenarios.length === 0 ? '' : `; also in ${names(scenarios, MAX_NAMED)}`;

@@ -25,6 +25,9 @@ const [limited, unlimited] = [await planFile(`timeLimit: 10m\n${TEXT}`), await p
 
 const ERROR = { level: 'error', template: 'lost the lease', count: 1, members: ['n1'], quote: ['lost it'] } as const;
 
+const MISSED = { channel: 'swim', observer: 'n1', subject: 'n3', forMs: 4000, views: 8, unaware: 4 };
+const UNJUDGED = { details: { unjudgedRecoveries: ['partition that ended at 3.2 s', 'kill that ended at 9 s'] } };
+
 type Change = (isNew: boolean, run: number) => Partial<MadeUpRun> & { readonly factor?: number };
 const CHANGES = {
   none: () => ({}),
@@ -36,6 +39,10 @@ const CHANGES = {
   logs: (isNew) => ({ messages: isNew ? [ERROR] : [] }),
   collapses: (isNew) => (isNew ? { violated: ['no-crash'], factor: 8 } : {}),
   unknown: (isNew) => ({ isUnknown: isNew }),
+  blind: () => ({ members: { missedPartition: MISSED } }),
+  evicts: () => ({ metrics: { false_deaths_per_member_hour: 36 } }),
+  hurried: () => UNJUDGED,
+  hurriedOnce: (_, run) => (run === 1 ? UNJUDGED : {}),
   long: () => ({ ms: 400_000 }),
 } satisfies Record<string, Change>;
 type Kind = keyof typeof CHANGES;
@@ -116,6 +123,22 @@ test('a pass names its flaky failures and known defects, and the scenarios with 
     { text: expect.stringMatching(/^known defect in bridge: .*; also in second-fault$/) },
   ]);
   expect(untested.items.map(({ text }) => text)).toEqual([expect.stringMatching(/^small regressions.*: bridge/)]);
+});
+
+test('a pass names a partition that members missed, and that they evicted healthy ones', async () => {
+  const { accepted, causes } = await screenWith(['none', 'blind', 'evicts', 'evicts']);
+  expect(causes.items).toEqual([]);
+  expect(accepted.items.map(({ text }) => text)).toEqual([
+    expect.stringMatching(/^in bridge: members did not notice a partition of 4 s in (\d+) of \1 runs: n1 .* n3/),
+    expect.stringMatching(/^in crash: running, reachable members were marked dead .*; also in second-fault$/),
+  ]);
+});
+
+test('recoveries that most runs could not judge are one line', async () => {
+  const { untested } = await screenWith(['hurriedOnce', 'hurried', 'hurried']);
+  expect(untested.items.map(({ text }) => text)).toEqual([
+    expect.stringMatching(/^bridge: the recovery from the partition that ended at 3.2 s and 1 more.*; also in crash$/),
+  ]);
 });
 
 test('a gate without other gaps names the scenarios that it ran', async () => {

@@ -1,9 +1,10 @@
 /** What a gate did not test, or not well enough to say anything. */
 import { RUNS } from '../../../../domain/slo/decision/levels.ts';
+import { unjudgedInRuns } from '../../../../reports/summary/members.ts';
 import { names } from '../../../../util/format.ts';
 import { type ScenarioRow, type SuiteFinding, sameBuildPhrase } from '../output/suite-summary.ts';
 import type { SuiteResult } from '../suite.ts';
-import { MAX_NAMED, scenariosOf } from './item.ts';
+import { alsoIn, MAX_NAMED, scenariosOf } from './item.ts';
 
 const line = (text: string, all: readonly string[], max = MAX_NAMED): string[] =>
   all.length === 0 ? [] : [`${text}: ${names(all, max)}`];
@@ -43,6 +44,10 @@ export function untestedLines(
   const isThin = ({ compared }: (typeof series)[number]): boolean =>
     compared !== undefined && Math.min(compared.before.runs.length, compared.after.runs.length) < RUNS.toPass;
   const thin = series.filter(isThin).map(({ name }) => name);
+  const unjudged = series.flatMap(({ name, runs }) => {
+    const text = unjudgedInRuns(runs.summary.runs);
+    return text === undefined ? [] : { name, text };
+  });
   const gaps = [
     ...(ranFor?.notes ?? []),
     ...(against === undefined && ranFor === undefined
@@ -54,6 +59,9 @@ export function untestedLines(
     ...line('scenarios that were not selected', omitted),
     ...line('scenarios that had no result when the gate failed', scenariosOf(undecided)),
     ...byText(rows, ({ outcome }) => [outcome.notCompared === notCompared ? undefined : outcome.notCompared]),
+    ...unjudged
+      .slice(0, 1)
+      .map(({ name, text }) => `${name}: ${text}${alsoIn(unjudged.slice(1).map((one) => one.name))}`),
     ...line('properties', unchecked[0]?.filter((name) => unchecked.every((each) => each.includes(name))) ?? [], 8),
     ...line('SLOs that none of these scenarios measures', [...new Set(idle.flatMap(([slo]) => slo?.name ?? []))]),
     ...line(`small regressions, with under ${RUNS.toPass} runs of a build`, thin, 2),
