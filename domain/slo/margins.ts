@@ -27,10 +27,12 @@ export const MARGINS = {
 
 /**
  * The times and the rates of failures that a gate compares, as a search compares them between two single runs. One run
- * has too few samples for a percentile, so a distribution counts by its mean.
+ * has too few samples for a percentile, so a distribution counts by its mean. The time of wrong views would only repeat
+ * a finding about detection, recovery or false positives.
  */
 export const SINGLE_RUN_METRICS = METRICS.filter(
-  ({ unit, compared, isComparedInSearches }) => isComparedInSearches || (compared && ['ms', '1/h'].includes(unit)),
+  ({ name, unit, compared, isComparedInSearches }) =>
+    isComparedInSearches || (compared && ['ms', '1/h'].includes(unit) && !name.endsWith('wrong_views_ms')),
 ).map(({ name, title, unit, shape, compared = [] }) => {
   const { least, margin } = unit === 'ms' ? MARGINS.time : MARGINS.failures;
   return {

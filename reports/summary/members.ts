@@ -64,10 +64,9 @@ const allOf = (count: number): string => (count === 1 ? 'the only other member' 
 /** `when` says in which runs. */
 export function missedPartitionText(missed: MissedPartition, when = ''): string {
   const { observer, subject, forMs, views, unaware, others = 0 } = missed;
-  const who = unaware === views ? 'no member noticed' : 'members did not notice';
   const more = others === 0 || when !== '' ? '' : `; ${plural(others, 'other partition')} went unnoticed too`;
   const example = `${observer} still listed ${subject} as alive (${formatNumber(unaware)} of ${plural(views, 'view')} across it)`;
-  return `${who} a partition of ${formatDuration(forMs)}${when}: ${example}${more}`;
+  return `members did not notice a partition of ${formatDuration(forMs)}${when}: ${example}${more}`;
 }
 
 export function unjudgedText([first, ...others]: readonly string[], when = ''): string | undefined {
