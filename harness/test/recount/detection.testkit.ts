@@ -57,7 +57,7 @@ export function recountDetection(run: Run, tally: Tally): void {
       const samples = observersAt(run, name, subject, crash).flatMap((observer) => {
         const lines = statuses(observer, subject.member);
         if (!isListed(latest(lines, crash))) return [];
-        const whileDown = lines.filter(({ time }) => time < restart);
+        const whileDown = lines.filter(({ time }) => time <= restart);
         const mark = lastMark(whileDown, crash, Math.min(subject.next - SECOND, launchOf(run, subject)));
         const stop = mark?.time ?? Math.min(restart, run.end);
         const hindrances = [...run.pausesOf(observer.member), ...cutsBetween(run, observer.member, subject.member)];
@@ -86,7 +86,7 @@ export function recountPartitionDetection(run: Run, tally: Tally): void {
         const start = Math.min(partition.from, subject.until);
         for (const observer of observersAt(run, name, subject, start)) {
           const lines = statuses(observer, subject.member);
-          const whileCut = lines.filter(({ time }) => time < partition.until);
+          const whileCut = lines.filter(({ time }) => time <= partition.until);
           const mark = lastMark(whileCut, partition.from, partition.until - SECOND);
           const stop = mark?.time ?? partition.until;
           const others = [...run.pausesOf(subject.member), ...cutsBetween(run, observer.member, subject.member)];
