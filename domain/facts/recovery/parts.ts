@@ -24,8 +24,10 @@ export type Parts = { readonly [Part in RecoveryPart]?: PartTime };
 export interface Window {
   /** When the clock starts. */
   readonly start: number;
-  /** Nothing after this belongs to the recovery. */
+  /** Nothing after this belongs to the recovery, except for views that go wrong again. */
   readonly end: number;
+  /** Until when the run observed the views. Undefined while it lasts. */
+  readonly watchedUntil?: number | undefined;
   /** Set if a check ended it, or is still running. */
   readonly check?: 'passed' | 'failed' | 'running' | undefined;
   /** From then on, another fault or a starting member can explain what goes wrong. Infinity if nothing can. */

@@ -49,7 +49,8 @@ export class Recoveries {
   /** In the order of their starts. No clock starts while a blocking fault is active. */
   readonly clocks: readonly Clock[];
   readonly #context: Source;
-  readonly #stalls: Stalls | undefined;
+  /** What all its windows have in common. */
+  readonly #ofRun: Pick<Window, 'stalls' | 'watchedUntil'>;
   readonly #indirect = new Map<string, IndirectTimes>();
   readonly #checks = new Map<StepRun, Timed>();
 
@@ -58,20 +59,21 @@ export class Recoveries {
     const { timeline } = facts;
     const context = { ...facts.recovery.context, facts, timeline };
     const [ended, watchedUntil] = [endedFaults(context), watchedUntilOf(context)];
+    const ofRun = { stalls, watchedUntil };
     const blocked = mergeIntervals(
       ended.filter(({ isBlocking }) => isBlocking).map(({ from, until }) => [from, until]),
     );
     const clockAt = (fault: FaultWindow | undefined, end: number): Clock => {
       const last = blocked[countBefore(blocked.length, (index) => (blocked[index]?.[0] ?? 0) <= end) - 1];
       const start = Math.max(end, last?.[1] ?? 0);
-      return { fault, window: { ...facts.recovery.schedule.windowFrom(start, Math.max(start, watchedUntil)), stalls } };
+      return { fault, window: { ...facts.recovery.schedule.windowFrom(start, Math.max(start, watchedUntil)), ...ofRun } };
     };
     const afterLoad = timeline.healedAt === undefined ? [] : [clockAt(undefined, timeline.healedAt)];
     this.clocks = [...ended.map((fault) => clockAt(fault, fault.until)), ...afterLoad].sort(
       (a, b) => a.window.start - b.window.start,
     );
     this.#context = context;
-    this.#stalls = stalls;
+    this.#ofRun = ofRun;
   }
 
   /** The protocols that have a time of convergence. */
@@ -89,7 +91,7 @@ export class Recoveries {
     const { from, end: { time: end = from, event = 'abort' } = {} } = run;
     const { time, parts } = this.#checks.getOrInsertComputed(run, () => {
       const { channels, facts } = this.#context;
-      const window = { ...facts.recovery.schedule.windowUntil(from, end, event === 'end'), stalls: this.#stalls };
+      const window = { ...facts.recovery.schedule.windowUntil(from, end, event === 'end'), ...this.#ofRun };
       const all = channels.map((channel) => awaitedParts(channel, this.#partsOf(channel, window)));
       return timedBy(mergeParts(all), window);
     });

@@ -15,6 +15,7 @@ const partition = (id: string, atMs: number, untilMs: number): PlannedFault => (
   ...{ id, atMs, untilMs, type: 'partition', shape: 'chosen' },
   cuts: [{ from: ['n1'], to: ['n2'] }],
 });
+const NEXT = partition('q', 4000, 5000);
 const LOSS: PlannedFault = { id: 'l', type: 'loss', links: 'all', probability: 0.1, atMs: 500, untilMs: 9000 };
 
 /** A real system whose partition heals at 2 s. Its methods take times in ms since then. */
@@ -118,13 +119,25 @@ describe('views', () => {
   it.each<[string, Recovering, number]>([
     ['counts', relapse(400, 3000), 3000],
     ['counts before a later check', relapse(2000, 2500).step('sleep', 0, 3000).step('check', 3000, 3100), 2500],
-    ['does not count after the check', relapse(900, 3000).step('check', 0, 800), 0],
-    ['does not count after the bound', relapse(5100, 5200), 0],
+    ['counts after the check', relapse(900, 3000).step('check', 0, 800), 3000],
+    ['counts if it had not reached the check', relapse(795, 3000).step('check', 0, 800), 3000],
+    ['counts after the bound', relapse(5100, 5200), 5200],
+    ['counts between the check and the next fault', relapse(900, 1500, [NEXT]).step('check', 0, 800), 1500],
+    ['does not count after the check and the next fault', relapse(2100, 3000, [NEXT]).step('check', 0, 800), 0],
+    ['does not count after the final read', relapse(9100, 9200).phase(11_000, 'final'), 0],
     ['does not count after the next fault', relapse(600, 3000, [partition('q', 2500, 4000)]), 0],
     ['counts briefly under a lasting fault', relapse(700, 1000, [LOSS]), 1000],
     ['does not count later under a lasting fault', relapse(800, 1000, [LOSS]), 0],
-    ['does not count if it had not reached the check', relapse(795, 3000).step('check', 0, 800), 0],
   ])('a relapse %s', (_, history, ms) => expect(history.recovery().views).toEqual([ms, ms]));
+
+  it('have only bounds if the next fault begins during a relapse', () => {
+    expect(relapse(900, 3500, [NEXT]).step('check', 0, 800).recovery().views).toEqual([2000, 3500]);
+  });
+
+  it('are censored if a relapse after the check never ends', () => {
+    const history = new Recovering().marks('n1', 'n2', { 900: 'dead' }).step('check', 0, 800);
+    expect(history.recovery().views).toEqual([10_000, Infinity]);
+  });
 
   it('lie between two comparisons if no status explains their difference', () => {
     const history = new Recovering().compare(0, 'sample', ['views']).compare(400, 'sample', ['views']);

@@ -65,7 +65,6 @@ export class RecoveryLog {
   #track(channel: CheckedChannel, views: ViewHistory | undefined): Tracked {
     const { plan, conditions } = this.context;
     const [timeline, comparisons, { members }] = [this.#timeline, new Comparisons(), plan];
-    const boundNs = (channel.bounds.convergenceMs ?? plan.closing.deadlineMs) * NS_PER_MS;
     const listing = channel.converges ? (channel.isSystem ? 'full' : 'protocol') : 'partial';
     // A real system's Byzantine members are correct again once their copies are gone.
     const byzantine = new Set(byzantineOn(plan.faults, channel.name));
@@ -78,7 +77,7 @@ export class RecoveryLog {
       channel,
       hasData: hasData(this.context, channel),
       comparisons,
-      views: views && new ViewTimes({ views, timeline, members, byzantine, comparisons, boundNs, listing }),
+      views: views && new ViewTimes({ views, timeline, members, byzantine, comparisons, listing }),
       broadcasts: reportsDeliveries(channel)
         ? new BroadcastTimes(timeline, correct, channel.hasAdapterDeliveries === true)
         : undefined,
@@ -132,18 +131,13 @@ export class RecoveryLog {
 
   viewsOf(channel: string, window: Window, indirect?: IndirectTimes): PartTime {
     const views = this.#tracked.get(channel)?.views;
-    return views && confine(views.timeOf(window) ?? (indirect ? indirect.polled(window.start) : 'unobserved'), window);
+    return views && (views.timeOf(window) ?? confine(indirect ? indirect.polled(window.start) : 'unobserved', window));
   }
 
   /** When the members' data was equal, whatever made it so. */
   dataOf(channel: string, window: Window, views?: PartTime, indirect?: IndirectTimes): PartTime {
     const tracked = this.#tracked.get(channel);
     return tracked && confine(this.#dataTime(tracked, window, views, indirect), window);
-  }
-
-  /** Until then, views that go wrong again count against the recovery. */
-  relapsesUntil(channel: string, window: Window): number {
-    return this.#tracked.get(channel)?.views?.relapsesUntil(window) ?? window.start;
   }
 
   /** Returns how the broadcasts that were accepted after `after`, and before the window, had arrived by its end. */

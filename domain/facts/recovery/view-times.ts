@@ -7,10 +7,7 @@ import type { Timeline } from '../timeline.ts';
 import { wrongViewIntervals } from '../view-errors.ts';
 import type { ViewHistory } from '../views.ts';
 import type { Comparisons } from './comparisons.ts';
-import { type Between, type PartTime, SETTLE_NS, type Window } from './parts.ts';
-
-/** A status can be this old and not have reached the check that passed. */
-const IN_FLIGHT_NS = 300 * NS_PER_MS;
+import { type Between, confine, isTimed, type PartTime, SETTLE_NS, type Window } from './parts.ts';
 
 export interface ViewSource {
   readonly views: ViewHistory;
@@ -18,8 +15,6 @@ export interface ViewSource {
   readonly members: Plan['members'];
   readonly byzantine: ReadonlySet<string>;
   readonly comparisons: Comparisons;
-  /** The bound of convergence. Views that go wrong after it are no part of a recovery. */
-  readonly boundNs: number;
   /** `full`: every view must list every member. `protocol`: so must its state, but it may not report every entry. */
   readonly listing: 'full' | 'protocol' | 'partial';
 }
@@ -43,13 +38,29 @@ export class ViewTimes {
     return isPreformed || logs.length > 0;
   }
 
-  /** Until then, views that go wrong again count against the recovery. */
-  relapsesUntil({ start, disturbedAt, nextFaultAt }: Window): number {
-    return Math.min(start + this.#source.boundNs, nextFaultAt, Math.max(disturbedAt, start + SETTLE_NS));
+  /**
+   * Returns when the views were right for the last time before the next fault, even if a check had passed by then.
+   * Undefined if neither statuses nor comparisons show the views.
+   */
+  timeOf(window: Window): PartTime {
+    const { check, end, nextFaultAt, watchedUntil = end } = window;
+    const within = (own: Window): PartTime => confine(this.#timeWithin(own), own);
+    if (check !== 'passed') return within(window);
+    const time = within({ ...window, end: Math.max(end, Math.min(nextFaultAt, watchedUntil)) });
+    if (!isTimed(time) || time[1] < Infinity || nextFaultAt >= watchedUntil) return time;
+    // The next fault began while they were wrong, and may have prolonged that.
+    const later = within({ ...window, end: watchedUntil, check: undefined });
+    return isTimed(later) ? [time[0], Math.max(time[0], later[1])] : time;
   }
 
-  /** Returns undefined if neither statuses nor comparisons show the views. */
-  timeOf(window: Window): PartTime {
+  /** Until then, views that go wrong again count against the recovery. */
+  #relapsesUntil({ start, disturbedAt, nextFaultAt }: Window): number {
+    // The plan has the start of an added member in whole ms.
+    const faultAt = Math.floor(nextFaultAt / NS_PER_MS) * NS_PER_MS;
+    return Math.min(faultAt, this.#source.timeline.finalAt ?? Infinity, Math.max(disturbedAt, start + SETTLE_NS));
+  }
+
+  #timeWithin(window: Window): PartTime {
     const wrong = this.hasStatuses ? this.#wrongWithin(window) : [];
     const at = this.#byStatuses(wrong, window);
     const polled = this.#byComparisons(wrong, window);
@@ -82,20 +93,19 @@ export class ViewTimes {
   }
 
   #byStatuses(wrong: Intervals, window: Window): number {
-    const { start, end, check, stalls } = window;
-    const horizon = this.relapsesUntil(window);
+    const { start, end, stalls } = window;
+    const horizon = this.#relapsesUntil(window);
     let at = start;
     for (let index = countBefore(wrong.length, (each) => (wrong[each]?.[1] ?? 0) <= start); ; index++) {
       const [from = Infinity, until = 0] = wrong[index] ?? [];
       if (from > start && (from >= horizon || from > end)) return at;
-      const wasUnseen = check === 'passed' && until > end && from > end - IN_FLIGHT_NS;
-      if (from <= start || !(wasUnseen || stalls?.explainSuspicion(from))) at = until;
+      if (from <= start || !stalls?.explainSuspicion(from)) at = until;
     }
   }
 
   /** Takes only the differences that no status explains. */
   #byComparisons(wrong: Intervals, window: Window): Between | undefined {
-    const horizon = this.relapsesUntil(window);
+    const horizon = this.#relapsesUntil(window);
     let found: Between | undefined;
     for (const { since, time, differs } of this.#source.comparisons.within(window)) {
       const isRight = found !== undefined && found[1] < Infinity;

@@ -223,9 +223,9 @@ export class RecoveryWatch {
     const { changedAt } = log.schedule;
     if (changedAt === undefined) return undefined;
     const window = log.schedule.windowSoFar(changedAt, run.now());
-    const isSettling = ({ name }: CheckedChannel): boolean => {
+    const isSettling = ({ name, bounds: { convergenceMs = run.plan.closing.deadlineMs } }: CheckedChannel): boolean => {
       const views = log.viewsOf(name, window);
-      return isTimed(views) && run.now() < Math.min(views[1] + SETTLE_NS, log.relapsesUntil(name, window));
+      return isTimed(views) && run.now() < Math.min(views[1] + SETTLE_NS, changedAt + convergenceMs * NS_PER_MS);
     };
     return channels.some(isSettling) ? { reason: 'views had not stayed right' } : undefined;
   }

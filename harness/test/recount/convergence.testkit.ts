@@ -14,12 +14,12 @@ const isPermanent = ({ planned }: Fault): boolean =>
   (planned.type === 'kill' && planned.restart === 'never') || (planned.type === 'leave' && !planned.rejoin);
 
 /** Views that go wrong before then are part of the recovery that begins at `start`. */
-function relapsesUntil(run: Run, { boundMs = run.plan.closing.deadlineMs }: Channel, start: number): number {
+function relapsesUntil(run: Run, start: number): number {
   const next = (times: number[]): number => Math.min(...times.filter((time) => time > start));
   const isDisturbed = run.faults.some((fault) => !isPermanent(fault) && contains(fault, start));
   const quietUntil = isDisturbed ? start : next(run.plan.members.map(({ startAtMs }) => startAtMs * MS));
   return Math.min(
-    start + boundMs * MS,
+    run.lines('phase').findLast(({ phase }) => phase === 'final')?.time ?? Infinity,
     next(run.faults.map(({ from }) => from)),
     Math.max(quietUntil, start + 750 * MS),
   );
@@ -74,7 +74,7 @@ function viewsStop(run: Run, channel: Channel): Stop {
     ...run.lines('member').map(({ time }) => time),
   ]).sort((a, b) => a - b);
   return (start) => {
-    const [times, horizon] = [[start, ...changes.filter((time) => time > start)], relapsesUntil(run, channel, start)];
+    const [times, horizon] = [[start, ...changes.filter((time) => time > start)], relapsesUntil(run, start)];
     const wrongAt = times.findLast((time) => (time === start || time < horizon) && !isRight(time));
     const stop = wrongAt === undefined ? start : (times.find((time) => time > wrongAt && isRight(time)) ?? Infinity);
     return [stop, stop];

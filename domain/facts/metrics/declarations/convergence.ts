@@ -25,7 +25,8 @@ export const CONVERGENCE_METRICS: readonly MetricSpec[] = [
         'that end or, if a blocking fault is active then, the first moment at which none is. Partitions and faults that stop or pause ' +
         'a member for a time are blocking; under others, such as loss, the clock runs. If a blocking fault begins before the clock stops, ' +
         'a completed sample lies between the time until that fault began and the whole time',
-      until: 'the last part is right. A recovery ends with the next `check` step or, without one, with the run',
+      until:
+        'the last part is right. Views are followed until the next fault, and the other parts until the next `check` step has ended. Without these, they are followed to the end of the run',
       never: 'censored at the end of the recovery, and if its check gives up',
     },
     resolution: { text: 'that of its slowest part', absolute: 100 },
@@ -36,8 +37,8 @@ export const CONVERGENCE_METRICS: readonly MetricSpec[] = [
     sample: 'each sample of convergence_ms of a membership protocol. Byzantine members are ignored',
     until:
       'no member is starting or yet to restart, and each running member lists every other one as alive in its current life, and none ' +
-      'that is gone as alive or suspect. A refutation has reached all views. Views that go wrong again count until the next fault and within the bound of convergence; ' +
-      'while another fault lasts, they count for 750 ms',
+      'that is gone as alive or suspect. A refutation has reached all views. Views that go wrong again count until the next fault, the next planned start of a member or the final read, ' +
+      'also after a check has passed. While another fault lasts, they count for 750 ms',
     resolution: {
       text: 'exact from status lines; real systems report their views every 100 ms. A difference that only polls show lies between two of them',
       absolute: 100,
