@@ -8,6 +8,7 @@ import { asInjected, drainMs, type PlannedFault, processOf } from '../../nemesis
 import { NS_PER_MS } from '../../util/time-units.ts';
 import { DiscoveryPublisher } from './discovery-publisher.ts';
 import { FaultSchedule } from './fault-schedule.ts';
+import { Reactions } from './reactions.ts';
 import { RoleHolders } from './role-holders.ts';
 import type { RunState } from './run-state.ts';
 import { UndecidedCrashes } from './undecided-crashes.ts';
@@ -19,6 +20,7 @@ export class FaultInjector {
   readonly #run: RunState;
   readonly #discovery: DiscoveryPublisher;
   readonly roles: RoleHolders;
+  readonly reactions: Reactions;
   readonly #crashes: UndecidedCrashes;
   /** Until when the faults that have ended may have kept each member from running, in ns. */
   readonly #delayedUntil = new Map<string, number>();
@@ -28,6 +30,7 @@ export class FaultInjector {
     const { plan, record, members } = run;
     this.#run = run;
     this.roles = new RoleHolders(plan);
+    this.reactions = new Reactions(run);
     this.#discovery = new DiscoveryPublisher(members);
     this.#crashes = new UndecidedCrashes(plan, protocols);
     this.schedule = new FaultSchedule({
@@ -71,11 +74,13 @@ export class FaultInjector {
   memberDown(member: string): void {
     this.publishDiscovery();
     this.roles.down(member);
+    this.reactions.memberDown(member);
     this.#crashes.down(member);
   }
 
   observe(member: string, channel: string, observation: Observation): void {
     this.roles.observe(member, channel, observation);
+    this.reactions.observe(member, observation);
     this.#crashes.observe(member, observation);
   }
 
@@ -87,6 +92,7 @@ export class FaultInjector {
 
   #apply(expiring: Faults, starting: Faults): void {
     const { cluster, activeFaults, members, copies, dependencies } = this.#run;
+    this.reactions.changeFaults(expiring, starting);
     for (const fault of expiring) {
       const untilNs = this.#run.now() + drainMs(fault) * NS_PER_MS;
       for (const member of delayedBy(fault))

@@ -6,6 +6,7 @@ import { withoutCopied } from '../../../domain/model/plans/copied-members.ts';
 import { plannedStoredKeys, readBudgetMs } from '../../../domain/model/plans/stored-keys.ts';
 import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { Load } from '../load.ts';
+import type { Reactions } from '../reactions.ts';
 import type { RunState } from '../run-state.ts';
 import type { ViewPoller } from '../view-poller.ts';
 import type { Coroutine } from './coroutine.ts';
@@ -26,6 +27,7 @@ export interface RecoveryParts {
   readonly run: RunState;
   readonly load: Pick<Load, 'hasPendingOperations' | 'isServicePending'>;
   readonly poller: ViewPoller;
+  readonly reactions: Reactions;
   /** Undefined unless the run reads a real system's keys again until it has them all. */
   readonly finalReads: FinalReads | undefined;
 }
@@ -118,7 +120,7 @@ export class Recovery {
   }
 
   #assessLastPoll(): WaitState {
-    const { run, load } = this.#parts;
+    const { run, load, reactions } = this.#parts;
     const { members, quiescence } = run;
     const clock = this.#clock();
     const isAwaited = (name: string): boolean => {
@@ -142,6 +144,7 @@ export class Recovery {
       deadlineFromMs: this.#deadlineFromMs,
       steadyPolls: this.#steadyPolls,
       silentSinceMs: this.#silentSinceMs(),
+      isReactionPending: !quiescence.endsEarly && reactions.isAnyPending,
       quiescence,
     };
   }

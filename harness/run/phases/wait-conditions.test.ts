@@ -20,6 +20,7 @@ function decide(sinceHealMs: number, { quiescence, ...changes }: Changes = {}) {
     deadlineFromMs: 0,
     steadyPolls: 2,
     silentSinceMs: [],
+    isReactionPending: false,
     responseBoundMs: 12_000,
     ...changes,
     quiescence: {
@@ -47,6 +48,7 @@ describe("until the run's deadline", () => {
     ['epoch', { quiescence: { minWaitMs, missingEvidence: 'epoch' } }],
     ['epoch', { quiescence: { minWaitMs, isEpochPending: true } }],
     ['bounds', { quiescence: { minWaitMs } }],
+    ['reaction', { isReactionPending: true }],
   ])('it waits for %s, given %j', (reason, changes) => {
     expect(reasonsAt([9999, 10_000], changes)).toEqual([reason, undefined]);
     expect(reasonsAt([12_999, 13_000], { ...changes, deadlineFromMs: 3000 })).toEqual([reason, undefined]);

@@ -25,6 +25,8 @@ export interface WaitState {
   readonly steadyPolls: number;
   /** For each process of a real system that should respond and does not: since when. */
   readonly silentSinceMs: readonly number[];
+  /** Members may yet react to a fault that they have not detected. */
+  readonly isReactionPending: boolean;
   /** How long a process may take to respond. */
   readonly responseBoundMs: number;
   /** How long after the heal a member was last within its grace period. */
@@ -131,6 +133,12 @@ const CONDITIONS = [
     reason: 'bounds',
     text: 'waiting out the time bounds',
     isPending: isWithinBounds,
+    isOverdue: isPastDeadline,
+  },
+  {
+    reason: 'reaction',
+    text: 'watching for a late reaction to the last fault',
+    isPending: ({ isReactionPending }) => isReactionPending,
     isOverdue: isPastDeadline,
   },
   {

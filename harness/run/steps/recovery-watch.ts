@@ -13,6 +13,7 @@ import { plural } from '../../../util/format.ts';
 import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { Load } from '../load.ts';
 import type { Coroutine } from '../phases/coroutine.ts';
+import type { Reactions } from '../reactions.ts';
 import type { RunState } from '../run-state.ts';
 import type { ViewPoller } from '../view-poller.ts';
 import type { ClusterWatch } from './cluster-watch.ts';
@@ -31,6 +32,7 @@ export interface WatchParts {
   readonly poller: ViewPoller;
   readonly watch: ClusterWatch;
   readonly log: RecoveryLog;
+  readonly reactions: Reactions;
   readonly requests: ServiceRequests;
   /** The protocols whose members must agree. */
   readonly channels: readonly CheckedChannel[];
@@ -219,7 +221,8 @@ export class RecoveryWatch {
   }
 
   #findUnsettled(): Pending | undefined {
-    const { log, run, channels } = this.#parts;
+    const { log, run, channels, reactions } = this.#parts;
+    if (reactions.isAnyPending) return { reason: 'members could still react to the fault' };
     const { changedAt } = log.schedule;
     if (changedAt === undefined) return undefined;
     const window = log.schedule.windowSoFar(changedAt, run.now());
