@@ -66,7 +66,10 @@ export class Recoveries {
     const clockAt = (fault: FaultWindow | undefined, end: number): Clock => {
       const last = blocked[countBefore(blocked.length, (index) => (blocked[index]?.[0] ?? 0) <= end) - 1];
       const start = Math.max(end, last?.[1] ?? 0);
-      return { fault, window: { ...facts.recovery.schedule.windowFrom(start, Math.max(start, watchedUntil)), ...ofRun } };
+      return {
+        fault,
+        window: { ...facts.recovery.schedule.windowFrom(start, Math.max(start, watchedUntil)), ...ofRun },
+      };
     };
     const afterLoad = timeline.healedAt === undefined ? [] : [clockAt(undefined, timeline.healedAt)];
     this.clocks = [...ended.map((fault) => clockAt(fault, fault.until)), ...afterLoad].sort(

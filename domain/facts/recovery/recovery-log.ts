@@ -4,7 +4,6 @@
  */
 
 import { byzantineOn } from '../../../nemesis/registry.ts';
-import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { CheckedChannel } from '../../model/claims/channel-claims.ts';
 import type { HistoryLine, LineType, ObserveLine, StepLine } from '../../model/history.ts';
 import { copiedMembers } from '../../model/plans/copied-members.ts';

@@ -46,8 +46,10 @@ export class Checkpoints {
     try {
       const { failures, reason } = yield* this.settle(startupMs);
       if (failures[0]?.form === 'not-started') return { reason, checkpoint: { expected: 0, found: 0, failures } };
-      const refused = failures.length > 0 ? undefined : yield* this.#recovery.whyUnserved();
-      const isSound = failures.length === 0 && refused === undefined;
+      const pending = failures.length > 0 ? undefined : yield* this.#recovery.checkForCheckpoint();
+      const refused = pending?.part === 'service' ? pending.reason : undefined;
+      const unchecked = failureOf(refused === undefined ? 'divergence' : 'refused', this.#tag(pending?.reason));
+      const isSound = failures.length === 0 && pending === undefined;
       const boundMs = Math.min(this.#recovery.boundMs, isSound ? Infinity : UNREPAIRED_MS);
       const isOver = (reason ?? refused) !== undefined;
       const waitMsOf = (form: Form): number => (isOver ? REPEATED_FAILURE_MS : this.#waitMsOf(form, boundMs));
@@ -55,7 +57,7 @@ export class Checkpoints {
       const members = this.#members.filter(({ name }) => !idle.has(name));
       const earlier = yield* this.data.readEarlier(members, waitMsOf);
       const fresh = yield* this.data.exchange(members, waitMsOf, isOver ? REPEATED_FAILURE_MS : boundMs);
-      const all = [...fresh.failures, ...earlier.failures, ...failures, ...failureOf('refused', this.#tag(refused))];
+      const all = [...fresh.failures, ...earlier.failures, ...failures, ...unchecked];
       for (const { form } of all) this.#seen.add(form);
       const lookups = [...earlier.lookups, ...fresh.lookups];
       return {

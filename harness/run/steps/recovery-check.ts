@@ -11,7 +11,6 @@ import { ServiceRequests } from './service-requests.ts';
 
 /** The final checks allow for the uncertain end of a fault. */
 const MARGIN_MS = 500;
-const SERVICE_TICK_MS = 250;
 
 export interface CheckParts extends Omit<WatchParts, 'requests' | 'channels'> {
   /** Returns the claims and bounds under the faults so far. This is slow in a long run. */
@@ -40,9 +39,13 @@ export class RecoveryCheck {
     const { run, load, watch, log, requests } = this.#parts;
     const [resume, recovery] = [load.continuous?.pause(), this.#begin('check')];
     try {
+      const givesUp = (pending: Pending, waitedMs: number): boolean => {
+        const isOverdue = this.#isOverdue(pending, waitedMs);
+        if (isOverdue && pending.part !== 'service') this.overdueAfterMs = waitedMs;
+        return isOverdue;
+      };
       const missing =
-        (yield* waitFor(run, startupMs, () => watch.whyNotUp())) ??
-        (yield* recovery.run((pending, waitedMs) => this.#isOverdue(pending, waitedMs)));
+        (yield* waitFor(run, startupMs, () => watch.whyNotUp())) ?? (yield* recovery.run(givesUp))?.reason;
       if (missing === undefined && !log.service.hasBaseline)
         yield* requests.sendBaseline(servingAmong(run.plan, watch.expected));
       return missing;
@@ -50,6 +53,11 @@ export class RecoveryCheck {
       requests.nextCheck();
       resume?.();
     }
+  }
+
+  /** The check with which a checkpoint begins. Returns what it gave up on. The caller pauses the load. */
+  checkForCheckpoint(): Coroutine<Pending | undefined> {
+    return this.#begin('checkpoint').run((pending, waitedMs) => this.#isOverdue(pending, waitedMs));
   }
 
   /** How many members a comparison needs: a view can be wrong by itself, and data only beside other data. */
@@ -64,10 +72,10 @@ export class RecoveryCheck {
     const { run, load } = this.#parts;
     const [resume, since] = [load.continuous?.pause(), run.now()];
     const wasWatching = this.#background?.isOver === false;
-    const missing = yield* this.#begin('agreement', wasWatching).run(() => elapsedMs(run, since) >= withinMs);
+    const pending = yield* this.#begin('agreement', wasWatching).run(() => elapsedMs(run, since) >= withinMs);
     resume?.();
     if (wasWatching) this.watchRecovery();
-    return missing;
+    return pending?.reason;
   }
 
   /**
@@ -101,28 +109,6 @@ export class RecoveryCheck {
     return this.#boundOf(this.#parts.contextSoFar(), 'data');
   }
 
-  *whyUnserved(): Coroutine<Missing> {
-    const { run, log, requests } = this.#parts;
-    const since = run.now();
-    let isOver = false;
-    const askOthers = requests.kinds.map((kind) => requests.send(kind, since, () => isOver));
-    const whyPending = (): Missing => {
-      for (const ask of askOthers) ask();
-      return log.service.whyUnserved(log.serviceWindow(log.schedule.windowSoFar(since, run.now())));
-    };
-    for (;;) {
-      const missing = yield* waitFor(run, SERVICE_TICK_MS, whyPending);
-      isOver = missing === undefined || this.#hasPassed('service', elapsedMs(run, since));
-      if (isOver) return missing;
-    }
-  }
-
-  #isOverdue({ part, channel }: Pending, waitedMs: number): boolean {
-    if (part === undefined || !this.#hasPassed(part, waitedMs, channel)) return false;
-    if (part !== 'service') this.overdueAfterMs = waitedMs;
-    return true;
-  }
-
   #boundOf(context: CheckContext, part: RecoveryPart, channel?: string): number {
     const { recoveryBounds } = this.#parts.run.quiescence;
     const channels = context.channels.filter(({ name }) => name === (channel ?? name));
@@ -131,7 +117,8 @@ export class RecoveryCheck {
   }
 
   /** More faults can lengthen a bound, so one that has passed is computed again. */
-  #hasPassed(part: RecoveryPart, waitedMs: number, channel?: string): boolean {
+  #isOverdue({ part, channel }: Pending, waitedMs: number): boolean {
+    if (part === undefined) return false;
     const { contextSoFar } = this.#parts;
     const isPast = (context: CheckContext): boolean => waitedMs > this.#boundOf(context, part, channel);
     this.#context ??= contextSoFar();

@@ -18,7 +18,7 @@ import type { RunState } from '../run-state.ts';
 import type { ViewPoller } from '../view-poller.ts';
 import type { ClusterWatch } from './cluster-watch.ts';
 import { type Compared, compareMembers } from './compare-members.ts';
-import { elapsedMs, type Missing, sleep, waitFor } from './deadline.ts';
+import { elapsedMs, sleep, waitFor } from './deadline.ts';
 import type { ServiceRequests } from './service-requests.ts';
 
 /** The time between two comparisons is the resolution of the data's time: this fraction of the time so far, or more. */
@@ -42,8 +42,9 @@ export interface WatchParts {
  * - `agreement`: views and data.
  * - `recovery`: all parts, as of the start, while the load goes on.
  * - `check`: all parts while the load is paused, and they must stay right.
+ * - `checkpoint`: the same without broadcasts, which a checkpoint tests with values of its own.
  */
-export type Goal = 'agreement' | 'recovery' | 'check';
+export type Goal = 'agreement' | 'recovery' | 'check' | 'checkpoint';
 
 export interface Pending {
   /** Undefined if it only takes time to confirm what was seen. */
@@ -75,7 +76,7 @@ export class RecoveryWatch {
   }
 
   /** `isOverdue` gets the time for which something has been pending since the load's last operation ended. */
-  *run(isOverdue: (pending: Pending, waitedMs: number) => boolean): Coroutine<Missing> {
+  *run(isOverdue: (pending: Pending, waitedMs: number) => boolean): Coroutine<Pending | undefined> {
     const { run, poller } = this.#parts;
     const resume = poller.pauseLoadPolls();
     let [quietSince, agreedSince] = [this.#start, this.#start];
@@ -92,7 +93,7 @@ export class RecoveryWatch {
         if (!isQuiet) quietSince = run.now();
         if (pending.part !== 'service') agreedSince = run.now();
         if (isOverdue(pending, elapsedMs(run, Math.max(quietSince, pending.part === 'service' ? agreedSince : 0))))
-          return pending.reason;
+          return pending;
       }
       return undefined;
     } finally {
@@ -178,7 +179,7 @@ export class RecoveryWatch {
       this.#findUndelivered() ??
       this.#findUnserved(this.#start) ??
       this.#findUnconfirmed() ??
-      (this.#goal === 'check' ? (this.#findUnsettled() ?? this.#findLapse()) : undefined)
+      (this.#goal === 'recovery' ? undefined : (this.#findUnsettled() ?? this.#findLapse()))
     );
   }
 
@@ -192,6 +193,7 @@ export class RecoveryWatch {
   }
 
   #findUndelivered(): Pending | undefined {
+    if (this.#goal === 'checkpoint') return undefined;
     const { log, run } = this.#parts;
     const { channels, conditions } = run.quiescence.context;
     for (const { name } of channels.filter((one) => promisesDelivery(one, conditions))) {

@@ -54,7 +54,7 @@ function simulate(steps: readonly Step[] | undefined, protocol = detector) {
     ? plan.faults
     : plan.faults.slice(0, 1).map((one) => ({ ...one, atMs: 9000, untilMs: plan.closing.healAtMs }));
   const lines: HistoryLine[] = [];
-  const { recoveries = [] } = runPlanSync({
+  const { recoveries = [], metrics } = runPlanSync({
     plan: { ...plan, faults },
     cluster: 'sim',
     open: createOpenSim(new Map([[NAME, protocol]]), {}),
@@ -62,11 +62,13 @@ function simulate(steps: readonly Step[] | undefined, protocol = detector) {
     record: (line) => void lines.push(line),
   });
   const checks = lines.flatMap((line) => (line.type === 'step' && line.kind === 'check' ? line.time / 1e9 : []));
-  const phaseAt = (phase: string) => lines.flatMap((line) => (line.type === 'phase' && line.phase === phase ? line.time / 1e9 : []));
+  const phaseAt = (phase: string) =>
+    lines.flatMap((line) => (line.type === 'phase' && line.phase === phase ? line.time / 1e9 : []));
   return {
     /** In s, as are the others. The first check is the warm-up. */
     checks: checks.flatMap((time, index) => (index > 1 && index % 2 === 1 ? time - (checks[index - 1] ?? 0) : [])),
     recoveries: recoveries.map(({ times }) => (times.convergence_ms?.[1] ?? Infinity) / 1000),
+    merges: metrics.merge_ms,
     closing: (phaseAt('final')[0] ?? Infinity) - (phaseAt('heal')[0] ?? 0),
   };
 }
@@ -78,6 +80,13 @@ const DETECTED: readonly Step[] = [{ partition: 'n1' }, { until: 'detected' }, '
 describe('a split that begins 2 s after the heal', () => {
   it('is part of each recovery, although the next fault follows the check at once', () => {
     expect(simulate([{ repeat: 3, steps: [BRIEF, 'check'] }], withLateSplit()).recoveries).toEqual(about(3, 3, 3));
+  });
+
+  it('is over before a checkpoint ends', () => {
+    expect(simulate([BRIEF, 'checkpoint', BRIEF, 'check'], withLateSplit()).merges).toMatchObject({
+      count: 2,
+      mean: expect.closeTo(3000, -3),
+    });
   });
 
   it.each([
