@@ -68,12 +68,15 @@ export class RecoveryTimes {
   }
 }
 
-/** A convergence that a later fault interrupted is replaced by the one after that fault. */
+/** Of a convergence that a later fault interrupted, only the time that it had certainly taken by then counts. */
 function withoutInterrupted(samples: readonly Sample[]): Sample[] {
   const starts = samples.flatMap(({ at, times }) => (times.convergence_ms === undefined ? [] : at));
-  return samples.filter(({ at, times: { convergence_ms: [, high] = [0, 0] } }) => {
+  return samples.flatMap((sample) => {
+    const { at, times } = sample;
     const next = starts[countBefore(starts.length, (each) => (starts[each] ?? 0) <= at)] ?? Infinity;
-    return next === Infinity || at + high <= next;
+    if (next === Infinity || at + (times.convergence_ms?.[1] ?? 0) <= next) return sample;
+    const ended = Object.entries(times).filter(([, [, high]]) => high < Infinity);
+    return { at, times: Object.fromEntries(ended.map(([metric, [low]]) => [metric, [low, low]])) };
   });
 }
 
