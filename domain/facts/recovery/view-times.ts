@@ -73,7 +73,8 @@ export class ViewTimes {
     const wrong = this.#wrong(window, listing === 'partial');
     // Equal views list all members, whatever the protocol has reported.
     const isEqual = listing === 'protocol' && comparisons.lastWithin(window)?.differs.length === 0;
-    return isEqual && (wrong.at(-1)?.[1] ?? 0) > window.end ? this.#wrong(window, true) : wrong;
+    const staysWrong = isEqual && wrong.some(([from, until]) => from < window.end && until > window.end);
+    return staysWrong ? this.#wrong(window, true) : wrong;
   }
 
   #wrong({ start, end, check }: Window, ignoresMissing: boolean): Intervals {
