@@ -60,8 +60,8 @@ function measure(
   const actualUptimes = new Map(MEMBERS.map((name) => [name, [{ from: 0, until: Infinity, pauses: [] }]]));
   const context = {
     plan,
-    timeline: { actualUptimes, stalls: new Stalls(), lastTime: now() },
-    facts: {},
+    timeline: { actualUptimes, stalls: new Stalls(), lastTime: now(), faults: [] },
+    facts: { steps: { checks: [] } },
   } as unknown as CheckContext;
   const evidence = { channel: 'kv', workload: 'register', ops: [], probes: lines.filter(({ f }) => f === 'write') };
   const [low = 0, high] =

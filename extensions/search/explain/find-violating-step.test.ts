@@ -66,11 +66,16 @@ describe('if no single step causes the violation, the reported step', () => {
     expect(steps).toMatchObject([{ member: 'n2', event: { type: 'operation', f: 'broadcast' } }]);
   });
 
-  it('is the last change to a view that stays wrong', async () => {
+  it('is the last change to data that stays different', async () => {
+    const { property, step } = await violationOf('anti-entropy-drops-key');
+    expect([property.name, step?.role]).toEqual(['convergence', 'last-change']);
+  });
+
+  it('is the mark with which a view went wrong', async () => {
     const { property, step, steps } = await violationOf('textbook-swim');
     expect(property.name).toBe('convergence');
-    expect(step?.role).toBe('last-change');
-    // n1 marks n2 dead and never probes it again.
-    expect(steps).toMatchObject([{ member: 'n1', event: { type: 'timer', timer: { t: 'suspicion', n: 'n2' } } }]);
+    expect(step?.role).toBe('last-witnessed');
+    // The two mark each other dead, and never probe each other again.
+    expect(steps).toMatchObject([{ member: 'n2', event: { type: 'timer', timer: { t: 'suspicion', n: 'n1' } } }]);
   });
 });

@@ -16,6 +16,7 @@ const convergence = (run: ScriptedRun) => run.outcome(createConvergenceChecker, 
 describe('a member that stays alone', () => {
   const split = (system: AnySystem, untilMs: number, set: object) =>
     new ScriptedRun(system, [isolate('n1', 1000, untilMs)], { set })
+      .marks('n1,n2,n3', 'n1,n2,n3', 'alive', 0)
       .marks('n1', 'n2,n3', 'dead', 5000)
       .marks('n2,n3', 'n1', 'dead', 5000)
       .endsWith('n1');
@@ -71,7 +72,7 @@ describe('a member that stays alone', () => {
       new ScriptedRun(serf, [terminate('n1', 1000, 2000), join], {
         set: { leaveOnTerminate: true, seedsAtReturn: false },
       })
-        .marks('n2,n3', 'n1', 'alive', 0)
+        .marks('n2,n3', 'n1,n2,n3', 'alive', 0)
         .marks('n2,n3', 'n1', 'left', 1005);
     expect(convergence(joined().endsWith('n1').endsWith('n2,n3'))).toBe('excused');
     expect(convergence(joined().marks('n2', 'n1', 'alive', 5100).endsWith('n1').endsWith('n2,n3'))).toBe('invalid');
