@@ -42,6 +42,7 @@ interface Line {
   readonly subject: string;
   readonly subjectLife: number;
   readonly status: string;
+  readonly incarnation: number;
   readonly targets?: readonly string[];
   readonly links?: Links;
 }
@@ -57,7 +58,9 @@ interface State {
   /** Members that are down, and come up later. */
   readonly awaited: ReadonlySet<string>;
   /** By `OBSERVER SUBJECT`. */
-  readonly entries: ReadonlyMap<string, Pick<Line, 'status' | 'subjectLife'>>;
+  readonly entries: ReadonlyMap<string, Pick<Line, 'status' | 'subjectLife' | 'incarnation'>>;
+  /** The incarnation of each process's last refutation. */
+  readonly refuted: ReadonlyMap<string, number>;
 }
 
 /** A time that began at `atMs`. If it was cut short, `ms` is a lower bound. */
@@ -119,6 +122,11 @@ function isRight(state: State, observer: string, subject: string): boolean {
   return entry?.status === 'alive' && (entry.subjectLife === 0 || entry.subjectLife === life);
 }
 
+/** A recovery also waits until each refutation has reached all views. */
+const isCurrent = (state: State, observer: string, subject: string): boolean =>
+  isRight(state, observer, subject) &&
+  (state.entries.get(`${observer} ${subject}`)?.incarnation ?? 0) >= (state.refuted.get(subject) ?? 0);
+
 function reachedFrom(start: string, members: readonly string[], isLinked: (a: string, b: string) => boolean) {
   const reached = new Set([start]);
   for (const a of reached) for (const b of members) if (isLinked(a, b)) reached.add(b);
@@ -132,6 +140,7 @@ function statesOf(plan: StoredPlan, history: readonly Line[], channel: string): 
   const faults = new Map<string, Fault>();
   const lives = new Map<string, number>();
   const entries = new Map<string, Line>();
+  const refuted = new Map<string, number>();
   const paused = new Set<string>();
   const awaited = new Set<string>();
   const states: State[] = [];
@@ -147,6 +156,7 @@ function statesOf(plan: StoredPlan, history: readonly Line[], channel: string): 
       awaited.delete(member);
     } else if (type === 'member' && (event === 'crash' || event === 'stop')) {
       lives.delete(member);
+      refuted.delete(member);
       paused.delete(member);
       for (const pair of entries.keys()) if (pair.startsWith(`${member} `)) entries.delete(pair);
       if (lines.slice(index).some((later) => later.member === member && later.event === 'up')) awaited.add(member);
@@ -155,6 +165,7 @@ function statesOf(plan: StoredPlan, history: readonly Line[], channel: string): 
     else if (line.channel === channel && (kind === 'status' || kind === 'recall'))
       entries.set(`${member} ${line.subject}`, line);
     else if (line.channel === channel && kind === 'forget') entries.delete(`${member} ${line.subject}`);
+    else if (line.channel === channel && kind === 'refute') refuted.set(member, line.incarnation);
     else continue;
     const ms = line.time / 1e6;
     const previous = states.at(-1);
@@ -167,6 +178,7 @@ function statesOf(plan: StoredPlan, history: readonly Line[], channel: string): 
       paused: new Set(paused),
       awaited: new Set(awaited),
       entries: new Map(entries),
+      refuted: new Map(refuted),
     });
   }
   return states;
@@ -222,12 +234,14 @@ export class Oracle {
   }
 
   #recovery(ended: Fault, states: readonly State[]): Time {
-    const { faults: active, ms } = states[0] as State;
+    const { faults: left, ms } = states[0] as State;
+    const calm = during(states, ({ faults }) => faults.every((fault) => left.includes(fault) || !changesTruth(fault)));
+    // A fault that begins at the very instant of the heal is one that lasts, and not the next one.
+    const active = (during(calm, (state) => state.ms === ms).at(-1) as State).faults;
     const isNew = (fault: Fault): boolean => !active.includes(fault);
-    const calm = during(states, ({ faults }) => !faults.some((fault) => isNew(fault) && changesTruth(fault)));
-    const nextFaultMs = states.find(({ faults }) => faults.some(isNew))?.ms ?? Infinity;
+    const nextFaultMs = states.find((state) => state.ms > ms && state.faults.some(isNew))?.ms ?? Infinity;
     const isWrong = (state: State): boolean =>
-      state.awaited.size > 0 || this.#pairs().some(([a, b]) => state.lives.has(a) && !isRight(state, a, b));
+      state.awaited.size > 0 || this.#pairs().some(([a, b]) => state.lives.has(a) && !isCurrent(state, a, b));
     const relapseMs = Math.min(nextFaultMs, active.every(isPermanent) ? Infinity : ms + RELAPSE_MS);
     return { metric: 'views_convergence_ms', ...lastWrong(calm, isWrong, relapseMs), about: `after ${ended.id}` };
   }
