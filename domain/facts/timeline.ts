@@ -10,7 +10,7 @@ import { type FaultExtent, UNKNOWN_EXTENT } from './timeline/fault-extents.ts';
 import { type FaultWindow, FaultWindows } from './timeline/fault-windows.ts';
 import { HostHealth } from './timeline/host-health.ts';
 import { Reachability } from './timeline/reachability.ts';
-import { type Silence, SilenceLog } from './timeline/silences.ts';
+import { type EndedSilence, type Silence, SilenceLog } from './timeline/silences.ts';
 import type { Stalls } from './timeline/stalls.ts';
 import { UplinkLog } from './timeline/uplinks.ts';
 import { UptimeLog } from './timeline/uptime-log.ts';
@@ -30,6 +30,7 @@ export interface Timeline {
   readonly faults: readonly FaultWindow[];
   /** By member. After the history, these are the silences that began before the final reads and never ended. */
   readonly silences: ReadonlyMap<string, Silence>;
+  readonly endedSilences: ReadonlyMap<string, readonly EndedSilence[]>;
   /** The actual time of the heal, in ns. Undefined before the heal. */
   readonly healedAt: number | undefined;
   /** Time of the `final` phase, ns. */
@@ -84,6 +85,7 @@ class HistoryTimeline implements MutableTimeline {
   readonly actualUptimes: UptimesByMember;
   readonly faults: readonly FaultWindow[];
   readonly silences: ReadonlyMap<string, Silence>;
+  readonly endedSilences: ReadonlyMap<string, readonly EndedSilence[]>;
   readonly uplinks: UplinkLog;
   readonly versions: VersionLog;
   healedAt: number | undefined;
@@ -107,6 +109,7 @@ class HistoryTimeline implements MutableTimeline {
     this.actualUptimes = this.#uptimeLog.actualUptimes;
     this.#silenceLog = new SilenceLog(this.actualUptimes);
     this.silences = this.#silenceLog.silences;
+    this.endedSilences = this.#silenceLog.ended;
     this.#faultWindows = new FaultWindows(plan);
     this.faults = this.#faultWindows.windows;
     this.#reachability = new Reachability(plan, this.uptimes, this.#faultWindows, this.#marginNs);

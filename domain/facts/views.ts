@@ -4,6 +4,7 @@
  * suspicions, crash detection and partition recovery come from here.
  */
 
+import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { Data, MemberStatus } from '../../impl/protocol.ts';
 import type { ObserveLine } from '../model/history.ts';
 import { LISTS_ALL, type Listing } from '../model/plans/groups.ts';
@@ -195,7 +196,8 @@ export class ViewHistory {
     const all = crashesOf(this.#timeline);
     if (this.#reportsLives) return all;
     return all.map((crash) => {
-      const next = this.#timeline.uptimes.get(crash.member)?.find(({ from }) => from >= crash.at);
+      const uptimes = this.#timeline.uptimes.get(crash.member) ?? [];
+      const next = uptimes[countBefore(uptimes.length, (boot) => (uptimes[boot]?.from ?? 0) < crash.at)];
       return { ...crash, until: next?.from ?? crash.until };
     });
   }

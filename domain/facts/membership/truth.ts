@@ -63,6 +63,8 @@ export interface Side {
   readonly members: ReadonlySet<string>;
   /** Also those that only hear them. */
   readonly reaches: ReadonlySet<string>;
+  /** All others. */
+  readonly unreached: readonly string[];
 }
 
 /** A partition of all traffic. */
@@ -86,11 +88,18 @@ export class Partition {
     return this.#blocked.get(from)?.some((receivers) => receivers.has(to)) === true;
   }
 
+  blocksAnyAmong(members: ReadonlySet<string>): boolean {
+    const hasReceiver = new Map<Set<string>, boolean>();
+    const isAmong = (to: Set<string>) => hasReceiver.getOrInsertComputed(to, () => !to.isDisjointFrom(members));
+    return members.values().some((name) => this.#blocked.get(name)?.some(isAmong));
+  }
+
   sideOf(member: string): Side {
     const known = this.#sides.get(member);
     if (known !== undefined) return known;
     const reaches = this.#search(member, (a, b) => this.blocks(a, b));
-    const side = { reaches, members: reaches.intersection(this.#search(member, (a, b) => this.blocks(b, a))) };
+    const members = reaches.intersection(this.#search(member, (a, b) => this.blocks(b, a)));
+    const side = { members, reaches, unreached: this.#members.filter((name) => !reaches.has(name)) };
     for (const name of side.members) this.#sides.set(name, side);
     return side;
   }

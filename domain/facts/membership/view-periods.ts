@@ -81,8 +81,10 @@ export function* viewPeriods(
     );
     if (truths.length === 0) continue;
     const periods: ViewPeriod[] = [];
-    const isUndisturbed = truths.every(({ state, uptime }) => state === 'reachable' && uptime.life === 1);
-    for (const observer of isUndisturbed ? observersOf(subject) : members) {
+    const concerned = truths.map(({ state, uptime, partition }) =>
+      state === 'reachable' && uptime.life === 1 ? observersOf(subject) : (partition?.sideOf(subject).unreached ?? members),
+    );
+    for (const observer of concerned.includes(members) ? members : new Set([...new Set(concerned)].flat())) {
       if (observer === subject || byzantine.has(observer) || !views.lists(observer, subject)) continue;
       for (const truth of truths)
         if (truth.partition?.sideOf(subject).reaches.has(observer) !== true)
@@ -97,8 +99,7 @@ function observersThatMayErr({ views, timeline }: ViewSource, members: readonly 
   if (!views.isPreformed) return () => members;
   const reborn = members.filter((name) => timeline.uptimes.get(name)?.at(-1)?.life !== 1);
   const logs = Map.groupBy(views.logs, ({ subject }) => subject);
-  return (subject: string): Iterable<string> =>
-    new Set([...reborn, ...(logs.get(subject) ?? []).map(({ observer }) => observer)]);
+  return (subject: string): string[] => [...reborn, ...(logs.get(subject) ?? []).map(({ observer }) => observer)];
 }
 
 function addPeriods(

@@ -40,6 +40,13 @@ export class Scenario extends TestHistory {
     return this;
   }
 
+  /** The adapter cannot read the member's view. */
+  silent(member: string, fromMs: number, untilMs: number): this {
+    const line = { type: 'process', member, life: 1 } as const;
+    this.add({ ...line, time: fromMs * 1e6, event: 'unresponsive', since: fromMs * 1e6 });
+    return this.add({ ...line, time: untilMs * 1e6, event: 'responsive' });
+  }
+
   /** The controller loses `lateMs` of the interval, by default all of it. */
   stall(fromMs: number, untilMs: number, lateMs = untilMs - fromMs): this {
     return this.add({ type: 'lateness', since: fromMs * 1e6, time: untilMs * 1e6, lateMs });

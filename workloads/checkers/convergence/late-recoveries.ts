@@ -12,6 +12,7 @@ import type { Exemptions } from '../common/exemptions.ts';
 import { describeBound, recoveryIntervals } from '../common/recovery-intervals.ts';
 import { recoveryWidening } from '../common/recovery-widening.ts';
 import { KeyHistory, OPERATION_LINES } from '../data/key-history.ts';
+import { MIN_FLAPS } from './divergences.ts';
 import { keptValues } from './kept-values.ts';
 import type { LagFinder } from './lag.ts';
 import { missedWrites } from './missed-writes.ts';
@@ -69,8 +70,12 @@ export function withLateRecoveries(
   const { detectionMs = 0 } = channel.bounds;
   const causeOf = (time: number) =>
     delays.explainSuspicion(time) ?? delays.explainEvent(time - detectionMs * NS_PER_MS, time, detectionMs);
-  const stallOf = ({ from, until, group, relapses = [] }: ViewLag) =>
-    delays.explainDelay(from, until, group.boundMs) ?? relapses.map(causeOf).find(Boolean);
+  // Stalls explain a series only if too few of its relapses are left without them.
+  const stallOf = ({ from, until, group, relapses = [] }: ViewLag) => {
+    const causes = relapses.map(causeOf);
+    const isExplained = causes.filter((cause) => !cause).length < Math.min(relapses.length, MIN_FLAPS);
+    return delays.explainDelay(from, until, group.boundMs) ?? (isExplained ? causes.find(Boolean) : undefined);
+  };
   const shown = late.find((lag) => stallOf(lag) === undefined) ?? late[0];
   const unjudgedRecoveries = views.unjudged(tooShort);
   const [checked, unjudged] = [groups.flatMap(({ intervals }) => intervals).length, unjudgedRecoveries.length];

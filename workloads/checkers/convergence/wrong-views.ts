@@ -12,12 +12,14 @@ import {
   type WrongView,
 } from '../../../domain/facts/membership/view-periods.ts';
 import type { Intervals } from '../../../domain/facts/timeline/intervals.ts';
+import { silenceWithin } from '../../../domain/facts/timeline/silences.ts';
 import { wrongViewIntervals } from '../../../domain/facts/view-errors.ts';
 import { statusLineOf } from '../../../domain/facts/views.ts';
 import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import { seconds } from '../../../util/format.ts';
 import { NS_PER_MS } from '../../../util/time-units.ts';
 import type { Findings } from '../common/claims.ts';
+import { firstEndingAfter } from '../common/fault-free-intervals.ts';
 import type { RecoveryGroup, RecoveryScope } from '../common/recovery-intervals.ts';
 import { Bystanders } from './bystanders.ts';
 import { MIN_FLAPS } from './divergences.ts';
@@ -80,14 +82,23 @@ export class WrongViews {
       for (const group of calm) found.push(...this.#relapsesIn(period, group));
       // A mild fault may cause one brief suspicion after another, so only an entry that stays wrong is late.
       for (const wrong of period.wrong.filter(({ from, until }) => isLong([from, until]))) {
-        for (const group of [...groups, ...this.#groupsOfBystanders(period, wrong)]) {
-          if (group.exempt.includes(period.observer) || group.exempt.includes(period.subject)) continue;
-          for (const part of partsWithin(group.intervals, wrong.from, wrong.until).filter(isLong))
-            found.push(this.#lagOf(part, group, period));
-        }
+        const late = this.#lateParts(period, wrong, groups);
+        const isVeryLong = wrong.until - wrong.from > BYSTANDER_FACTOR * minBoundNs;
+        if (late.length > 0 || !isVeryLong) found.push(...late);
+        else found.push(...this.#lateParts(period, wrong, this.#groupsOfBystanders(period, wrong)));
       }
     }
     return found;
+  }
+
+  #lateParts(period: ViewPeriod, wrong: WrongView, groups: readonly RecoveryGroup[]): ViewLag[] {
+    return groups
+      .filter(({ exempt }) => !exempt.includes(period.observer) && !exempt.includes(period.subject))
+      .flatMap((group) =>
+        partsWithin(group.intervals, wrong.from, wrong.until)
+          .filter(([from, until]) => until - from > group.boundMs * NS_PER_MS)
+          .map((part) => this.#lagOf(part, group, period)),
+      );
   }
 
   #isWrongWithin(from: number, until: number): boolean {
@@ -103,26 +114,31 @@ export class WrongViews {
     const relapses = period.wrong.filter(
       (wrong) => wrong.from > period.from && entriesOf(period, wrong).some(({ status }) => status !== 'suspect'),
     );
-    if (relapses.length === 0) return [];
     const found: ViewLag[] = [];
-    for (const [start, end] of group.intervals) {
+    const add = (since: number, end: number, some: readonly WrongView[]): void => {
+      const lag = this.#lagOf([since, Math.min(some.at(-1)?.until ?? since, end)], group, period);
+      found.push({ ...lag, relapses: some.map(({ from }) => from) });
+    };
+    const intervalOf = ({ from }: WrongView) => group.intervals[firstEndingAfter(group.intervals, from)];
+    for (const [[start = Infinity, end = 0] = [], all] of Map.groupBy(relapses, intervalOf)) {
+      const within = all.filter(({ from }) => from > start);
       let series: WrongView[] = [];
-      for (const wrong of relapses.filter(({ from }) => start < from && from < end)) {
-        series = wrong.from - (series.at(-1)?.until ?? -Infinity) < boundNs ? [...series, wrong] : [wrong];
-        const isEarly = wrong.from - start < boundNs;
-        if (!isEarly && series.length < MIN_FLAPS) continue;
-        const since = isEarly ? start : (series[0] as WrongView).from;
-        const lag = this.#lagOf([since, Math.min(wrong.until, end)], group, period);
-        found.push({ ...lag, relapses: (isEarly ? [wrong] : series).map(({ from }) => from) });
+      for (const [at, wrong] of within.entries()) {
+        if (wrong.from - start < boundNs) add(start, end, [wrong]);
+        series.push(wrong);
+        if ((within[at + 1]?.from ?? Infinity) - wrong.until < boundNs) continue;
+        if (series.length >= MIN_FLAPS) add((series[0] as WrongView).from, end, series);
+        series = [];
       }
     }
     return found;
   }
 
   /** A member that joins may have to wait until all others are back, so the observer must have listed this process. */
-  #groupsOfBystanders({ observer, subject, truth, log }: ViewPeriod, { from }: WrongView): readonly RecoveryGroup[] {
+  #groupsOfBystanders({ observer, subject, truth, log }: ViewPeriod, { from, until }: WrongView): readonly RecoveryGroup[] {
     const wasListed = log?.entries.some(({ time, status }) => status === 'alive' && truth.from <= time && time < from);
     if (truth.state !== 'reachable' || !wasListed || this.#source === undefined) return [];
+    if ([observer, subject].some((name) => silenceWithin(this.#context.timeline, name, from, until))) return [];
     this.#bystanders ??= new Bystanders(this.#context, this.#source);
     const involved = this.#bystanders.involvedIn(observer, subject);
     const ignores = this.#bystanders.ignoredBy(involved);

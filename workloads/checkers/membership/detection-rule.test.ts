@@ -43,6 +43,14 @@ describe('after a crash at 1 s that was detected at 2 s, with a bound of 2 s', (
     expect(outcomeOf(resultOf(detected(loss(5000, 6000)), marks))).toBe('valid');
   });
 
+  it.each([
+    [10_000, 'valid'],
+    [10_001, 'relapse'],
+  ])('a process that runs from 4 to 8 s and never responds may be listed: until %i ms is %s', (untilMs, outcome) => {
+    const run = detected().add({ type: 'process', time: 4e9, member: 'n3', life: 1, event: 'start' });
+    expect(outcomeOf(resultOf(run.member('n3', 8000, 'crash'), { 4100: 'alive', [untilMs]: 'dead' }))).toBe(outcome);
+  });
+
   it('the witness gives the relapse', () => {
     expect(resultOf(detected(), { 5000: 'alive', 9000: 'dead' })?.witness?.summary).toBe(
       'n3 crashed at 1.000 s. By 7.000 s all others had to detect it; n1 listed it again from 5.000 s to 9.000 s.',
@@ -85,6 +93,7 @@ describe('a member that is cut off from 1 to 9 s, with a bound of 2 s', () => {
       'if the majority has lost a member',
       () => cluster([alone]).member('n2', 500, 'crash').mark(900, 'n1', 'n2', 'dead').mark(900, 'n3', 'n2', 'dead'),
     ],
+    ['by a member whose view cannot be read', () => noticedByN2().silent('n1', 1100, 9000)],
     ['while another fault is severe', () => noticedByN2([alone, loss(0, 8000)])],
     ['if only some of its traffic is blocked', () => noticedByN2([{ ...alone, transport: 'tcp' } as PlannedFault])],
     ['if it may be heard through a dependency', () => noticedByN2([alone], { dependencies: ['redis'] })],

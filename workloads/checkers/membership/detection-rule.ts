@@ -6,6 +6,7 @@
 import type { CheckContext } from '../../../domain/facts/checker.ts';
 import type { Partition } from '../../../domain/facts/membership/truth.ts';
 import { entriesOf, type ViewPeriod, type WrongView } from '../../../domain/facts/membership/view-periods.ts';
+import { silenceWithin } from '../../../domain/facts/timeline/silences.ts';
 import type { CheckedChannel } from '../../../domain/model/claims/channel-claims.ts';
 import { whyTooFewRun } from '../../../domain/model/plans/groups.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
@@ -35,6 +36,7 @@ export class DetectionRule {
   readonly #before: BoundBefore;
   /** When a fault ended or a member started, in order. Either can bring stale updates into the cluster. */
   readonly #causes: readonly number[];
+  readonly #hasQuorum = new Map<ReadonlySet<string>, boolean>();
   readonly #clocks = new Map<string, (observer: string) => BoundClock>();
 
   constructor(context: CheckContext, channel: CheckedChannel, exemptions: Exemptions) {
@@ -71,17 +73,23 @@ export class DetectionRule {
     const [from, end] = this.watchedIn(period);
     if (Math.min(end, period.wrong.at(-1)?.until ?? 0) - from < this.#boundOf(period, this.#before(0)) * NS_PER_MS)
       return undefined;
+    const { timeline } = this.#context;
+    const side = period.truth.partition?.sideOf(period.observer).members;
+    if (side && !this.#hasQuorum.getOrInsertComputed(side, () => this.#isQuorum([...side]))) return undefined;
     let [since, hasRelapsed] = [from, false];
     for (const wrong of period.wrong) {
       const cause = this.#causes[countBefore(this.#causes.length, (at) => (this.#causes[at] ?? 0) <= wrong.from) - 1];
       if (cause !== undefined && cause > since) [since, hasRelapsed] = [cause, false];
       if (!hasRelapsed && wrong.from >= this.windowOf(period, since).deadline)
         [since, hasRelapsed] = [wrong.from, true];
+      // A process may join and exit again before it has ever responded.
+      const launch = silenceWithin(timeline, period.subject, wrong.from, wrong.until);
+      if (launch?.wasUp === false && launch.until > since) [since, hasRelapsed] = [launch.until, false];
       const window = this.windowOf(period, since);
       const isOver = wrong.end !== undefined && wrong.until <= window.deadline;
       if (isOver || Math.max(window.deadline, wrong.from) > end || !this.#isRequired(period, wrong, window)) continue;
       const until = Math.min(wrong.until, end);
-      const stall = this.#clockOf(period).explainMiss(this.#context.timeline.delays, since, until, window.boundMs);
+      const stall = this.#clockOf(period).explainMiss(timeline.delays, since, until, window.boundMs);
       return { ...window, period, wrong, stall };
     }
     return undefined;
@@ -100,12 +108,17 @@ export class DetectionRule {
   #isRequired(period: ViewPeriod, wrong: WrongView, { start, deadline }: BoundWindow): boolean {
     const { partition } = period.truth;
     if (partition === undefined) return true;
-    const { plan, timeline } = this.#context;
+    const { timeline } = this.#context;
     const side = [...partition.sideOf(period.observer).members];
     const running = side.filter((name) => timeline.ranThroughout(name, start, deadline));
-    if (whyTooFewRun(plan, [...timeline.uptimes.keys()], running) !== undefined) return false;
+    // A view that could not be read may have been right.
+    if (!this.#isQuorum(running) || silenceWithin(timeline, period.observer, deadline, wrong.until)) return false;
     const said = entriesOf(period, wrong);
     return said.some(({ status }, at) => status === 'alive' && (said[at + 1]?.time ?? Infinity) > deadline);
+  }
+
+  #isQuorum(members: readonly string[]): boolean {
+    return whyTooFewRun(this.#context.plan, [...this.#context.timeline.uptimes.keys()], members) === undefined;
   }
 
   #clockOf({ observer, subject, truth: { partition } }: ViewPeriod): BoundClock {

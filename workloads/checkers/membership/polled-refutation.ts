@@ -75,16 +75,13 @@ export function watchSuspicions(context: CheckContext): EvidenceWatch | undefine
 }
 
 class PolledChecker implements Checker {
-  readonly lineKinds = ['entry', 'process'] as const;
+  readonly lineKinds = ['entry'] as const;
   readonly #context: CheckContext;
   readonly #channel: CheckedChannel;
   readonly #claim: Claim;
   readonly #bound: Bound;
   /** `observer subject` -> when the view lost an entry of the subject, ns. */
   readonly #removedAt = new Map<string, number[]>();
-  /** While a member does not respond, its view is unknown and others may rightly suspect it. */
-  readonly #silences: Exemption[] = [];
-  readonly #silentSince = new Map<string, number>();
 
   constructor(context: CheckContext, channel: CheckedChannel, claim: Claim) {
     this.#context = context;
@@ -97,18 +94,6 @@ class PolledChecker implements Checker {
   line(line: HistoryLine): void {
     if (line.type === 'observe' && line.kind === 'entry' && line.status === 'removed')
       this.#removedAt.getOrInsertComputed(`${line.member} ${line.subject}`, () => []).push(line.time);
-    if (line.type !== 'process') return;
-    const { member, time } = line;
-    if (line.event === 'unresponsive') this.#silentSince.set(member, line.since);
-    const since = this.#silentSince.get(member);
-    if (since === undefined || (line.event !== 'responsive' && line.event !== 'start')) return;
-    this.#silentSince.delete(member);
-    this.#silences.push({
-      why: 'no response',
-      members: [member],
-      fromMs: since / NS_PER_MS,
-      untilMs: time / NS_PER_MS,
-    });
   }
 
   end() {
@@ -220,10 +205,16 @@ class PolledChecker implements Checker {
   #clocksOf(bound: Bound, exemptions: Exemptions): ClockOf {
     const context = this.#context;
     const widening = wideningOf(context.conditions, this.#channel, this.#claim.property, bound);
-    const restarts = [...exemptions.list, ...this.#silences, ...(bound === 'convergenceMs' ? absences(context) : [])];
+    const restarts = [...exemptions.list, ...silences(context), ...(bound === 'convergenceMs' ? absences(context) : [])];
     return clocksOf(observedImpairments(context), widening, new Exemptions(restarts));
   }
 }
+
+/** While a member does not respond, its view is unknown and others may rightly suspect it. */
+const silences = ({ timeline }: CheckContext): Exemption[] =>
+  [...timeline.endedSilences].flatMap(([member, all]) =>
+    all.map(({ since, until }) => ({ why: 'no response', members: [member], fromMs: since / NS_PER_MS, untilMs: until / NS_PER_MS })),
+  );
 
 /**
  * The bound of convergence holds only once all members are back, since a readmission may need a seed or a quorum. A
