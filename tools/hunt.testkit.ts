@@ -1,12 +1,14 @@
 /**
  * `npm run -s tool -- hunt 10` prints the CPU time that a random search needs to find each mutant, averaged over that
  * many searches. Run it in two versions of hearsay to compare them. Further arguments select mutants or protocols by
- * name.
+ * name, and `--seed` draws other plans.
  */
+import { parseArgs } from 'node:util';
 import { findBug } from '../extensions/search/test/find-bug.testkit.ts';
 import { MUTANTS } from '../harness/test/e2e/mutants.testkit.ts';
 
-const [searches = '10', ...names] = process.argv.slice(2);
+const { values, positionals } = parseArgs({ allowPositionals: true, options: { seed: { type: 'string', default: '' } } });
+const [searches = '10', ...names] = positionals;
 /** A search gives up after this many plans. It then counts with this number, and is marked as not found. */
 const MAX_TRIALS = 1500;
 
@@ -27,7 +29,7 @@ for (const bug of MUTANTS) {
   let plans = 0;
   let missed = 0;
   for (let search = 1; search <= Number(searches); search++) {
-    const found = await findBug(bug, `${bug.name}-${search}`, MAX_TRIALS);
+    const found = await findBug(bug, `${values.seed}${bug.name}-${search}`, MAX_TRIALS);
     plans += found?.trials ?? MAX_TRIALS;
     if (found === undefined) missed++;
   }

@@ -54,7 +54,7 @@ interface DetectionInput {
 }
 
 /** What one observer made of a crash. `early` and `pending` ones had their deadline after the member's return. */
-type Outcome = 'in-time' | 'excused' | 'early' | 'pending' | 'unchecked' | undefined;
+type Outcome = 'in-time' | 'early' | 'pending' | 'unchecked' | undefined;
 
 /**
  * Members can also hear of each other through a dependency, and those of an attached cluster are not known. On an
@@ -81,7 +81,7 @@ function outcomeOf(
   if (start === Infinity || known === undefined || !source.views.covers(known, crash)) return 'unchecked';
   const [at, isDue] = [detectedAt(period), deadline <= period.truth.until];
   if (at > deadline) return until < Math.min(deadline, period.truth.until) ? 'unchecked' : 'pending';
-  if (isDue) return at - crash.at > deadline - start ? 'excused' : 'in-time';
+  if (isDue) return 'in-time';
   // A member that was marked dead before it crashed says nothing about the detector.
   if (at <= crash.since || exemptions.covers([period.observer, crash.member], at)) return 'unchecked';
   return at > (crash.hostBackAt ?? Infinity) ? 'pending' : 'early';
@@ -110,13 +110,12 @@ function checkDetection(context: CheckContext, channel: CheckedChannel, input: D
         found[at] ? 'missed' : crash && outcomeOf(period, crash, rule, input),
       );
       const count = (...kinds: string[]): number => outcomes.filter((one) => one && kinds.includes(one)).length;
-      const isRequired = (at: number): boolean => ['missed', 'in-time', 'excused'].includes(outcomes[at] ?? '');
+      const isRequired = (at: number): boolean => ['missed', 'in-time'].includes(outcomes[at] ?? '');
       const required = [...new Set(periods.filter((_, at) => isRequired(at)).map(({ observer }) => observer))];
       const early = count('pending') === 0 ? count('early') : 0;
-      counts.checked += count('missed', 'in-time', 'excused') + early;
+      counts.checked += count('missed', 'in-time') + early;
       counts.unchecked += count('unchecked', 'pending', 'early') - early;
-      counts.excused += count('excused');
-      if (crash !== undefined) for (const period of periods) countDowntime(counts, period, crash, rule);
+      if (crash !== undefined) for (const period of periods) countTimes(counts, period, crash, rule);
       const missed = found.filter((miss) => miss !== undefined);
       if (missed.length === 0) continue;
       const describe = (_: unknown, group: readonly DetectionMiss[]) =>
@@ -139,10 +138,12 @@ interface Counts {
   longestMs: number;
 }
 
-function countDowntime(counts: Counts, period: ViewPeriod, crash: Crash, rule: DetectionRule): void {
+function countTimes(counts: Counts, period: ViewPeriod, crash: Crash, rule: DetectionRule): void {
   const [from, until] = rule.watchedIn(period);
   if (from > crash.at || (period.wrong[0]?.from ?? Infinity) > period.from) return;
-  if (detectedAt(period) < Math.min(crash.until, crash.hostBackAt ?? Infinity)) counts.detected++;
+  const [at, { start, deadline }] = [detectedAt(period), rule.windowOf(period)];
+  if (at <= deadline && at - crash.at > deadline - start) counts.excused++;
+  if (at < Math.min(crash.until, crash.hostBackAt ?? Infinity)) counts.detected++;
   else counts.longestMs = Math.max(counts.longestMs, (until - from) / NS_PER_MS);
 }
 
