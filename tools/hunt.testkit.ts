@@ -7,7 +7,10 @@ import { parseArgs } from 'node:util';
 import { findBug } from '../extensions/search/test/find-bug.testkit.ts';
 import { MUTANTS } from '../harness/test/e2e/mutants.testkit.ts';
 
-const { values, positionals } = parseArgs({ allowPositionals: true, options: { seed: { type: 'string', default: '' } } });
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { seed: { type: 'string', default: '' } },
+});
 const [searches = '10', ...names] = positionals;
 /** A search gives up after this many plans. It then counts with this number, and is marked as not found. */
 const MAX_TRIALS = 1500;

@@ -82,7 +82,9 @@ export function* viewPeriods(
     if (truths.length === 0) continue;
     const periods: ViewPeriod[] = [];
     const concerned = truths.map(({ state, uptime, partition }) =>
-      state === 'reachable' && uptime.life === 1 ? observersOf(subject) : (partition?.sideOf(subject).unreached ?? members),
+      state === 'reachable' && uptime.life === 1
+        ? observersOf(subject)
+        : (partition?.sideOf(subject).unreached ?? members),
     );
     for (const observer of concerned.includes(members) ? members : new Set([...new Set(concerned)].flat())) {
       if (observer === subject || byzantine.has(observer) || !views.lists(observer, subject)) continue;

@@ -48,7 +48,9 @@ export class Bystanders {
   involvedIn(observer: string, subject: string): string[] {
     const seeds = [observer, subject].flatMap((name) => seedsOf(name, this.#members, new Set()).slice(0, 1));
     const accusers = this.#accusers.getOrInsertComputed(subject, () =>
-      [...this.#leftAt].flatMap(([name, times]) => (times.some((time) => this.#accuses(name, subject, time)) ? name : [])),
+      [...this.#leftAt].flatMap(([name, times]) =>
+        times.some((time) => this.#accuses(name, subject, time)) ? name : [],
+      ),
     );
     return [...new Set([observer, subject, ...seeds, ...accusers])].filter((name) => this.#leftAt.has(name)).sort();
   }

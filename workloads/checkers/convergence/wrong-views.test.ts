@@ -98,7 +98,10 @@ it.each<[string, PlannedFault[], number, string]>([
 });
 
 it.each<[string, (run: Scenario) => void]>([
-  ['the absent member had accused the subject', (run) => run.mark(900, 'n5', 'n3', 'suspect').mark(9000, 'n5', 'n3', 'alive')],
+  [
+    'the absent member had accused the subject',
+    (run) => run.mark(900, 'n5', 'n3', 'suspect').mark(9000, 'n5', 'n3', 'alive'),
+  ],
   ['the view could not be read', (run) => run.silent('n2', 3100, 8000)],
 ])('the pause of another member excuses a wrong view if %s', (_, write) => {
   expect(outcomeOf(resultOf({ 3000: 'dead', 8000: 'alive' }, [pause('n5', 1000, 9000)], write))).toBe('valid');

@@ -135,7 +135,10 @@ export class WrongViews {
   }
 
   /** A member that joins may have to wait until all others are back, so the observer must have listed this process. */
-  #groupsOfBystanders({ observer, subject, truth, log }: ViewPeriod, { from, until }: WrongView): readonly RecoveryGroup[] {
+  #groupsOfBystanders(
+    { observer, subject, truth, log }: ViewPeriod,
+    { from, until }: WrongView,
+  ): readonly RecoveryGroup[] {
     const wasListed = log?.entries.some(({ time, status }) => status === 'alive' && truth.from <= time && time < from);
     if (truth.state !== 'reachable' || !wasListed || this.#source === undefined) return [];
     if ([observer, subject].some((name) => silenceWithin(this.#context.timeline, name, from, until))) return [];

@@ -205,7 +205,11 @@ class PolledChecker implements Checker {
   #clocksOf(bound: Bound, exemptions: Exemptions): ClockOf {
     const context = this.#context;
     const widening = wideningOf(context.conditions, this.#channel, this.#claim.property, bound);
-    const restarts = [...exemptions.list, ...silences(context), ...(bound === 'convergenceMs' ? absences(context) : [])];
+    const restarts = [
+      ...exemptions.list,
+      ...silences(context),
+      ...(bound === 'convergenceMs' ? absences(context) : []),
+    ];
     return clocksOf(observedImpairments(context), widening, new Exemptions(restarts));
   }
 }
@@ -213,7 +217,12 @@ class PolledChecker implements Checker {
 /** While a member does not respond, its view is unknown and others may rightly suspect it. */
 const silences = ({ timeline }: CheckContext): Exemption[] =>
   [...timeline.endedSilences].flatMap(([member, all]) =>
-    all.map(({ since, until }) => ({ why: 'no response', members: [member], fromMs: since / NS_PER_MS, untilMs: until / NS_PER_MS })),
+    all.map(({ since, until }) => ({
+      why: 'no response',
+      members: [member],
+      fromMs: since / NS_PER_MS,
+      untilMs: until / NS_PER_MS,
+    })),
   );
 
 /**
