@@ -110,7 +110,7 @@ test('prints setup, faults, properties, recovery, cost, SLOs, failures, next com
       - partition recovery  merge_ms.max               not due     < 10 s
           no partition
 
-    ✗ A crash was not detected in time
+    ✗ A failure was not detected in time
         detection (swim): too late
         n1 says  [31mn2 is dead
 

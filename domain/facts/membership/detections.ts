@@ -1,6 +1,6 @@
 /**
  * How long observers listed a member that had crashed or was cut off. A detection lasts until the view stops listing it
- * for good (Chen, Toueg and Aguilera, "On the Quality of Service of Failure Detectors", 2002). Times are in ns.
+ * permanently (Chen, Toueg and Aguilera, "On the Quality of Service of Failure Detectors", 2002). Times are in ns.
  */
 import { elapsed } from '../metrics/sink.ts';
 import type { FaultWindow } from '../timeline/fault-windows.ts';

@@ -37,7 +37,7 @@ export const MEMBERSHIP = {
   },
   detection: {
     doc: 'every correct member marks a crashed or cut-off member dead within a bound, and keeps it so',
-    violated: 'a crash was not detected in time',
+    violated: 'a failure was not detected in time',
     forms: {
       never: 'an observer kept a crashed member alive in its view',
       'suspected-only': 'an observer suspected a crashed member, but did not mark it dead while it was down',

@@ -32,7 +32,7 @@ test('lists lost writes first, and does not show a run with anomalies as green',
   expect(anomalies).toMatchInlineSnapshot(`
     [
       "acknowledged writes were lost",
-      "a crash was not detected in time",
+      "a failure was not detected in time",
       "client operations failed",
     ]
   `);

@@ -68,18 +68,18 @@ export class WrongViews {
   /** `minBoundNs` is the shortest that the bound can be. */
   lags(minBoundNs: number): ViewLag[] {
     const groups = this.#source ? this.#groupsOf({ isWholeRun: true }, 1) : [];
-    const calm = groups.filter(({ isFaultFree, exempt }) => isFaultFree && exempt.length === 0);
-    const found: ViewLag[] = calm.flatMap((group) =>
+    const faultFree = groups.filter(({ isFaultFree, exempt }) => isFaultFree && exempt.length === 0);
+    const found: ViewLag[] = faultFree.flatMap((group) =>
       this.#wrong.flatMap((wrong) => partsWithin(group.intervals, ...wrong)).map((part) => this.#lagOf(part, group)),
     );
     // Most runs end here, without a second pass over all pairs.
     const isLong = ([from, until]: Intervals[number]): boolean => until - from > minBoundNs;
-    const recurs = calm.some(({ intervals }) =>
+    const recurs = faultFree.some(({ intervals }) =>
       intervals.some(([from, until]) => this.#isWrongWithin(from + minBoundNs, until)),
     );
     if (!recurs && !this.#wrong.some(isLong)) return found;
     for (const period of this.#periods()) {
-      for (const group of calm) found.push(...this.#relapsesIn(period, group));
+      for (const group of faultFree) found.push(...this.#relapsesIn(period, group));
       // A mild fault may cause one brief suspicion after another, so only an entry that stays wrong is late.
       for (const wrong of period.wrong.filter(({ from, until }) => isLong([from, until]))) {
         const late = this.#lateParts(period, wrong, groups);

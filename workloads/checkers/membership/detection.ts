@@ -1,6 +1,6 @@
 /**
  * Checks Chandra and Toueg's strong completeness in bounded time (SWIM, section 3.1): every correct member stops listing
- * every member that has crashed or is cut off, for good. detection-rule.ts has the deadlines.
+ * every member that has crashed or is cut off, permanently. detection-rule.ts has the deadlines.
  *
  * If a member is back before the deadline, its crash is checked only if all observers detected it. The status `left`, or
  * seeing a later life, also counts as detection. In views without lives, a member that is back within the bound was

@@ -52,7 +52,7 @@ const RATE_RESOLUTION = {
 export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
   distribution('detection_ms', 'ms', SCOPES, {
     title: 'failure detection',
-    doc: 'Time from a crash or host failure until an observer marks the member dead for good.',
+    doc: 'Time from a crash or host failure until an observer permanently marks the member dead.',
     sample:
       'one crash (or stop, except for a restart in a rollout) and one observer that was up and listed the member as alive or suspect. Left out are Byzantine ' +
       'observers, and those that before the clock stopped were paused, went down, or had their link to the member affected in either ' +
@@ -95,7 +95,7 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
   }),
   distribution('partition_detection_ms', 'ms', SCOPES, {
     title: 'partition detection',
-    doc: 'Time until an observer marks an unreachable member dead for good.',
+    doc: 'Time until an observer permanently marks an unreachable member dead.',
     sample:
       'one partition, one member and one observer that listed it as alive or suspect when the partition began, if that cuts the member ' +
       'off: it leaves no path for messages from the member to the observer. Left out are Byzantine members, observers that ' +
