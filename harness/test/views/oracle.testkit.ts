@@ -235,15 +235,17 @@ export class Oracle {
 
   #recovery(ended: Fault, states: readonly State[]): Time {
     const { faults: left, ms } = states[0] as State;
-    const calm = during(states, ({ faults }) => faults.every((fault) => left.includes(fault) || !changesTruth(fault)));
+    const healed = during(states, ({ faults }) =>
+      faults.every((fault) => left.includes(fault) || !changesTruth(fault)),
+    );
     // A fault that begins at the very instant of the heal is one that lasts, and not the next one.
-    const active = (during(calm, (state) => state.ms === ms).at(-1) as State).faults;
+    const active = (during(healed, (state) => state.ms === ms).at(-1) as State).faults;
     const isNew = (fault: Fault): boolean => !active.includes(fault);
     const nextFaultMs = states.find((state) => state.ms > ms && state.faults.some(isNew))?.ms ?? Infinity;
     const isWrong = (state: State): boolean =>
       state.awaited.size > 0 || this.#pairs().some(([a, b]) => state.lives.has(a) && !isCurrent(state, a, b));
     const relapseMs = Math.min(nextFaultMs, active.every(isPermanent) ? Infinity : ms + RELAPSE_MS);
-    return { metric: 'views_convergence_ms', ...lastWrong(calm, isWrong, relapseMs), about: `after ${ended.id}` };
+    return { metric: 'views_convergence_ms', ...lastWrong(healed, isWrong, relapseMs), about: `after ${ended.id}` };
   }
 
   #detections(fault: Fault, states: readonly State[]): Time[] {

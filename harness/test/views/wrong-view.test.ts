@@ -18,7 +18,7 @@ const pick = <T>(random: Random, items: readonly T[]): T => {
   return items[random.int(items.length)] as T;
 };
 
-/** Each fault, and the calm after it, lasts for several bounds. */
+/** Each fault, and the recovery after it, lasts for several bounds. */
 function validHistory(name: string, seed: string) {
   const random = split(seed, name);
   const { bounds } = check(simulate(name, seed, 6, [{ kill: 'one', for: '1s' }])).channels[0] ?? {};
