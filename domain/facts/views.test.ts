@@ -4,7 +4,7 @@ import type { PlannedFault } from '../../nemesis/registry.ts';
 import { TestHistory } from './history.testkit.ts';
 import type { Crash } from './timeline/uptimes.ts';
 import { createTimeline } from './timeline.ts';
-import { entryAt, showsCrash, staleViewLines, type ViewEntry, ViewHistory } from './views.ts';
+import { entryAt, staleViewLines, type ViewEntry, ViewHistory } from './views.ts';
 
 const MS = 1e6;
 const ON_N1 = { targets: ['n1'], restart: 'with-state', atMs: 100, untilMs: 400 } as const;
@@ -66,7 +66,6 @@ describe('view logs', () => {
     expect(views.logs).toEqual([
       { observer: 'n2', subject: 'n1', uptimeIndex: 0, entries: times.map((atMs) => entry(atMs, 'alive')) },
     ]);
-    expect([[...views.subjectsOf('n2')], [...views.subjectsOf('n3')]]).toEqual([['n1'], []]);
     expect(views.of('n3', 'n1', 0)).toBeUndefined();
   });
 
@@ -185,23 +184,23 @@ describe('crashes', () => {
     expect(test.views().crashes()).toMatchObject([{ member: 'n3', until: Infinity }]);
   });
 
-  it.each<[number, MemberStatus, boolean, boolean, boolean]>([
-    [1, 'alive', false, false, true],
-    [1, 'suspect', false, false, true],
-    [1, 'dead', false, false, false],
-    [1, 'left', false, false, false],
-    [2, 'alive', false, true, true],
-    [2, 'suspect', false, true, true],
-    [2, 'dead', true, true, true],
-    [2, 'left', true, true, true],
-    [3, 'alive', true, true, true],
+  it.each<[number, MemberStatus, boolean, boolean]>([
+    [1, 'alive', false, true],
+    [1, 'suspect', false, true],
+    [1, 'dead', false, false],
+    [1, 'left', false, false],
+    [2, 'alive', true, true],
+    [2, 'suspect', true, true],
+    [2, 'dead', true, true],
+    [2, 'left', true, true],
+    [3, 'alive', true, true],
   ])(
-    'of life 2 and an entry of life %d that is %s: shown %s, covered %s, covered without lives %s',
+    'of life 2 and an entry of life %d that is %s: covered %s, covered without lives %s',
     (life, status, ...expected) => {
       const crash: Crash = { member: 'n1', life: 2, at: 100 * MS, since: 100 * MS, until: Infinity };
       const known = entry(10, status, life);
       const covered = [true, false].map((reportsLives) => new ViewFixture().views(reportsLives).covers(known, crash));
-      expect([showsCrash(known, crash), ...covered]).toEqual(expected);
+      expect(covered).toEqual(expected);
     },
   );
 });

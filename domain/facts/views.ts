@@ -125,11 +125,6 @@ export class ViewHistory {
     return log;
   }
 
-  /** Returns the members for which `observer` has reported a status. */
-  subjectsOf(observer: string): Iterable<string> {
-    return this.#byPair.get(observer)?.keys() ?? [];
-  }
-
   #initialEntries(observer: string, subject: string, uptimeIndex: number): readonly ViewEntry[] {
     const uptime =
       this.isPreformed && observer !== subject ? this.#timeline.uptimes.get(observer)?.[uptimeIndex] : undefined;
@@ -221,11 +216,6 @@ export class ViewHistory {
     const [selfEntry] = this.of(subject, subject, index)?.entries ?? [];
     return index > 0 && selfEntry !== undefined && selfEntry.time <= time && selfEntry.incarnation > incarnation;
   }
-}
-
-/** Whether this entry shows that the observer knows that the crashed life has ended. */
-export function showsCrash(entry: ViewEntry, { life }: Crash): boolean {
-  return entry.life > life || (entry.life === life && (entry.status === 'dead' || entry.status === 'left'));
 }
 
 /** Returns the latest entry at or before `time`. */

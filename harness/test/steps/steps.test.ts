@@ -91,6 +91,13 @@ describe('targets', () => {
     expect(failuresOf(properties)).toEqual([]);
   });
 
+  it('are drawn at once if one end is named, which the other end must not take', () => {
+    const { faults } = run([{ repeat: 12, steps: [{ loss: 1, from: 4, to: 'n1', for: '1s' }] }]);
+    expect(faults.map(({ time }) => Math.round((time - (faults[0]?.time ?? 0)) / 1e6))).toEqual(
+      faults.map((_, index) => 1000 * index),
+    );
+  });
+
   it('are members of that moment', () => {
     const { faults, lines, properties } = run([
       { remove: 2 },

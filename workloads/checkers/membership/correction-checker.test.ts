@@ -146,7 +146,7 @@ describe('the final views', () => {
   });
 
   it('are cited with the last entry, if there is one', () => {
-    expect(find(reborn(5000)).witness).toMatchObject({
+    expect(find(reborn(5000).mark(5000, 'n2', 'n1', 'alive')).witness).toMatchObject({
       summary: 'n2 has been up in life 2 since 5.000 s, but at the end n1 lists it as alive/1.',
       lines: [{ member: 'n1', subject: 'n2', subjectLife: 1 }],
     });

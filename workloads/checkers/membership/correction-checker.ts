@@ -6,6 +6,7 @@
  */
 
 import type { CheckContext } from '../../../domain/facts/checker.ts';
+import { upAtEnd } from '../../../domain/facts/timeline/uptimes.ts';
 import type { ViewEntry, ViewHistory, ViewLog } from '../../../domain/facts/views.ts';
 import { staleViewLines, statusLineOf } from '../../../domain/facts/views.ts';
 import { mergeForms } from '../../../domain/facts/violations.ts';
@@ -26,8 +27,7 @@ import {
   describeLateCorrection,
   type FalseMark,
   falseMarksOf,
-  pairsAtEnd,
-  type SubjectFilter,
+  wrongAtEnd,
 } from './corrections.ts';
 
 /** The protocol-specific rules for correcting false positives. */
@@ -37,8 +37,6 @@ interface CorrectionRules {
    * flight.
    */
   readonly isUnresolved: (log: ViewLog) => boolean;
-  /** Returns the final entry in an observer's view log, which covers one boot. */
-  readonly lastOf: (log: ViewLog | undefined) => ViewEntry | undefined;
   readonly isKnown: (last: ViewEntry, life: number) => boolean;
   /** The verb for a violation message about a final entry that fails `isKnown`. */
   readonly viewVerb: string;
@@ -196,54 +194,32 @@ export class CorrectionChecker {
    * Checks that at the end every correct member knows the current life of every other, given a long enough fault-free
    * period.
    */
-  #checkKnown(clockOf: ClockOf, boundMs: number, { lastOf, isKnown, viewVerb }: CorrectionRules): void {
+  #checkKnown(clockOf: ClockOf, boundMs: number, { isKnown, viewVerb }: CorrectionRules): void {
     const { timeline } = this.context;
-    const pairs = pairsAtEnd(timeline, this.byzantineMembers, this.#changedSubjects());
-    for (const { observer, uptime, index, subject, subjectUptime } of pairs) {
-      if (this.exemptions.covers([observer, subject], timeline.lastTime)) continue;
-      const last = lastOf(this.views.of(observer, subject, index));
-      if (last !== undefined && isKnown(last, subjectUptime.life)) {
-        this.known.checked++;
+    const isExempt = (name: string): boolean => this.exemptions.covers([name], timeline.lastTime);
+    const { length } = [...upAtEnd(timeline).keys()].filter(
+      (name) => !this.byzantineMembers.has(name) && !isExempt(name),
+    );
+    this.known.checked = length * (length - 1);
+    for (const [{ observer, subject, truth, ...period }, last] of wrongAtEnd(this.context, this.channel.name)) {
+      const { life } = truth.uptime;
+      if (isExempt(observer) || isExempt(subject) || (last !== undefined && isKnown(last, life))) continue;
+      // The last entry may be a suspicion that has only just begun, so the bound restarts at its time.
+      const from = Math.max(period.from, last?.life === life ? last.time : 0);
+      if (clockOf(observer, subject).windowFrom(from, boundMs).deadline > timeline.lastTime) {
+        this.known.checked--;
         continue;
       }
-      // The last entry may be a suspicion that has only just begun, so the bound restarts at its time.
-      const from = Math.max(uptime.from, subjectUptime.from, last?.life === subjectUptime.life ? last.time : 0);
-      if (clockOf(observer, subject).windowFrom(from, boundMs).deadline > timeline.lastTime) continue;
-      this.known.checked++;
       this.known.add(
-        last?.life === subjectUptime.life ? 'never' : 'missing-member',
+        last?.life === life ? 'never' : 'missing-member',
         () =>
-          `${subject} has been up in life ${subjectUptime.life} since ${formatTimestamp(subjectUptime.from)}, but at the end ` +
+          `${subject} has been up in life ${life} since ${formatTimestamp(truth.from)}, but at the end ` +
           `${observer} ${last === undefined ? 'does not list it' : `${viewVerb} ${this.#formatEntry(last)}`}.`,
         () => (last === undefined ? [] : [statusLineOf(observer, subject, last)]),
         undefined,
         clockOf(observer, subject).explainMiss(timeline.delays, from, timeline.lastTime, boundMs),
       );
     }
-  }
-
-  /**
-   * Optimization for clusters that start formed: an observer that never reported on a member still has its initial,
-   * correct view of it. Returns a subject filter that counts those pairs as checked and yields only the rest. With
-   * thousands of members, most pairs never change.
-   */
-  #changedSubjects(): SubjectFilter | undefined {
-    const { views, context } = this;
-    if (!views.isPreformed || this.exemptions.list.length > 0) return undefined;
-    const uptimes = context.timeline.uptimes;
-    let upSet: ReadonlySet<string> | undefined;
-    let restarted: readonly string[] = [];
-    return (observer, uptime, up) => {
-      if (uptime.life > 1) return up;
-      if (upSet === undefined) {
-        upSet = new Set(up);
-        restarted = up.filter((name) => uptimes.get(name)?.at(-1)?.life !== 1);
-      }
-      const candidates = new Set([observer, ...views.subjectsOf(observer), ...restarted]);
-      const changed = [...candidates].filter((name) => upSet?.has(name));
-      this.known.checked += up.length - changed.length;
-      return changed;
-    };
   }
 
   findings({ subProperties, suspectVerb, suspectedVerb, incomplete, validReason }: CorrectionResultOptions): Findings {

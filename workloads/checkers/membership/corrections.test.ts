@@ -7,8 +7,7 @@ import {
   describeLateCorrection,
   type FalseMark,
   falseMarksOf,
-  finalUptime,
-  pairsAtEnd,
+  wrongAtEnd,
 } from './corrections.ts';
 
 const MS = 1e6;
@@ -94,22 +93,20 @@ it('describes a late correction, and says if the member came up or its bound sta
   );
 });
 
-it('a member is up at the end unless it crashed or was told to leave, also while the run goes on', () => {
-  const run = () => cluster().member('n2', 1000, 'crash').member('n3', 1000, 'leave');
-  for (const { timeline } of [run().replay(), run().finish().replay()])
-    expect(['n1', 'n2', 'n3', 'n4'].map((member) => finalUptime(timeline, member)?.life)).toEqual([
-      1,
-      undefined,
-      undefined,
-      undefined,
-    ]);
-});
+describe('the views that are wrong at the end', () => {
+  const wrongIn = (run: Scenario) =>
+    [...wrongAtEnd(run.replay(), 'swim')]
+      .filter(([, last]) => last !== undefined)
+      .map(([{ observer, subject }, last]) => `${observer} ${subject} ${last?.status}`);
+  const marked = () => cluster().mark(3000, 'n1', 'n2', 'suspect').mark(4000, 'n1', 'n2', 'dead');
 
-it("pairs the running members that are not excluded, with the observer's last boot", () => {
-  const run = new Scenario({ channels: [], members: ['n1', 'n2', 'n3', 'n4'] }).member('n4', 1000, 'crash');
-  const { timeline } = run.member('n2', 1000, 'crash').up('n2', 2000, 2).finish().replay();
-  expect([...pairsAtEnd(timeline, new Set(['n3']))]).toMatchObject([
-    { observer: 'n1', index: 0, uptime: { life: 1 }, subject: 'n2', subjectUptime: { life: 2 } },
-    { observer: 'n2', index: 1, uptime: { life: 2 }, subject: 'n1', subjectUptime: { life: 1 } },
-  ]);
+  it('come with their last entry, also while the run goes on', () => {
+    expect([wrongIn(marked()), wrongIn(marked().finish())]).toEqual([['n1 n2 dead'], ['n1 n2 dead']]);
+  });
+
+  it('are not those that were corrected, or of a member that crashed or was told to leave', () => {
+    expect(wrongIn(marked().mark(5000, 'n1', 'n2', 'alive'))).toEqual([]);
+    for (const name of ['n1', 'n2'])
+      for (const event of ['crash', 'leave'] as const) expect(wrongIn(marked().member(name, 5000, event))).toEqual([]);
+  });
 });

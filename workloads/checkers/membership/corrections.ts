@@ -10,10 +10,10 @@ import {
   viewPeriods,
   type WrongView,
 } from '../../../domain/facts/membership/view-periods.ts';
-import type { UptimeInterval } from '../../../domain/facts/timeline/uptimes.ts';
 import type { Timeline } from '../../../domain/facts/timeline.ts';
 import type { ViewEntry, ViewLog } from '../../../domain/facts/views.ts';
 import { Violations } from '../../../domain/facts/violations.ts';
+import { byzantineOn } from '../../../nemesis/registry.ts';
 import { formatTimestamp } from '../../../util/format.ts';
 import type { BoundClock, BoundWindow } from '../common/bound-clock.ts';
 import { type BoundBefore, boundUntilDeadline } from '../common/earlier-bounds.ts';
@@ -98,46 +98,17 @@ export function describeLateCorrection(
   );
 }
 
-/**
- * Returns the uptime interval of a member that is up at the end of the run. Undefined if it is down or was told to
- * leave.
- */
-export function finalUptime(timeline: Timeline, member: string): UptimeInterval | undefined {
-  const last = timeline.uptimes.get(member)?.at(-1);
-  const isUp =
-    last !== undefined && last.leftAt === undefined && (last.endedBy === 'running' || last.endedBy === 'end');
-  return isUp ? last : undefined;
-}
-
-/** Two members that are up at the end of the run, so the observer must know the subject. */
-interface ObserverPair {
-  readonly observer: string;
-  /** The observer's last uptime interval, and its index. */
-  readonly uptime: UptimeInterval;
-  readonly index: number;
-  readonly subject: string;
-  readonly subjectUptime: UptimeInterval;
-}
-
-/** Selects an observer's subjects from the members that are `up` at the end. */
-export type SubjectFilter = (observer: string, uptime: UptimeInterval, up: readonly string[]) => readonly string[];
-
-/** Yields all (observer, subject) pairs of members that are up at the end. */
-export function* pairsAtEnd(
-  timeline: Timeline,
-  excluded: ReadonlySet<string>,
-  subjectsOf?: SubjectFilter,
-): Generator<ObserverPair> {
-  const members = [...timeline.uptimes.keys()].filter(
-    (name) => !excluded.has(name) && finalUptime(timeline, name) !== undefined,
-  );
-  for (const observer of members) {
-    const uptime = finalUptime(timeline, observer);
-    if (uptime === undefined) continue;
-    const index = (timeline.uptimes.get(observer)?.length ?? 0) - 1;
-    for (const subject of subjectsOf?.(observer, uptime, members) ?? members) {
-      const subjectUptime = subject === observer ? undefined : finalUptime(timeline, subject);
-      if (subjectUptime !== undefined) yield { observer, uptime, index, subject, subjectUptime };
+/** Yields the views that are wrong about a running member at the end of the history so far, with what they say. */
+export function* wrongAtEnd(
+  { facts, timeline, plan }: CheckContext,
+  channel: string,
+): Generator<readonly [ViewPeriod, last: ViewEntry | undefined]> {
+  const views = facts.views.get(channel);
+  if (views === undefined) return;
+  const source = { views, timeline, byzantine: byzantineOn(plan.faults, channel) };
+  for (const periods of viewPeriods(source, ['reachable'], { since: timeline.lastTime, asOf: Infinity }))
+    for (const period of periods) {
+      const wrong = period.wrong.at(-1);
+      if (wrong?.until === Infinity) yield [period, entriesOf(period, wrong).at(-1)];
     }
-  }
 }

@@ -36,7 +36,7 @@ import {
   describeLateCorrection,
   type FalseMark,
   falseMarksOf,
-  pairsAtEnd,
+  wrongAtEnd,
 } from './corrections.ts';
 import { checkIncarnations } from './polled-incarnations.ts';
 
@@ -66,11 +66,7 @@ export function watchSuspicions(context: CheckContext): EvidenceWatch | undefine
   return {
     reason: 'suspicions',
     observe: () => undefined,
-    isPending: ({ plan, timeline, facts }) =>
-      [...pairsAtEnd(timeline, byzantineOn(plan.faults, channel.name))].some(({ observer, subject, index }) => {
-        const last = facts.views.get(channel.name)?.of(observer, subject, index)?.entries.at(-1);
-        return last !== undefined && last.status !== 'alive';
-      }),
+    isPending: (soFar) => wrongAtEnd(soFar, channel.name).some(([, last]) => (last?.status ?? 'alive') !== 'alive'),
   };
 }
 

@@ -118,8 +118,6 @@ class RefutationChecker {
     if (common.byzantineMembers.size === 0) this.#checkBumps();
     common.checkCorrections({
       isUnresolved: (log) => log.entries.at(-1)?.status !== 'suspect',
-      // Only what this boot reported or loaded counts: an earlier boot's view may have been lost.
-      lastOf: (log) => log?.entries.at(-1) ?? log?.recalled,
       isKnown: (last, life) => last.life >= life,
       viewVerb: 'still lists it as',
     });

@@ -37,7 +37,6 @@ function checkReinstatement(common: CorrectionChecker): Findings {
   });
   common.checkCorrections({
     isUnresolved: () => true,
-    lastOf: (log) => log?.entries.at(-1),
     isKnown: (last, life) => last.status === 'alive' && last.life >= life,
     viewVerb: 'lists it as',
   });
