@@ -8,11 +8,24 @@ import { StoredTrackRuns } from './stored-track-runs.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
+const arm = { target: {}, directoryOf: (run: number) => `run-${run}` } as Required<Arm>;
+
+const trackRuns = (signal: AbortSignal, reported: string[]) =>
+  new StoredTrackRuns({
+    arms: { after: arm },
+    budget: new SharedBudget([''], signal),
+    signal,
+    leastMs: 0,
+    log: () => undefined,
+    measure: () => '',
+    showsFailure: (result) => result === 'invalid',
+    onResult: (result) => void reported.push(result),
+  });
+
 /** The first run ends without a result, after the others have ended with theirs. */
 async function endAfter(cause: 'limit' | 'interruption' | 'error', results: readonly string[]) {
   enterProject({});
   const [interruption, first] = [new AbortController(), Promise.withResolvers<'interrupted'>()];
-  const arm = { target: {}, directoryOf: (run: number) => `run-${run}` } as Required<Arm>;
   const moves = vi.spyOn(Runner.prototype, 'renumber').mockReturnValue();
   vi.spyOn(Runner.prototype, 'runAdmitted').mockImplementation(async function (
     this: Runner<Arm, unknown>,
@@ -26,16 +39,7 @@ async function endAfter(cause: 'limit' | 'interruption' | 'error', results: read
     return 'all';
   });
   const reported: string[] = [];
-  const runs = new StoredTrackRuns({
-    arms: { after: arm },
-    budget: new SharedBudget([''], interruption.signal),
-    signal: interruption.signal,
-    leastMs: 0,
-    log: () => undefined,
-    measure: () => '',
-    showsFailure: (result) => result === 'invalid',
-    onResult: (result) => void reported.push(result),
-  });
+  const runs = trackRuns(interruption.signal, reported);
   for (const _ of [undefined, ...results]) runs.start({ sides: ['after'] });
   if (cause === 'interruption') interruption.abort();
   if (cause === 'error') first.reject(new UnavailableError('no engine', undefined, 'start it'));
@@ -63,4 +67,15 @@ test.each(['interruption', 'error'] as const)('after an %s, only a failure takes
     cutOff: 0,
     error: cause === 'error' ? expect.any(UnavailableError) : undefined,
   });
+});
+
+test('until a run has finished, one is expected to take as long as the oldest has so far', () => {
+  const now = vi.spyOn(performance, 'now').mockReturnValue(5000);
+  vi.spyOn(Runner.prototype, 'runAdmitted').mockReturnValue(new Promise(() => undefined));
+  const runs = trackRuns(new AbortController().signal, []);
+  runs.start({ sides: ['after'] });
+  now.mockReturnValue(7000);
+  runs.start({ sides: ['after'] });
+  now.mockReturnValue(8000);
+  expect(runs.expectedMs()).toBe(3000);
 });

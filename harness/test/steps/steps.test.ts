@@ -92,9 +92,12 @@ describe('targets', () => {
   });
 
   it('are drawn at once if one end is named, which the other end must not take', () => {
-    const { faults } = run([{ repeat: 12, steps: [{ loss: 1, from: 4, to: 'n1', for: '1s' }] }]);
+    const { faults } = run([
+      { pick: 'one', as: 'it' },
+      { repeat: 12, steps: [{ loss: 1, from: 4, to: 'it', for: '1s' }] },
+    ]);
     expect(faults.map(({ time }) => Math.round((time - (faults[0]?.time ?? 0)) / 1e6))).toEqual(
-      faults.map((_, index) => 1000 * index),
+      Array.from({ length: 12 }, (_, index) => 1000 * index),
     );
   });
 

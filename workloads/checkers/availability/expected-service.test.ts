@@ -6,8 +6,11 @@ import { unservedOf } from './expected-service.ts';
 
 const WRITES = { channel: 'db', workload: 'register', f: 'write' } as const;
 
-/** Every member accepts a write before the fault, and n2 refuses its final probes. */
-function unserved(change: (run: Scenario) => unknown): string[] {
+/** Every member accepts a write before the fault. `states` has those that fail their final probes. */
+function unserved(
+  change: (run: Scenario) => unknown,
+  states: Record<string, ProbedMember['state']> = { n2: 'refused' },
+) {
   const run = new Scenario({ channels: [{ name: 'db', role: 'membership' }], faults: [loss(3000, 4000)] });
   for (const member of MEMBERS) {
     run.observe(0, member, 'db', { kind: 'roles', roles: ['voter'] });
@@ -18,7 +21,7 @@ function unserved(change: (run: Scenario) => unknown): string[] {
     (member): ProbedMember => ({
       ...WRITES,
       member,
-      state: member === 'n2' ? 'refused' : 'ok',
+      state: states[member] ?? 'ok',
       failures: 0,
       from: 20e9,
       until: 30e9,
@@ -33,6 +36,12 @@ const demote = (run: Scenario, member: string) =>
 it('excuses a new role, unless another member serves in it', () => {
   expect(unserved((run) => demote(run, 'n2'))).toEqual([]);
   expect(unserved((run) => ['n2', 'n3'].map((member) => demote(run, member)))).toEqual(['n2']);
+});
+
+it('excuses a timeout in a new role only if all who decline time out', () => {
+  const demoteTwo = (run: Scenario) => ['n2', 'n3'].map((member) => demote(run, member));
+  expect(unserved(demoteTwo, { n2: 'timeout', n3: 'timeout' })).toEqual([]);
+  expect(unserved(demoteTwo, { n2: 'timeout', n3: 'refused' })).toEqual(['n2']);
 });
 
 const failProbes = (run: Scenario, member: string, until: number) =>
