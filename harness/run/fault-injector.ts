@@ -8,6 +8,7 @@ import { asInjected, drainMs, type PlannedFault, processOf } from '../../nemesis
 import { NS_PER_MS } from '../../util/time-units.ts';
 import { DiscoveryPublisher } from './discovery-publisher.ts';
 import { FaultSchedule } from './fault-schedule.ts';
+import type { ReactionTimes } from './reaction-times.ts';
 import { Reactions } from './reactions.ts';
 import { RoleHolders } from './role-holders.ts';
 import type { RunState } from './run-state.ts';
@@ -26,11 +27,11 @@ export class FaultInjector {
   readonly #delayedUntil = new Map<string, number>();
 
   /** `onInjected` is called after each change, with the faults that it started. */
-  constructor(run: RunState, protocols: Declarations, onInjected: (started: Faults) => void) {
+  constructor(run: RunState, protocols: Declarations, onInjected: (started: Faults) => void, times?: ReactionTimes) {
     const { plan, record, members } = run;
     this.#run = run;
     this.roles = new RoleHolders(plan);
-    this.reactions = new Reactions(run);
+    this.reactions = new Reactions(run, times);
     this.#discovery = new DiscoveryPublisher(members);
     this.#crashes = new UndecidedCrashes(plan, protocols);
     this.schedule = new FaultSchedule({

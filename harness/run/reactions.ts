@@ -3,23 +3,26 @@
  * did. A check, and the end of a run, wait for that. Times are in ns, unless their names say otherwise.
  */
 import { victimsOfFault } from '../../domain/facts/victims.ts';
+import { conditionsWithin } from '../../domain/model/claims/conditions.ts';
 import { listingOf } from '../../domain/model/plans/groups.ts';
 import { type InjectStep, stepsByFault } from '../../domain/model/plans/steps.ts';
 import type { Observation } from '../../impl/protocol.ts';
-import { isFullPartition, type PlannedFault, processOf } from '../../nemesis/registry.ts';
+import { effectOf, type PlannedFault } from '../../nemesis/registry.ts';
 import { NS_PER_MS } from '../../util/time-units.ts';
+import { ReactionTimes } from './reaction-times.ts';
 import type { RunState } from './run-state.ts';
 import { elapsedMs } from './steps/deadline.ts';
 
-/** The next detection may be this much slower than the slowest so far. */
+/** The next detection may be this much slower than a typical one. */
 const DETECTION_MARGIN = 1.5;
 /** Once members have ignored a fault for a whole bound, those of its type are watched for this many of their lengths. */
 const WATCHED_LENGTHS = 5;
-/** Only a timeout detects these faults. A closed connection or a farewell can give others away sooner. */
-const SILENCE = 'silence';
 
-const classOf = (fault: PlannedFault): string =>
-  isFullPartition(fault) || processOf(fault)?.action === 'pause' ? SILENCE : fault.type;
+/** Whether the fault can keep a member from hearing of another in time. */
+function canSilence(fault: PlannedFault): boolean {
+  const { lossRate, delayMs, stallMs, timerDrift, process } = effectOf(fault);
+  return Boolean(lossRate || delayMs || stallMs || timerDrift) || (process !== undefined && process !== 'add');
+}
 
 interface Undetected {
   readonly fault: PlannedFault;
@@ -38,19 +41,20 @@ export class Reactions {
   /** By member: those that have it as dead or gone. */
   readonly #droppedBy = new Map<string, Set<string>>();
   readonly #undetected = new Map<string, Undetected>();
-  /** The slowest detection so far, by class of fault. */
-  readonly #detectionMs = new Map<string, number>();
-  readonly #ignoredTypes = new Set<string>();
+  readonly #own = new ReactionTimes();
+  /** Also has this run's. */
+  readonly #shared: ReactionTimes;
+  /** The bound of a single detection, which the plan's other faults do not widen. Undefined if none is due. */
+  readonly #boundMs: number | undefined;
 
-  constructor(run: RunState) {
+  constructor(run: RunState, shared = new ReactionTimes()) {
+    const { channels, conditions, plan } = run.quiescence.context;
+    const channel = channels.find(({ role, converges }) => role === 'membership' && converges);
+    const bounds = channel?.boundsUnder?.(conditionsWithin(conditions, { ...plan, faults: [] })) ?? channel?.bounds;
     this.#run = run;
     this.#steps = stepsByFault(run.plan.steps);
-  }
-
-  /** Undefined if the members need not detect failures. */
-  get #boundMs(): number | undefined {
-    const { channels } = this.#run.quiescence.context;
-    return channels.find(({ role, converges }) => role === 'membership' && converges)?.bounds.detectionMs;
+    this.#shared = shared;
+    this.#boundMs = bounds?.detectionMs;
   }
 
   changeFaults(expiring: readonly PlannedFault[], starting: readonly PlannedFault[]): void {
@@ -61,7 +65,7 @@ export class Reactions {
       if (expiring.some(({ id }) => id === one.fault.id)) one.until = now;
       if (starting.length > 0 && one.until !== undefined) one.isTimed = false;
     }
-    for (const fault of starting.filter((one) => processOf(one)?.action !== 'add')) {
+    for (const fault of starting.filter(canSilence)) {
       const victims = victimsOfFault(fault, this.#steps.get(fault.id)?.select ?? { shape: 'any' });
       const isTimed = victims.every((victim) => !this.#droppedBy.get(victim)?.size);
       const detection = this.#awaitDetection(new Set(victims));
@@ -79,10 +83,10 @@ export class Reactions {
     this.#droppedBy.getOrInsertComputed(observation.subject, () => new Set()).add(member);
     for (const one of this.#undetected.values()) {
       one.hasReaction = true;
-      this.#ignoredTypes.delete(one.fault.type);
+      this.#shared.ignoredTypes.delete(one.fault.type);
       if (!this.#takeDetected(one) || !one.isTimed) continue;
-      const [key, ms] = [classOf(one.fault), (this.#run.now() - one.from) / NS_PER_MS];
-      this.#detectionMs.set(key, Math.max(ms, this.#detectionMs.get(key) ?? 0));
+      const fraction = (this.#run.now() - one.from) / NS_PER_MS / (this.#boundMs ?? Infinity);
+      for (const times of [this.#own, this.#shared]) times.addDetection(one.fault, fraction);
     }
   }
 
@@ -99,16 +103,16 @@ export class Reactions {
 
   /** Counts from the start of the fault. The bound limits it. */
   #reactionMs({ fault, from, until = this.#run.now() }: Undetected): number {
-    const measured = [SILENCE, classOf(fault)].flatMap((key) => this.#detectionMs.get(key) ?? []);
-    if (measured.length > 0) return DETECTION_MARGIN * Math.max(...measured);
-    return this.#ignoredTypes.has(fault.type) ? (WATCHED_LENGTHS * (until - from)) / NS_PER_MS : Infinity;
+    const measured = [this.#own, this.#shared].flatMap((times) => times.typicalFor(fault));
+    if (measured.length > 0) return DETECTION_MARGIN * Math.max(...measured) * (this.#boundMs ?? 0);
+    return this.#shared.ignoredTypes.has(fault.type) ? (WATCHED_LENGTHS * (until - from)) / NS_PER_MS : Infinity;
   }
 
   #forgetOverdue(): void {
     for (const { fault, from, isTimed, hasReaction } of this.#undetected.values()) {
       if (elapsedMs(this.#run, from) < (this.#boundMs ?? 0)) continue;
       this.#undetected.delete(fault.id);
-      if (isTimed && !hasReaction) this.#ignoredTypes.add(fault.type);
+      if (isTimed && !hasReaction) this.#shared.ignoredTypes.add(fault.type);
     }
   }
 

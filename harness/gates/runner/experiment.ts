@@ -324,7 +324,9 @@ export class Runner<A extends Arm, Result> {
         onLine: watcher && onLine,
         onProgress: arm.progressOf?.(run) ?? (watcher && waitProgress(log)),
       };
-      const options = { ...target, ...listeners, plan, signal, run: arm.labelOf?.(run) };
+      // A simulated run must depend on its plan alone.
+      const shared = watcher && { reactionTimes: this.#host.reactionTimes };
+      const options = { ...target, ...listeners, ...shared, plan, signal, run: arm.labelOf?.(run) };
       if (options.plan.probes?.leadMs !== undefined) watcher?.probesLater();
       if (singleSteps(plan.steps).some((step) => step.type === 'inject' && step.repetition)) watcher?.repeatsFaults();
       const outcome = await (executor?.execute(options, { arm, run, directory }) ?? this.#runOnce(options, arm, run));

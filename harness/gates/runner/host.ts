@@ -2,10 +2,12 @@
 
 import { plural } from '../../../util/format.ts';
 import { sumOf } from '../../../util/statistics.ts';
+import { ReactionTimes } from '../../run/reaction-times.ts';
 import { Admission } from './admission.ts';
 
 export class Host {
   readonly admission = new Admission();
+  readonly reactionTimes = new ReactionTimes();
   /** The runs under way, each with the most runs that it tolerates at once. */
   readonly running = new Map<object, number>();
   /** Additive increase, multiplicative decrease. A run that began before the last decrease does not cause another. */

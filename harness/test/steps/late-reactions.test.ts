@@ -2,11 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import type { HistoryLine } from '../../../domain/model/history.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
+import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { loadProtocols } from '../../app/load-custom-protocols.ts';
 import { parseSteps } from '../../app/options/steps/parse-steps.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
 import type { Step } from '../../library/types.ts';
 import { makePlan } from '../../plan/make-plan.ts';
+import { ReactionTimes } from '../../run/reaction-times.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
 import { protocolFile } from '../calibration/calibration.testkit.ts';
 import { requestOf } from '../e2e/scenario.testkit.ts';
@@ -44,7 +46,7 @@ function withLateSplit(): AnyProtocol {
 }
 
 /** Without steps, n1 is cut off for the last second of the load. */
-function simulate(steps: readonly Step[] | undefined, protocol = detector) {
+function simulate(steps: readonly Step[] | undefined, protocol = detector, reactionTimes?: ReactionTimes) {
   const options = { nodes: 3, protocols: [NAME], overrides: OVERRIDES, timeMs: 10_000 };
   const request = steps
     ? requestOf('late', {}, { ...options, steps: parseSteps(steps) })
@@ -58,7 +60,8 @@ function simulate(steps: readonly Step[] | undefined, protocol = detector) {
     plan: { ...plan, faults },
     cluster: 'sim',
     open: createOpenSim(new Map([[NAME, protocol]]), {}),
-    deps: protocols.analyzerDeps,
+    deps: { ...protocols.analyzerDeps, protocols: [protocol] },
+    reactionTimes,
     record: (line) => void lines.push(line),
   });
   const checks = lines.flatMap((line) => (line.type === 'step' && line.kind === 'check' ? line.time / 1e9 : []));
@@ -102,9 +105,36 @@ describe('a check', () => {
     ['only lets the views settle after a detected fault', [...DETECTED, 'check'], [0.8]],
     ['waits for the detection that it has measured', [...DETECTED, 'check', BRIEF, 'check'], [0.8, 3.5]],
     ['does not wait for a mild fault that outlasted that', [...DETECTED, { loss: '1%', for: '5s' }, 'check'], [0.75]],
+    ['does not wait after a fault that delays no message', [{ clockSkew: '+500ms', for: '1s' }, 'check'], [0.75]],
     ['waits for the bound once, if nothing is ever detected', [BRIEF, 'check', BRIEF, 'check'], [19, 4]],
     ['does so for each type of fault', [BRIEF, 'check', { pause: 'n1', for: '1s' }, 'check'], [19, 19]],
   ])('%s', (_, steps, seconds) => expect(simulate(steps).checks).toEqual(about(...seconds)));
+
+  it('takes the detection from another run of the command, and then still sees a late split', () => {
+    const shared = new ReactionTimes();
+    simulate([...DETECTED, 'check'], detector, shared);
+    expect(simulate([BRIEF, 'check'], detector, shared).checks).toEqual(about(3.5));
+    expect(simulate([BRIEF, 'check'], withLateSplit(), shared).recoveries).toEqual(about(3));
+  });
+
+  it('waits for a typical detection, and for its own if the other runs were quicker', () => {
+    const checksAfter = (fractions: readonly number[], steps: readonly Step[]) => {
+      const shared = new ReactionTimes();
+      const pause: PlannedFault = { id: 'p', type: 'pause', targets: ['n1'], atMs: 0, untilMs: 1 };
+      for (const fraction of fractions) shared.addDetection(pause, fraction);
+      return simulate([...steps, BRIEF, 'check'], detector, shared).checks;
+    };
+    expect(checksAfter([0.15, 0.9, 0.15], [])).toEqual(about(3.5));
+    expect(checksAfter([0.01, 0.01], [...DETECTED, 'check'])).toEqual(about(0.8, 3.5));
+  });
+
+  it('does not wait for a bound that only the other faults of the plan widen', () => {
+    const bounds: AnyProtocol['bounds'] = (settings, conditions) => ({
+      ...detector.bounds?.(settings, conditions),
+      detectionMs: conditions.effects.length > 0 ? 5 * BOUND_MS : BOUND_MS,
+    });
+    expect(simulate([BRIEF, 'check'], { ...detector, bounds }).checks).toEqual(about(19));
+  });
 
   it('does not take a farewell for the detection of a silence', () => {
     const saysFarewell: AnyProtocol = {
