@@ -11,6 +11,9 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
  */
 const DEBOUNCE_MS = 100;
 
+const announce = (): void =>
+  void process.stderr.write('\ninterrupted: stopping; press Ctrl-C again to stop immediately\n');
+
 export interface Interruption {
   readonly signal: AbortSignal;
   /** Whether a signal was received, even if `signal` has not aborted yet. */
@@ -22,7 +25,7 @@ export interface Interruption {
 /**
  * Turns the first SIGINT, SIGTERM or SIGHUP into an AbortSignal. `onInterrupt` is called immediately, before the abort.
  */
-export function trapInterrupt(onInterrupt: () => void = () => undefined): Interruption {
+export function trapInterrupt(onInterrupt: () => void = announce): Interruption {
   const controller = new AbortController();
   const end = (): void => {
     for (const name of SIGNALS) process.off(name, onSignal);

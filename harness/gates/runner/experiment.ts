@@ -131,6 +131,7 @@ export class Runner<A extends Arm, Result> {
   readonly #host: Host;
   /** Rendering a report would stall the clients of concurrent runs, so it waits until the end. By directory. */
   readonly #unreported = new Map<string, RunTarget>();
+  readonly #failed = new Set<string>();
   /** The directory of each discarded run, or undefined if runs are not stored. */
   readonly #discarded: (string | undefined)[] = [];
   readonly #reused = new Map<A, Map<number, Measured<A, Result>>>();
@@ -214,9 +215,20 @@ export class Runner<A extends Arm, Result> {
     } satisfies Partial<Schedule<A, Measured<A, Result>>>;
   }
 
+  /** Unlike `#signal`, the time limit and errors do not abort it. */
+  get #interruption(): AbortSignal {
+    return this.#experiment.signal ?? this.#signal;
+  }
+
   #targetOf({ target, isControl = false }: Arm, run: number): RunTarget {
     const isRepetition = isControl || run > 1 || this.#experiment.keepsFewPages;
-    return { ...target, isRepetition, isInGate: this.#cutOff !== undefined, isInSeries: true };
+    return {
+      ...target,
+      isRepetition,
+      isInGate: this.#cutOff !== undefined,
+      isInSeries: true,
+      interruption: this.#interruption,
+    };
   }
 
   isStored(arm: A, run: number): boolean {
@@ -232,6 +244,7 @@ export class Runner<A extends Arm, Result> {
     removeFile(join(target, FILES.verdict));
     markFinished(arm, target, planNumberIn(target) ?? from);
     this.#unreported.delete(source);
+    if (this.#failed.delete(source)) this.#failed.add(target);
     this.#unreported.set(target, this.#targetOf(arm, to));
   }
 
@@ -240,7 +253,11 @@ export class Runner<A extends Arm, Result> {
     const inOrder = [...this.#unreported].sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
     for (const runs of Map.groupBy(inOrder, ([directory]) => dirname(directory)).values()) {
       const shownFailures = this.#cutOff && new Set<string>();
-      for (const [directory, target] of runs) await completeStoredRun(target, directory, shownFailures);
+      const [firstFailed] = runs.find(([directory]) => this.#failed.has(directory)) ?? [];
+      // After an interruption, the other pages are left to the call that resumes.
+      for (const [directory, target] of runs)
+        if (!this.#interruption.aborted || directory === firstFailed)
+          await completeStoredRun(target, directory, shownFailures);
     }
     const { onDiscard, log } = this.#experiment;
     const kept = this.#discarded.filter((path) => path !== undefined);
@@ -385,6 +402,7 @@ export class Runner<A extends Arm, Result> {
     if (directory !== undefined && lacksReport(directory)) {
       this.#unreported.set(directory, this.#targetOf(arm, run));
       this.#host.unreported++;
+      if (showsFailure?.(outcome.result, arm) ?? outcome.isInvalid) this.#failed.add(directory);
     }
     return outcome;
   }

@@ -63,7 +63,7 @@ export function hasHistoryOf(arm: Arm, plan: Plan, directory: string): boolean {
 
 /** Checks a stored history against the target's SLOs, and writes the run's report if it is missing or outdated. */
 export async function completeStoredRun(
-  { subject, slo, isRepetition, isInGate }: RunTarget,
+  { subject, slo, isRepetition, isInGate, interruption }: RunTarget,
   directory: string,
   shownFailures?: Set<string>,
 ): Promise<CheckedRun> {
@@ -77,6 +77,7 @@ export async function completeStoredRun(
     isRepetition,
     isInGate,
     shownFailures,
+    interruption,
     isInSeries: true,
     partial: false,
     slo: undefined,
