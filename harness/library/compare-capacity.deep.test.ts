@@ -56,7 +56,7 @@ it('compares as the command does', { tags: ['slow'] }, async () => {
     expect(await compare(before, after, { [name]: value }).catch(String), name).not.toEqual(plain);
 });
 
-it('estimates as the command does', async () => {
+it('estimates as the command does', { tags: ['slow'] }, async () => {
   const slo = join(dir, 'slo.yaml');
   writeFileSync(slo, 'detection_ms.p50: "< 1m"');
   const options = { protocol: 'swim', members: 8, fit: [4, 5, 6, 7], loss: '1%', runs: 1, seed: 1, slo };

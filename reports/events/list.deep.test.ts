@@ -1,4 +1,5 @@
 /** Uses the list of events in a browser, on a run with 100 MB of logs for each member. */
+// @module-tag slow
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

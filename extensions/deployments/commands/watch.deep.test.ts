@@ -79,11 +79,15 @@ it.skipIf(process.platform !== 'linux')('reports that no member is reachable', a
   expect(code).toBe(69);
 });
 
-it.skipIf(process.platform !== 'linux')('prints only its result on stdout with --json', async () => {
-  const argv = ['watch', '--system', 'consul', '--addresses', AGENTS.join(), '--for', '3s', '--json'];
-  await startAgents();
-  const { code, stdout, stderr } = await callCliWithEnv({}, ...argv);
-  const result = JSON.parse(stdout);
-  expect(result).toMatchObject({ system: 'consul', members: AGENTS, exitCode: code });
-  expect(stderr).toContain(result.summary.split(' ')[0]);
-});
+it.skipIf(process.platform !== 'linux')(
+  'prints only its result on stdout with --json',
+  { tags: ['slow'] },
+  async () => {
+    const argv = ['watch', '--system', 'consul', '--addresses', AGENTS.join(), '--for', '3s', '--json'];
+    await startAgents();
+    const { code, stdout, stderr } = await callCliWithEnv({}, ...argv);
+    const result = JSON.parse(stdout);
+    expect(result).toMatchObject({ system: 'consul', members: AGENTS, exitCode: code });
+    expect(stderr).toContain(result.summary.split(' ')[0]);
+  },
+);

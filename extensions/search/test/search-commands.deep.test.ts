@@ -262,7 +262,7 @@ describe('usage errors print one line', () => {
   });
 });
 
-it('replays a violation on real processes and stores each run with its report', async () => {
+it('replays a violation on real processes and stores each run with its report', { tags: ['slow'] }, async () => {
   const { plan } = JSON.parse(readFileSync(CERTAIN_PLAN, 'utf8')) as { plan: Plan };
   const path = join(work, 'textbook.plan.json');
   writeFileSync(path, JSON.stringify(plan));

@@ -130,25 +130,29 @@ test('every file names the scenarios and agrees with the exit code', async () =>
     expect((await callCli(...args)).stderr).toContain('pass one of them');
 });
 
-test.skipIf(NO_BROWSER)('the page fits two widths, is accessible, and its links lead to files', async () => {
-  const browser = await startBrowser();
-  try {
-    for (const text of [EXPECTING, FAILING]) {
-      const { out } = await runTest(text);
-      for (const [width, colorScheme] of [
-        [390, 'dark'],
-        [1280, 'light'],
-      ] as const) {
-        const { page, complaints } = await watchedPage(browser, { viewport: { width, height: 800 }, colorScheme });
-        await page.goto(pathToFileURL(join(out, 'report.html')).href);
-        expect(complaints).toEqual([]);
-        expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(width);
-        const links = await page.evaluate<string[]>('[...document.links].map(({ href }) => href)');
-        expect(links.filter((link) => !existsSync(new URL(link)))).toEqual([]);
-        expect(await seriousViolations(page)).toEqual([]);
+test.skipIf(NO_BROWSER)(
+  'the page fits two widths, is accessible, and its links lead to files',
+  { tags: ['slow'] },
+  async () => {
+    const browser = await startBrowser();
+    try {
+      for (const text of [EXPECTING, FAILING]) {
+        const { out } = await runTest(text);
+        for (const [width, colorScheme] of [
+          [390, 'dark'],
+          [1280, 'light'],
+        ] as const) {
+          const { page, complaints } = await watchedPage(browser, { viewport: { width, height: 800 }, colorScheme });
+          await page.goto(pathToFileURL(join(out, 'report.html')).href);
+          expect(complaints).toEqual([]);
+          expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(width);
+          const links = await page.evaluate<string[]>('[...document.links].map(({ href }) => href)');
+          expect(links.filter((link) => !existsSync(new URL(link)))).toEqual([]);
+          expect(await seriousViolations(page)).toEqual([]);
+        }
       }
+    } finally {
+      await browser.close();
     }
-  } finally {
-    await browser.close();
-  }
-});
+  },
+);

@@ -212,7 +212,7 @@ test('a manual run accepts the regression of a tag, and the first release is not
   }
 });
 
-test('the result says so if a tag has earlier ones, and none of them is its previous release', async () => {
+test('the result says so if a tag has earlier ones, and none of them is its previous release', SLOW, async () => {
   const { start, fork, head } = await openPullRequest(HARMFUL);
   git('.', 'tag', 'autumn-2026', fork);
   git('.', 'tag', 'winter-2027', head);

@@ -126,7 +126,7 @@ describe.skipIf(isSkipped)('real systems in containers', () => {
       expect(await leftoversOf(server.host)).toEqual([]);
     });
 
-  it('come back at new addresses when replaced, and faults apply there too', async () => {
+  it('come back at new addresses when replaced, and faults apply there too', { tags: ['slow'] }, async () => {
     const controller = start('replaced', [
       '--system',
       'serf',

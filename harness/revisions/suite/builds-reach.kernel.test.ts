@@ -136,7 +136,7 @@ describe.skipIf(whyNoClients !== undefined && skipLoudly('builds in containers',
 
   for (const [mode, select] of Object.entries(MODES))
     for (const [index, [name, build, files]] of STAND_INS.entries())
-      test(`gets a stand-in for ${name}, ${mode}`, index === 0 ? {} : SLOW, () => {
+      test(`gets a stand-in for ${name}, ${mode}`, index === 0 && mode !== 'in a mount namespace' ? {} : SLOW, () => {
         select();
         return expectUnchanged(build, files);
       });
@@ -152,7 +152,7 @@ describe.skipIf(whyNoClients !== undefined && skipLoudly('builds in containers',
       expect(await userState()).toBe(before);
     });
 
-  test('gets what would be refused on a disposable machine, and still leaves nothing', async () => {
+  test('gets what would be refused on a disposable machine, and still leaves nothing', SLOW, async () => {
     vi.stubEnv('HEARSAY_DISPOSABLE', '1');
     const reach = 'docker run --rm --network backend tools busybox wget -qO- db/log';
     await expectUnchanged(`docker run -d --network host --cap-add SYS_ADMIN tools sleep 600; ${reach}`, {});
@@ -184,7 +184,7 @@ describe.skipIf(whyNoClients !== undefined && skipLoudly('builds in containers',
     for (const [name, build, files] of outputs)
       test(
         `never runs the new code of a directory outside, if it ${name}, ${mode}`,
-        name === 'copies it' ? {} : SLOW,
+        name === 'copies it' && mode !== 'in a mount namespace' ? {} : SLOW,
         async () => {
           select();
           await enter(build.replace('ln -s', 'rm -rf bin; ln -s'), files);

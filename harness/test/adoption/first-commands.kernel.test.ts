@@ -37,7 +37,26 @@ describe.skipIf(await netnsSkipReason('root')).concurrent('with a small real ser
     expect(output).toMatch(/^ok +views show a partition.*^ok +detects a crash/ms);
   });
 
-  test('init writes a file that the gate accepts, with an SLO that it measured', async (context) => {
+  test('init measures the scenario of a file, and proposes an SLO', async (context) => {
+    const [{ expect }, cwd, skipIfOverloaded] = [context, projectOf(context), watchHostLoad(context)];
+    const scenario = 'steady: { workload: membership, time: 8s }';
+    commit(cwd, { 'hearsay.yaml': `system: ./adapter.mjs\nmembers: 3\nscenarios:\n  ${scenario}\n` });
+    const { code, output } = await hearsayWith(
+      { cwd, timeout: INIT_DEADLINE_MS },
+      'init',
+      '--runs',
+      '3',
+      '--seed',
+      '1',
+    );
+    const proposal = /bytes_per_member_second: "< [\d.]+ k?B\/s/;
+    skipIfOverloaded(code !== 0 || !proposal.test(output));
+    expect([code, output]).toEqual([0, expect.stringMatching(proposal)]);
+  });
+
+  test('init writes a file that the gate accepts, with an SLO that it measured', {
+    tags: ['slow'],
+  }, async (context) => {
     const [{ expect }, cwd, skipIfOverloaded] = [context, projectOf(context), watchHostLoad(context)];
     // Without these members and this workload, it would also try a larger cluster and large values.
     const flags = '--members 3 --workload membership --runs 3 --seed 1'.split(' ');

@@ -83,7 +83,7 @@ describe.skipIf(await netnsSkipReason('root'))('on netns', () => {
     await annotate((await expectIsolatedClusters(`${using('multicast')} ${FAULTS}`, ON_WATCHED_HOST)).join('\n'));
   });
 
-  it('broadcast equals its capture without root', async ({ annotate }) => {
+  it('broadcast equals its capture without root', SLOW, async ({ annotate }) => {
     const run = await observeMesh(`${using('broadcast')} --set mesh.padding=200 ${FAULTS}`, [
       ...ON_WATCHED_HOST,
       ...AS_NOBODY,
@@ -110,7 +110,7 @@ describe.skipIf(skipLoudly('multicast in containers'))('on docker', () => {
   });
 
   // A container's device shows a packet before the faults act on it.
-  it('a cluster equals its logs', async ({ annotate }) => {
+  it('a cluster equals its logs', SLOW, async ({ annotate }) => {
     // Faults take longer to apply here, and the loss must still meet a thousand heartbeats at each member.
     const run = await observeMesh(`${flags} ${using('multicast', '20s')} --set mesh.padding=200 ${FAULTS}`);
     await annotate(

@@ -1,4 +1,5 @@
 /** Many mixed faults on a host whose commands are slow. */
+// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

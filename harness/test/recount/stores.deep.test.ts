@@ -10,7 +10,7 @@ import { randomStoreRun } from './random-run.testkit.ts';
 it('the failures and outages of a real system equal a naive recount', () => {
   const found: string[] = [];
   const nonZero = new Set<string>();
-  for (let index = 0; index < seedCount(60); index++) {
+  for (let index = 0; index < seedCount(30, 60); index++) {
     const seed = `${process.env.HEARSAY_PREFIX ?? ''}${index}`;
     const { run, measured } = randomStoreRun(seed) ?? {};
     if (run === undefined || measured === undefined) continue;

@@ -35,7 +35,7 @@ describe.skipIf((await whySystemCannotRun('node', 'install Node.js')) !== undefi
     expect((await gate('--runs', '1', '--allow-regression')).code).toBe(69);
   });
 
-  it('that does not start leaves no upgrade to test', async () => {
+  it('that does not start leaves no upgrade to test', { tags: ['slow'] }, async () => {
     release(FILES, { system: './adapter.mjs', upgradePaths: { all: [{ upgrade: 'all' }, 'checkpoint'] } }, [BROKEN]);
     edit([REPAIRED]);
     expect((await gate()).code).toBe(69);

@@ -44,7 +44,9 @@ describe.skipIf(skipReason).concurrent('a check', () => {
     expect([upperBound(verdict, 'service_convergence_ms'), verdict.slos[0]?.status === 'met']).toEqual([null, false]);
   });
 
-  it('says if only reads repair the data', { retry: 2 }, (context) => expectReadRepair(context, { steps }));
+  it('says if only reads repair the data', { retry: 2, tags: ['slow'] }, (context) =>
+    expectReadRepair(context, { steps }),
+  );
 });
 
 describe.skipIf(skipReason)('with other late parts, a check', { tags: ['slow'] }, () => {
