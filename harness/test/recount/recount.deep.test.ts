@@ -14,7 +14,7 @@ it('every metric equals a naive recount of random histories', () => {
   const prefix = process.env.HEARSAY_PREFIX ?? '';
   const found: string[] = [];
   const [nonZero, censored] = [new Set<string>(), new Set<string>()];
-  for (let index = 0; index < seedCount(45, 90); index++) {
+  for (let index = 0; index < seedCount(90); index++) {
     const seed = `${prefix}${index}`;
     const { run, measured } = (index % 3 === 0 ? randomSampledRun : randomRun)(seed);
     const tally = recount(run);
