@@ -121,7 +121,7 @@ export class HostHealth {
   }
 
   #tally(partOf: (wait: Wait) => number): Overload {
-    const overload = new Overload();
+    const overload = new Overload(this.#hasDriver);
     for (const { member, since, time, lateMs, programLateMs } of this.#intervals) {
       const part = (lostMs?: number, threadOf?: string) =>
         lostMs && partOf({ from: since, until: time, lostMs, threadOf });

@@ -48,3 +48,17 @@ test('averages over members and time, so one bad second of one member is no over
 });
 
 test('reports no overload without measurements', () => expect(new Overload().reason).toBeUndefined());
+
+test.each([
+  [500, 0, false],
+  [501, 0, true],
+  [0, 101, true],
+])(
+  'beside a driver, waits of %i ms for the controller and %i ms for the driver are an overload: %s',
+  (controllerMs, driverMs, expected) => {
+    const [overload, second] = [new Overload(true), { since: 0, time: 1e9 }];
+    overload.controller({ ...second, lateMs: controllerMs });
+    overload.member({ ...second, lateMs: driverMs });
+    expect(overload.reason !== undefined).toBe(expected);
+  },
+);

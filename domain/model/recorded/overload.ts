@@ -14,6 +14,12 @@ export const MAX_CPU_WAIT = 0.1;
  */
 export const MAX_PROGRAM_CPU_WAIT = 0.25;
 
+/**
+ * The threshold for the controller beside a driver, which sends the requests and stamps what it observes. A late
+ * controller then spoils only what its stalls overlap.
+ */
+const MAX_CONTROLLER_CPU_WAIT = 0.5;
+
 /** How the description of an overload or a stall begins. */
 export const OVERLOADED = 'the machine was overloaded';
 
@@ -59,6 +65,11 @@ export class Overload {
   readonly #members = new WaitTally();
   readonly #programs = new WaitTally();
   readonly #controller = new WaitTally();
+  readonly #maxControllerWait: number;
+
+  constructor(hasDriver = false) {
+    this.#maxControllerWait = hasDriver ? MAX_CONTROLLER_CPU_WAIT : MAX_CPU_WAIT;
+  }
 
   /**
    * Adds a member's CPU wait (`lateMs`) in an interval. Callers must omit intervals in which a fault delayed the
@@ -88,7 +99,7 @@ export class Overload {
     const members = this.#members.fraction;
     const programs = this.#programs.fraction;
     const controller = this.#controller.fraction;
-    if (Math.max(members, controller) > MAX_CPU_WAIT)
+    if (members > MAX_CPU_WAIT || controller > this.#maxControllerWait)
       return `${OVERLOADED}: CPU wait was ${percent(members)} for members and ${percent(controller)} for the controller`;
     if (programs <= MAX_PROGRAM_CPU_WAIT) return undefined;
     return `${OVERLOADED}: CPU wait was ${percent(programs)} for the system's processes`;
