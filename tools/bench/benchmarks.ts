@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { YOUNG_GENERATION_MB } from '../../harness/gates/runner/threads.ts';
 import { SUITE } from '../../impl/suite.ts';
 import { median } from '../../util/statistics.ts';
+import { checkingRatio } from './checking.ts';
 import { faultLatenessMs } from './fault-lateness.ts';
 import { costOfRun, cpuRatio, growth, latencyRatio, sentPerAnswered } from './load.ts';
 import { maskingRatio } from './masking.ts';
@@ -151,6 +152,15 @@ export const BENCHMARKS: readonly PerfBenchmark[] = [
     wanted: 2,
     what: 'a stored history of 100,000 operations, checked again; CPU time',
     measure: checkLongRun,
+  },
+  {
+    name: 'check-views',
+    nodeFlags: SEARCH_HEAP_FLAGS,
+    unit: 'times the run',
+    wanted: 1,
+    what: 'the views of 100 members of swim under a partition and loss, checked; CPU time, relative to simulating them',
+    measure: async (isTiny) =>
+      checkingRatio(isTiny ? faultPlan(5, 3000, ['swim']) : faultPlan(100, 60_000, ['swim']), 5),
   },
   {
     name: 'check-memory',

@@ -25,7 +25,7 @@ import { defaultPlan, longPlan } from './plans.ts';
 export const secondsSince = (started: number): number => (performance.now() - started) / 1000;
 
 /** CPU time used by all threads of this process. */
-function cpuSeconds(): number {
+export function cpuSeconds(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1e6;
 }

@@ -39,8 +39,9 @@ describe.skipIf(await netnsSkipReason('root')).concurrent('with a small real ser
 
   test('init measures the scenario of a file, and proposes an SLO', async (context) => {
     const [{ expect }, cwd, skipIfOverloaded] = [context, projectOf(context), watchHostLoad(context)];
-    const scenario = 'steady: { workload: membership, time: 8s }';
-    commit(cwd, { 'hearsay.yaml': `system: ./adapter.mjs\nmembers: 3\nscenarios:\n  ${scenario}\n` });
+    // With a loss at the top of the file, no further scenarios are offered and measured.
+    const scenario = 'crash: { workload: membership, kill: one, time: 12s }';
+    commit(cwd, { 'hearsay.yaml': `system: ./adapter.mjs\nmembers: 3\nloss: 1%\nscenarios:\n  ${scenario}\n` });
     const { code, output } = await hearsayWith(
       { cwd, timeout: INIT_DEADLINE_MS },
       'init',
@@ -49,7 +50,7 @@ describe.skipIf(await netnsSkipReason('root')).concurrent('with a small real ser
       '--seed',
       '1',
     );
-    const proposal = /bytes_per_member_second: "< [\d.]+ k?B\/s/;
+    const proposal = /detection_ms\.p50 < [\d.]+m?s in 2 of 3 runs/;
     skipIfOverloaded(code !== 0 || !proposal.test(output));
     expect([code, output]).toEqual([0, expect.stringMatching(proposal)]);
   });
