@@ -2,9 +2,10 @@
  * Collects the members' views of each other over time for one membership protocol, as input for charts and summaries.
  */
 
+import { marksRunning } from '../../domain/facts/membership/accuracy.ts';
 import type { DetectorQuality } from '../../domain/facts/membership/detector-quality.ts';
 import type { Merge } from '../../domain/facts/recovery/recoveries.ts';
-import { endOf, isRunning } from '../../domain/facts/timeline/uptimes.ts';
+import { endOf } from '../../domain/facts/timeline/uptimes.ts';
 import type { Timeline } from '../../domain/facts/timeline.ts';
 import type { ViewEntry, ViewHistory } from '../../domain/facts/views.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
@@ -50,11 +51,8 @@ export class MembershipChartData {
   readonly counts: readonly StatusCount[];
 
   /** The strips and the sentences cover only the given time. */
-  constructor(
-    { source: { views, timeline } }: DetectorQuality,
-    recoveries: readonly Merge[],
-    { startS = 0, endS = Infinity } = {},
-  ) {
+  constructor({ source }: DetectorQuality, recoveries: readonly Merge[], { startS = 0, endS = Infinity } = {}) {
+    const { views, timeline } = source;
     this.names = [...timeline.uptimes.keys()];
     const isShown = ({ from, until }: ViewSegment | DeadInterval) => until >= startS * 1e9 && from <= endS * 1e9;
     const segments: ViewSegment[] = [];
@@ -67,7 +65,7 @@ export class MembershipChartData {
     this.deadIntervals = views.suspicionPeriods().flatMap(({ log: { observer, subject, uptimeIndex }, dead, end }) => {
       const observerUptime = timeline.uptimes.get(observer)?.[uptimeIndex];
       if (dead === undefined || observerUptime === undefined) return [];
-      const running = isRunning(timeline, subject, dead.life, dead.time);
+      const running = marksRunning(source, subject, dead);
       const until = end?.time ?? Math.max(dead.time, endOf(observerUptime));
       return [{ observer, subject, from: dead.time, until, running }];
     });

@@ -15,6 +15,10 @@ import { entriesOf, type ViewPeriod, viewPeriods, type WrongView } from './view-
 const EPISODES = ['falseSuspicions', 'falsePositives', 'flaps', 'markedDead'] as const;
 export type Episode = (typeof EPISODES)[number];
 
+/** Whether the mark is about a process that was running. A late mark of its predecessor is a detection. */
+export const marksRunning = ({ timeline, views }: MembershipSource, subject: string, dead: ViewEntry): boolean =>
+  isRunning(timeline, subject, dead.life, dead.time) && !views.isAboutEarlierBoot(subject, dead);
+
 export class Accuracy {
   /** When each began, during the load. Those about one member that overlap in time are one. */
   readonly episodes: Record<Episode, number[]> = { falseSuspicions: [], falsePositives: [], flaps: [], markedDead: [] };
@@ -93,10 +97,10 @@ export class Accuracy {
 
   /** Returns whether the subject was running. */
   #countMark({ subject, truth: { uptime } }: ViewPeriod, dead: ViewEntry): boolean {
-    const { timeline, views } = this.#source;
+    const { timeline } = this.#source;
     const isLive = isRunning(timeline, subject, dead.life, dead.time);
     if (!isLive) this.markedWhilePaused.push(subject);
-    else if (!views.isAboutEarlierBoot(subject, dead)) {
+    else if (marksRunning(this.#source, subject, dead)) {
       this.marks.running++;
       const isRestart = uptime !== timeline.uptimes.get(subject)?.[0];
       if (isRestart && dead.time - uptime.from < 2 * GRACE_NS) this.marks.afterRestart++;

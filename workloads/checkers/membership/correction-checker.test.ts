@@ -53,7 +53,6 @@ function checkerOf(run: Scenario, ...list: Exemption[]): CorrectionChecker {
 function findingsOf(checker: CorrectionChecker): Findings {
   checker.checkCorrections({
     isUnresolved: ({ entries }) => entries.at(-1)?.status === 'dead',
-    lastOf: (log) => log?.entries.at(-1),
     isKnown: (last, life) => last.status === 'alive' && last.life === life,
     viewVerb: 'lists it as',
   });
