@@ -38,3 +38,16 @@ it('leaves the charts of a passing repetition to check --write, and keeps their 
   await recheckStoredRun('2', { partial: false, write: true, slo: undefined });
   expect(isDrawn(2)).toBe(true);
 });
+
+it('draws no chart after an interruption, and names the command that does', async () => {
+  enterProject({});
+  const subject = await chooseSubject({});
+  const { first: plan } = await planRuns(subject, { seed: '1' });
+  const interruption = new AbortController();
+  const target = { cluster: 'sim', subject } as const;
+  // Progress is reported after a number of lines, which this run exceeds.
+  const arms = [{ target, planOf: () => plan, directoryOf: String, progressOf: () => () => interruption.abort() }];
+  await runExperiment({ arms, runs: 2, signal: interruption.signal, measure: () => 0, log: () => undefined });
+  const page = readFileSync('1/report.html', 'utf8');
+  expect([page.includes('<svg'), page.includes('--write'), existsSync('2')]).toEqual([false, true, false]);
+});
