@@ -22,9 +22,7 @@ function call(...argv: string[]): { code: number | null; stdout: string } {
   return { code: status, stdout };
 }
 
-test('a search without --out stores a failing plan that shrinks, and writes nothing if none fails', {
-  tags: ['slow'],
-}, async () => {
+test('a search without --out stores a failing plan that shrinks, and writes nothing if none fails', async () => {
   expect(call('explore', '--protocol', 'rumor', ...SMALL)).toMatchObject({ code: 0 });
   expect(readdirSync(root)).toEqual([]);
   const { code, stdout } = call('explore', '--protocol', 'textbook/anti-entropy', ...SMALL);

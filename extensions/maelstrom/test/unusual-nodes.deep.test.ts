@@ -1,5 +1,4 @@
 /** Correct programs with unusual behaviour that Maelstrom allows must all be valid. */
-// @module-tag slow
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { checkNodes, nodesPlan } from './nodes.testkit.ts';

@@ -46,7 +46,7 @@ esac
   writeFileSync(join(dir, 'kubectl'), script, { mode: 0o755 });
 }
 
-it('a search sharded over pods finds the same failures as on one machine', { tags: ['slow'] }, async () => {
+it('a search sharded over pods finds the same failures as on one machine', async () => {
   const printed = await callCli(...SEARCH, '--job', String(PODS));
   const [job, program] = parseAllDocuments(printed.stdout).map((document) => document.toJS());
   const files = [

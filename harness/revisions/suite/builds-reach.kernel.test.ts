@@ -136,7 +136,7 @@ describe.skipIf(whyNoClients !== undefined && skipLoudly('builds in containers',
 
   for (const [mode, select] of Object.entries(MODES))
     for (const [index, [name, build, files]] of STAND_INS.entries())
-      test(`gets a stand-in for ${name}, ${mode}`, index === 0 && mode !== 'in a mount namespace' ? {} : SLOW, () => {
+      test(`gets a stand-in for ${name}, ${mode}`, index === 0 ? {} : SLOW, () => {
         select();
         return expectUnchanged(build, files);
       });
@@ -184,7 +184,7 @@ describe.skipIf(whyNoClients !== undefined && skipLoudly('builds in containers',
     for (const [name, build, files] of outputs)
       test(
         `never runs the new code of a directory outside, if it ${name}, ${mode}`,
-        name === 'copies it' && mode !== 'in a mount namespace' ? {} : SLOW,
+        name === 'copies it' ? {} : SLOW,
         async () => {
           select();
           await enter(build.replace('ln -s', 'rm -rf bin; ln -s'), files);

@@ -41,7 +41,7 @@ describe.skipIf(skipReason !== undefined)('an upgrade of a store', () => {
 
   it('fails after a full stop if the new build, with its own adapter, ignores the old file', () => expectLostFile({}));
 
-  it('does not blame a release for a table that two adapters cannot share', { tags: ['slow'] }, async () => {
+  it('does not blame a release for a table that two adapters cannot share', async () => {
     const files = { ...FILES, 'names.mjs': 'export const names = new Map();' };
     const steps = [{ upgrade: 'n2' }, { until: 'converged', within: '3s' }, 'checkpoint'];
     release(files, { system: './adapter.mjs', members: 2, upgradePaths: { mixed: steps } }, [
