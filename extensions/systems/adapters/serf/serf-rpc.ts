@@ -4,13 +4,53 @@
  * https://github.com/hashicorp/serf/blob/master/docs/agent/rpc.html.markdown
  */
 import { connect, type Socket } from 'node:net';
-import { Decoder, encode } from '@msgpack/msgpack';
+import { Decoder, Encoder } from '@msgpack/msgpack';
 
 export const PORT = 7373;
 
-interface SerfConnection {
+const encoder = new Encoder();
+const encode = (value: object): Uint8Array => encoder.encode(value);
+
+/** The values that arrive on a socket. A stream's async iterator would cost more than decoding them. */
+class SerfConnection {
   readonly socket: Socket;
-  readonly responses: AsyncGenerator<unknown, void, unknown>;
+  readonly #decoder = new Decoder();
+  readonly #values: unknown[] = [];
+  #incomplete: Buffer | undefined;
+  #error: unknown;
+  #wake = (): void => undefined;
+
+  constructor(host: string, port: number) {
+    const end = (error: unknown): void => {
+      this.#error ??= error;
+      this.#wake();
+    };
+    this.socket = connect(port, host)
+      .setNoDelay()
+      .on('data', (chunk: Buffer) => this.#decode(chunk))
+      .on('error', end)
+      .on('close', () => end(new Error('serf closed the connection')));
+  }
+
+  async next(): Promise<unknown> {
+    while (this.#values.length === 0) {
+      if (this.#error !== undefined) throw this.#error;
+      await new Promise<void>((resolve) => (this.#wake = resolve));
+    }
+    return this.#values.shift();
+  }
+
+  /** The library's stream decoder ends each chunk with an exception, which costs more than a member list. */
+  #decode(chunk: Buffer): void {
+    this.#incomplete = this.#incomplete === undefined ? chunk : Buffer.concat([this.#incomplete, chunk]);
+    try {
+      this.#values.push(...this.#decoder.decodeMulti(this.#incomplete));
+      this.#incomplete = undefined;
+      this.#wake();
+    } catch (error) {
+      if ((error as Error).name !== 'RangeError') this.socket.destroy(error as Error);
+    }
+  }
 }
 
 /** A connection that handles one call at a time. */
@@ -32,9 +72,7 @@ export class SerfRpc {
   async call(command: string, hasBody: boolean, values?: object): Promise<unknown> {
     try {
       if (this.#connection === undefined) {
-        // Nagle's algorithm would hold a request's arguments back until its header is acknowledged, which takes 40 ms.
-        const socket = connect(this.#port, this.#host).setNoDelay();
-        this.#connection = { socket, responses: decodeResponses(socket) };
+        this.#connection = new SerfConnection(this.#host, this.#port);
         await this.#request(this.#connection, 'handshake', { Version: 1 }, false);
         if (this.#key !== undefined) await this.#request(this.#connection, 'auth', { AuthKey: this.#key }, false);
       }
@@ -54,8 +92,8 @@ export class SerfRpc {
     const connection = this.#connection;
     const forward = async (): Promise<void> => {
       while (connection !== undefined) {
-        await readNext(connection.responses);
-        onRecord(await readNext(connection.responses));
+        await connection.next();
+        onRecord(await connection.next());
       }
     };
     forward().catch(() => this.close());
@@ -66,38 +104,15 @@ export class SerfRpc {
     this.#connection = undefined;
   }
 
-  async #request({ socket, responses }: SerfConnection, command: string, values: object | undefined, hasBody: boolean) {
+  async #request(connection: SerfConnection, command: string, values: object | undefined, hasBody: boolean) {
     const sequence = this.#sequence++;
-    socket.write(encode({ Command: command, Seq: sequence }));
-    if (values !== undefined) socket.write(encode(values));
-    const header = (await readNext(responses)) as { readonly Seq?: unknown; readonly Error?: unknown } | null;
+    connection.socket.write(
+      Buffer.concat([{ Command: command, Seq: sequence }, ...(values ? [values] : [])].map(encode)),
+    );
+    const header = (await connection.next()) as { readonly Seq?: unknown; readonly Error?: unknown } | null;
     if (header?.Seq !== sequence || !('Error' in header)) throw new Error(`cannot parse serf's response to ${command}`);
     if (header.Error !== '')
       throw Object.assign(new Error(`serf refused ${command}: ${header.Error}`), { isRejection: true });
-    return hasBody ? await readNext(responses) : undefined;
+    return hasBody ? await connection.next() : undefined;
   }
-}
-
-/** The library's stream decoder ends each chunk with an exception, which costs more than a member list. */
-async function* decodeResponses(chunks: AsyncIterable<Buffer>): SerfConnection['responses'] {
-  const decoder = new Decoder();
-  let incomplete: Buffer | undefined;
-  for await (const chunk of chunks) {
-    incomplete = incomplete === undefined ? chunk : Buffer.concat([incomplete, chunk]);
-    let values: unknown[];
-    try {
-      values = [...decoder.decodeMulti(incomplete)];
-    } catch (error) {
-      if ((error as Error).name === 'RangeError') continue;
-      throw error;
-    }
-    incomplete = undefined;
-    yield* values;
-  }
-}
-
-async function readNext(responses: SerfConnection['responses']): Promise<unknown> {
-  const next = await responses.next();
-  if (next.done === true) throw new Error('serf closed the connection');
-  return next.value;
 }
