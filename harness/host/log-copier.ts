@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { attempt } from '../../util/attempt.ts';
 import { quoteOutput } from '../../util/mask.ts';
 import { appendLogTimes, type LogMark } from './log-times.ts';
+import { sharedInterval } from './shared-interval.ts';
 
 /** A line's time is late by at most this. Beyond 30 logs, it grows with their number, to bound the cost. */
 const POLL_EVERY_MS = 15;
@@ -35,9 +36,9 @@ export class LogCopier {
   readonly #to: string;
   readonly #logs = new Map<string, FollowedLog>();
   readonly #buffer = Buffer.allocUnsafe(CHUNK_BYTES);
-  readonly #copyTimer = setInterval(() => this.copy(), COPY_EVERY_MS).unref();
+  readonly #stopCopying = sharedInterval(COPY_EVERY_MS, () => this.copy());
   #ticks = 0;
-  readonly #pollTimer: NodeJS.Timeout;
+  readonly #stopPolling: () => void;
   #originMs: number | undefined;
   #hasEnded = false;
 
@@ -45,11 +46,11 @@ export class LogCopier {
   constructor(from: string, to: string, pollEveryMs = POLL_EVERY_MS) {
     this.#from = from;
     this.#to = to;
-    this.#pollTimer = setInterval(() => {
+    this.#stopPolling = sharedInterval(pollEveryMs, () => {
       const { size } = this.#logs;
       if (++this.#ticks % POLLS_PER_LISTING === 0) this.#poll();
       else if (this.#ticks % Math.ceil((size || 1) / LOGS_PER_POLL) === 0) this.#poll(size < this.expectedLogs);
-    }, pollEveryMs).unref();
+    });
   }
 
   /** Follows the logs of members that outlive the run instead, from their present ends. */
@@ -70,7 +71,7 @@ export class LogCopier {
 
   /** Leaves out what is logged from now on. */
   end(): void {
-    clearInterval(this.#pollTimer);
+    this.#stopPolling();
     if (!this.#hasEnded) this.#poll();
     this.#hasEnded = true;
   }
@@ -89,7 +90,7 @@ export class LogCopier {
   }
 
   close(): void {
-    clearInterval(this.#copyTimer);
+    this.#stopCopying();
     this.end();
     while (this.copy(true));
     for (const { file } of this.#logs.values()) closeSync(file);

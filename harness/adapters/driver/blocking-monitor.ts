@@ -5,7 +5,7 @@
 import childProcess from 'node:child_process';
 import { syncBuiltinESMExports } from 'node:module';
 import type { Blocking } from '../../../domain/model/history.ts';
-import { runQueueMs, StallMonitor } from '../../clusters/common/stall-monitor.ts';
+import { runQueueMs, StallMonitor, WITHOUT_SUBJECT } from '../../clusters/common/stall-monitor.ts';
 
 /** An asynchronous call returns sooner. */
 const MIN_CALL_MS = 5;
@@ -44,7 +44,7 @@ export class BlockingMonitor {
   /** `now` is the time of the run, in ns. `take` returns what has happened since its last call. */
   start(now: () => number) {
     const subjectMs = (): number => performance.eventLoopUtilization().active - this.#ownMs;
-    const all = new StallMonitor({ now });
+    const all = new StallMonitor({ now, ...WITHOUT_SUBJECT });
     const ofHost = this.#isWatching ? new StallMonitor({ now, subjectMs }) : undefined;
     const mark = () => {
       this.#msByCall.clear();

@@ -8,6 +8,7 @@ import { type Build, type BuildPart, isIdentified } from '../../../domain/model/
 import { HEARSAY_VERSION } from '../../../domain/model/version.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { attempt } from '../../../util/attempt.ts';
+import { sharePending } from '../../../util/share-pending.ts';
 import { dropFromPageCache } from '../../host/page-cache.ts';
 import { programPath } from '../../host/program-path.ts';
 import { inOldTree, treesAround } from '../../revisions/trees.ts';
@@ -77,12 +78,14 @@ function configurationOf({ name, protocol, settings, config, upgrade }: PlannedC
   return [name, protocol, settings, config?.lines ?? [], upgrade?.settings ?? null, upgrade?.config?.lines ?? null];
 }
 
+const [sharedRevisionAt, sharedDependenciesOf] = [sharePending(revisionAt), sharePending(dependenciesOf)];
+
 async function firstRevision(parts: readonly LocatedPart[]) {
   const [trees] = parts.flatMap(({ path }) => (path && treesAround(path)) || []);
   for (const { path, files } of parts) {
     // Another revision may share an interpreter that lies in the working tree, as that of a virtual environment does.
     if (path !== undefined && trees !== undefined && inOldTree(path, trees) !== path) continue;
-    const revision = path === undefined ? undefined : await revisionAt(path);
+    const revision = path === undefined ? undefined : await sharedRevisionAt(path);
     if (path !== undefined && revision !== undefined)
       return { revision, isInterpreted: files !== undefined && formatOf(path) !== 'native' };
   }
@@ -107,7 +110,7 @@ async function identifyPart(input: Exclude<BuildInput, { type: 'configuration' }
     case 'path': {
       const { kind, path } = input;
       try {
-        const files = kind === 'package' ? PROGRAM_SOURCES.one.filesOf(path) : await dependenciesOf(path);
+        const files = kind === 'package' ? PROGRAM_SOURCES.one.filesOf(path) : await sharedDependenciesOf(path);
         return { kind, name: basename(path), digest: await digestOfFiles(files), path, files };
       } catch {
         return { kind, name: basename(path) };

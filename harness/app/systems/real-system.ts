@@ -1,7 +1,7 @@
 /** The subject for a real system: members run its actual binary, started through an adapter. */
 
-import { spawnSync } from 'node:child_process';
 import { delimiter, dirname, resolve } from 'node:path';
+import { execa } from 'execa';
 import { type FallbackClaim, MAX_RETENTION_MS, retentionOf } from '../../../domain/model/claims/channel-claims.ts';
 import { groupsOf } from '../../../domain/model/claims/declarations.ts';
 import { outOfScope } from '../../../domain/model/support/out-of-scope.ts';
@@ -16,6 +16,7 @@ import { UPGRADE_ARROW, versionOf, withImage } from '../../../reports/system-ver
 import { type Environment, environmentFor } from '../../../util/environment.ts';
 import { UserError } from '../../../util/errors.ts';
 import { mask } from '../../../util/mask.ts';
+import { sharePending } from '../../../util/share-pending.ts';
 import { withOverrides } from '../../adapters/flat-adapter.ts';
 import { runsKind } from '../../clusters/capabilities.ts';
 import type { NewBuild } from '../../clusters/common/backend.ts';
@@ -232,13 +233,13 @@ export function describeVersions(old: string | undefined, next: string | undefin
 /** Queries the version of the locally installed program. An image that hearsay builds contains the same program. */
 async function localVersion({ name, program, versionFlag }: Installation): Promise<string | undefined> {
   if (versionFlag === undefined) return undefined;
-  const { stdout } = spawnSync(program, [versionFlag], {
-    encoding: 'utf8',
-    timeout: VERSION_TIMEOUT_MS,
-    ...environmentFor('member'),
-  });
-  return versionIn(stdout ?? '', name);
+  return versionIn(await outputOf(program, versionFlag), name);
 }
+
+const outputOf = sharePending(async (program: string, flag: string): Promise<string> => {
+  const options = { stdin: 'ignore', reject: false, timeout: VERSION_TIMEOUT_MS, ...environmentFor('member') } as const;
+  return (await execa(program, [flag], options)).stdout ?? '';
+});
 
 /**
  * Queries the version of the program in an image. Errors are ignored: a missing program is reported when the run

@@ -4,7 +4,7 @@
  */
 import type { HostCpu, LatenessLine } from '../../../domain/model/history.ts';
 import type { RunClock } from './run-clock.ts';
-import { StallMonitor } from './stall-monitor.ts';
+import { StallMonitor, WITHOUT_SUBJECT } from './stall-monitor.ts';
 
 const LATENESS_EVERY_NS = 1e9;
 /** NTP slews smaller errors away, and steps the clock from 128 ms on. */
@@ -27,7 +27,7 @@ export class ControllerLateness {
     this.#readCpu = readCpu;
     this.#clock = clock;
     this.#report = report;
-    this.#stalls = new StallMonitor({ now: () => clock.now() });
+    this.#stalls = new StallMonitor({ now: () => clock.now(), ...WITHOUT_SUBJECT });
     this.#since = clock.now();
     this.#wallOffsetMs = this.#readWallOffsetMs();
     const repeat = (): void => {

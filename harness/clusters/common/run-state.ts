@@ -22,6 +22,7 @@ export interface RealSetup {
   /** Secret from which the members' pairwise keys are derived. */
   readonly secret: string;
   readonly onCounters?: ClusterOptions['onCounters'];
+  readonly signal?: AbortSignal | undefined;
   /** Throws if a disk that members write to is full, which aborts the run. */
   checkDisks?(): void;
   readonly logs?: Pick<LogCopier, 'begin'> | undefined;

@@ -4,6 +4,10 @@
  */
 import { readFileSync } from 'node:fs';
 import { attempt } from '../../../util/attempt.ts';
+import { sharedInterval } from '../../host/shared-interval.ts';
+
+/** For a process that runs no code under test, and so need not tell its blocking from a wait for a CPU. */
+export const WITHOUT_SUBJECT = { queuedMs: () => undefined } as const;
 
 const TICK_MS = 100;
 /** Timers are 1 to 2 ms late even on an idle machine, so delays below this threshold are ignored. */
@@ -25,7 +29,7 @@ export class StallMonitor {
   readonly #usedMs: () => number;
   readonly #queuedMs: () => number | undefined;
   readonly #subjectMs: () => number;
-  readonly #tick: NodeJS.Timeout;
+  readonly close = sharedInterval(TICK_MS, () => this.sample());
   #last: number;
   #used: number;
   #queued: number | undefined;
@@ -42,7 +46,6 @@ export class StallMonitor {
     this.#subject = subjectMs();
     this.#last = now();
     this.#used = usedMs();
-    this.#tick = setInterval(() => this.sample(), TICK_MS);
   }
 
   /** Returns the scheduling delay since the last call, in ms. */
@@ -57,10 +60,6 @@ export class StallMonitor {
   /** Adds time spent in the code under test. If that blocks, the delay is its own, and not the host's. */
   ranSubject(ms: number): void {
     this.#inSubjectMs += ms;
-  }
-
-  close(): void {
-    clearInterval(this.#tick);
   }
 
   /** Records how much later than scheduled this tick ran. */

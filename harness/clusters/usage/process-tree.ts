@@ -14,6 +14,8 @@ const TICK_MS = 10;
 const SIGCHLD_MASK = 1 << 16;
 /** Members that are read within this time share one listing of /proc. */
 const LISTING_MS = 100;
+/** A reading that took less is not repeated. */
+const FRESH_MS = 2;
 /** After this long without a listing, a pid may belong to another process. */
 const PID_REUSE_MS = 10_000;
 /** One such child may be a helper of the start. If samples keep meeting them, others come and go unseen. */
@@ -68,14 +70,16 @@ export class ProcessTree {
 
   /** Resolves to undefined once the first process exits, and where there is no /proc. */
   async read({ skipsMemory = false } = {}): Promise<(Usage & CpuUsage) | undefined> {
-    if (this.readCpu() === undefined) return undefined;
+    const [before, beganMs] = [this.readCpu(), performance.now()];
+    if (before === undefined) return undefined;
     const all = [...this.#last.keys()].flatMap((pid) => readHolder(pid) ?? []);
     const holders = all.filter((holder) => this.#holders.has(holder.id) || !mayBeVfork(holder, all));
     this.#holders = new Set(all.map(({ id }) => id));
     const memoryBytes = skipsMemory ? undefined : await this.#memory.read(holders);
     const openFiles = await this.#openFiles.read(holders);
     // A scan takes time, in which the member goes on or exits.
-    const cpu = readHolder(this.#pid) && this.readCpu();
+    const isFresh = all[0]?.pid === this.#pid && performance.now() - beganMs < FRESH_MS;
+    const cpu = isFresh ? before : readHolder(this.#pid) && this.readCpu();
     return cpu && { ...cpu, memoryBytes, openFiles: Number.isNaN(openFiles) ? undefined : openFiles };
   }
 
