@@ -33,6 +33,7 @@ export class EventRouter implements ClusterEvents {
   readonly #poller: ViewPoller;
   readonly #steps: StepRunner | undefined;
   readonly #readiness: Readiness;
+  #hasDriverReported = false;
 
   constructor(run: RunState, faults: FaultInjector, load: Load, poller: ViewPoller, steps?: StepRunner) {
     this.#steps = steps;
@@ -170,8 +171,9 @@ export class EventRouter implements ClusterEvents {
     if (wait !== undefined) this.#run.stalls.add(wait);
     // The simulator measures no lateness.
     if (line.lateMs === undefined) return;
-    const hasDriver = this.#run.quiescence.context.channels.some(({ isSystem }) => isSystem);
-    for (const stall of stallsIn(line, hasDriver))
+    const { channels } = this.#run.quiescence.context;
+    this.#hasDriverReported ||= line.type === 'traffic' && channels.some(({ isSystem }) => isSystem);
+    for (const stall of stallsIn(line, this.#hasDriverReported))
       if (line.type === 'lateness' || !this.#faults.hasDelayed(line.member, stall.from)) this.#run.stalls.add(stall);
   }
 

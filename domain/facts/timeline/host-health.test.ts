@@ -2,6 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { OVERLOADED } from '../../model/recorded/overload.ts';
 import type { TestHistory } from '../history.testkit.ts';
+import { FaultWindows } from './fault-windows.ts';
+import { HostHealth } from './host-health.ts';
 import { fold, history, LOSS, MS, type Scenario, SLOW, TimelineFixture } from './timeline.testkit.ts';
 
 /** Adds a one-second traffic line in which the member waited `lateMs` for a CPU. */
@@ -85,4 +87,15 @@ describe('CPU waits', () => {
     });
     expect(stalls).toEqual([1, 0, 0, 1]);
   });
+});
+
+it.each([
+  [true, undefined],
+  [false, expect.stringContaining('the controller stalled')],
+])("lets a late controller explain a suspicion only if no driver reports the host's stalls (%s)", (reports, cause) => {
+  const health = new HostHealth(new Map(), new FaultWindows(history().plan), 0, true);
+  const idle = { sent: {}, received: {}, dropped: {}, wallAheadMs: 0, monotonicMs: 1000 };
+  if (reports) health.line({ type: 'traffic', member: 'n1', life: 1, since: 0, time: 1e9, ...idle, lateMs: 0 });
+  health.line({ type: 'lateness', since: 1e9, time: 2e9, lateMs: 800 });
+  expect(health.stalls.explainSuspicion(2e9)).toEqual(cause);
 });

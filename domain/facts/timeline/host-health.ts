@@ -39,6 +39,7 @@ export class HostHealth {
   readonly #faults: FaultWindows;
   readonly #marginNs: number;
   readonly #hasDriver: boolean;
+  #hasDriverReported = false;
 
   constructor(actualUptimes: UptimesByMember, faults: FaultWindows, marginNs: number, hasDriver: boolean) {
     this.#actualUptimes = actualUptimes;
@@ -51,6 +52,7 @@ export class HostHealth {
     const { member, since, time, lateMs } = line;
     if (line.type === 'traffic') {
       this.allStalls.blocking.add(line);
+      this.#hasDriverReported ||= this.#hasDriver && lateMs !== undefined;
       const { programLateMs } = line;
       // The simulator measures no lateness.
       if (lateMs === undefined && programLateMs === undefined) return;
@@ -60,7 +62,7 @@ export class HostHealth {
       this.#intervals.push({ since, time, lateMs });
       this.#cpu.host(line);
     }
-    for (const stall of stallsIn(line, this.#hasDriver))
+    for (const stall of stallsIn(line, this.#hasDriverReported))
       if (stall.isStop || !this.#isDelayedByFault(stall.who, stall.from, time)) this.allStalls.add(stall);
     this.#stalls = undefined;
   }

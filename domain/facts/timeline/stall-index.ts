@@ -13,6 +13,8 @@ export interface Stall {
   readonly stepMs?: number;
   /** The controller saw the member's process stopped. The member may report the same stall itself. */
   readonly isStop?: true;
+  /** It delayed the controller beside a driver, which neither the members nor their views wait for. */
+  readonly sparesMembers?: true;
   /** Set if the members sent more than the injector could carry: what became of their packets. */
   readonly injector?: 'late' | 'dropped';
   /** Set if a fault started or ended late. It says which, and how late. */

@@ -158,3 +158,30 @@ it.each<[Stall[], string | undefined]>([
 ])('the text names the longest stall, and all whom it affected (case %#)', (all, text) => {
   expect(stallsOf(...all).text).toBe(text);
 });
+
+describe('a late controller', () => {
+  const [from, until] = [3000 * MS, 9000 * MS];
+  const effectsOf = (lateMs: number, hasDriver: boolean) => {
+    const stalls = stallsOf(...stallsIn({ type: 'lateness', since: 5000 * MS, time: 8000 * MS, lateMs }, hasDriver));
+    return {
+      suspicion: stalls.explainSuspicion(until) !== undefined,
+      falsePositive: stalls.explainEvent(from, until, 30_000) !== undefined,
+      wrongState: stalls.explainState(from, until, 2000) !== undefined,
+      timeout: stalls.explainEvent(from, until) !== undefined,
+      shortestMs: stalls.shorten(from, until) / MS,
+    };
+  };
+
+  it('beside a driver explains only timeouts, and the time that it lost', () => {
+    const ofMembers = { suspicion: false, falsePositive: false, wrongState: false };
+    expect(effectsOf(800, true)).toEqual({ ...ofMembers, timeout: true, shortestMs: 5200 });
+  });
+
+  it.each([
+    ['without a driver', 800, false],
+    ['that may have blocked the driver', 2000, true],
+  ])('%s is like any other stall', (_, lateMs, hasDriver) => {
+    const all = { suspicion: true, falsePositive: true, wrongState: true, timeout: true };
+    expect(effectsOf(lateMs, hasDriver)).toEqual({ ...all, shortestMs: 2000 });
+  });
+});

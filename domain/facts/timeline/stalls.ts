@@ -3,7 +3,8 @@
  * process from running, or stepped its wall clock. Times are in ns, unless their names say otherwise.
  *
  * A short stall only takes time away. A long one is like a pause fault: members may mark each other dead, and requests
- * may time out, so it also costs the time to recover. Gossip spreads the effect, so it does not matter who stalled.
+ * may time out, so it also costs the time to recover. Gossip spreads the effect, so it does not matter which member
+ * stalled. A late controller cannot deceive the members of a real system, and leaves them nothing to recover from.
  */
 
 import { INJECTOR_LIMIT } from '../../../nemesis/contract/injector.ts';
@@ -29,13 +30,18 @@ const TIMEOUT_FRACTION = 0.25;
 const MIN_AFTERMATH_MS = 1000;
 /** Recovering from a long stall takes up to this many times its length. */
 const RECOVERY_FACTOR = 2;
+/** A controller that loses this much at once may leave pipes full, and so block the processes that write to them. */
+const BLOCKING_CONTROLLER_MS = 2000;
 /** How much longer a run waits because of stalls. */
 const MAX_POSTPONEMENT_MS = 60_000;
 
 const CONTROLLER = 'the controller';
 const DRIVER = 'the driver';
 
-/** Returns the stalls that a line reports, whoever caused them. With `hasDriver`, `lateMs` is that of the driver. */
+/**
+ * Returns the stalls that a line reports, whoever caused them. With `hasDriver`, a driver has reported its waits, and
+ * `lateMs` of a member's line is one of them. Until then, only the controller's show a stall of the whole host.
+ */
 export function stallsIn(line: TrafficLine | LatenessLine, hasDriver = false): Stall[] {
   const { since, time: until } = line;
   // A wait is reported when it ends, so a long one began before the line did.
@@ -51,10 +57,12 @@ export function stallsIn(line: TrafficLine | LatenessLine, hasDriver = false): S
   }
   const { member, lateMs, wallStepMs: stepMs } = line;
   if (member !== undefined) return [{ who: member, from: since, until, lostMs: lateMs, isStop: true }];
-  if (stepMs === undefined) return stall(CONTROLLER, lateMs);
+  const spares = hasDriver && lateMs < BLOCKING_CONTROLLER_MS && { sparesMembers: true as const };
+  const own = stall(CONTROLLER, lateMs).map((one) => ({ ...one, ...spares }));
+  if (stepMs === undefined) return own;
   // A timeout on a clock that was set back is late until the clock has caught up.
   const step = { who: CONTROLLER, from: since, until: until + Math.max(0, -stepMs) * NS_PER_MS, lostMs: 0, stepMs };
-  return [...stall(CONTROLLER, lateMs), step];
+  return [...own, step];
 }
 
 const isLong = ({ lostMs, stepMs, injector }: Stall, longMs = LONG_STALL_MS): boolean =>
@@ -66,6 +74,8 @@ export class Stalls {
   blocking = new BlockingLog();
   readonly #all = new StallIndex(aftermathOf);
   readonly #long = new StallIndex(aftermathOf);
+  /** Those of them from which the members must recover. */
+  readonly #disturbing = new StallIndex(aftermathOf);
   /** Processes mostly wait at the same moments, so their losses do not add up. Nor do two reports of one stop. */
   readonly #bySource = new Map<string, StallIndex>();
 
@@ -75,6 +85,7 @@ export class Stalls {
     if (stall.who === DRIVER && this.#all.during(stall.from + 1, stall.until - 1).some(isRepeat)) return;
     this.#all.add(stall);
     if (isLong(stall)) this.#long.add(stall);
+    if (isLong(stall) && !stall.sparesMembers) this.#disturbing.add(stall);
     if (stall.lostMs <= 0) return;
     const source = this.#bySource.getOrInsertComputed(`${stall.who} ${stall.isStop}`, () => new StallIndex());
     for (const part of stall.lateFault === undefined ? [stall] : uncoveredParts(stall, source)) source.add(part);
@@ -139,8 +150,8 @@ export class Stalls {
    */
   shorten(from: number, until: number, isOneShot = false): number {
     if (!isOneShot) return this.#progress(from, until, aftermathOf);
-    if (this.#long.during(from, from, aftermathOf).length > 0) return 0;
-    return this.#lessLost(from, Math.min(until, this.#long.firstAfter(from)?.from ?? until));
+    if (this.#disturbing.during(from, from, aftermathOf).length > 0) return 0;
+    return this.#lessLost(from, Math.min(until, this.#disturbing.firstAfter(from)?.from ?? until));
   }
 
   /** Returns the time that the process with the worst stalls lost in an interval, at most. */
@@ -160,16 +171,21 @@ export class Stalls {
     return excess <= this.blocking.lost(from, until) ? this.blocking.explain(from, until) : undefined;
   }
 
-  /** For a false positive or a timeout whose cause lies in the interval. `boundMs` is the subject's for detection. */
+  /**
+   * For a false positive or a timeout whose cause lies in the interval. Only a false positive has `boundMs`,
+   * the subject's bound for detection.
+   */
   explainEvent(from: number, until: number, boundMs = Infinity): string | undefined {
     const longMs = Math.min(LONG_STALL_MS, TIMEOUT_FRACTION * boundMs);
     const stalls = (longMs < LONG_STALL_MS ? this.#all : this.#long).during(from, until, aftermathOf);
-    return describe(stalls.filter((one) => isLong(one, longMs)));
+    return describe(stalls.filter((one) => isLong(one, longMs) && !(one.sparesMembers && boundMs < Infinity)));
   }
 
   /** For something that was wrong at `until`, but perhaps not all the time since its bound began at `from`. */
   explainState(from: number, until: number, boundMs: number): string | undefined {
-    return describe(this.#long.during(until - boundMs * NS_PER_MS, until)) ?? this.explainDelay(from, until, boundMs);
+    return (
+      describe(this.#disturbing.during(until - boundMs * NS_PER_MS, until)) ?? this.explainDelay(from, until, boundMs)
+    );
   }
 
   /** For a suspicion, which even a short stall can cause. */
@@ -183,7 +199,7 @@ export class Stalls {
    */
   #progress(from: number, until: number, aftermath: Aftermath): number {
     const halts = mergeIntervals(
-      this.#long.during(from, until, aftermath).map((one) => [one.from, one.until + aftermath(one)]),
+      this.#disturbing.during(from, until, aftermath).map((one) => [one.from, one.until + aftermath(one)]),
     );
     let [start, elapsed, furthest] = [from, 0, 0];
     for (const [haltFrom, haltUntil] of halts) {
