@@ -155,7 +155,7 @@ export class Load {
 
   faultsStarted(faults: readonly PlannedFault[]): void {
     this.#steps?.start(faults);
-    if (faults.length > 0) this.#prober?.faultsBegan(faults.map(({ id }) => id));
+    this.#prober?.faultsChanged(faults.map(({ id }) => id));
   }
 
   memberUp(member: string): void {

@@ -54,7 +54,7 @@ function measure(
   const prober: Prober = new Prober(plan, probes, cluster as Cluster, record, () => true);
   prober.begin();
   for (let at = 0; at < Math.max(1, steps.length); at++)
-    setTimeout(() => prober.faultsBegan([`f${at}`]), FAULT_MS + 1000 * at);
+    setTimeout(() => prober.faultsChanged([`f${at}`]), FAULT_MS + 1000 * at);
   vi.advanceTimersByTime(20_050);
   prober.stop(now());
   const actualUptimes = new Map(MEMBERS.map((name) => [name, [{ from: 0, until: Infinity, pauses: [] }]]));
@@ -101,6 +101,28 @@ describe('a fault that a step repeats every second', () => {
   it('is probed densely again after an outage', () => {
     const { low } = measure((nowMs) => during(6, 510)(nowMs) || during(8, 710)(nowMs), { steps });
     expect(low).toBeGreaterThan(590);
+  });
+});
+
+describe('the last of four different faults in a repeat', () => {
+  const [steps, lastMs] = [['1.1', '1.2', '1.3', '1.4'], FAULT_MS + 3000];
+  const within = (nowMs: number, fromMs: number, ms: number) => nowMs >= fromMs && nowMs < fromMs + ms;
+
+  it('is probed less often as time passes without an outage', () => {
+    const { sent } = measure(() => false, { steps });
+    vi.setSystemTime(0);
+    expect(sent).toBeLessThan(measure(() => false, { steps: steps.slice(1) }).sent * 0.7);
+  });
+
+  it('has bounds that enclose a late outage, whose end is exact', () => {
+    const { low, high } = measure((nowMs) => within(nowMs, lastMs + 5000, 2000), { steps });
+    expect([low > 1400, low <= 2000, high >= 2000, high - low <= 620]).toEqual([true, true, true, true]);
+  });
+
+  it('is probed densely if an earlier one caused an outage', () => {
+    const fails = (nowMs: number) => within(nowMs, FAULT_MS, 600) || within(nowMs, lastMs + 5000, 2000);
+    const { low, high } = measure(fails, { steps });
+    expect(high - low).toBeLessThanOrEqual(220);
   });
 });
 

@@ -24,6 +24,12 @@ const [MIN_LEAD_NS, MAX_LEAD_NS] = [100 * NS_PER_MS, 200 * NS_PER_MS];
 /** After so many faults in a row without an outage, first keys are probed at this interval while faults only repeat. */
 const [HARMLESS_FAULTS, REPEATED_NS] = [3, 450 * NS_PER_MS];
 
+/**
+ * A run with more such faults than that is measured no better if it has no outage. Until it has one, the interval is this
+ * fraction of the time since the faults changed or a probe failed.
+ */
+const QUIET_FRACTION = 1 / 6;
+
 export interface SampledPath extends PacedPath {
   readonly f: 'read' | 'write';
   readonly isFirstKey: boolean;
@@ -43,8 +49,12 @@ export class ProbeDensity {
   /** Paths that were last probed before these times are due: all of them, and those that fail. */
   #sweptAt = 0;
   #recoveredAt = 0;
+  #changedAt = 0;
+  #isQuiet: boolean;
 
-  constructor(faultsAtMs: readonly number[]) {
+  /** `repeatedFaults` counts those that the plan's steps inject in a `repeat`. */
+  constructor(faultsAtMs: readonly number[], repeatedFaults = 0) {
+    this.#isQuiet = repeatedFaults > HARMLESS_FAULTS;
     this.#faultsAt = faultsAtMs.map((ms) => ms * NS_PER_MS).sort((a, b) => b - a);
   }
 
@@ -55,13 +65,18 @@ export class ProbeDensity {
     }
     for (const f of ['read', 'write'] as const) {
       const [since = now] = this.#failing[f].values();
-      if (this.#failing[f].size > 0) this.#faultsSinceOutage = 0;
+      if (this.#failing[f].size > 0) [this.#faultsSinceOutage, this.#changedAt] = [0, now];
+      if (now - since > CONFIRM_NS) this.#isQuiet = false;
       this.#longest[f] = Math.max(this.#longest[f], now - Math.max(since, this.#faultAt));
     }
   }
 
   memberExited(now: number): void {
     this.#sweptAt = now;
+  }
+
+  faultsChanged(now: number): void {
+    this.#changedAt = now;
   }
 
   /** With `isRepetition`, the same step has injected its fault before. */
@@ -93,7 +108,9 @@ export class ProbeDensity {
       if (since !== undefined) return path === oldest || now - since < CONFIRM_NS ? 0 : SPARSE_NS;
       if (!path.isFirstKey) return SPARSE_NS;
       if (this.#isRepetition && this.#faultsSinceOutage > HARMLESS_FAULTS) return REPEATED_NS;
-      const relaxed = Math.min(MAX_RELAXED_NS, OUTAGE_FRACTION * this.#longest[path.f]);
+      const relaxed = this.#isQuiet
+        ? Math.min(REPEATED_NS, QUIET_FRACTION * (now - this.#changedAt))
+        : Math.min(MAX_RELAXED_NS, OUTAGE_FRACTION * this.#longest[path.f]);
       return relaxed < MIN_RELAXED_NS ? 0 : relaxed;
     };
     const isDue = (path: Path): boolean => {

@@ -287,7 +287,7 @@ describe('sparse probes', () => {
     const plan: PlanChanges = { faults: [{ id: 'p', type: 'pause', targets: ['n3'], atMs: 1050, untilMs: 1100 }] };
     const { prober, roundsOf, runUntil } = scenario({ plan, channel, respond: () => [1, OK] });
     runUntil(1050);
-    prober.faultsBegan(['kill-1']);
+    prober.faultsChanged(['kill-1']);
     runUntil(1550);
     prober.memberDown('n3', 1550 * MS);
     runUntil(3650);
@@ -341,7 +341,7 @@ describe('sparse probes', () => {
     const { prober, roundsOf, runUntil } = scenario({ channel, respond });
     runUntil(3050);
     if (what === 'an exit') prober.memberDown('n3', 3050 * MS);
-    else prober.faultsBegan(['kill-1']);
+    else prober.faultsChanged(['kill-1']);
     runUntil(3350);
     expect(roundsOf('n1 write 0').filter((ms) => ms > 3050)).toEqual(expected);
   });

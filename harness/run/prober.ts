@@ -81,7 +81,9 @@ export class Prober {
     const count = Math.min(probes.members, serving.length);
     const members = Array.from({ length: count }, (_, i) => serving[Math.floor((i * serving.length) / count)]);
     // Steps decide the times of their faults only during the run.
-    this.#density = new ProbeDensity(plan.steps === undefined ? plan.faults.map(({ atMs }) => atMs) : []);
+    const faultsAtMs = plan.steps === undefined ? plan.faults.map(({ atMs }) => atMs) : [];
+    const repeated = singleSteps(plan.steps).filter((step) => step.type === 'inject' && step.repetition !== undefined);
+    this.#density = new ProbeDensity(faultsAtMs, repeated.length);
     this.#repeatedFaults = repeatedFaultsOf(plan);
     this.#targets = written.flatMap(({ channel, keys, coversShards, isPaced = false, isSparse }) =>
       members.map((planned, place) => {
@@ -139,7 +141,10 @@ export class Prober {
     );
   }
 
-  faultsBegan(ids: readonly string[]): void {
+  /** `ids` are those that began. */
+  faultsChanged(ids: readonly string[]): void {
+    this.#density.faultsChanged(this.#cluster.now());
+    if (ids.length === 0) return;
     const isRepetition = ids.every((id) => this.#repeatedFaults.has(id));
     this.#density.faultBegan(this.#cluster.now(), isRepetition);
   }

@@ -15,6 +15,7 @@ import { readKeys, type WatchSaturation } from './read-keys.ts';
 import { ReadPacing } from './read-pacing.ts';
 import { ReadRepairTest, type Replica, UNREAD_KEYS } from './read-repair.ts';
 import type { StoredKeyReads } from './stored-key-reads.ts';
+import type { ViewPace } from './view-pace.ts';
 import { SET, type Write } from './write-tracker.ts';
 
 /** The poll at the heal may come a little before its planned time. */
@@ -87,6 +88,8 @@ interface MemberDataOptions {
   readonly checks?: DataChecks | undefined;
   /** Set if the plan spaces out its polls, so that they add little to the costs that it measures. */
   readonly viewEveryMs?: number | undefined;
+  /** Set in a real run with steps, whose checks compare the data. */
+  readonly pace?: ViewPace | undefined;
   /** Undefined in the simulator, where reads take none of the driver's time. */
   readonly watchSaturation?: WatchSaturation | undefined;
   /** Never rejects. */
@@ -255,7 +258,7 @@ export class MemberData implements Replica {
   }
 
   #pollWritten(number: number, isFull: boolean): Promise<PolledData> | undefined {
-    const { client, written, checks, now, viewEveryMs, watchSaturation } = this.#options;
+    const { client, written, checks, now, viewEveryMs, pace, watchSaturation } = this.#options;
     const hasKeys = written.keys.size > 0 && (checks !== undefined || !written.hasNumbers);
     const keys = [...(hasKeys ? written.keys : []), ...(written.hasNumbers ? [SET] : [])];
     if (keys.length === 0) return undefined;
@@ -263,7 +266,7 @@ export class MemberData implements Replica {
     if (isFull && checks !== undefined) checks.comparesFrom = 0;
     const isHealed = this.#isHealed;
     // No checker uses the polls of the load, and their reads can cost a real member more than the load itself.
-    if (!isHealed && viewEveryMs !== undefined && watchSaturation !== undefined) return undefined;
+    if (!isHealed && (viewEveryMs ?? pace) !== undefined && watchSaturation !== undefined) return undefined;
     const isWhole =
       client.holdsAllData === true &&
       !this.#options.hasMembersWithoutData &&

@@ -9,10 +9,10 @@ import { VIEW_EVERY_MS } from '../../../domain/model/plan.ts';
 import type { StepResult } from '../../../domain/model/plans/operator-steps.ts';
 import { HAS_BROADCAST, HAS_NUMBER } from '../../../domain/model/recorded/checkpoint.ts';
 import { comparisonDigest } from '../../../domain/model/recorded/comparison-digest.ts';
-import type { AnyClient, MemberObservation, MemberView, ViewResult } from '../../../domain/model/system.ts';
+import type { AnyClient, MemberObservation, MemberView } from '../../../domain/model/system.ts';
 import { CALL_API, DESCRIBE_API } from '../../../domain/model/systems/api.ts';
 import { probeArgument } from '../../../impl/member/dry-run.ts';
-import type { Data, Observation, Outcome, Probe } from '../../../impl/protocol.ts';
+import type { Data, MemberStatus, Observation, Outcome, Probe } from '../../../impl/protocol.ts';
 import type { ControllerCommand, MemberReport } from '../../clusters/common/control.ts';
 import { type MemberTraffic, toHistoryCounts } from '../../clusters/common/member-traffic.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
@@ -30,6 +30,7 @@ import type { PreloadResult } from './preload.ts';
 import type { ProbeKeys } from './probe-keys.ts';
 import type { WatchSaturation } from './read-keys.ts';
 import { setStallAwareTimeout } from './timeouts.ts';
+import type { ViewPace } from './view-pace.ts';
 
 /**
  * A member is not ready after this many failed reads in a row, which is the default `failureThreshold` of Kubernetes.
@@ -68,6 +69,8 @@ export interface MemberProxyOptions {
    * members at once.
    */
   readonly viewEveryMs?: number | undefined;
+  /** Decides when the view is read, in place of a fixed interval. */
+  readonly pace?: ViewPace | undefined;
   /** The message to show if the member refuses connections; see `Member.ifRefused`. */
   readonly ifRefused?: string | undefined;
   readonly report: (report: MemberReport) => void;
@@ -109,7 +112,7 @@ export class MemberProxy {
   readonly #serves: boolean;
   /** The last view that was read, without the groups that the member need not list. */
   view: MemberView | undefined;
-  #lastResult: ViewResult = {};
+  #observation: MemberObservation = { members: {} };
   /** Why the last attempt to read a view failed. */
   problem = 'not polled yet';
   refusedPort: number | undefined;
@@ -159,9 +162,11 @@ export class MemberProxy {
     return this.#countedUntil !== undefined && this.view !== undefined;
   }
 
-  get #observation(): MemberObservation {
-    const observation = observationOf(this.#options.client, this.#lastResult);
-    return this.#serves ? observation : { ...observation, serves: undefined };
+  /** Whether it passes its readiness probe, and lists no member as running that is not among these. */
+  isSettledAmong(running: readonly MemberProxy[]): boolean {
+    const isRight = ([name, status]: [string, MemberStatus]): boolean =>
+      status === 'dead' || status === 'left' || running.some(({ member }) => member === name);
+    return this.#wasReady === true && Object.entries(this.view ?? {}).every(isRight);
   }
 
   handleCommand(command: ControllerCommand): void {
@@ -184,7 +189,8 @@ export class MemberProxy {
         if (command.type === 'operation' && command.f !== 'members') void this.#operate(command);
         else {
           this.#requests.push(command);
-          if (command.type === 'operation' || this.#options.viewEveryMs === undefined) this.#wake();
+          const { viewEveryMs, pace } = this.#options;
+          if (command.type === 'operation' || !(viewEveryMs || (pace && command.scope === 'none'))) this.#wake();
         }
         break;
       case 'probes':
@@ -286,6 +292,7 @@ export class MemberProxy {
       const view = await this.#read();
       if (view === undefined) {
         this.#requests = [...requests, ...this.#requests];
+        if (read === this.#lastSuccessfulRead + 1) this.#options.pace?.changed();
         if (read - this.#lastSuccessfulRead >= FAILURE_THRESHOLD && !this.#isClosed) {
           this.#reportReadiness(false);
           this.#reportResponsiveness(false);
@@ -302,14 +309,16 @@ export class MemberProxy {
       }
       // Poll again immediately if requests are waiting, but back off after a failed read.
       const hasWaiters = view !== undefined && this.#requests.length > 0;
-      if (!hasWaiters) await this.#sleep();
+      if (!hasWaiters) await this.#sleep(view === undefined ? undefined : this.#options.pace);
     }
   }
 
-  #sleep(): Promise<void> {
+  #sleep(pace: ViewPace | undefined): Promise<void> {
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, this.#options.viewEveryMs ?? VIEW_EVERY_MS);
+      const cancel = pace?.wait(resolve);
+      const timer = cancel ? undefined : setTimeout(resolve, this.#options.viewEveryMs ?? VIEW_EVERY_MS);
       this.#wake = () => {
+        cancel?.();
         clearTimeout(timer);
         resolve();
       };
@@ -337,7 +346,7 @@ export class MemberProxy {
         throw new Error(`${invalid[0]} is listed as ${invalid[1]}, which is none of ${STATUSES.join(', ')}`);
       const problem = observationProblem(observation);
       if (problem !== undefined) return void this.#options.onAdapterProblem(problem);
-      this.#lastResult = result;
+      this.#observation = this.#serves ? observation : { ...observation, serves: undefined };
       return this.#options.groups?.reduce(this.member, observation.members) ?? observation.members;
     } catch (error) {
       // No response from a member can cause a ReferenceError, so it is a bug in the adapter.
@@ -360,6 +369,11 @@ export class MemberProxy {
     this.#options.report({ type: 'observe', time, channel: this.#options.channel, observation });
   }
 
+  #observeChange(time: number, observation: Observation): void {
+    this.#observe(time, observation);
+    this.#options.pace?.changed();
+  }
+
   #reportChanges(): void {
     if (this.#reportedView === undefined || this.view === undefined) return;
     const time = this.#now();
@@ -367,19 +381,19 @@ export class MemberProxy {
     for (const { subject, status } of changesBetween(this.#reportedView, this.view)) {
       if (subject === this.member || subject === this.#options.alias) continue;
       const incarnation = incarnations?.[subject] ?? 0;
-      this.#observe(time, { kind: 'status', subject, subjectLife: 0, status, incarnation });
+      this.#observeChange(time, { kind: 'status', subject, subjectLife: 0, status, incarnation });
     }
     this.#reportedView = this.view;
-    for (const change of this.#options.entries?.changes(this.view, entries) ?? []) this.#observe(time, change);
+    for (const change of this.#options.entries?.changes(this.view, entries) ?? []) this.#observeChange(time, change);
     for (const [shard, owner] of Object.entries(owners ?? {})) {
       if (this.#owners.get(shard) === owner) continue;
       this.#owners.set(shard, owner);
-      this.#observe(time, { kind: 'owner', part: shard, owner });
+      this.#observeChange(time, { kind: 'owner', part: shard, owner });
     }
     const roles = [...own, ...(group === undefined || own.includes(group) ? [] : [group])].sort();
     if (roles.join() === this.#roles) return;
     this.#roles = roles.join();
-    this.#observe(time, { kind: 'roles', roles });
+    this.#observeChange(time, { kind: 'roles', roles });
   }
 
   #reportReadiness(isResponding = true): void {
@@ -389,7 +403,9 @@ export class MemberProxy {
       this.#options.groups?.hasPeers(this.member) === false ||
       Object.entries(this.#ours(this.view ?? {})).some(([name, status]) => name !== this.member && status === 'alive');
     const isReady = isResponding && !this.isJoining && (observed.isReady ?? (hasPeer && observed.serves !== false));
-    if (isReady !== this.#wasReady) this.#options.report({ type: 'readiness', time: this.#now(), isReady });
+    if (isReady === this.#wasReady) return;
+    this.#options.report({ type: 'readiness', time: this.#now(), isReady });
+    this.#options.pace?.changed();
     this.#wasReady = isReady;
   }
 
@@ -411,6 +427,7 @@ export class MemberProxy {
     const last = this.#availability;
     if (last?.serves === serves && time - last.time < AVAILABILITY_REPEAT_NS) return;
     this.#observe(time, { kind: 'serves', serves, answers: this.#responseCount });
+    if (last?.serves !== serves) this.#options.pace?.changed();
     this.#availability = { serves, time };
     this.#responseCount = 0;
   }

@@ -6,7 +6,7 @@ import { median } from '../../../util/statistics.ts';
 import type { Replica } from './write-tracker.ts';
 
 /** Across a partition, reads only keep the lower bound of the arrival close to the heal. */
-const PARTITIONED_MS = 500;
+const PARTITIONED_MS = 1000;
 const MAX_INTERVAL_MS = 50;
 const [MIN_ARRIVALS, MAX_ARRIVALS] = [5, 31];
 /** Repeated checks compare all keys and time convergence, so read-back needs only a sample of a long run's writes. */

@@ -35,6 +35,7 @@ import { StoredKeyReads } from './stored-key-reads.ts';
 import { formTimeoutMs, setStallAwareTimeout } from './timeouts.ts';
 import { describeUnformed, lackedBy } from './unformed-cluster.ts';
 import { findDisagreement } from './view-disagreement.ts';
+import { ViewPace } from './view-pace.ts';
 import { warmUp } from './warm-up.ts';
 
 /**
@@ -53,6 +54,8 @@ export interface DriverCommand {
   readonly isNewVersion?: boolean | undefined;
   readonly life?: number | undefined;
   readonly viewEveryMs?: number | undefined;
+  /** With `member`: views are read less often while nothing happens. This is the subject's shortest bound. */
+  readonly pacedWithinMs?: number | undefined;
   readonly data?: DataPlan | undefined;
   /** With `member`: the run does not wait for the cluster to form. */
   readonly isColdStart?: boolean | undefined;
@@ -103,6 +106,7 @@ export interface RunDriverOptions {
 
 /** Each of their clients connects to every shard. */
 const MAX_CHECKED_MEMBERS = 16;
+const DISTURBING: readonly ControllerCommand['type'][] = ['faults', 'start', 'leave', 'stop'];
 const FORM_RETRY_MS = 1000;
 /**
  * How long an existing cluster's views may take to agree. It formed long ago, so this only has to cover slow members.
@@ -127,6 +131,8 @@ export class RunDriver {
   readonly #probeKeys: ProbeKeys;
   readonly #written: WrittenData;
   #dataChecks: DataChecks | undefined;
+  #pace: ViewPace | undefined;
+  #hasFaults = false;
   #readsStoredKeys = false;
   #originNs = 0n;
   readonly #published: PublishedValues;
@@ -178,15 +184,18 @@ export class RunDriver {
         futureMember: (name) => this.lists.future(name),
       },
       // Any member may have gone down during the step.
-      (result) =>
-        [...this.proxies.values()].find(({ isUp, member }) => isUp && members.has(member))?.reportStep(result),
+      (result) => {
+        [...this.proxies.values()].find(({ isUp, member }) => isUp && members.has(member))?.reportStep(result);
+        this.#pace?.disturbed();
+      },
     );
   }
 
   handle(driverCommand: DriverCommand): void {
     const { boot, member, isColdStart, command, probe } = driverCommand;
     this.#startsCold ||= isColdStart === true;
-    const { data } = driverCommand;
+    const { data, pacedWithinMs } = driverCommand;
+    if (pacedWithinMs !== undefined) this.#pace ??= new ViewPace(pacedWithinMs, () => this.#isSettled);
     this.#dataChecks ??=
       data &&
       createDataChecks(data, () => Number(process.hrtime.bigint() - this.#originNs), this.#system.hasKeyPerMember);
@@ -201,7 +210,9 @@ export class RunDriver {
     if (isFirstStart) this.#isRunning = true;
     this.proxies.get(boot)?.handleCommand(command);
     if (command.type === 'start') void this.#reportConfig(this.proxies.get(boot));
+    if (this.#isRunning && DISTURBING.includes(command.type)) this.#pace?.disturbed();
     if (command.type === 'faults') {
+      this.#hasFaults = command.active.length > 0;
       this.#operators.add(command.active);
       this.#dataChecks?.readRepair?.setFaults(command.active);
       // A dependency may carry writes across a partition.
@@ -283,6 +294,15 @@ export class RunDriver {
     this.#options.send({ boot, adapterProblem: { what, hint } });
   }
 
+  /** Whether no fault is active, and every view is right. */
+  get #isSettled(): boolean {
+    if (this.#hasFaults) return false;
+    const all = [...this.proxies.values()];
+    const isRight = (proxy: MemberProxy): boolean =>
+      proxy.isSettledAmong(all) && lackedBy(proxy, all, this.#groups.lists).length === 0;
+    return !this.#hasViews || all.every(isRight);
+  }
+
   get #servingMembers(): Member[] {
     return this.#initialMembers.filter(({ name }) => this.#groups.servesClients(name));
   }
@@ -334,6 +354,7 @@ export class RunDriver {
       channel: this.#system.name,
       client,
       viewEveryMs,
+      pace: this.#pace,
       watchSaturation: this.#options.watchSaturation,
       report: (report) => send({ boot, report }),
       onAdapterProblem,

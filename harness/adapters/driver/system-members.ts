@@ -48,11 +48,17 @@ export interface MemberStart {
   registration(): Omit<DriverCommand, 'boot'>;
 }
 
+interface MemberOptions extends Pick<DriverCommand, 'pacedWithinMs'> {
+  readonly isReal?: boolean;
+  readonly isAlwaysByName?: boolean;
+}
+
 export class SystemMembers {
   readonly seeds: SystemSeeds;
   readonly #plan: Plan;
   readonly #isRepeated: boolean;
   readonly #isReal: boolean;
+  readonly #pacedWithinMs: number | undefined;
   readonly #system: Upgradable<Adapter>;
   readonly #addresses: Addresses;
   readonly #access: Access | undefined;
@@ -73,11 +79,12 @@ export class SystemMembers {
     addresses: Addresses,
     access?: Access,
     prepared: Prepared = {},
-    { isReal = false, isAlwaysByName = false } = {},
+    { isReal = false, isAlwaysByName = false, pacedWithinMs }: MemberOptions = {},
   ) {
     this.#plan = plan;
     this.#isRepeated = repeatsFault(plan);
     this.#isReal = isReal;
+    this.#pacedWithinMs = pacedWithinMs;
     this.#system = system;
     this.#addresses = addresses;
     this.#access = access;
@@ -132,6 +139,7 @@ export class SystemMembers {
       life,
       ...(this.#versions.get(member.name) === 'new' && { isNewVersion: true }),
       viewEveryMs: this.#plan.viewEveryMs,
+      pacedWithinMs: this.#pacedWithinMs,
       data: this.#plan.systemData && {
         ...this.#plan.systemData,
         healAtMs: this.#plan.closing.healAtMs,

@@ -37,6 +37,7 @@ import { accessHintOf } from './describe-error.ts';
 import type { StopResponse } from './driver-commands.ts';
 import { onReport } from './driver-lines.ts';
 import type { NameServerCommand, NameServerReport } from './name-server.ts';
+import { pacedWithinMs } from './paced-runs.ts';
 import type { PreloadCommand, PreloadResponse } from './preload.ts';
 import { stateOf } from './process-state.ts';
 import type { RejoinCommand, RejoinResponse } from './rejoin.ts';
@@ -111,7 +112,8 @@ export class SystemLauncher implements Launcher {
     const { plan, system, backend, access, prepared } = context;
     // The bounds and known failures of built-in systems assume seeds that are addresses.
     const isAlwaysByName = backend.nameServer !== undefined && !context.isBuiltIn;
-    this.#members = new SystemMembers(plan, system, backend, access, prepared, { isReal: true, isAlwaysByName });
+    const options = { isReal: true, isAlwaysByName, pacedWithinMs: pacedWithinMs(plan, system, backend.kind) };
+    this.#members = new SystemMembers(plan, system, backend, access, prepared, options);
     this.#dependencies = new DependencyLauncher(context);
     onReport(this.#driver, (message: DriverMessage) => {
       if ('boot' in message) return this.#onBootReport(message);

@@ -10,11 +10,13 @@ import type { Reactions } from '../reactions.ts';
 import type { RunState } from '../run-state.ts';
 import type { ViewPoller } from '../view-poller.ts';
 import type { Coroutine } from './coroutine.ts';
-import { decideWait, isPastDeadline, isResponseOverdue, type WaitState } from './wait-conditions.ts';
+import { decideWait, isPastDeadline, isResponseOverdue, STEADY_POLLS, type WaitState } from './wait-conditions.ts';
 
 /** Timeout for a member's final read, which may cover many keys. */
 const READ_TIMEOUT_MS = 10_000;
 const MIN_REREAD_MS = 500;
+/** Once its members agree, a real system gets only one of so many polls. */
+const POLLS_PER_READ = 8;
 /** The time that a busy driver gets for each read of a stored key, and for all of them. */
 const DRIVER_MS = { perRead: 3, max: 60_000 } as const;
 
@@ -113,7 +115,9 @@ export class Recovery {
     const { closing: limits, systemData, operationTimeoutMs } = run.plan;
     const isReading = (): boolean =>
       systemData?.isCompared === true && run.quiescence.awaitsResponse((name) => run.members.isUp(name));
-    poller.poll();
+    // A real system's statuses arrive anyway, and the final read compares everything again.
+    const isSteady = this.#steadyPolls >= STEADY_POLLS && run.hasAdapter && run.cluster?.kind !== 'sim';
+    if (!isSteady || this.#steadyPolls % POLLS_PER_READ === 0) poller.poll();
     const timeoutAt = run.now() + operationTimeoutMs * NS_PER_MS;
     do yield (resume) => run.after(limits.pollEveryMs, resume);
     while (isReading() && run.now() < timeoutAt);

@@ -6,7 +6,7 @@ import type { QuiescenceOptions } from '../../../domain/model/plan.ts';
 import type { QuiescenceDetector } from '../quiescence.ts';
 
 /** Views must agree in this many consecutive polls. */
-const STEADY_POLLS = 2;
+export const STEADY_POLLS = 2;
 /** Faults are removed a moment after the heal. */
 const RESPONSE_MARGIN_MS = 1000;
 

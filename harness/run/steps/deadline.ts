@@ -15,11 +15,16 @@ export function* sleep(run: RunState, forMs: number): Coroutine {
   yield (resume) => run.after(forMs, resume);
 }
 
-export function* waitFor(run: RunState, withinMs: number, whyPending: () => Missing): Coroutine<Missing> {
+export function* waitFor(
+  run: RunState,
+  withinMs: number,
+  whyPending: () => Missing,
+  tickMs = TICK_MS,
+): Coroutine<Missing> {
   const since = run.now();
   for (;;) {
     const missing = whyPending();
     if (missing === undefined || elapsedMs(run, since) >= withinMs) return missing;
-    yield* sleep(run, TICK_MS);
+    yield* sleep(run, tickMs);
   }
 }

@@ -22,7 +22,10 @@ import { elapsedMs, sleep, waitFor } from './deadline.ts';
 import type { ServiceRequests } from './service-requests.ts';
 
 /** The time between two comparisons is the resolution of the data's time: this fraction of the time so far, or more. */
-const PACE = { fraction: 0.05, minMs: 40 } as const;
+const PACE = { fraction: 0.07, minMs: 40, maxMs: 1000 } as const;
+/** While all is right and must only stay so, the statuses show a relapse, and comparisons are this far apart. */
+const WATCH = { everyMs: 2000, tickMs: 100 } as const;
+const UNSETTLED: Pending = { reason: 'views had not stayed right for long enough' };
 /** At the end of a check, a request that was served longer ago than this is sent again. */
 const FRESH_NS = 250 * NS_PER_MS;
 
@@ -127,10 +130,19 @@ export class RecoveryWatch {
 
   /** Only all keys show that the data has converged. That times it, and is repeated once everything else is right. */
   get #needsAllKeys(): boolean {
-    const { log, channels } = this.#parts;
     if (!this.#compared.every(({ hasEqualData }) => hasEqualData) || !this.#areReadsServed) return false;
     if (!this.#isConfirmed && this.#isEqual && this.#isQuiet) return true;
+    return this.#isDataPending;
+  }
+
+  get #isDataPending(): boolean {
+    const { log, channels } = this.#parts;
     return channels.some(({ name }) => isPending(log.dataOf(name, this.#window)));
+  }
+
+  /** Whether the next comparison may time something, or release a request. Statuses time a real system's views. */
+  get #isTiming(): boolean {
+    return !this.#isConfirmed && (!this.#parts.run.hasAdapter || this.#isDataPending || this.#unsent.length > 0);
   }
 
   *#compare(keys: ComparedKeys['keys'], isQuiet: boolean): Coroutine {
@@ -142,12 +154,16 @@ export class RecoveryWatch {
   /** Waits until the next comparison is due, or nothing is pending. */
   *#pause(polledAt: number): Coroutine<Pending | undefined> {
     const { run } = this.#parts;
-    const { pollEveryMs } = run.plan.closing;
-    const paceMs = Math.max(PACE.minMs, (PACE.fraction * (polledAt - this.#start)) / NS_PER_MS);
     const wasReadable = this.#areReadsServed;
-    const everyMs = this.#isConfirmed || !wasReadable ? pollEveryMs : Math.min(pollEveryMs, paceMs);
-    const leftMs = Math.max(1, everyMs - (run.now() - polledAt) / NS_PER_MS);
     let pending = this.#findPending();
+    if (pending === UNSETTLED) {
+      const whyWaiting = () => (this.#findPending() === UNSETTLED ? UNSETTLED.reason : undefined);
+      yield* waitFor(run, WATCH.everyMs, whyWaiting, WATCH.tickMs);
+      return pending;
+    }
+    const paceMs = Math.min(PACE.maxMs, (PACE.fraction * (polledAt - this.#start)) / NS_PER_MS);
+    const everyMs = Math.max(paceMs, wasReadable && this.#isTiming ? PACE.minMs : run.plan.closing.pollEveryMs);
+    const leftMs = Math.max(1, everyMs - (run.now() - polledAt) / NS_PER_MS);
     if (wasReadable && !this.#isEqual) yield* sleep(run, leftMs);
     else
       yield* waitFor(run, leftMs, () => {
@@ -217,14 +233,12 @@ export class RecoveryWatch {
   }
 
   #findUnconfirmed(): Pending | undefined {
-    const { log, channels } = this.#parts;
-    const isOpen = !this.#isConfirmed || channels.some((one) => isPending(log.dataOf(one.name, this.#window)));
-    return isOpen ? { reason: 'not all keys had been compared' } : undefined;
+    return !this.#isConfirmed || this.#isDataPending ? { reason: 'not all keys had been compared' } : undefined;
   }
 
   #findUnsettled(): Pending | undefined {
     const { log, run, channels, reactions } = this.#parts;
-    if (reactions.isAnyPending) return { reason: 'members could still react to the fault' };
+    if (reactions.isAnyPending) return UNSETTLED;
     const { changedAt } = log.schedule;
     if (changedAt === undefined) return undefined;
     const window = log.schedule.windowSoFar(changedAt, run.now());
@@ -232,7 +246,7 @@ export class RecoveryWatch {
       const views = log.viewsOf(name, window);
       return isTimed(views) && run.now() < Math.min(views[1] + SETTLE_NS, changedAt + convergenceMs * NS_PER_MS);
     };
-    return channels.some(isSettling) ? { reason: 'views had not stayed right' } : undefined;
+    return channels.some(isSettling) ? UNSETTLED : undefined;
   }
 
   #findLapse(): Pending | undefined {
