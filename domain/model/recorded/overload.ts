@@ -18,7 +18,7 @@ export const MAX_PROGRAM_CPU_WAIT = 0.25;
  * The threshold for the controller beside a driver, which sends the requests and stamps what it observes. A late
  * controller then spoils only what its stalls overlap.
  */
-const MAX_CONTROLLER_CPU_WAIT = 0.5;
+export const MAX_CONTROLLER_CPU_WAIT = 0.5;
 
 /** How the description of an overload or a stall begins. */
 export const OVERLOADED = 'the machine was overloaded';

@@ -81,3 +81,12 @@ test('nothing is urgent without a time limit', async () => {
 test('a gate that has failed starts no measurement, however urgent', async () => {
   expect(await startsOf(250, { ...LONG, priority: 'measurement', hasFailed: true })).toEqual([[]]);
 });
+
+test('without a limit, each scenario runs once, and then the longest runs come first', async () => {
+  const all = [20, 100, 50].map((runMs) => ({ priority: 'first', runs: 3, runMs }) as const);
+  expect(await startsOf(undefined, ...all)).toEqual([
+    [150, 470, 490],
+    [0, 170, 270],
+    [100, 370, 420],
+  ]);
+});

@@ -15,6 +15,8 @@ export interface BudgetOptions {
   readonly deadline?: (() => number) | undefined;
   /** No run starts after it. */
   readonly signal?: AbortSignal | undefined;
+  /** Whether a further track is about to be added to the list. */
+  expectsTrack?(): boolean;
   /** Ends the runs that are under way. */
   cutOff(): void;
   /** Called before each wait, with the want for which each track last started a run. */
@@ -66,7 +68,10 @@ function choicesOf(track: Track, leftMs: number): Choice[] {
       const job = jobFor(want, runs);
       const progress = (runs.started.after + Math.min(want.before, runs.started.before)) / (want.after + want.before);
       // Near the end only short runs still fit, so the long measurements come first.
-      const planned = want.priority === 'measurement' ? -runs.expectedMs() : progress;
+      // Without a limit, a long run that starts last would go on beside an idle host.
+      const isLongFirst = want.priority === 'measurement' || (leftMs === Infinity && want.priority === 'first');
+      const isNew = want.priority === 'first' && runs.started.after === 0;
+      const planned = isLongFirst ? (isNew ? -Infinity : -runs.expectedMs()) : progress;
       // A finding of one scenario must not take all the time from those of the others.
       const urgency = want.p === undefined ? planned : Math.max(want.p, 1e-4) * (runs.started.before + 1) ** 2;
       const rank = rankOf(want.priority, runs.expectedMs(), leftMs);
@@ -82,7 +87,7 @@ const byOrder = (a: Choice, b: Choice): number =>
 /** Resolves once no run is under way, and none is wanted that there is time for. */
 export async function spend(
   tracks: readonly Track[],
-  { clock, deadline, signal, cutOff, onWait }: BudgetOptions,
+  { clock, deadline, signal, cutOff, onWait, expectsTrack }: BudgetOptions,
 ): Promise<Spent> {
   const startMs = clock.now();
   let [endedBy, isCutOff]: [Spent['endedBy'], boolean] = ['nothing', false];
@@ -99,7 +104,7 @@ export async function spend(
       served.set(next.track, next.want);
       continue;
     }
-    if (next === undefined && tracks.every(({ runs }) => !runs.isBusy)) {
+    if (next === undefined && tracks.every(({ runs }) => !runs.isBusy) && !expectsTrack?.()) {
       endedBy = useful.length < wanted.length ? 'failure' : wanted.length > 0 || isCutOff ? 'time' : endedBy;
       break;
     }

@@ -29,6 +29,7 @@ export class SharedBudget {
   readonly evidence = new SharedEvidence();
   readonly #cutOff = new AbortController();
   readonly #scenarioOf = new Map<Track, string>();
+  readonly #tracks: Track[] = [];
   readonly #absent: Set<string>;
   readonly #spent: Promise<Spent>;
   #begin = (): void => undefined;
@@ -52,7 +53,9 @@ export class SharedBudget {
     const cutOff = (): void => this.#cutOff.abort();
     this.#spent = new Promise<void>((resolve) => {
       this.#begin = resolve;
-    }).then(() => spend([...this.#scenarioOf.keys()], { clock, deadline, signal, cutOff, onWait }));
+    }).then(() =>
+      spend(this.#tracks, { clock, deadline, signal, cutOff, onWait, expectsTrack: () => this.#absent.size > 0 }),
+    );
   }
 
   /** Aborted at the time limit. */
@@ -63,12 +66,18 @@ export class SharedBudget {
   /** Resolves when the runs of all scenarios have ended, to why a track that is undecided got no more of them. */
   async join(scenario: string, tracks: readonly Track[]): Promise<string | undefined> {
     for (const track of tracks) this.#scenarioOf.set(track, scenario);
+    this.#tracks.push(...tracks);
     this.leave(scenario);
     const { endedBy, neededMs } = await this.#spent;
     if (endedBy !== 'time' || this.limit === undefined)
       return endedBy === 'failure' ? 'the test ended early, because it had failed' : undefined;
     const needed = timeLimitText(Math.max(1.25 * this.limit.ms, neededMs / (1 - MAX_RESERVE)));
     return `the time limit ended first; try --time-limit ${needed}`;
+  }
+
+  /** Keeps the budget open until a further scenario has joined or left. Call it while a run is under way. */
+  expect(scenario: string): void {
+    this.#absent.add(scenario);
   }
 
   leave(scenario: string): void {

@@ -72,3 +72,34 @@ it.each([
   vi.advanceTimersByTime(2000);
   expect(admission.hasRoom()).toBe(true);
 });
+
+it.each([
+  [true, true],
+  [false, false],
+])('admits beside a late and busy controller only if the clusters have drivers (%s)', (hasDriver, expected) => {
+  const answers = [waited(170), waited(0)].map((line, index) => {
+    const admission = new Admission(() => ({ ...IDLE(), eventLoopBusy: 0.6 * index }));
+    admission.watch(hasDriver).line(line);
+    vi.advanceTimersByTime(1000);
+    return admission.hasRoom();
+  });
+  expect(answers).toEqual([expected, expected]);
+});
+
+it.each([
+  [50, 2, true],
+  [170, 1, true],
+  [170, 2, false],
+  [300, 0, false],
+])('beside drivers, a controller that waits %d ms while %d clusters warm up admits another: %s', (ms, warming, is) => {
+  const admission = new Admission(() => ({ ...IDLE(), cpuBusy: 1 }));
+  const counts = { life: 1, sent: {}, received: {}, dropped: {}, wallAheadMs: 0, monotonicMs: 1000 };
+  const clusters = [0, 1, 2].map(() => admission.watch(true));
+  for (const [index, cluster] of clusters.entries()) {
+    if (index < warming) cluster.repeatsFaults();
+    cluster.line(waited(ms));
+    for (const member of ['n1', 'n2', 'n3']) cluster.line({ ...waited(0), ...counts, type: 'traffic', member });
+  }
+  vi.advanceTimersByTime(1000);
+  expect(admission.hasRoom()).toBe(is);
+});

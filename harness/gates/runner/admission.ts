@@ -1,7 +1,11 @@
 /** Admission control: decides whether the host carries another real cluster. */
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import type { HistoryLine } from '../../../domain/model/history.ts';
-import { MAX_CPU_WAIT, MAX_PROGRAM_CPU_WAIT } from '../../../domain/model/recorded/overload.ts';
+import {
+  MAX_CONTROLLER_CPU_WAIT,
+  MAX_CPU_WAIT,
+  MAX_PROGRAM_CPU_WAIT,
+} from '../../../domain/model/recorded/overload.ts';
 
 /** The host is measured over this time after each admission. */
 const WINDOW_MS = 1000;
@@ -13,13 +17,17 @@ const FAULT_SHOWS_MS = 2000;
 const MAX_WARM_UP_MS = 20_000;
 /** These leave room for a fault's burst of work, and for the clusters that are admitted next. */
 const MAX_CPU_BUSY = 0.7;
-const MAX_EVENT_LOOP_BUSY = 0.5;
+/** Beside drivers, the controller neither sends requests nor stamps times. */
+const MAX_EVENT_LOOP_BUSY = { alone: 0.5, besideDrivers: 0.7 };
 const MAX_SHARE_OF_OVERLOAD = 0.5;
 const MIN_FREE_MEMORY = 0.25;
 /** Above this, the next cluster waits until those that are warming up show their load. */
 const MAX_EXPECTED_CPU_BUSY = 0.9;
-/** So many do not hold back the next, or other work on the host would leave it one pair at a time. */
-const ALWAYS_WARMING_UP = 2;
+/**
+ * So many do not hold back the next, or other work on the host would leave it one pair at a time. A late controller is
+ * the first sign that their load will not fit.
+ */
+const ALWAYS_WARMING_UP = { usual: 2, ifLate: 1 };
 
 /** Fractions, over the time since the previous reading. */
 export interface HostUsage {
@@ -31,13 +39,14 @@ export interface HostUsage {
 
 export class Admission {
   readonly #readUsage: () => HostUsage;
-  readonly #clusters = new Set<object>();
+  /** Each with whether it has a driver. */
+  readonly #clusters = new Map<object, boolean>();
   /** For each cluster with repeated faults: when its first fault shows in the measurements. */
   readonly #warmingUp = new Map<object, number>();
   readonly #starting = new Set<object>();
   #sinceMs = performance.now();
   /** Each member's and controller's recent CPU wait, as a share of the wait at which a run is overloaded. */
-  #waits: { readonly atMs: number; readonly share: number }[] = [];
+  #waits: { readonly atMs: number; readonly share: number; readonly isBesideDriver: boolean }[] = [];
   /** The clusters whose probes have yet to begin, and when the load of the first such cluster was known. */
   readonly #unprobed = new Set<object>();
   #probedAtMs = Number.POSITIVE_INFINITY;
@@ -50,7 +59,7 @@ export class Admission {
    * Registers a cluster that is about to start. Pass it the run's history lines, and end it with the run. With
    * `probesLater`, most of its load begins only with its first fault. With `repeatsFaults`, that load then stays.
    */
-  watch(): { line(line: HistoryLine): void; probesLater(): void; repeatsFaults(): void; end(): void } {
+  watch(hasDriver = false): { line(line: HistoryLine): void; probesLater(): void; repeatsFaults(): void; end(): void } {
     const end = (): void => {
       this.#starting.delete(watcher);
       this.#unprobed.delete(watcher);
@@ -69,8 +78,10 @@ export class Admission {
       const { lateMs, time, since } = recorded;
       if (lateMs === undefined || time <= since) return;
       const programMs = (recorded.type === 'traffic' && recorded.programLateMs) || 0;
-      const share = (Math.max(lateMs / MAX_CPU_WAIT, programMs / MAX_PROGRAM_CPU_WAIT) * 1e6) / (time - since);
-      this.#waits.push({ atMs: performance.now(), share });
+      const isBesideDriver = recorded.type === 'lateness' && hasDriver;
+      const maxWait = isBesideDriver ? MAX_CONTROLLER_CPU_WAIT : MAX_CPU_WAIT;
+      const share = (Math.max(lateMs / maxWait, programMs / MAX_PROGRAM_CPU_WAIT) * 1e6) / (time - since);
+      this.#waits.push({ atMs: performance.now(), share, isBesideDriver });
     };
     const watcher = {
       line,
@@ -78,7 +89,7 @@ export class Admission {
       probesLater: () => void this.#unprobed.add(watcher),
       repeatsFaults: () => void this.#warmingUp.set(watcher, performance.now() + MAX_WARM_UP_MS),
     };
-    this.#clusters.add(watcher);
+    this.#clusters.set(watcher, hasDriver);
     this.#starting.add(watcher);
     this.#beginWindow();
     return watcher;
@@ -87,21 +98,33 @@ export class Admission {
   hasRoom(): boolean {
     if (performance.now() - this.#sinceMs < WINDOW_MS) return false;
     if (this.#unprobed.size > 0 && performance.now() < this.#probedAtMs) return false;
-    const wait = Math.max(this.#meanWaitSince(this.#sinceMs), this.#meanWaitSince(performance.now() - MEMORY_MS));
+    const wait = Math.max(this.#meanWaitSince(this.#sinceMs), this.#recentWait);
+    const isLate = this.#meanWaitSince(this.#sinceMs, true) * MAX_CONTROLLER_CPU_WAIT > MAX_CPU_WAIT;
     const { cpuBusy, eventLoopBusy, freeMemory } = this.#beginWindow();
-    if (wait > MAX_SHARE_OF_OVERLOAD || eventLoopBusy > MAX_EVENT_LOOP_BUSY || freeMemory < MIN_FREE_MEMORY)
-      return false;
+    const maxLoopBusy = MAX_EVENT_LOOP_BUSY[this.#clusters.values().every(Boolean) ? 'besideDrivers' : 'alone'];
+    if (wait > MAX_SHARE_OF_OVERLOAD || eventLoopBusy > maxLoopBusy || freeMemory < MIN_FREE_MEMORY) return false;
     // The load of a cluster about doubles after its warm-up.
     const warmingUp = [...this.#warmingUp.values()].filter((untilMs) => untilMs > performance.now()).length;
-    if (warmingUp > ALWAYS_WARMING_UP && cpuBusy * (1 + warmingUp / this.#clusters.size) > MAX_EXPECTED_CPU_BUSY)
-      return false;
+    const allowed = ALWAYS_WARMING_UP[isLate ? 'ifLate' : 'usual'];
+    if (warmingUp > allowed && cpuBusy * (1 + warmingUp / this.#clusters.size) > MAX_EXPECTED_CPU_BUSY) return false;
     // Members that mostly sleep are scheduled promptly beside busy processes, but only a cluster that has started shows
     // that.
     return this.#starting.size < (cpuBusy > MAX_CPU_BUSY ? 1 : 3 * availableParallelism());
   }
 
-  #meanWaitSince(ms: number): number {
-    const recent = this.#waits.filter(({ atMs }) => atMs >= ms);
+  /** Whether the running clusters have had their CPUs for a while. */
+  get isCalm(): boolean {
+    return this.#clusters.size > 0 && this.#starting.size === 0 && this.#recentWait <= MAX_SHARE_OF_OVERLOAD;
+  }
+
+  /** Beside drivers, the controller has a limit of its own, and the members' many lines must not hide its wait. */
+  get #recentWait(): number {
+    const sinceMs = performance.now() - MEMORY_MS;
+    return Math.max(this.#meanWaitSince(sinceMs), this.#meanWaitSince(sinceMs, true));
+  }
+
+  #meanWaitSince(ms: number, ofController = false): number {
+    const recent = this.#waits.filter(({ atMs, isBesideDriver }) => atMs >= ms && isBesideDriver === ofController);
     return recent.reduce((sum, { share }) => sum + share, 0) / Math.max(1, recent.length);
   }
 

@@ -327,7 +327,7 @@ export class Runner<A extends Arm, Result> {
     if (this.#isPastLastStart) return undefined;
     const target = this.#targetOf(arm, run);
     const directory = arm.directoryOf?.(run);
-    const watcher = target.cluster === 'sim' ? undefined : this.#host.admission.watch();
+    const watcher = target.cluster === 'sim' ? undefined : this.#host.admission.watch(target.subject.kind === 'system');
     if (directory !== undefined) this.#unreported.delete(directory);
     try {
       const plan = await arm.planOf(run);

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { advanceUntilSettled } from '../../../util/fake-timers.testkit.ts';
+import { Admission } from './admission.ts';
 import { Host } from './host.ts';
 import { runSchedule } from './schedule.ts';
 
@@ -59,4 +60,21 @@ it('admits runs within every limit, and none while a repetition waits', () => {
   expect([host.admits(2, 9), host.admits(3, 9), host.admits(2, 2)]).toEqual([true, false, false]);
   host.remaining.set(host, 2);
   expect(host.admits(1, 9)).toBe(false);
+});
+
+it.each([
+  [0, [2, 3, 3, 4, 4]],
+  [300, [2, 2, 2, 2, 2]],
+])('raises a limit that holds runs back while they wait %d ms a second, before any has ended', (lateMs, expected) => {
+  const host = new Host(new Admission(() => ({ cpuBusy: 0.1, eventLoopBusy: 0.1, freeMemory: 0.9 })));
+  const cluster = host.admission.watch();
+  host.limit = 2;
+  for (const run of [1, 2]) host.running.set({ run }, 9);
+  const whileStarting = host.limitFor(2);
+  const later = [3000, 1000, 2000, 3000].map((ms) => {
+    vi.advanceTimersByTime(ms);
+    cluster.line({ type: 'lateness', since: 0, time: 1e9, lateMs });
+    return host.limitFor(2);
+  });
+  expect([whileStarting, ...later]).toEqual(expected);
 });

@@ -5,8 +5,11 @@ import { sumOf } from '../../../util/statistics.ts';
 import { ReactionTimes } from '../../run/reaction-times.ts';
 import { Admission } from './admission.ts';
 
+/** While the host is calm, a limit that holds runs back rises by one at this interval. */
+const RISE_EVERY_MS = 3000;
+
 export class Host {
-  readonly admission = new Admission();
+  readonly admission: Admission;
   readonly reactionTimes = new ReactionTimes();
   /** The runs under way, each with the most runs that it tolerates at once. */
   readonly running = new Map<object, number>();
@@ -18,6 +21,18 @@ export class Host {
   /** How many runs still need their pages. */
   unreported = 0;
   #hasWarned = false;
+  #roseAtMs = 0;
+
+  constructor(admission = new Admission()) {
+    this.admission = admission;
+  }
+
+  /** Returns the limit for a start of so many runs. The load that lowered it may have passed long before a run ends. */
+  limitFor(runs: number): number {
+    const isDue = this.running.size + runs > this.limit && performance.now() - this.#roseAtMs >= RISE_EVERY_MS;
+    if (isDue && this.admission.isCalm) [this.limit, this.#roseAtMs] = [this.limit + 1, performance.now()];
+    return this.limit;
+  }
 
   /** Returns what to say about an overloaded run that took `runMs`. Undefined after the first. */
   overloadWarning(why: string, runMs: number, concurrency: number): string | undefined {
@@ -35,7 +50,7 @@ export class Host {
     if (sumOf([...this.remaining.values()]) > size) return false;
     return (
       size === 0 ||
-      (size + runs <= Math.min(this.limit, concurrency, ...this.running.values()) && this.admission.hasRoom())
+      (size + runs <= Math.min(this.limitFor(runs), concurrency, ...this.running.values()) && this.admission.hasRoom())
     );
   }
 }

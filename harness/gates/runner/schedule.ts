@@ -165,7 +165,8 @@ class Scheduler<Arm, Result extends Attempt> {
     if (next === undefined || this.#signal.aborted) return false;
     const peers = this.#queue.slice(0, this.#groupSize).filter(({ round }) => round === next.round);
     const { running } = this.#host;
-    const limit = Math.min(this.#host.limit, ...running.values(), ...peers.map(({ arm }) => concurrencyOf(arm)));
+    const tolerated = [...running.values(), ...peers.map(({ arm }) => concurrencyOf(arm))];
+    const limit = Math.min(this.#host.limitFor(peers.length), ...tolerated);
     const group = peers.slice(0, limit);
     // A retry is queued just before its attempt ends.
     if (group.some((task) => this.#running.has(task))) return false;

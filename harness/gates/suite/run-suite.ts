@@ -43,7 +43,9 @@ export interface SuiteOptions
   onPlanned?(scenarios: readonly PlannedScenario[], suite: { readonly all: number; readonly seed: string }): void;
   /** Called several times a second while runs are under way. */
   readonly onStatus?: ((status: GateStatus) => void) | undefined;
-  /** Returns the scenarios to run after those so far. */
+  /** Called once a scenario has its runs. Returns those that follow from it, which join the others at once. */
+  scenariosAfter?(name: string): Suite['scenarios'];
+  /** Returns the scenarios to run after all those so far. */
   moreScenarios?(outcomes: readonly Outcome[]): Suite['scenarios'];
 }
 
@@ -75,14 +77,9 @@ export async function runSuite(suite: Suite, options: SuiteOptions): Promise<Sui
   };
   return inDirectoryOf(out, setup, async ({ path: dir, seal }) => {
     const scenarios: Outcome[] = [];
-    for (let next = planned; next.length > 0;) {
-      options.onPlanned?.(
-        next.filter((each) => 'runs' in each),
-        { all: next.length, seed },
-      );
-      scenarios.push(...(await runAll(next, dir, options, limit)));
-      next = await planAll({ ...suite, scenarios: options.moreScenarios?.(scenarios) ?? [] }, seed, options);
-    }
+    const plan = (more: Suite['scenarios']) => planAll({ ...suite, scenarios: more }, seed, options);
+    for (let next = planned; next.length > 0; next = await plan(options.moreScenarios?.(scenarios) ?? []))
+      scenarios.push(...(await runAll(next, { dir, seed, limit, plan }, options)));
     const exitCode = exitCodeOfScenarios(scenarios, missedChanges);
     if (exitCode !== EXIT.interrupted && !scenarios.some((each) => 'error' in each)) seal();
     const changes = { untestedChanges, missedChanges, changedFiles };
@@ -132,12 +129,17 @@ async function planAll({ scenarios, path: file }: Suite, seed: string, options: 
   return planned;
 }
 
-async function runAll(
-  planned: readonly Planned[],
-  out: string,
-  options: SuiteOptions,
-  limit: TimeLimit | undefined,
-): Promise<Outcome[]> {
+interface Setting {
+  readonly dir: string;
+  readonly seed: string;
+  readonly limit: TimeLimit | undefined;
+  plan(more: Suite['scenarios']): Promise<Planned[]>;
+}
+
+type Ran = readonly [Planned, Outcome | RanScenario];
+
+async function runAll(planned: readonly Planned[], setting: Setting, options: SuiteOptions): Promise<Outcome[]> {
+  const { dir: out, seed, limit, plan } = setting;
   const interrupt = trapInterrupt();
   const failure = new AbortController();
   const { signal: ofBuilds = interrupt.signal, notCompared } = options.builds ?? {};
@@ -163,10 +165,36 @@ async function runAll(
     if (exitCode === undefined || asDiskFull(error) !== undefined) failure.abort(error);
     return { name, error: mask(`${(error as Error).message}`), exitCode: exitCode ?? EXIT.internal };
   };
+  const followers = new Map<Planned, Promise<Ran[]>>();
+  const follow = async (scenarios: Suite['scenarios']): Promise<Ran[]> => {
+    if (scenarios.length === 0) return [];
+    for (const { name } of scenarios) budget.expect(name);
+    try {
+      return await runWithFollowers(await plan(scenarios));
+    } catch (error) {
+      failure.abort(error);
+      for (const { name } of scenarios) budget.leave(name);
+      return [];
+    }
+  };
+  const runWithFollowers = async (some: readonly Planned[]): Promise<Ran[]> => {
+    options.onPlanned?.(
+      some.filter((each) => 'runs' in each),
+      { all: some.length, seed },
+    );
+    const own = await Promise.all(some.map(async (each): Promise<Ran> => [each, await run(each)]));
+    return [...own, ...(await Promise.all(some.map((each) => followers.get(each) ?? []))).flat()];
+  };
   const run = async (each: Planned): Promise<Outcome | RanScenario> => {
     const { name } = each.scenario;
     try {
-      if ('runs' in each) return await runScenario(each, contextOf(each));
+      if ('runs' in each) {
+        const onRun: ScenarioContext['onRun'] = (verdict, position) => {
+          options.onRun(verdict, position);
+          if (position.run === each.runs) followers.set(each, follow(options.scenariosAfter?.(name) ?? []));
+        };
+        return await runScenario(each, { ...contextOf(each), onRun });
+      }
       const upgrade = await runUpgrade(each, contextOf(each));
       return { name, upgrade, exitCode: exitCodeOfUpgrade(upgrade) };
     } catch (error) {
@@ -176,17 +204,16 @@ async function runAll(
     }
   };
   try {
-    const all = await Promise.all(planned.map(run));
+    const all = await runWithFollowers(planned);
     failure.signal.throwIfAborted();
-    const areDue = all.map((each) => ('after' in each ? hasDueSlo(each.after.series.interimSummary()) : undefined));
+    const areDue = all.map(([, ran]) => ('after' in ran ? hasDueSlo(ran.after.series.interimSummary()) : undefined));
     const outcomes: Outcome[] = [];
-    for (const [index, ran] of all.entries()) {
-      const each = planned[index] as PlannedScenario;
+    for (const [index, [each, ran]] of all.entries()) {
       const { name, slos } = each.scenario;
       // A shared SLO may be meant for other scenarios. If no scenario has one that is due, they stay unknown.
       const isIdle = slos.length === 0 && areDue[index] === false && (options.isSelection || areDue.includes(true));
       if ('after' in ran && isIdle && !signal.aborted) dropIdleSlos(ran.after);
-      const write = (sides: RanScenario) => writeScenario(each, sides, contextOf(each));
+      const write = (sides: RanScenario) => writeScenario(each as PlannedScenario, sides, contextOf(each));
       outcomes.push(
         'after' in ran
           ? await write(ran).then(

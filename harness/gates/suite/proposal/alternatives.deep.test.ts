@@ -49,6 +49,24 @@ test('each scenario gets its first alternative that works, and only a violation 
   expect([...proposals].filter(([, { notes }]) => notes.join().includes('REVIEW'))).toMatchObject([['broken', {}]]);
 });
 
+test('an alternative is planned as soon as the one before it has its runs', async () => {
+  enterProject({});
+  const standard = { first: [DIVERGING, PLAIN], second: [DIVERGING, PLAIN] };
+  const suiteWith = (scenarios: StandardScenarios) =>
+    parseSuite(JSON.stringify({ protocol: 'swim', cluster: 'sim', members: 3, scenarios }), 'hearsay.yaml');
+  const planned: string[] = [];
+  const { result } = await measureSuite(
+    Object.fromEntries(Object.entries(standard).map(([name, all]) => [name, all.map((options) => ({ options }))])),
+    suiteWith,
+    {
+      ...{ runs: 3, seed: '1', log: () => undefined, onRun: () => undefined },
+      onPlanned: (scenarios) => void planned.push(scenarios.map(({ scenario }) => scenario.name).join()),
+    },
+  );
+  expect(planned.toSorted()).toEqual(['first,second', 'first.2', 'second.2']);
+  expect(result.scenarios.map(({ name }) => name)).toEqual(['first', 'second', 'first.2', 'second.2']);
+});
+
 test('only the wait that times out becomes a sleep, which outlasts the detection that the others measured', async () => {
   enterProject({});
   const detected = { until: 'detected', within: '60s', onTimeout: 'continue' } as const;

@@ -127,6 +127,12 @@ export async function measureSuite(
         for (const ms of wallMsOf(verdict)) wallsMs.getOrInsertComputed(position.scenario, () => []).push(ms);
         options.onRun(verdict, position);
       },
+      scenariosAfter(label) {
+        const at = attempts.findIndex((each) => labelOf(each) === label);
+        const next = judge(attempts[at] as Attempt);
+        attempts = attempts.toSpliced(at, 1, ...next);
+        return pending(next);
+      },
       moreScenarios(outcomes) {
         if (outcomes.some(wasInterrupted))
           throw Object.assign(new InterruptedError(), { message: 'interrupted; repeat the command to resume' });
