@@ -24,7 +24,7 @@ import {
   trialMs,
   withTempDirectory,
 } from './measurements.ts';
-import { overheadRatio, recoveryCpuSeconds } from './overhead.ts';
+import { recoveryCpuSeconds, serfGate } from './overhead.ts';
 import { faultPlan } from './plans.ts';
 import { queueCostUs } from './queue.ts';
 
@@ -250,17 +250,22 @@ export const BENCHMARKS: readonly PerfBenchmark[] = [
     measure: async (isTiny, cli) =>
       (await costOfRun(['--system', 'serf', ...(isTiny ? ['--time', '3s'] : [])], cli)).cpuS,
   },
-  ...[
-    { name: 'load-overhead', runs: 1 },
-    { name: 'load-overhead-gate', runs: 6 },
-  ].map(({ name, runs }) => ({
-    name,
-    usesCli: true as const,
+  {
+    name: 'load-gate-cpu',
+    usesCli: true,
     unit: "times Serf's",
-    wanted: 3,
-    what: `--runs ${runs} of 5 Serf members with a crash, 12 s each; CPU time of all other processes; needs serf`,
-    measure: (isTiny: boolean, cli?: string) => overheadRatio(runs, isTiny, cli),
-  })),
+    wanted: 1,
+    what: 'a gate of 24 clusters of Serf with 120 crashes and partitions; CPU time of all other processes; needs serf',
+    measure: (isTiny, cli) => serfGate(isTiny, cli).then(({ ownMs, membersMs }) => ownMs / membersMs),
+  },
+  {
+    name: 'load-gate-time',
+    usesCli: true,
+    unit: 's',
+    wanted: 1,
+    what: 'the same gate; wall time for each recovery; needs serf',
+    measure: (isTiny, cli) => serfGate(isTiny, cli).then(({ wallMs, recoveries }) => wallMs / 1000 / recoveries),
+  },
   {
     name: 'load-recovery',
     usesCli: true,

@@ -35,33 +35,40 @@ function membersCpuMs(directory: string): number {
 
 /** Runs a command that writes its results into `directory`. */
 async function cpuTimeOf(cli: string, args: readonly string[], directory: string) {
-  const beforeMs = childrenCpuMs();
+  const [beforeMs, startMs] = [childrenCpuMs(), performance.now()];
   const command = [cli, ...args, '--seed', 'bench', '--out', join(directory, 'runs')];
   const { stdout, stderr } = await execa(process.execPath, command, { reject: false });
   if (stdout === '') throw new UserError('the run did not start', stderr.split('\n').at(-1), 'see hearsay doctor');
-  const membersMs = membersCpuMs(directory);
+  const [wallMs, membersMs] = [performance.now() - startMs, membersCpuMs(directory)];
   const ownMs = childrenCpuMs() - beforeMs - membersMs;
   process.stderr.write(`  CPU time: hearsay ${ownMs / 1000} s, members ${membersMs / 1000} s\n`);
-  return { ownMs, membersMs };
+  return { ownMs, membersMs, wallMs };
 }
 
-export function recoveryCpuSeconds(isTiny: boolean, cli = programPath('cli.js')): Promise<number> {
+/** Runs a gate in which each fault lasts until it is detected. */
+function gateOf(subject: object, faults: readonly object[], [runs, repeat]: readonly [number, number], cli: string) {
   return withTempDirectory(async (directory) => {
-    const [runs, repeat] = isTiny ? [1, 1] : [4, 15];
-    const steps = [{ sleep: '0ms..500ms' }, { partition: 'one' }, { until: 'detected' }, 'heal', 'check'];
-    const system = join(programPath('cli.js'), '../../harness/test/upgrades/adapter.mjs');
-    const partition = { runs, workload: ['membership', 'register'], steps: [{ repeat, steps }] };
+    const scenarios = faults.map((fault, index) => {
+      const steps = [{ sleep: '0ms..500ms' }, fault, { until: 'detected' }, 'heal', 'check'];
+      return [`fault-${index}`, { runs, workload: ['membership', 'register'], steps: [{ repeat, steps }] }];
+    });
     const file = join(directory, 'hearsay.yaml');
-    writeFileSync(file, JSON.stringify({ system, scenarios: { partition } }));
-    const { ownMs } = await cpuTimeOf(cli, ['test', '--file', file], directory);
-    return ownMs / 1000 / (runs * repeat);
+    writeFileSync(file, JSON.stringify({ ...subject, scenarios: Object.fromEntries(scenarios) }));
+    return {
+      ...(await cpuTimeOf(cli, ['test', '--file', file], directory)),
+      recoveries: faults.length * runs * repeat,
+    };
   });
 }
 
-export function overheadRatio(runs: number, isTiny: boolean, cli = programPath('cli.js')): Promise<number> {
-  return withTempDirectory(async (directory) => {
-    const plan = isTiny ? '--members 3 --time 2s' : `--members 5 --kill n1 --time 12s --runs ${runs}`;
-    const { ownMs, membersMs } = await cpuTimeOf(cli, `nemesis --system serf ${plan}`.split(' '), directory);
-    return ownMs / membersMs;
-  });
+export async function recoveryCpuSeconds(isTiny: boolean, cli = programPath('cli.js')): Promise<number> {
+  const system = join(programPath('cli.js'), '../../harness/test/upgrades/adapter.mjs');
+  const { ownMs, recoveries } = await gateOf({ system }, [{ partition: 'one' }], isTiny ? [1, 1] : [4, 15], cli);
+  return ownMs / 1000 / recoveries;
+}
+
+/** It has more clusters than two cores carry at once. */
+export function serfGate(isTiny: boolean, cli = programPath('cli.js')) {
+  const subject = { system: 'serf', members: 6, profile: 'quick' };
+  return gateOf(subject, [{ partition: 'one' }, { kill: 'one' }], isTiny ? [1, 1] : [12, 5], cli);
 }
