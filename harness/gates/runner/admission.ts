@@ -113,7 +113,7 @@ export class Admission {
   }
 
   /** Whether the running clusters have had their CPUs for a while. */
-  get isCalm(): boolean {
+  get hasSpareCpu(): boolean {
     return this.#clusters.size > 0 && this.#starting.size === 0 && this.#recentWait <= MAX_SHARE_OF_OVERLOAD;
   }
 

@@ -5,7 +5,7 @@ import { sumOf } from '../../../util/statistics.ts';
 import { ReactionTimes } from '../../run/reaction-times.ts';
 import { Admission } from './admission.ts';
 
-/** While the host is calm, a limit that holds runs back rises by one at this interval. */
+/** While the host has spare CPU time, a limit that holds runs back rises by one at this interval. */
 const RISE_EVERY_MS = 3000;
 
 export class Host {
@@ -30,7 +30,7 @@ export class Host {
   /** Returns the limit for a start of so many runs. The load that lowered it may have passed long before a run ends. */
   limitFor(runs: number): number {
     const isDue = this.running.size + runs > this.limit && performance.now() - this.#roseAtMs >= RISE_EVERY_MS;
-    if (isDue && this.admission.isCalm) [this.limit, this.#roseAtMs] = [this.limit + 1, performance.now()];
+    if (isDue && this.admission.hasSpareCpu) [this.limit, this.#roseAtMs] = [this.limit + 1, performance.now()];
     return this.limit;
   }
 
